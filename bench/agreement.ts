@@ -89,7 +89,7 @@ async function checkWithTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<T
 async function compareModel(module: string, cfg: string): Promise<Comparison> {
   const files = await specFiles({ spec: module, cfg, from: dirname(module) });
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, signal };
-  const { found, left } = await checkSafety({
+  const { found, skipReason: left } = await checkSafety({
     ...limits,
     files,
     deadlock: undefined,

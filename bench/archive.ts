@@ -62,7 +62,7 @@ async function main(): Promise<void> {
     clock: realClock,
     wallMs,
     replicas: new Map([[group, replica]]),
-    failing: (error) => {
+    onHealthChange: (error) => {
       if (error !== undefined) throw error;
     },
   });

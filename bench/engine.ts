@@ -87,5 +87,5 @@ function formatRow(name: string, { ours, tlc }: typeof totals): string[] {
 }
 
 const head = ['model', 'ours, CPU s', 'TLC', 'ratio'];
-const table = formatColumns([head, ...rows, formatRow('all', totals)], { right: [1, 2, 3] });
+const table = formatColumns([head, ...rows, formatRow('all', totals)], { rightAligned: [1, 2, 3] });
 process.stdout.write(`${table.join('\n')}\n`);

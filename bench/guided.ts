@@ -101,7 +101,12 @@ try {
     if (!races.has(model))
       races.set(model, await prepareRace(model, libraries, await loadBinding(path, transpiled)));
     const { file, mutated } = patchedFile(mutant.row, root);
-    const staging = { replaced: new Map([[file, mutated]]), root, closure, temporary };
+    const staging = {
+      replacements: new Map([[file, mutated]]),
+      root,
+      closure,
+      temporaryRoot: temporary,
+    };
     const binding = await withStagedCode(staging, ({ entry }) =>
       loadBinding(entry, join(temporary, 'transpiled')),
     );
@@ -135,5 +140,5 @@ const table = [
   row('all', results),
 ];
 process.stdout.write(
-  `${formatColumns(table, { indent: '', right: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
+  `${formatColumns(table, { indent: '', rightAligned: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
 );

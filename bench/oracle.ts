@@ -97,12 +97,13 @@ async function measure(
   const { module, cfg } = source;
   const libraryPaths = [specDirectory, library];
   const cfgText = readFileSync(cfg, 'utf8');
-  const program = await loadProgram({ module, libraryPaths, cfgText, isOracle: true });
+  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true });
   const steps = stepsOf(program);
   const oracle = new Oracle(program);
   const all = (): void => {
     for (const [before, after] of steps)
-      if (oracle.allows(before, after) === undefined) throw new Error('the oracle rejected a step');
+      if (oracle.findAllowingAction(before, after) === undefined)
+        throw new Error('the oracle rejected a step');
   };
   addRow(label, measureRate(steps.length, all));
   const view = (state: Readonly<Record<string, TlaValue>>): typeof state => state;
@@ -153,5 +154,5 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 process.stdout.write(
-  `${formatColumns([['steps', 'per CPU second'], ...rows], { right: [1] }).join('\n')}\n`,
+  `${formatColumns([['steps', 'per CPU second'], ...rows], { rightAligned: [1] }).join('\n')}\n`,
 );

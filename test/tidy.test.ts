@@ -31,7 +31,7 @@ import {
 } from './tidy/specNaming.ts';
 import type { SpecNames } from './tidy/specNaming.ts';
 import { directoriesFollowLayers } from './tidy/directoryLayers.ts';
-import * as rooms from './tidy/importRules.ts';
+import * as importRules from './tidy/importRules.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './tidy/runtimeImports.ts';
 import * as specs from './tidy/specs.ts';
 import { specsPage } from './tidy/specsPage.ts';
@@ -44,10 +44,10 @@ const formatViolations = (violations: readonly Violation[]): string[] =>
   violations.map(({ path, message }) => `${path}: ${message}`);
 
 const rules: Record<string, Rule> = {
-  'has only the top-level directories of the architecture': rooms.onlyKnownTopLevelFolders,
-  'has only imports that the architecture allows': rooms.importsFollowTheArchitecture,
-  'imports only declared packages': rooms.packagesAreDeclared,
-  'has no two directories that import each other': rooms.noMutualImports,
+  'has only the top-level directories of the architecture': importRules.onlyKnownTopLevelFolders,
+  'has only imports that the architecture allows': importRules.importsFollowTheArchitecture,
+  'imports only declared packages': importRules.packagesAreDeclared,
+  'has no two directories that import each other': importRules.noMutualImports,
   'has directories that import only from lower layers': directoriesFollowLayers,
   'has no runtime import cycle': noRuntimeCycles,
   'layers the API and the storage node': runtimeImportsFollowLayers,

@@ -98,7 +98,7 @@ async function startServer(wire: Wire, tables: number): Promise<RouteServer> {
   await server.start();
   for (let table = 0; table < tables; table += 1) {
     const owner = { group: groupOf(table), from: '', until: null, generation: 1 };
-    server.routes.hear({
+    server.routes.applyUpdate({
       table: idOf(table),
       route: { ...owner, leader: 'n1', epoch: 1, round: 1 },
     });
@@ -183,10 +183,10 @@ export async function coldStart(load: Load): Promise<Record<'warm' | 'cold', rea
   const sampleSecond = async (): Promise<readonly Sample[]> => {
     const samples = Array.from({ length: 1_000 / sampleMs }, newSample);
     for (const sample of samples) {
-      const before = server.asked;
+      const before = server.lookupCount;
       routers.sample = sample;
       await clock.advance(sampleMs);
-      sample.serviceQueries = server.asked - before;
+      sample.serviceQueries = server.lookupCount - before;
     }
     return samples;
   };

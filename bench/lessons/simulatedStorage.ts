@@ -65,14 +65,17 @@ export class EndpointCaches {
     };
     const items = new ItemClient({ ask } as unknown as Client, 1);
     items.useRouter(router);
-    const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
+    const groups = new TableGroups(items, { onDemandGroupCount: 1, wake: () => undefined });
     this.#items = items;
     this.#tables = new Tables({ items, clock, groups, nowMs: () => clock.nowMs() });
   }
 
   /** Whether both the table's record and its routes are cached. */
   has(table: number): boolean {
-    return this.#tables.cached(nameOf(table)) !== undefined && this.#items.isPlaced(idOf(table));
+    return (
+      this.#tables.cached(nameOf(table)) !== undefined &&
+      this.#items.hasDedicatedGroups(idOf(table))
+    );
   }
 
   async getItem(table: number, key: string): Promise<void> {

@@ -93,8 +93,8 @@ export class Group {
         disk,
         itemsFolder: undefined,
         clock: realClock,
-        full: noop,
-        failed: noop,
+        onFull: noop,
+        onFailed: noop,
       });
       this.#cleanups.push(() => opened.close());
       const recording =
@@ -106,7 +106,7 @@ export class Group {
           storage: opened,
           clock,
           send: (to, _, message) => this.#send({ to, from: node, message }),
-          dirty: (replica) => this.#markDirty(replica),
+          markDirty: (replica) => this.#markDirty(replica),
           ...recording,
         },
         new Map(),

@@ -117,7 +117,10 @@ export interface Binding<S> {
   ): HistoryEvent | readonly HistoryEvent[] | undefined;
 }
 
-/** The fields that every kind of binding has: its spec, and how recordings are validated. */
+/**
+ * The names of the fields that every kind of binding has: those that identify its spec, and those
+ * that configure trace validation.
+ */
 export type SpecSetting =
   | 'name'
   | 'spec'

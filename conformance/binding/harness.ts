@@ -14,8 +14,8 @@ export interface ModelStep<Value = TlaValue> {
 }
 
 /**
- * A tour of a model's state graph, or the counterexample of a spec mutant. In the cache and between
- * threads, each value is TLA+ text.
+ * A path through a model: a tour (one of the paths that together cover the state graph), or the
+ * counterexample of a spec mutant. In the cache and between threads, each value is TLA+ text.
  */
 export interface ModelBehaviour<Value = TlaValue> {
   readonly constants: Readonly<Record<string, Value>>;
@@ -44,7 +44,10 @@ export interface HarnessRun {
 export interface HarnessBudget {
   /** Tours of each replayed model. */
   readonly tours: number;
-  /** Runs without a behaviour. */
+  /**
+   * The number of runs, each with its own seed, in which the system follows its own schedule
+   * instead of a model's behaviour.
+   */
   readonly seeds: number;
 }
 

@@ -40,8 +40,9 @@ export interface OverlapOptions {
    */
   readonly except?: readonly string[];
   /**
-   * Declares that the binding has no guards of its own. A caller's conflicting calls then overlap
-   * too, every result must match the model, and any exception fails. Default: false.
+   * Declares that the binding's actions call the code unconditionally, without first testing
+   * whether the call is allowed. Conflicting calls by the same caller then overlap too, every
+   * result must match the model, and any exception is a failure. Default: false.
    */
   readonly strict?: boolean;
 }

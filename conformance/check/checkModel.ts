@@ -31,7 +31,7 @@ import { modelNotes } from './warnings.ts';
 
 export interface CheckOptions {
   /** The user's original files, when a temporary copy is checked. Reports name these. */
-  readonly named?: ModelFiles;
+  readonly originalFiles?: ModelFiles;
   readonly mode?: TlcOptions['mode'];
   /** Also return the state graph or, in a simulation, the behaviours, with named actions. */
   readonly output?: 'graph' | 'traces';
@@ -148,10 +148,11 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
   const { original, jar } = context;
   const resultCache = new ResultCache(context);
   const cached = await resultCache.getSearch();
-  const found = cached?.found ?? (await (await import('./fallback.ts')).decideModel(context));
-  const graph = cached?.graph ?? ((): StateGraph | undefined => found.graph);
-  if (cached === undefined) await resultCache.putSearch(found);
-  const { tlc, decidedBy = 'tlc' } = found;
+  const searchOutcome =
+    cached?.found ?? (await (await import('./fallback.ts')).decideModel(context));
+  const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
+  if (cached === undefined) await resultCache.putSearch(searchOutcome);
+  const { tlc, decidedBy = 'tlc' } = searchOutcome;
   const crossCheckResult =
     tlc.verdict === 'ok' && decidedBy === 'tlc'
       ? await crossCheckIfEnabled(context, resultCache, { tlc, graph })
@@ -160,9 +161,9 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
   const final = options.explain === false ? merged : nameViolatedProperty(merged, context.model);
   const { verdict, kind = null, property = null, distinct, generated, depth, seconds } = final;
   const warnings = [...original.warnings, ...final.warnings];
-  const notes = [...(found.notes ?? []), ...modelNotes(final, decidedBy, context)];
+  const notes = [...(searchOutcome.notes ?? []), ...modelNotes(final, decidedBy, context)];
   return {
-    ...found,
+    ...searchOutcome,
     verdict,
     kind,
     property,
@@ -174,9 +175,9 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     notes,
     tlc: { ...final, warnings },
     trace: counterexampleSteps(final),
-    parameterNames: found.parameterNames ?? {},
+    parameterNames: searchOutcome.parameterNames ?? {},
     graph: verdict === 'ok' ? graph : noGraph,
-    traces: verdict === 'ok' ? (found.traces ?? []) : [],
+    traces: verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
     warnings: [...warnings, ...notes],
     ...(crossCheckResult && { secondOpinion: crossCheckResult.opinion }),
     model: original,
@@ -184,7 +185,7 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     cached: cached !== undefined,
     // An unrepeatable search gets a unique key, because another run may produce a different graph
     // and different derived results.
-    key: resultCache.isReusable(found) ? resultCache.key : randomUUID(),
+    key: resultCache.isReusable(searchOutcome) ? resultCache.key : randomUUID(),
   };
 }
 
@@ -228,7 +229,10 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   };
 }
 
-/** Applies the options to the cfg. Its original text is preserved unless an option changes it. */
+/**
+ * Applies the options to the cfg, and drops the sections that this TLC cannot handle (`jar.rolling`
+ * means TLC 1.8). The cfg's original text is preserved unless something changes.
+ */
 function applyOptions(model: ModelInput, options: CheckOptions, jar: Jar): ModelInput {
   const { alias, postcondition, ...rest } = model.cfg;
   const cfg = {
@@ -296,7 +300,7 @@ class ResultCache {
     this.#context = context;
     this.key = this.#computeKey(model);
     const isRepeatable =
-      !options.allowOverrides && !options.checkpoints && model.chance === undefined;
+      !options.allowOverrides && !options.checkpoints && model.unrepeatableOperator === undefined;
     this.#cache = isRepeatable && options.output !== 'traces' ? options.cache : undefined;
   }
 
@@ -305,7 +309,7 @@ class ResultCache {
    * may have read.
    */
   isReusable({ decidedBy }: SearchOutcome): boolean {
-    return this.#context.model.chance === undefined && decidedBy !== 'engine';
+    return this.#context.model.unrepeatableOperator === undefined && decidedBy !== 'engine';
   }
 
   async getSearch(): Promise<{ found: SearchOutcome; graph: ModelResult['graph'] } | undefined> {

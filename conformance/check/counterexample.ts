@@ -5,7 +5,7 @@
  * previous state cannot be evaluated.
  *
  * TLC is run again on just the steps of the counterexample. A violation that is not confirmed is
- * reported as `markDoubtful`, with the reason.
+ * reported as inconclusive, with the kind `doubtful` and the reason.
  */
 import { isStackOverflow, shouldFallBackToTlc } from '../engine/errors.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
@@ -41,7 +41,7 @@ export type ConfirmOptions = TlcQueryOptions & {
   /** Skips the confirmation by the engine. */
   readonly isTlcOnly?: boolean;
   /** Set for a simulation: generates the same random behaviours again. */
-  readonly walksAgain?: () => Promise<RepeatedSimulation>;
+  readonly repeatSimulation?: () => Promise<RepeatedSimulation>;
 };
 
 /** Returns the result unchanged unless it is one of the kinds that TLC gets wrong. */
@@ -55,9 +55,9 @@ export async function confirmCounterexample(
   if (verdict !== 'violation' || !isCheckable || options.signal?.aborted) return tlc;
   const { symmetry, view } = options.cfg;
   if (kind === 'liveness') {
-    if (options.walksAgain)
+    if (options.repeatSimulation)
       return confirmLassoWithEngine(
-        await recheckSimulation(tlc, options, await options.walksAgain()),
+        await recheckSimulation(tlc, options, await options.repeatSimulation()),
         options,
       );
     return confirmLassoWithEngine(
@@ -66,7 +66,7 @@ export async function confirmCounterexample(
     );
   }
   const isSafetyViolation = kind === 'invariant' || kind === 'action-property';
-  return isSafetyViolation && !options.walksAgain && trace.length < depth
+  return isSafetyViolation && !options.repeatSimulation && trace.length < depth
     ? appendViolatingState(tlc, options)
     : tlc;
 }
@@ -160,11 +160,11 @@ async function recheckWalks(
 
 function markDoubtful(
   tlc: TlcResult,
-  { cfg, walksAgain }: ConfirmOptions,
+  { cfg, repeatSimulation }: ConfirmOptions,
   reason: string,
 ): TlcResult {
   const conditions = [
-    ...(walksAgain ? ['in simulations'] : []),
+    ...(repeatSimulation ? ['in simulations'] : []),
     ...(cfg.symmetry === undefined ? [] : ['under SYMMETRY']),
     ...(cfg.view === undefined ? [] : ['under a VIEW']),
   ].join(' and ');
@@ -240,6 +240,7 @@ export function traceToWalk(trace: Trace): Walk {
   };
 }
 
+/** One behaviour: its states and, if it is infinite, where it loops. */
 export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;
 
 /**

@@ -28,7 +28,8 @@ import { type TlcRequest, describeDivergence } from './divergence.ts';
 import { toSafetyFinding, type SafetyFinding } from './safety.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 
-export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
+/** The result of a TLC search that found no error. */
+export type PassingTlcResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
   /** If TLC's graph is available, the states themselves are compared, not only their number. */
   readonly graph?: StateGraph | undefined;
 };
@@ -56,7 +57,7 @@ const budgetFraction = 0.2;
 const smallModelStepsMax = 10_000;
 const smallModelBudgetMs = 5_000;
 
-function defaultBudgetMs({ seconds, generated, workers }: SafeResult): number {
+function defaultBudgetMs({ seconds, generated, workers }: PassingTlcResult): number {
   const budgetMs = seconds * 1_000 * budgetFraction * (typeof workers === 'number' ? workers : 1);
   return generated <= smallModelStepsMax ? Math.max(budgetMs, smallModelBudgetMs) : budgetMs;
 }
@@ -142,7 +143,7 @@ export async function compareWithTlc(
 }
 
 export async function secondOpinion(
-  tlc: SafeResult,
+  tlc: PassingTlcResult,
   request: TlcRequest,
   budgetMs: number = defaultBudgetMs(tlc),
 ): Promise<CrossCheckResult> {
@@ -154,7 +155,7 @@ export async function secondOpinion(
 
 /** Cross-checks TLC's pass. The engine reads the same copy of the spec as TLC did. */
 export function crossCheck(
-  tlc: SafeResult,
+  tlc: PassingTlcResult,
   { options, model, jar }: CheckContext,
 ): Promise<CrossCheckResult> {
   return withTlcInputs(options, { cfgText: model.cfgText, jar }, (tlcOptions) => {
@@ -196,12 +197,12 @@ export async function isConfirmedByTlc(
 /** A disagreement is a violation if TLC confirms the engine's counterexample, else inconclusive. */
 async function explainDisagreement(
   { opinion, explored }: EngineResult,
-  { distinct }: SafeResult,
+  { distinct }: PassingTlcResult,
   request: TlcRequest,
 ): Promise<Disagreement> {
   const text = cfgText(request.cfg);
   const cfg = parseCfg(text);
-  const program = await loadProgram({ ...request, cfgText: text, isOracle: true });
+  const program = await loadProgram({ ...request, cfgText: text, withStepCheck: true });
   const search = { program, explored: explored ?? { trace: [] } };
   const divergenceText = await describeDivergence(
     () => search,

@@ -28,7 +28,7 @@ import { ValueError } from '../value/valueError.ts';
 import { searchWithOutput } from './tlcSearch.ts';
 
 export interface EngineSearch {
-  /** Must be compiled with `isOracle`. */
+  /** Must be compiled with `withStepCheck`, so that it can explain why it rejects a step. */
   readonly program: Program;
   readonly explored: Pick<EngineSearchResult, 'trace'>;
 }

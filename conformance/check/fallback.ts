@@ -64,24 +64,29 @@ async function searchWithFallback(context: CheckContext): Promise<SearchOutcome>
   const limitation = findTlcLimitation(context);
   if (limitation !== undefined)
     return addTlcOutput(await searchWithEngine(context, limitation), context);
-  const found = await searchWithTlc(context);
-  const { verdict, kind, generated } = found.tlc;
-  if (options.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, context) };
-  if (kind !== 'evaluation' && kind !== 'unsupported') return found;
-  const engine = await searchWithEngine(context, describeTlcFailure(found.tlc, jar.version));
-  const isDecided = engine.tlc.verdict === 'ok' || engine.tlc.verdict === 'violation';
-  if (isDecided) return addTlcOutput(engine, context);
+  const tlcOutcome = await searchWithTlc(context);
+  const { verdict, kind, generated } = tlcOutcome.tlc;
+  if (options.allowOverrides)
+    return { ...tlcOutcome, tlc: withReadWarning(tlcOutcome.tlc, context) };
+  if (kind !== 'evaluation' && kind !== 'unsupported') return tlcOutcome;
+  const engineOutcome = await searchWithEngine(
+    context,
+    describeTlcFailure(tlcOutcome.tlc, jar.version),
+  );
+  const isDecided = engineOutcome.tlc.verdict === 'ok' || engineOutcome.tlc.verdict === 'violation';
+  if (isDecided) return addTlcOutput(engineOutcome, context);
   // Neither reached a verdict. Report the one that got further, or the engine if TLC lacks an
   // operator.
-  const didEngineGetFurther = options.output !== 'traces' && engine.tlc.generated > generated;
-  const didEngineRun = engine.notes?.length !== 0;
+  const didEngineGetFurther =
+    options.output !== 'traces' && engineOutcome.tlc.generated > generated;
+  const didEngineRun = engineOutcome.notes?.length !== 0;
   if (
     options.signal?.aborted ||
     didEngineGetFurther ||
     (didEngineRun && verdict === 'unknown' && !options.output)
   )
-    return engine;
-  return found;
+    return engineOutcome;
+  return tlcOutcome;
 }
 
 function searchWithTlc(context: CheckContext): Promise<SearchOutcome> {
@@ -106,6 +111,7 @@ async function searchWithEngine(context: CheckContext, reason: string): Promise<
  * there is one.
  */
 function findTlcLimitation({ options, model, jar }: CheckContext): string | undefined {
+  // `needsRolling` marks the cfg sections that only the rolling builds of TLC 1.8 support.
   const unsupportedSection = sectionList.find(
     ({ field, needsRolling, isOptional }) =>
       needsRolling && !isOptional && !jar.rolling && namesIn(model.cfg, field).length > 0,
@@ -132,34 +138,37 @@ function describeTlcFailure({ kind, message = '' }: TlcResult, version: string):
  * Adds the requested graph or behaviours to the engine's result. Only TLC can build them, so it
  * runs without the properties, which the engine has already checked.
  */
-async function addTlcOutput(engine: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
+async function addTlcOutput(
+  engineOutcome: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
   const { options, model } = context;
-  if (engine.tlc.verdict !== 'ok' || options.output === undefined) return engine;
+  if (engineOutcome.tlc.verdict !== 'ok' || options.output === undefined) return engineOutcome;
   const { postcondition: _, ...rest } = model.cfg;
   const cfg = { ...rest, invariants: [], properties: [] };
-  const built = await searchWithTlc({
+  const outputOutcome = await searchWithTlc({
     ...context,
     model: { ...model, cfg, cfgText: formatCfg(cfg) },
   });
   const undecided = (kind: 'unsupported' | 'disagreement', message: string): SearchOutcome => ({
-    ...engine,
-    tlc: { ...engine.tlc, verdict: 'unknown', kind, message },
+    ...engineOutcome,
+    tlc: { ...engineOutcome.tlc, verdict: 'unknown', kind, message },
   });
-  const { verdict, kind, message, distinct } = built.tlc;
+  const { verdict, kind, message, distinct } = outputOutcome.tlc;
   if (kind === 'evaluation' || kind === 'unsupported')
     return undecided(
       'unsupported',
       `The engine finds no error, but TLC cannot generate the states: ${message}`,
     );
-  if (verdict !== 'ok') return built;
+  if (verdict !== 'ok') return outputOutcome;
   const isComparable = options.output === 'graph' && (cfg.view ?? cfg.symmetry) === undefined;
-  if (isComparable && distinct !== engine.tlc.distinct)
+  if (isComparable && distinct !== engineOutcome.tlc.distinct)
     return undecided(
       'disagreement',
-      `The engine finds ${engine.tlc.distinct} distinct states, TLC ${distinct}.`,
+      `The engine finds ${engineOutcome.tlc.distinct} distinct states, TLC ${distinct}.`,
     );
-  const warnings = [...built.tlc.warnings, ...engine.tlc.warnings];
-  return { ...built, ...engine, tlc: { ...built.tlc, warnings } };
+  const warnings = [...outputOutcome.tlc.warnings, ...engineOutcome.tlc.warnings];
+  return { ...outputOutcome, ...engineOutcome, tlc: { ...outputOutcome.tlc, warnings } };
 }
 
 /**

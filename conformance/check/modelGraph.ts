@@ -55,6 +55,7 @@ export interface ModelFacts {
   /** The value of each constant, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
   readonly parameterNames: ParameterNames;
+  /** Whether the cfg has an ACTION_CONSTRAINT, so that a state without edges may not be a deadlock. */
   readonly boundedLeaves: boolean;
   readonly warnings?: readonly string[];
 }
@@ -69,6 +70,7 @@ export interface ModelCheckResult
     > {
   /** The failure and its counterexample, as text. */
   readonly message?: string;
+  /** The same failure as structured data, for HTML reports. */
   readonly shown?: BehaviourView;
 }
 
@@ -77,6 +79,7 @@ export interface Exploration {
   readonly cached: boolean;
   /** Identifies the graph in the cache keys of derived results. */
   readonly key: string;
+  /** The model's verdict and statistics. Absent if the model was not checked. */
   readonly facts?: ModelCheckResult;
   readonly decidedBy?: ModelResult['decidedBy'];
   readonly secondOpinion?: SecondOpinion | undefined;
@@ -196,7 +199,7 @@ function projectCheckArguments(
   return [files, options];
 }
 
-/** Checks a model that is listed in models.json. */
+/** Checks a model that is listed in models.json. `model.row` is its entry in that file. */
 export async function explore(
   request: ExplorationRequest,
   effort: CrossCheckEffort = 'none',
@@ -210,8 +213,8 @@ export async function explore(
       : notExplored('no Java: TLC alone checks this model');
   }
   const result = await checkModel(files, options);
-  const isRecorded = context.record && effort !== 'none' && result.distinct <= recordedStatesMax;
-  const graph = isRecorded ? result.graph() : undefined;
+  const shouldRecord = context.record && effort !== 'none' && result.distinct <= recordedStatesMax;
+  const graph = shouldRecord ? result.graph() : undefined;
   // The notes are not stored. Those that depend on the cfg are recomputed when the recording is
   // read.
   if (graph)

@@ -36,10 +36,10 @@ export interface ModelInput {
   readonly cfg: Cfg;
   readonly cfgError?: SpecError;
   /**
-   * The operator, if any, that can make another run reach a different verdict, such as a random
-   * choice.
+   * The name of an operator in the model, such as a random choice, that can make another run reach
+   * a different verdict. Undefined if there is none.
    */
-  readonly chance: string | undefined;
+  readonly unrepeatableOperator: string | undefined;
   /** Warnings about parts of the cfg that TLC silently ignores. */
   readonly warnings: readonly string[];
 }
@@ -47,7 +47,12 @@ export interface ModelInput {
 export function readModelInput(files: ModelFiles): ModelInput {
   const closure = specClosure(files.module, files.libraryPaths).files;
   const cfgText = cfgTextOf(files.cfg);
-  const common = { files, closure, cfgText, chance: findUnrepeatableName(closure, cfgText) };
+  const common = {
+    files,
+    closure,
+    cfgText,
+    unrepeatableOperator: findUnrepeatableName(closure, cfgText),
+  };
   try {
     const cfg = parseCfg(cfgText, cfgName(files.cfg));
     rejectLargeIntegers(cfg, cfgName(files.cfg));

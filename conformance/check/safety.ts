@@ -28,8 +28,11 @@ export interface SafetyResult {
   readonly found?: SafetyFinding;
   /** The engine's search that produced `found`. */
   readonly search?: EngineSearch;
-  /** The reason that the engine left the model to TLC. Set when `found` is absent. */
-  readonly left?: string;
+  /**
+   * The reason that the engine could not check the model, so that only TLC can. Set when `found` is
+   * absent.
+   */
+  readonly skipReason?: string;
   /** The temporal properties, which only TLC checks. */
   readonly temporal: readonly string[];
   /** Under a VIEW or SYMMETRY, the number of states may depend on the search order. */
@@ -60,7 +63,7 @@ export async function checkSafety({
       ? formatCfg({ ...cfg, properties: [] })
       : originalCfgText;
     const source = { module, libraryPaths, signal: options.signal, ...(jar && { jar }) };
-    const program = await loadProgram({ ...source, cfgText, isOracle: true });
+    const program = await loadProgram({ ...source, cfgText, withStepCheck: true });
     const { temporal } = program.behaviour;
     const explored = await exploreYielding(program, {
       ...options,
@@ -76,14 +79,14 @@ export async function checkSafety({
     };
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof SpecError)
-      return { left: (error as Error).message, temporal: [] };
+      return { skipReason: (error as Error).message, temporal: [] };
     throw error;
   }
 }
 
 /**
  * Converts the engine's search result to the form of TLC's. The program must be compiled with
- * `isOracle`, so that it can name the action of each step.
+ * `withStepCheck`, so that it can name the action of each step.
  */
 export function toSafetyFinding(program: Program, explored: EngineSearchResult): SafetyFinding {
   const { verdict, property, trace, distinct, generated, depth } = explored;

@@ -90,8 +90,8 @@ function substituteConfig(text: string, { mode, workers = 1 }: ModelCheck): stri
 export const dataFolders = ({
   cwd = process.cwd(),
   files,
-  named = files,
-}: ModelCheck): [string, string] => [cwd, dirname(resolve(named.module))];
+  originalFiles = files,
+}: ModelCheck): [string, string] => [cwd, dirname(resolve(originalFiles.module))];
 
 function isFile(path: string): boolean {
   try {
@@ -131,7 +131,7 @@ function selectDataFiles(
 
 /**
  * Calls `check` with options that give TLC its inputs, which may require a temporary copy of the
- * spec.
+ * spec. A rolling build of TLC 1.8 (`jar.rolling`) evaluates TLCGet("config") itself.
  */
 export async function withTlcInputs<T>(
   options: ModelCheck,
@@ -142,7 +142,7 @@ export async function withTlcInputs<T>(
   const modules = importedCode(basename(options.files.module, '.tla'), textOf);
   const code = [...modules.values(), cfgText].join('\n');
   const variables = namedVariables(code, options);
-  const changed = [...modules.keys()].flatMap((name) => {
+  const rewrittenModules = [...modules.keys()].flatMap((name) => {
     const original = textOf(name) ?? '';
     let text = jar.rolling ? original : substituteConfig(original, options);
     if (name === 'IOUtils' && variables) text = substituteEnvironment(text, variables);
@@ -152,7 +152,7 @@ export async function withTlcInputs<T>(
   const strings = [...code.matchAll(/"((?:[^"\\\n]|\\.)*)"/g), ...(variables ?? [])].map(
     ([, text]) => text,
   );
-  const supplied = canRead
+  const optionsWithData = canRead
     ? {
         ...options,
         dataFiles: selectDataFiles(
@@ -162,20 +162,21 @@ export async function withTlcInputs<T>(
         ),
       }
     : options;
-  // A checkpoint does not record the inputs that its states depend on.
-  if (changed.length === 0 || options.checkpoints) return check(supplied);
+  // With checkpoints, the spec is not rewritten: a checkpoint does not record the substituted
+  // inputs, so it could be resumed with different ones.
+  if (rewrittenModules.length === 0 || options.checkpoints) return check(optionsWithData);
   const stage = await makeStage(
     { ...options.files, allowOverrides: options.allowOverrides === true },
     jar,
   );
   try {
-    for (const { name, text } of changed) {
+    for (const { name, text } of rewrittenModules) {
       const path = join(stage.specs, `${name}.tla`);
       await rm(path, { force: true });
       await writeFile(path, text, { mode: 0o600 });
     }
     return await check({
-      ...supplied,
+      ...optionsWithData,
       files: { ...options.files, module: join(stage.specs, basename(options.files.module)) },
     });
   } finally {

@@ -234,7 +234,7 @@ async function confirmViolation(
 ): Promise<SearchOutcome> {
   const { options, model } = context;
   let repeated = found;
-  const walksAgain = async (): Promise<RepeatedSimulation> => {
+  const repeatSimulation = async (): Promise<RepeatedSimulation> => {
     const cfg = formatCfg({ ...model.cfg, properties: [] });
     const runOptions = { ...tlcOptions(context), cfg, workers: 1, coverage: false };
     repeated = await (options.output === 'traces'
@@ -247,7 +247,7 @@ async function confirmViolation(
     ...jarAndSignal(options),
     cfg: model.cfg,
     isTlcOnly: options.secondOpinion === false || options.allowOverrides === true,
-    ...(simulationOptions(options) && { walksAgain }),
+    ...(simulationOptions(options) && { repeatSimulation }),
   });
   return { ...(tlc.verdict === 'ok' && options.output === 'traces' ? repeated : found), tlc };
 }
@@ -262,11 +262,11 @@ function rejectVacuousPass(
   if (num === undefined || depth === undefined) return tlc;
   if (traces?.length === 0)
     return { ...tlc, verdict: 'violation', kind: 'empty', message: noBehaviourMessage(tlc) };
-  // TLC 1.7 ends a behaviour when a constraint rejects the action that it picked, whereas 1.8 picks
-  // another.
+  // TLC 1.7 ends a behaviour when a constraint rejects the action that it picked, whereas 1.8
+  // (`jar.rolling`) picks another.
   const constraints = [...model.cfg.constraints, ...model.cfg.actionConstraints];
-  // Each behaviour counts its rejected step, so fewer steps than behaviours means that the spec
-  // stopped the run itself.
+  // The step that a constraint rejects is counted too, so a stalled simulation has between one and
+  // two steps per behaviour. With fewer than one, the spec stopped the run itself.
   const steps = tlc.generated - tlc.initial;
   const isStalled = constraints.length > 0 && depth > 2 && steps >= num && steps < 2 * num;
   if (jar.rolling || !isStalled) return tlc;

@@ -33,6 +33,7 @@ export function modelNotes(
       `${basename(code)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
     );
   }
+  // Note the cfg sections that were skipped. Some need a rolling build of TLC 1.8.
   for (const { field, keywords, isOptional, needsRolling } of sectionList) {
     const [name] = field === 'alias' ? [] : namesIn(original.cfg, field);
     const isSkipped = isOptional
@@ -73,8 +74,8 @@ export function modelNotes(
     `left out by --liveness off: ${properties.join(', ')}`,
   );
   note(
-    isTlc && original.chance !== undefined,
-    `another run may reach a different verdict: the spec has ${original.chance}`,
+    isTlc && original.unrepeatableOperator !== undefined,
+    `another run may reach a different verdict: the spec has ${original.unrepeatableOperator}`,
   );
   return notes;
 }

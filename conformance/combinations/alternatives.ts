@@ -1,7 +1,8 @@
 /**
- * Parses the alternatives of a `combinations` entry into changes to its cfg. Every name is
- * validated here, because TLC silently ignores an assignment to a name that the spec lacks, so a
- * misspelt one would vary nothing.
+ * Parses a `combinations` entry of models.json (`entry.row`). Each key of its `vary` is a
+ * dimension, and each value listed there is an alternative, which becomes a change to the entry's
+ * cfg. Every name is validated here, because TLC silently ignores an assignment to a name that the
+ * spec lacks, so a misspelt one would vary nothing.
  */
 import { join } from 'node:path';
 import type { DeclaredCombinations } from '../model/declaredCombinations.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks one `combinations` entry. It finds the pairs and triples of alternatives that no listed
- * model combines, and searches the narrowest model for each until the budget is spent or a model
- * fails.
+ * Checks one `combinations` entry of models.json (`entry.row`), which lists alternative settings
+ * for a cfg. It finds the pairs and triples of alternatives that no model listed in models.json
+ * combines. For each, it searches the narrowest model, which takes the first allowed alternative
+ * everywhere else, until the budget is spent or a model fails.
  */
 import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
 import type { Model } from '../model/project.ts';

@@ -1,10 +1,12 @@
 /**
- * Computes combinatorial coverage: the pairs and triples of alternatives that no listed model
- * combines, and the narrowest model that combines each. A covering array would need fewer models,
- * but it packs many alternatives into each, and a breadth-first search of such a model stays
- * shallow.
+ * Computes combinatorial coverage: the pairs and triples of alternatives that no model listed in
+ * models.json combines, and the narrowest model that combines each. A covering array would need
+ * fewer models, but it packs many alternatives into each, and a breadth-first search of such a
+ * model stays shallow.
  *
- * Dimensions and alternatives are indexes here. Alternative 0 is the narrowest.
+ * A dimension is one setting that varies, and its alternatives are the values that it may take.
+ * Both are indexes here. Alternative 0 is the narrowest, meaning that it should give the fewest
+ * states; choosing any other one widens the dimension.
  */
 
 export type Choice = readonly [dimension: number, alternative: number];

@@ -2,7 +2,7 @@
  * Divides one budget of states among many models whose sizes are unknown in advance. Each round
  * searches the unfinished models again with four times the limit, so repeated work adds at most a
  * third, and a large model never delays a small one. Within a round, the model that got deepest
- * goes first, because it has proved to be the narrowest. Budgets count states rather than time, so
+ * goes first, because it has the fewest states per level. Budgets count states rather than time, so
  * a run is repeatable.
  */
 

@@ -49,10 +49,10 @@ export async function searchModel(
   context: SearchContext,
 ): Promise<SearchResult> {
   const { checkDeadlock = true } = cfg;
-  const reached = { distinct: 0, depth: 0, unchecked: [] as string[] };
+  const progress = { distinct: 0, depth: 0, unchecked: [] as string[] };
   const toResult = (outcome: Outcome): SearchResult => ({
     ...outcome,
-    ...reached,
+    ...progress,
     isAtLimit: false,
     isFailure: ['violation', 'error', 'unknown'].includes(outcome.status),
   });
@@ -62,7 +62,7 @@ export async function searchModel(
       { ...context.source, cfgText: formatCfg(cfg) },
       context.syntax,
     );
-    reached.unchecked = [...new Set(program.behaviour.temporal)];
+    progress.unchecked = [...new Set(program.behaviour.temporal)];
     const span = await runYielding(falseAssumption(program), context);
     if (span !== undefined)
       return toResult({
@@ -72,11 +72,11 @@ export async function searchModel(
     const onProgress = (distinct: number, depth: number): void => {
       // A deadlock is detected only when a state is expanded, so the checked depth is one level
       // less.
-      Object.assign(reached, { distinct, depth: checkDeadlock ? depth - 1 : depth });
+      Object.assign(progress, { distinct, depth: checkDeadlock ? depth - 1 : depth });
       if (distinct >= limit) throw new StateLimitReached();
     };
     const explored = await exploreYielding(program, { ...context, checkDeadlock, onProgress });
-    Object.assign(reached, { distinct: explored.distinct, depth: explored.depth });
+    Object.assign(progress, { distinct: explored.distinct, depth: explored.depth });
     if (explored.verdict === 'ok' && explored.distinct > 0) return toResult({ status: 'complete' });
     return toResult(await confirmFailure(explored, cfg, context));
   } catch (error) {
@@ -102,7 +102,7 @@ async function confirmFailure(
   cfg: Cfg,
   context: SearchContext,
 ): Promise<Outcome> {
-  const source = { ...context.source, cfgText: formatCfg(cfg), isOracle: true };
+  const source = { ...context.source, cfgText: formatCfg(cfg), withStepCheck: true };
   const found = toSafetyFinding((await readProgram(source, context.syntax)).program, explored);
   if (!(await isConfirmedByTlc(found, { ...context.source, cfg })))
     return decideWithTlc(cfg, found.message ?? '', context);

@@ -93,7 +93,7 @@ export const linearizeCommand = defineCommand({
     const { linearize } = await import('../linearize/linearize.ts');
     return (flagValues, { signal, cwd }, ...files) => {
       const hasHtmlReporter = flagValues.reporter?.some(({ kind }) => kind === 'html') ?? false;
-      return linearize({ ...flagValues, files, cwd, signal, drawn: hasHtmlReporter });
+      return linearize({ ...flagValues, files, cwd, signal, rendersTimelines: hasHtmlReporter });
     };
   },
 });

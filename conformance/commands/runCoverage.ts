@@ -130,6 +130,7 @@ function toReportCase({ covered, verdict }: BindingCoverage): ReportCase {
   };
 }
 
+/** `from` names the sources of the coverage, and `never` the actions that were never taken. */
 function formatCoverage(covered: CoveredBinding): string {
   const { binding, model, from, states, statesReached, edges, reached, never, problems } = covered;
   const actions = covered.actions.map((row) => [

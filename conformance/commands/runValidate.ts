@@ -1,6 +1,7 @@
 /**
  * Implements `bisim validate BINDING|SPEC TRACE…`, and converts its result to an outcome for the
- * reporters.
+ * reporters. In that result, `knownBad` counts the negative controls: deliberately corrupted copies
+ * of the traces, which must be rejected.
  *
  * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
  */

@@ -38,8 +38,11 @@ export interface BindingCoverage {
 
 interface CoverageData {
   readonly model: ModelGraph;
+  /** A flag per edge of the graph, which is 1 if some run took it. */
   readonly taken: Uint8Array;
+  /** The number of steps in recorded traces, by action. */
   readonly recorded: Map<string, number>;
+  /** Where the coverage came from: trace files, or a description of the replay. */
   readonly from: string[];
   readonly problems: string[];
   verdict: BindingCoverage['verdict'];
@@ -54,17 +57,17 @@ export async function coverBinding(
       ? await collectFromReplay(bound, options)
       : await collectFromFiles(bound, options);
   const { model, taken, recorded, from, problems } = collected;
-  const reached = summarizeCoverage(model.graph, taken, {
+  const summary = summarizeCoverage(model.graph, taken, {
     actions: Object.keys(model.facts.parameterNames),
     ignored: bound.binding.ignored ?? [],
     recorded,
   });
-  const isEmpty = reached.reached === 0 && recorded.size === 0;
+  const isEmpty = summary.reached === 0 && recorded.size === 0;
   if (isEmpty && collected.verdict === 'ok') problems.push('no part of the spec was covered');
   const covered = {
     binding: bound.binding.name,
     model: bound.files.name,
-    ...reached,
+    ...summary,
     from,
     problems,
   };
@@ -99,7 +102,7 @@ async function collectFromReplay(bound: BoundModel, options: CoverOptions): Prom
 async function collectFromFiles(bound: BoundModel, options: CoverOptions): Promise<CoverageData> {
   const settings: GraphSettings = toGraphSettings(options);
   const model = await modelGraph(bound.files, settings);
-  const from = options.from ?? process.cwd();
+  const cwd = options.from ?? process.cwd();
   const collected: CoverageData = {
     model,
     taken: new Uint8Array(model.graph.edgeCount),
@@ -108,11 +111,11 @@ async function collectFromFiles(bound: BoundModel, options: CoverOptions): Promi
     problems: [],
     verdict: 'ok',
   };
-  const recordingFiles = options.files.filter((file) => isRecording(resolve(from, file)));
+  const recordingFiles = options.files.filter((file) => isRecording(resolve(cwd, file)));
   const stateTraceFiles = options.files.filter((file) => !recordingFiles.includes(file));
-  addStateTraces(bound, stateTraceFiles, from, collected);
+  addStateTraces(bound, stateTraceFiles, cwd, collected);
   if (recordingFiles.length > 0)
-    await addRecordings(bound, recordingFiles, { options, from, collected });
+    await addRecordings(bound, recordingFiles, { options, from: cwd, collected });
   return collected;
 }
 
@@ -146,7 +149,7 @@ function isRecording(path: string): boolean {
 function addStateTraces(
   { binding }: BoundModel,
   files: readonly string[],
-  from: string,
+  cwd: string,
   collected: CoverageData,
 ): void {
   const { model, taken, recorded, problems } = collected;
@@ -156,7 +159,7 @@ function addStateTraces(
   const modelValues = modelValuesIn({ facts, values, labels });
   const { parameterNames } = facts;
   const traceFiles = readTraceFiles(files, {
-    from,
+    from: cwd,
     values,
     variables,
     parameterNames,
@@ -290,14 +293,14 @@ export function summarizeCoverage(
   coverage.merge(taken);
   const states = reachedStates(graph, taken);
   const statesReached = states.reduce((sum, flag) => sum + flag, 0);
-  const allowed = countEnablingStates(graph, states);
+  const enablingStateCounts = countEnablingStates(graph, states);
   const guards = coverage.labels().map(({ action, edges, replayed }, label) => ({
     label: labelText(graph, label),
     action,
     edges,
     reached: replayed,
-    allowedIn: allowed[label]!,
-    forbiddenIn: statesReached - allowed[label]!,
+    allowedIn: enablingStateCounts[label]!,
+    forbiddenIn: statesReached - enablingStateCounts[label]!,
   }));
   const actions = coverage.actions(options.actions).map(({ action, edges, replayed, ignored }) => ({
     action,
@@ -306,7 +309,7 @@ export function summarizeCoverage(
     reached: replayed,
     recorded: options.recorded.get(action) ?? 0,
   }));
-  const never = [
+  const neverTaken = [
     ...actions
       .filter(({ reached, recorded }) => reached === 0 && recorded === 0)
       .map(({ action, edges }) => (edges === 0 ? `${action}: never enabled in the model` : action)),
@@ -325,7 +328,7 @@ export function summarizeCoverage(
     reached: replayed,
     actions,
     guards,
-    never,
+    never: neverTaken,
   };
 }
 

@@ -1,6 +1,9 @@
 // Builds a separate successor search for one action of the next-state relation, restricted to the
 // steps whose arguments pass a filter. If every filter accepts everything, the actions together
 // find exactly the steps of Next.
+//
+// A route leads from Next to one occurrence of the action. Its layers are the constructs that
+// enclose that occurrence: quantifiers, calls, LETs, conditions and sibling conjuncts.
 
 import type { Leaf } from '../spec/nextLeaves.ts';
 import { RouteFinder, type ArgumentLayer, type Route, type RouteLayer } from '../spec/routes.ts';
@@ -10,7 +13,7 @@ import type { Value } from './value/value.ts';
 
 export interface ActionRoute extends Route {
   /** Evaluated in place of the route's expression. `filters` has one entry for each parameter. */
-  readonly instead?: (filters: readonly Parameter[]) => Term;
+  readonly buildTerm?: (filters: readonly Parameter[]) => Term;
 }
 
 /** An action, with every route by which Next reaches it. */
@@ -20,9 +23,11 @@ export interface Action {
   readonly routes: readonly ActionRoute[];
 }
 
-/** A term that finds an action's steps. Its parameters, `given`, are bound to `ArgumentFilter`s. */
+/**
+ * A term that finds an action's steps, and its parameters, which are bound to `ArgumentFilter`s.
+ */
 export interface ActionSteps {
-  readonly given: readonly Parameter[];
+  readonly filters: readonly Parameter[];
   readonly term: Term;
 }
 
@@ -81,8 +86,8 @@ class RouteWriter {
   ) {}
 
   term(key: string): Term {
-    const { path, expression, instead } = this.route;
-    const action = instead?.(this.filters) ?? this.reader.term(expression);
+    const { path, expression, buildTerm } = this.route;
+    const action = buildTerm?.(this.filters) ?? this.reader.term(expression);
     return path.reduceRight(
       (body, layer, i) => this.#wrapInLayer(layer, body, `${key} ${i}`),
       action,
@@ -92,7 +97,7 @@ class RouteWriter {
   #wrapInLayer(layer: RouteLayer, body: Term, key: string): Term {
     if (layer.kind === 'argument') return this.#withArgumentCheck(layer, body);
     const read = (each: Leaf['expression']): Term => this.reader.term(each);
-    if (layer.kind === 'beside') {
+    if (layer.kind === 'siblings') {
       const conjuncts = [...layer.before.map(read), body, ...layer.after.map(read)];
       return builtin('$ConjList', conjuncts, body.span);
     }
@@ -149,7 +154,10 @@ class RouteWriter {
   }
 }
 
-/** `number` must be unique within a program. */
+/**
+ * Builds the term for one action. `number` identifies the action, and must be unique within a
+ * program.
+ */
 export function actionSteps(
   reader: TermReader,
   { params, routes }: Action,
@@ -159,5 +167,5 @@ export function actionSteps(
   const terms = routes.map((route, i) =>
     new RouteWriter(reader, filters, route).term(`${number} ${i}`),
   );
-  return { given: filters, term: builtin('$DisjList', terms, terms[0]!.span) };
+  return { filters, term: builtin('$DisjList', terms, terms[0]!.span) };
 }

@@ -1,6 +1,9 @@
 // Translates a cfg into terms: the initial predicate, the next-state relation and the properties.
 // Each part is either decided by a safety check, or listed among those that a safety check cannot
 // decide.
+//
+// A host (see host/) lets the engine stand in for TLC entirely: with one, it also checks liveness
+// and postconditions.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
@@ -26,7 +29,7 @@ export interface Behaviour {
   readonly next: Part | undefined;
   readonly invariants: readonly Property[];
   /** State predicates among the PROPERTIES, which are checked only in initial states. */
-  readonly beginnings: readonly Property[];
+  readonly initialProperties: readonly Property[];
   /** Action properties, which are checked on every step. */
   readonly steps: readonly Property[];
   readonly constraints: readonly Property[];
@@ -40,7 +43,7 @@ export interface Behaviour {
   /** A set of permutations of model values. States that they map to one another are equivalent. */
   readonly symmetry: Property | undefined;
   /** Descriptions of the cfg's features that the engine's search does not support. */
-  readonly beyond: readonly string[];
+  readonly unsupportedFeatures: readonly string[];
   /** Temporal properties, which can be decided only on whole behaviours. */
   readonly temporal: readonly Property[];
 }
@@ -102,9 +105,9 @@ const isBoxedAction = ({ term }: Part): boolean =>
   term.kind === 'builtin' && term.name === '$SquareAct';
 
 /**
- * Extracts each `[]P` (or, with `forSteps`, each `[][A]_v`) nested in \A, LET and calls, without its
- * `[]`. Unlike liveness, these also apply to unfair behaviours and to the step that violates a
- * constraint.
+ * Extracts each `[]P` (or, with `forSteps`, each `[][A]_v`) nested in \A, LET and calls, without
+ * its `[]`. They are checked as safety properties because, unlike liveness properties, they must
+ * also hold on unfair behaviours and on the step that violates a constraint.
  */
 function nestedSafety(
   term: Term,
@@ -136,7 +139,7 @@ function nestedSafety(
 
 class PropertyClassifier {
   readonly invariants: Property[] = [];
-  readonly beginnings: Property[] = [];
+  readonly initialProperties: Property[] = [];
   readonly steps: Property[] = [];
   readonly temporal: Property[] = [];
 
@@ -147,7 +150,7 @@ class PropertyClassifier {
       const inner = alwaysOperand(part);
       if (inner === undefined) {
         if (isTemporal(part.term)) this.temporal.push({ name, ...part });
-        else this.beginnings.push({ name, ...part });
+        else this.initialProperties.push({ name, ...part });
       } else if (isBoxedAction(inner)) this.steps.push({ name, ...inner });
       else if (isTemporal(inner.term)) this.temporal.push({ name, ...part });
       else this.invariants.push({ name, ...inner });
@@ -203,9 +206,9 @@ export function readBehaviour(
     names.map((name) => ({ name, term: resolveName(name), instances: [] }));
   const classifier = new PropertyClassifier();
   for (const name of cfg.properties) classifier.property(name, resolveName(name), bodyOf);
-  const { initial, next, fairness, beyond } =
+  const { initial, next, fairness, unsupportedFeatures } =
     hasHost && declared.variables.size === 0
-      ? { initial: [], next: undefined, fairness: [], beyond: [] }
+      ? { initial: [], next: undefined, fairness: [], unsupportedFeatures: [] }
       : readSpecification(resolveName, bodyOf, cfg);
   const isLivenessChecked = hasHost && classifier.temporal.length > 0;
   const safetyIn = <T extends Part>(parts: readonly T[], forSteps: boolean): T[] =>
@@ -230,11 +233,11 @@ export function readBehaviour(
       ...classifier.invariants,
       ...safetyIn(classifier.temporal, false),
     ],
-    beginnings: classifier.beginnings,
+    initialProperties: classifier.initialProperties,
     view: toProperties(cfg.view ? [cfg.view] : [])[0],
     symmetry,
-    beyond: [
-      ...beyond,
+    unsupportedFeatures: [
+      ...unsupportedFeatures,
       hasHost ? undefined : cfg.postcondition,
       typedModelValue(cfg),
       unsupportedSymmetry(symmetry, declared),
@@ -253,17 +256,17 @@ function readSpecification(
   resolveName: (name: string) => Term,
   bodyOf: BodyOf,
   cfg: Cfg,
-): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'beyond'> {
+): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'unsupportedFeatures'> {
   if (cfg.specification === undefined) {
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined)
         throw new UnsupportedError('a cfg without SPECIFICATION, INIT and NEXT');
       return { term: resolveName(name), instances: [] };
     });
-    return { initial: [initial!], next, fairness: [], beyond: [] };
+    return { initial: [initial!], next, fairness: [], unsupportedFeatures: [] };
   }
   const initial: Part[] = [];
-  const beyond: string[] = [];
+  const unsupportedFeatures: string[] = [];
   let next: Part | undefined;
   const parts = conjuncts({ term: resolveName(cfg.specification), instances: [] }, bodyOf);
   for (const part of parts) {
@@ -275,7 +278,7 @@ function readSpecification(
     // As in TLC, further temporal conjuncts do not restrict the search: see spec/requirements.ts.
     if (!isBoxedAction(inner)) continue;
     const action = (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]!;
-    if (next !== undefined) beyond.push('a specification with a second [][A]_v');
+    if (next !== undefined) unsupportedFeatures.push('a specification with a second [][A]_v');
     if (next === undefined || (isNext(action) && !isNext(next.term)))
       next = { ...inner, term: action };
   }
@@ -287,5 +290,5 @@ function readSpecification(
   const fairness = parts.filter(
     (part) => isTemporal(part.term) && !isBoxedAction(alwaysOperand(part) ?? part),
   );
-  return { initial, next, fairness, beyond };
+  return { initial, next, fairness, unsupportedFeatures };
 }

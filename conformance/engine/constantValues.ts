@@ -18,7 +18,7 @@ export const constantValues: ConstantEvaluator = async (options, names) => {
   const syntax = await loadSyntax(options);
   try {
     const evaluate = await readConstants(source, syntax, names);
-    const budget = { until: performance.now() + timeoutMs, heapMax: Infinity };
+    const budget = { deadlineMs: performance.now() + timeoutMs, heapMax: Infinity };
     return within(
       budget,
       () => new Map([...evaluate()].map(([name, each]) => [name, textOf(each)])),

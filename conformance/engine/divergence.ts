@@ -9,7 +9,7 @@ import {
   formatActionCall,
   falseConjunctSpans,
   matchesActionLabel,
-  nearestReason,
+  closestRejection,
   type ActionLabel,
 } from './oracle.ts';
 import { expansionEvaluation, withErrorPosition, type Program, type State } from './program.ts';
@@ -45,12 +45,12 @@ interface Successor {
 const firstFalse = (...properties: readonly (readonly Property[])[]): Property | undefined =>
   properties.flat().find(({ holds }) => !holds());
 
-const stepStates = (now: State | undefined, next: State): readonly State[] =>
-  now === undefined ? [next] : [now, next];
+const stepStates = (current: State | undefined, next: State): readonly State[] =>
+  current === undefined ? [next] : [current, next];
 
 /**
- * Computes the engine's successors, and describes each kind of divergence from TLC. `now` is
- * undefined for the initial states.
+ * Computes the engine's successors, and describes each kind of divergence from TLC. Where a method
+ * takes the current state, undefined stands for the point before the initial states.
  */
 class Comparison {
   readonly #program: Program;
@@ -62,57 +62,60 @@ class Comparison {
   }
 
   idOf(state: State): number {
-    return this.#states.numberOf(state);
+    return this.#states.findOrAdd(state);
   }
 
-  from(now: State | undefined): ReadonlyMap<number, Successor> {
+  successorsOf(current: State | undefined): ReadonlyMap<number, Successor> {
     const program = this.#program;
-    const { constraints, stepConstraints, invariants, beginnings, steps } = program;
+    const { constraints, stepConstraints, invariants, initialProperties, steps } = program;
     const successorsById = new Map<number, Successor>();
     const onSuccessor = (): void => {
       const state = [...program.next];
-      const falseConstraint = firstFalse(constraints, now === undefined ? [] : stepConstraints);
-      const falseProperty = firstFalse(invariants, now === undefined ? beginnings : steps);
+      const falseConstraint = firstFalse(constraints, current === undefined ? [] : stepConstraints);
+      const falseProperty = firstFalse(
+        invariants,
+        current === undefined ? initialProperties : steps,
+      );
       successorsById.set(this.idOf(state), { state, falseConstraint, falseProperty });
     };
     try {
-      if (now === undefined) program.init(onSuccessor);
-      else program.step(now, onSuccessor);
+      if (current === undefined) program.init(onSuccessor);
+      else program.step(current, onSuccessor);
     } catch (error) {
-      throw withErrorPosition(error, program, expansionEvaluation(now ?? []));
+      throw withErrorPosition(error, program, expansionEvaluation(current ?? []));
     }
     return successorsById;
   }
 
-  stepOnlyInTlc(now: State | undefined, next: State, label: ActionLabel): Divergence {
-    const states = stepStates(now, next);
-    if (now === undefined)
+  stepOnlyInTlc(current: State | undefined, next: State, label: ActionLabel): Divergence {
+    const states = stepStates(current, next);
+    if (current === undefined)
       return {
         at: undefined,
         description: 'TLC begins in this state, the engine does not',
         states,
       };
-    const reasons = this.#program.reasons(now, next);
+    const reasons = this.#program.reasons(current, next);
     const matchingReasons = reasons.filter((each) => matchesActionLabel(each, label));
-    const reason = nearestReason(matchingReasons.length > 0 ? matchingReasons : reasons);
+    const reason = closestRejection(matchingReasons.length > 0 ? matchingReasons : reasons);
     const at = reason && (falseConjunctSpans(reason)[0] ?? reason.span);
     const name = reason === undefined ? 'Next' : formatActionCall(reason);
     const description = `TLC takes this step, the engine rejects it as a step of ${name}`;
     return { at: at ?? this.#program.behaviour.next, description, states };
   }
 
-  taken(now: State | undefined, next: State): Divergence {
+  stepOnlyInEngine(current: State | undefined, next: State): Divergence {
     const { constraints, stepConstraints, behaviour } = this.#program;
     const bounds = [...constraints, ...stepConstraints].map(({ name }) => name);
     const constraintsText = bounds.length === 0 ? '' : ` within ${bounds.join(', ')}`;
-    const states = stepStates(now, next);
-    if (now === undefined)
+    const states = stepStates(current, next);
+    if (current === undefined)
       return {
         at: undefined,
         description: `the engine begins in this state${constraintsText}, TLC does not`,
         states,
       };
-    const reason = nearestReason(this.#program.reasons(now, next));
+    const reason = closestRejection(this.#program.reasons(current, next));
     const name = reason === undefined ? 'Next' : formatActionCall(reason);
     const description = `the engine takes this step of ${name}${constraintsText}, TLC does not`;
     return { at: reason?.span ?? behaviour.next, description, states };
@@ -126,10 +129,12 @@ class Comparison {
     property: Counterexample['property'],
     states: readonly State[],
   ): Divergence | undefined {
-    const { invariants, beginnings, steps } = this.#program;
+    const { invariants, initialProperties, steps } = this.#program;
     // TLC reports a violated refinement by location rather than by name, so fall back to the first
     // action property.
-    const culprit = [...invariants, ...steps, ...beginnings].find(({ name }) => name === property);
+    const culprit = [...invariants, ...steps, ...initialProperties].find(
+      ({ name }) => name === property,
+    );
     const { name, span } = culprit ?? steps[0] ?? {};
     return (
       span && { at: span, description: `TLC finds ${name} false, the engine does not`, states }
@@ -146,13 +151,13 @@ export function* divergenceAlongTrace(
   { kind, property, trace }: Counterexample,
 ): Generator<void, Divergence | undefined> {
   const comparison = new Comparison(program);
-  let now: State | undefined;
+  let current: State | undefined;
   for (const step of trace) {
     if (program.variables.some((name) => step.state[name] === undefined)) return undefined;
     const next = parseState(program.variables, step.state);
-    const found = comparison.from(now).get(comparison.idOf(next));
-    if (found === undefined) return comparison.stepOnlyInTlc(now, next, step);
-    const states = stepStates(now, next);
+    const found = comparison.successorsOf(current).get(comparison.idOf(next));
+    if (found === undefined) return comparison.stepOnlyInTlc(current, next, step);
+    const states = stepStates(current, next);
     // TLC also checks properties in a state that violates the constraints.
     if (step === trace.at(-1) && (kind === 'invariant' || kind === 'action-property'))
       return found.falseProperty === undefined
@@ -160,12 +165,12 @@ export function* divergenceAlongTrace(
         : undefined;
     const culprit = found.falseProperty ?? found.falseConstraint;
     if (culprit !== undefined) return comparison.falseOnlyInEngine(culprit, states);
-    now = next;
+    current = next;
     yield;
   }
   if (kind !== 'deadlock' && kind !== 'empty') return undefined;
-  const [successor] = comparison.from(now).values();
-  return successor && comparison.taken(now, successor.state);
+  const [successor] = comparison.successorsOf(current).values();
+  return successor && comparison.stepOnlyInEngine(current, successor.state);
 }
 
 interface TlcStep extends ActionLabel {
@@ -174,24 +179,25 @@ interface TlcStep extends ActionLabel {
 
 function divergenceAtState(
   comparison: Comparison,
-  now: State | undefined,
+  current: State | undefined,
   steps: readonly TlcStep[],
 ): Divergence | undefined {
-  const successors = comparison.from(now);
+  const successors = comparison.successorsOf(current);
   // TLC's graph may omit stuttering steps.
-  const tlcStateIds = new Set(now === undefined ? [] : [comparison.idOf(now)]);
+  const tlcStateIds = new Set(current === undefined ? [] : [comparison.idOf(current)]);
   for (const step of steps) {
     const id = comparison.idOf(step.state);
     const found = successors.get(id);
-    if (found === undefined) return comparison.stepOnlyInTlc(now, step.state, step);
+    if (found === undefined) return comparison.stepOnlyInTlc(current, step.state, step);
     if (found.falseConstraint !== undefined)
-      return comparison.falseOnlyInEngine(found.falseConstraint, stepStates(now, step.state));
+      return comparison.falseOnlyInEngine(found.falseConstraint, stepStates(current, step.state));
     tlcStateIds.add(id);
   }
   for (const [id, { state, falseConstraint, falseProperty }] of successors) {
-    if (!tlcStateIds.has(id) && falseConstraint === undefined) return comparison.taken(now, state);
+    if (!tlcStateIds.has(id) && falseConstraint === undefined)
+      return comparison.stepOnlyInEngine(current, state);
     if (falseProperty !== undefined)
-      return comparison.falseOnlyInEngine(falseProperty, stepStates(now, state));
+      return comparison.falseOnlyInEngine(falseProperty, stepStates(current, state));
   }
   return undefined;
 }
@@ -222,15 +228,15 @@ export function* divergenceInGraph(
     return { action, args: texts.length === 0 ? undefined : texts };
   });
   const comparison = new Comparison(program);
-  const reached = new Set(graph.initial);
-  const initial = Array.from(reached, (node) => ({ state: stateOf(node) }));
+  const visitedNodes = new Set(graph.initial);
+  const initial = Array.from(visitedNodes, (node) => ({ state: stateOf(node) }));
   let divergence = divergenceAtState(comparison, undefined, initial);
   // A Set iterator also visits the elements that are added during iteration.
-  for (const node of reached) {
+  for (const node of visitedNodes) {
     if (divergence !== undefined) break;
     const steps: TlcStep[] = [];
     for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge++) {
-      reached.add(edgeTarget[edge]!);
+      visitedNodes.add(edgeTarget[edge]!);
       steps.push({ ...labels[edgeLabel[edge]!], state: stateOf(edgeTarget[edge]!) });
     }
     divergence = divergenceAtState(comparison, stateOf(node), steps);
@@ -250,7 +256,7 @@ export function* divergenceAtTraceEnd(
   const [last, before] = trace.toReversed();
   if (last === undefined) return undefined;
   const comparison = new Comparison(program);
-  const falseProperty = comparison.from(before).get(comparison.idOf(last))?.falseProperty;
+  const falseProperty = comparison.successorsOf(before).get(comparison.idOf(last))?.falseProperty;
   if (falseProperty !== undefined)
     return comparison.falseOnlyInEngine(falseProperty, stepStates(before, last));
   yield;

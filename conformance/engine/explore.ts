@@ -11,16 +11,16 @@ import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 
 /**
- * A property cache gets this many entries for free. Beyond that, it must have one hit for each
- * further entry.
+ * A property cache may always grow to this many entries. Beyond that, it is dropped unless it has
+ * had one hit for each further entry.
  */
 const freeCacheEntries = 2_000;
 const cacheEntriesMax = 200_000;
 
 /**
- * Caches the values of variables on which a property has held. Most properties read few variables,
- * which have few combinations, so a refinement would otherwise repeat the same evaluation for
- * thousands of steps.
+ * Remembers the combinations of variable values on which a property has already held. Most
+ * properties read few variables, which have few combinations, so checking a refinement would
+ * otherwise repeat the same evaluation for thousands of steps.
  */
 class PropertyCache {
   readonly #variables: readonly number[];
@@ -31,11 +31,11 @@ class PropertyCache {
   #hits = 0;
 
   constructor(
-    reads: number,
+    readMask: number,
     options: { width: number; isActionProperty: boolean; interner: ValueInterner },
   ) {
     const all = Array.from({ length: options.width }, (_, i) => i);
-    this.#variables = all.filter((i) => (reads & variableBit(i)) !== 0);
+    this.#variables = all.filter((i) => (readMask & variableBit(i)) !== 0);
     this.#isActionProperty = options.isActionProperty;
     const width = this.#variables.length * (options.isActionProperty ? 2 : 1);
     if (this.#variables.length < options.width)
@@ -85,11 +85,11 @@ class ViolationFound extends Error {
     readonly verdict: Exclude<EngineSearchResult['verdict'], 'ok'>,
     readonly property: string | undefined,
     /**
-     * The index of the last state of the trace that is in the state table, or -1. `last` is one
-     * further state, which need not be in the table.
+     * The index of the last state of the trace that is in the state table, or -1. The next
+     * parameter is one further state, which need not be in the table.
      */
-    readonly from: number,
-    readonly last: readonly Value[] | undefined,
+    readonly lastStoredIndex: number,
+    readonly finalState: readonly Value[] | undefined,
   ) {
     super(verdict);
   }
@@ -98,7 +98,7 @@ class ViolationFound extends Error {
 export interface ExploreOptions {
   readonly checkDeadlock: boolean;
   /** After a violation, continues through the current level to look for a different one. */
-  readonly isWholeLevel?: boolean;
+  readonly finishesLevel?: boolean;
   /** Called with all states after a search that found no error. */
   readonly onComplete?: (states: StateTable) => void;
   /**
@@ -122,8 +122,8 @@ class BreadthFirstSearch {
   #isFirstOfClass: (() => boolean) | undefined;
   #generated = 0;
   #depth = 0;
-  #current = -1;
-  readonly #now: Value[] = [];
+  #currentIndex = -1;
+  readonly #currentState: Value[] = [];
   /**
    * A bit for each action property that was already evaluated on a step from the current state that
    * leaves its variables unchanged.
@@ -135,12 +135,12 @@ class BreadthFirstSearch {
    * Whether the state just found is in the state table, so that its values are already interned.
    */
   #isInterned = false;
-  readonly #isWholeLevel: boolean;
+  readonly #finishesLevel: boolean;
   #firstViolation: ViolationFound | undefined;
 
-  constructor(program: Program, { isWholeLevel = false }: ExploreOptions) {
+  constructor(program: Program, { finishesLevel = false }: ExploreOptions) {
     this.#program = program;
-    this.#isWholeLevel = isWholeLevel;
+    this.#finishesLevel = finishesLevel;
     const width = program.variables.length;
     this.#states = new StateTable(width);
     const { interner } = this.#states;
@@ -149,7 +149,7 @@ class BreadthFirstSearch {
       isActionProperty: boolean,
     ): PropertyCache[] =>
       properties.map(
-        ({ reads }) => new PropertyCache(reads, { width, isActionProperty, interner }),
+        ({ reads: readMask }) => new PropertyCache(readMask, { width, isActionProperty, interner }),
       );
     this.#invariantCaches = createCaches(program.invariants, false);
     this.#actionPropertyCaches = createCaches(program.steps, true);
@@ -164,9 +164,14 @@ class BreadthFirstSearch {
       return { verdict: 'ok', ...counts, trace: [] };
     } catch (error) {
       if (!(error instanceof ViolationFound))
-        throw withErrorPosition(error, this.#program, expansionEvaluation(this.#now));
-      const { verdict, property, from, last } = this.#firstViolation ?? error;
-      const trace = [...this.#trace(from), ...(last === undefined ? [] : [last])];
+        throw withErrorPosition(error, this.#program, expansionEvaluation(this.#currentState));
+      const {
+        verdict,
+        property,
+        lastStoredIndex,
+        finalState: last,
+      } = this.#firstViolation ?? error;
+      const trace = [...this.#trace(lastStoredIndex), ...(last === undefined ? [] : [last])];
       const isDifferent = error.verdict !== verdict || error.property !== property;
       const found = { verdict, ...(property && { property }), ...(isDifferent && oneOfSeveral) };
       return { ...found, ...this.#counts(), trace };
@@ -193,7 +198,7 @@ class BreadthFirstSearch {
       if (!holds()) throw new ViolationFound('violated', name || 'ASSUME', -1, undefined);
     this.#isFirstOfClass = createClassFilter(program);
     program.init(() => this.#visitInitial());
-    const now = this.#now;
+    const now = this.#currentState;
     const onSuccessor = (): void => this.#visitSuccessor();
     for (let state = 0, levelEnd = 0; state < this.#states.size; state++) {
       if (state === levelEnd) {
@@ -206,7 +211,7 @@ class BreadthFirstSearch {
         yield;
       }
       this.#states.read(state, now);
-      this.#current = state;
+      this.#currentIndex = state;
       this.#checkedUnchanged = 0;
       const before = this.#generated;
       program.step(now, onSuccessor);
@@ -217,12 +222,12 @@ class BreadthFirstSearch {
   }
 
   #visitInitial(): void {
-    const { constraints, beginnings } = this.#program;
+    const { constraints, initialProperties } = this.#program;
     this.#generated++;
     const satisfiesConstraints = constraints.every(({ holds }) => holds());
     if (satisfiesConstraints && this.#checkAndAddState()) return;
     if (this.#checkStatePredicates(this.#program.invariants))
-      this.#checkStatePredicates(beginnings);
+      this.#checkStatePredicates(initialProperties);
   }
 
   #visitSuccessor(): void {
@@ -244,7 +249,7 @@ class BreadthFirstSearch {
 
   /** Returns a bit for each variable that the step may have changed. */
   #changedVariables(): number {
-    const now = this.#now;
+    const now = this.#currentState;
     const { next } = this.#program;
     let changed = 0;
     for (let i = 0; i < next.length; i++) if (now[i] !== next[i]) changed |= variableBit(i);
@@ -255,7 +260,7 @@ class BreadthFirstSearch {
   #checkAndAddState(): boolean {
     if (this.#isFirstOfClass?.() === false) return true;
     if (this.#states.add(this.#program.next) < 0) return true;
-    this.#parents.push(this.#current);
+    this.#parents.push(this.#currentIndex);
     return false;
   }
 
@@ -295,11 +300,11 @@ class BreadthFirstSearch {
    */
   #isCachedAsTrue(caches: readonly PropertyCache[], index: number): boolean {
     if (!this.#isInterned || this.#firstViolation !== undefined) return false;
-    return caches[index]!.checkAndRecord(this.#now, this.#program.next);
+    return caches[index]!.checkAndRecord(this.#currentState, this.#program.next);
   }
 
   #reportViolatedProperty(name: string): false {
-    this.#report(new ViolationFound('violated', name, this.#current, [...this.#program.next]));
+    this.#report(new ViolationFound('violated', name, this.#currentIndex, [...this.#program.next]));
     return false;
   }
 
@@ -308,7 +313,7 @@ class BreadthFirstSearch {
     const isDifferent =
       first !== undefined &&
       (first.verdict !== violation.verdict || first.property !== violation.property);
-    if (!this.#isWholeLevel || isDifferent) throw violation;
+    if (!this.#finishesLevel || isDifferent) throw violation;
     this.#firstViolation ??= violation;
   }
 }
@@ -317,7 +322,7 @@ function startSearch(
   program: Program,
   options: ExploreOptions,
 ): Generator<void, EngineSearchResult> {
-  const [unsupported] = program.behaviour.beyond;
+  const [unsupported] = program.behaviour.unsupportedFeatures;
   if (unsupported !== undefined) throw new UnsupportedError(`${unsupported}, which the cfg names`);
   return new BreadthFirstSearch(program, options).run(options);
 }

@@ -22,6 +22,7 @@ import {
   type Value,
 } from './value/value.ts';
 
+/** A record's field names, their domain, and the index of each field in that domain. */
 interface Shape extends Places {
   readonly domain: Domain;
 }
@@ -61,7 +62,7 @@ function newShape(names: readonly string[]): Shape {
   cacheSize += names.length;
   const keys = names.map(string);
   const { domain } = setOf([...keys]);
-  return { names, domain, places: keys.map((key) => domain.at(key)) };
+  return { names, domain, indexes: keys.map((key) => domain.at(key)) };
 }
 
 /** Returns the shape for these field names, and remembers it as its domain's most recent shape. */
@@ -77,9 +78,9 @@ type Fields = Readonly<Record<string, TlaValue>>;
  * Converts a value. Throws `ValueError` for anything that is not a TLA+ value, such as a function,
  * a cycle or a fraction.
  *
- * `hint` is a hint whose equal parts are reused, and may be any value. `previousInput` is the input that
- * `hint` was just converted from, if known: parts that are the same object in both inputs are not
- * converted again.
+ * `hint` is any earlier engine value, usually the previous version of this one; parts of it that
+ * equal the new value's are reused. `previousInput` is the input that `hint` was just converted
+ * from, if known: parts that are the same object in both inputs are not converted again.
  */
 export function fromTla(value: TlaValue, hint?: Value, previousInput?: TlaValue): Value {
   return convert(value, hint, previousInput, 0);
@@ -258,7 +259,7 @@ function convertRecord(
   if (!(hint instanceof Fcn) || hint.domain.shape === undefined)
     return convertAnyRecord(fields, hint, [], depth);
   const { domain, values: previous } = hint;
-  const { names, places } = hint.domain.shape;
+  const { names, indexes } = hint.domain.shape;
   let values: Value[] | undefined;
   let count = 0;
   let hasOtherFields = false;
@@ -266,7 +267,7 @@ function convertRecord(
   for (const name in fields) {
     hasOtherFields = count === names.length || names[count] !== name;
     if (hasOtherFields) break;
-    const at = places[count++]!;
+    const at = indexes[count++]!;
     const field = fields[name]!;
     const hintValue = previous[at]!;
     if (isUnchangedScalar(field, hintValue)) continue;
@@ -274,12 +275,12 @@ function convertRecord(
     if (!isIdentical(value, hintValue)) (values ??= previous.slice())[at] = value;
   }
   if (hasOtherFields || count < names.length)
-    return convertAnyRecord(fields, hint, pick(values ?? previous, places.slice(0, count)), depth);
+    return convertAnyRecord(fields, hint, pick(values ?? previous, indexes.slice(0, count)), depth);
   return values === undefined ? hint : new Fcn(domain, values);
 }
 
-const pick = (values: readonly Value[], places: readonly number[]): readonly Value[] =>
-  places.map((at) => values[at]!);
+const pick = (values: readonly Value[], indexes: readonly number[]): readonly Value[] =>
+  indexes.map((at) => values[at]!);
 
 /**
  * The slow path for records of any shape. `leadingValues` has the values of the leading fields that are
@@ -293,11 +294,11 @@ function convertAnyRecord(
 ): Value {
   const names = Object.keys(fields);
   if (names.length === 0) return emptyTuple;
-  const { domain, places } = shapeOf(names);
+  const { domain, indexes } = shapeOf(names);
   const previous = hint instanceof Fcn && hint.domain === domain ? hint.values : undefined;
   let values = previous === undefined ? new Array<Value>(names.length) : undefined;
   for (let i = 0; i < names.length; i++) {
-    const at = places[i]!;
+    const at = indexes[i]!;
     const value =
       i < leadingValues.length
         ? leadingValues[i]!

@@ -16,7 +16,7 @@ function encodeValue(value: Value): PlainValue {
   if (typeof value !== 'object') return value;
   if (value instanceof Atom) return value.isModel ? { model: value.text } : value.text;
   if (!(value instanceof FcnLike)) return { set: elements(value).map(encodeValue) };
-  const { domain, values } = value.made();
+  const { domain, values } = value.materialize();
   return { pairs: domain.keys.map((key, i) => [encodeValue(key), encodeValue(values[i]!)]) };
 }
 
@@ -30,11 +30,13 @@ function decodeValue(encoded: PlainValue): Value {
 
 interface Literals {
   readonly literals: readonly Value[];
+  /** The domains of the records that the compiled code builds. */
   readonly objects: readonly Domain[];
 }
 
 export interface PlainLiterals {
   readonly literals: readonly PlainValue[];
+  /** The keys of each domain. */
   readonly objects: readonly (readonly PlainValue[])[];
 }
 

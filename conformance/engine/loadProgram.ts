@@ -18,8 +18,10 @@ export interface ModelSource extends SpecSource {
   /** The cfg's text. */
   readonly cfgText: string;
   /** Also compiles the functions that find which action, if any, allows a given step. */
-  readonly isOracle?: boolean;
-  /** For `readProgram` only: gives the spec access to files and to the search. */
+  readonly withStepCheck?: boolean;
+  /**
+   * For `readProgram` only: evaluates the operators that read files or query the running search.
+   */
   readonly host?: ProgramHost;
   /** The actions that `Program.act` runs. A program with actions is not cached. */
   readonly actions?: readonly Action[];
@@ -33,9 +35,13 @@ export interface ModelSource extends SpecSource {
 
 interface CachedProgram {
   /** The serialized `CompiledSpec`. */
-  readonly written: Uint8Array;
-  /** The variant that tracks source positions. It is compressed, because it is rarely needed. */
-  readonly noting: Uint8Array;
+  readonly compiledSpec: Uint8Array;
+  /**
+   * The serialized variant that tracks source positions. It is compressed, because it is rarely
+   * needed.
+   */
+  readonly trackingVariant: Uint8Array;
+  /** The rules that reproduce TLC's order of values. */
   readonly rules: OrderRules;
   /** V8's code cache. */
   readonly compiled: Uint8Array;
@@ -50,7 +56,7 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     'program',
     ...engineVersion,
     source.cfgText,
-    String(source.isOracle === true),
+    String(source.withStepCheck === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
   const cached = source.actions === undefined ? await cache.get(key, { isCode: true }) : undefined;
@@ -71,25 +77,33 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
 async function storeProgram(
   cache: Cache,
   key: string,
-  { program, written, noting, rules }: ProgramWithSource,
+  { program, compiledSpec, trackingVariant, rules }: ProgramWithSource,
 ): Promise<void> {
   await setImmediate();
   const cached: CachedProgram = {
-    written: toBytes(written),
-    noting: deflateRawSync(toBytes(noting()), { level: 1 }),
+    compiledSpec: toBytes(compiledSpec),
+    trackingVariant: deflateRawSync(toBytes(trackingVariant()), { level: 1 }),
     rules,
     compiled: program.compiled(),
   };
   await cache.put(key, serialize(cached));
 }
 
-function restoreProgram({ written, noting, rules, compiled }: CachedProgram): Program {
+function restoreProgram({
+  compiledSpec,
+  trackingVariant,
+  rules,
+  compiled,
+}: CachedProgram): Program {
   const order = new FirstSeenOrder(rules);
   const startTracking = (): Program =>
-    startProgram(fromBytes(inflateRawSync(noting)), { order, noting: startTracking });
-  return startProgram(fromBytes(written), {
+    startProgram(fromBytes(inflateRawSync(trackingVariant)), {
+      order,
+      trackingVariant: startTracking,
+    });
+  return startProgram(fromBytes(compiledSpec), {
     order,
-    noting: startTracking,
+    trackingVariant: startTracking,
     compiled: Buffer.from(compiled),
   });
 }

@@ -22,7 +22,7 @@ export interface ActionLabel {
   readonly args?: readonly string[] | undefined;
 }
 
-export const falseConjunctSpans = ({ conjuncts, held }: Reason): readonly Span[] =>
+export const falseConjunctSpans = ({ conjuncts, conjunctResults: held }: Reason): readonly Span[] =>
   conjuncts.filter((_, i) => held[i] !== true);
 
 export const formatActionCall = ({ action, args }: AllowedStep): string =>
@@ -36,8 +36,8 @@ export const matchesActionLabel = (reason: Reason, { action, args }: ActionLabel
  * Returns the action with the fewest false conjuncts, and among those the one that fails first:
  * guards precede effects, and an action whose effects all hold is more likely the intended one.
  */
-export function nearestReason(reasons: readonly Reason[]): Reason | undefined {
-  const firstFalse = ({ conjuncts, held }: Reason): number =>
+export function closestRejection(reasons: readonly Reason[]): Reason | undefined {
+  const firstFalse = ({ conjuncts, conjunctResults: held }: Reason): number =>
     conjuncts.findIndex((_, i) => held[i] !== true);
   return reasons.toSorted(
     (a, b) =>
@@ -56,13 +56,13 @@ export class Oracle {
    * Returns the action that allows the step, or undefined. A state lists its values in the order of
    * the program's variables.
    */
-  allows(before: readonly Value[], after: readonly Value[]): AllowedStep | undefined {
+  findAllowingAction(before: readonly Value[], after: readonly Value[]): AllowedStep | undefined {
     return this.#program.judge(before, after);
   }
 
   /** Explains why no action allows the step. */
   explainRefusal(before: readonly Value[], after: readonly Value[]): Refusal {
-    const nearest = nearestReason(this.#reasons(before, after));
+    const nearest = closestRejection(this.#explainRejection(before, after));
     // Every quantifier of Next had an empty set, or the evaluation ran out of time.
     if (!nearest) return { action: 'Next', args: [], at: this.#program.behaviour.next! };
     const { action, args, conjuncts } = nearest;
@@ -73,7 +73,7 @@ export class Oracle {
    * Computing reasons evaluates conjuncts after a false one, which may not terminate. The step is
    * rejected either way.
    */
-  #reasons(before: readonly Value[], after: readonly Value[]): readonly Reason[] {
+  #explainRejection(before: readonly Value[], after: readonly Value[]): readonly Reason[] {
     try {
       return this.#program.reasons(before, after);
     } catch (error) {

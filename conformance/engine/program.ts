@@ -20,12 +20,12 @@ import { within } from './value/budget.ts';
 import type { Domain, Value, TlcOrder } from './value/value.ts';
 
 /**
- * The kinds of properties, which also prefix the names of their compiled functions. `beginnings`
+ * The kinds of properties, which also prefix the names of their compiled functions. `initialProperties`
  * are checked only in initial states, and `steps` are action properties.
  */
 export type PropertyKind =
   | 'invariants'
-  | 'beginnings'
+  | 'initialProperties'
   | 'steps'
   | 'constraints'
   | 'stepConstraints'
@@ -51,7 +51,7 @@ export interface Leaf {
 /** The parts of the cfg that the compiled functions do not cover. */
 export interface BehaviourInfo {
   /** Descriptions of the cfg's features that no search supports. */
-  readonly beyond: readonly string[];
+  readonly unsupportedFeatures: readonly string[];
   /** The names of the temporal properties. */
   readonly temporal: readonly string[];
   /** A further conjunct of the specification that may forbid steps which Next allows. */
@@ -66,8 +66,9 @@ export interface BehaviourInfo {
 export interface CompiledCode {
   /** The body of a JavaScript function. */
   readonly text: string;
-  /** The values that the code refers to as k0, k1, …. `objects` are the domains d0, d1, …. */
+  /** The values that the code refers to as k0, k1, …. */
   readonly literals: readonly Value[];
+  /** The domains that the code refers to as d0, d1, …. */
   readonly objects: readonly Domain[];
 }
 
@@ -78,13 +79,13 @@ export interface CompiledSpec extends CompiledCode {
   readonly variables: readonly string[];
   readonly behaviour: BehaviourInfo;
   /** The properties, by kind. */
-  readonly claims: Readonly<Record<PropertyKind, readonly CompiledProperty[]>>;
+  readonly properties: Readonly<Record<PropertyKind, readonly CompiledProperty[]>>;
   /** The disjuncts of Next that `judge` tries, by number. */
-  readonly allowing: readonly Leaf[];
+  readonly stepCheckLeaves: readonly Leaf[];
   /** The disjuncts of Next that `reasons` reports on, by number. */
-  readonly refusing: readonly Leaf[];
+  readonly explanationLeaves: readonly Leaf[];
   /** The source positions that the position-tracking variant reports, by number. */
-  readonly places: readonly Span[];
+  readonly trackedSpans: readonly Span[];
   /** The guards that the program reports, by number. */
   readonly guards: readonly Span[];
   /** For each action, whether it is known never to change the state. */
@@ -122,40 +123,50 @@ export interface AllowedStep {
   readonly args: readonly Value[];
 }
 
+/** One candidate action for a rejected step, with the conjuncts that hold and those that do not. */
 export interface Reason extends AllowedStep, Leaf {
-  /** Which conjuncts hold, as far as they were reached. */
-  readonly held: readonly boolean[];
+  /** Whether each conjunct holds, as far as they were evaluated. */
+  readonly conjunctResults: readonly boolean[];
 }
 
 export interface Program {
   readonly variables: readonly string[];
   readonly behaviour: BehaviourInfo;
   /**
-   * Calls `found` for each initial state, which is then stored in `next`. A program with actions
+   * Calls `onState` for each initial state, which is then stored in `next`. A program with actions
    * tests the `known` values instead of enumerating their variables.
    */
-  init(found: () => void, known?: PartialState): void;
-  /** Calls `found` for each successor of `now`. It may evaluate properties, but not `judge`. */
-  step(now: State, found: () => void): void;
+  init(onState: () => void, known?: PartialState): void;
+  /**
+   * Calls `onState` for each successor of the state. The callback may evaluate properties, but must
+   * not call `judge`.
+   */
+  step(now: State, onState: () => void): void;
   /**
    * Like `step`, but for one of the program's actions, by index, with a filter for each argument.
    */
-  act(action: number, now: State, filters: readonly ArgumentFilter[], found: () => void): void;
-  /** Runs an action of a program with probes, for the steps that lead to the `known` values. */
+  act(action: number, now: State, filters: readonly ArgumentFilter[], onState: () => void): void;
+  /**
+   * Like `act`, but only for the steps that lead to the `known` values, and reports the evaluation
+   * of each conjunct to `listener`. The program must have been compiled with probes.
+   */
   probe(
     call: { readonly action: number; readonly filters: readonly ArgumentFilter[] },
     step: { readonly now: State; readonly known: PartialState },
     listener: ProbeListener,
-    found: () => void,
+    onState: () => void,
   ): void;
-  /** The guards of those actions, by number; empty unless the program was loaded with `reportsGuards`. */
+  /**
+   * The guards of the program's actions, by number; empty unless the program was loaded with
+   * `reportsGuards`.
+   */
   readonly guards: readonly Span[];
   readonly readOnly: CompiledSpec['readOnly'];
   /**
-   * From now on, `act` calls `evaluated` with the outcome of each guard, and continues with the value
-   * that it returns. `isBranch` marks the condition of an IF, a CASE or an implication.
+   * From now on, `act` calls the callback with the outcome of each guard, and continues with the
+   * value that it returns. `isBranch` marks the condition of an IF, a CASE or an implication.
    */
-  watchGuards(evaluated: (guard: number, holds: boolean, isBranch: boolean) => boolean): void;
+  watchGuards(onGuard: (guard: number, holds: boolean, isBranch: boolean) => boolean): void;
   /**
    * Returns the action that leads from one state to the other, or undefined. With `only`, no other
    * action counts.
@@ -164,34 +175,39 @@ export interface Program {
   /** Sets the two states on which properties are evaluated, outside a search. */
   setStep(now: readonly Value[], next: readonly Value[]): void;
   /** The names of the actions that `judge` can return. */
-  readonly judged: ReadonlySet<string>;
+  readonly judgeableActions: ReadonlySet<string>;
   /** Explains a rejected step: for each action, which of its conjuncts hold. */
   reasons(now: readonly Value[], next: readonly Value[]): readonly Reason[];
   /** The state that was just found. The array is reused. */
   readonly next: Value[];
   readonly invariants: readonly EvaluableProperty[];
   /** Properties that are checked only in initial states. */
-  readonly beginnings: readonly EvaluableProperty[];
+  readonly initialProperties: readonly EvaluableProperty[];
   readonly steps: readonly EvaluableProperty[];
   readonly constraints: readonly EvaluableProperty[];
   readonly stepConstraints: readonly EvaluableProperty[];
   readonly assumptions: readonly EvaluableProperty[];
-  /** Empty without a host. */
+  /** Empty unless the program was compiled with a `ProgramHost`. */
   readonly postconditions: readonly EvaluableProperty[];
-  /** Only with a host. The properties are those that `behaviour.temporal` names. */
+  /**
+   * Available only with a `ProgramHost`. The properties are those that `behaviour.temporal` names.
+   */
   temporal(): TemporalFormulas;
   /** Evaluates the cfg's VIEW, if it has one, in the state `next`. */
   readonly view: (() => Value) | undefined;
   readonly symmetry: (() => Value) | undefined;
   /** Returns a slower variant of this program that tracks the source position during evaluation. */
-  noting(): Program;
+  trackingVariant(): Program;
   /** Returns the source position at which the position-tracking variant failed. */
-  place(): Span | undefined;
+  failurePosition(): Span | undefined;
   /** V8's code cache for the program so far. */
   compiled(): Buffer;
 }
 
-/** Evaluates the operators of host/operators.ts. */
+/**
+ * Evaluates the operators that need more than the spec's state, such as file access and TLCGet. See
+ * host/operators.ts.
+ */
 export interface ProgramHost {
   readonly order: TlcOrder;
   readonly call: (name: string, ...operands: Value[]) => Value;
@@ -200,7 +216,7 @@ export interface ProgramHost {
 export interface StartOptions {
   readonly host?: ProgramHost | undefined;
   readonly order: TlcOrder;
-  readonly noting: () => Program;
+  readonly trackingVariant: () => Program;
   /** A code cache for the same text. Another version of V8 ignores it. */
   readonly compiled?: Buffer | undefined;
 }
@@ -219,15 +235,17 @@ function withActionContext(error: unknown, leaf: Leaf | undefined): unknown {
 
 function createStepCheckers(
   functions: CompiledFunctions,
-  { allowing, refusing }: CompiledSpec,
-): Pick<Program, 'judge' | 'judged' | 'reasons'> {
+  { stepCheckLeaves, explanationLeaves }: CompiledSpec,
+): Pick<Program, 'judge' | 'judgeableActions' | 'reasons'> {
   const set = functions['setStep']!;
-  const lastTriedLeaf = (): Leaf | undefined => allowing[functions['lastTried']!() as number];
+  const lastTriedLeaf = (): Leaf | undefined =>
+    stepCheckLeaves[functions['lastTried']!() as number];
   return {
-    judged: new Set(allowing.map(({ action }) => action)),
+    judgeableActions: new Set(stepCheckLeaves.map(({ action }) => action)),
     judge: (now, next, only) => {
       set(now, next);
-      const leaves = only === undefined ? undefined : allowing.map(({ action }) => action === only);
+      const leaves =
+        only === undefined ? undefined : stepCheckLeaves.map(({ action }) => action === only);
       try {
         const args = functions['allowing']!(leaves) as readonly Value[] | undefined;
         return args && { action: lastTriedLeaf()!.action, args };
@@ -238,8 +256,12 @@ function createStepCheckers(
     reasons: (now, next) => {
       set(now, next);
       const all: Reason[] = [];
-      const addReason = (leaf: number, args: readonly Value[], held: readonly boolean[]): void => {
-        all.push({ ...refusing[leaf]!, args, held });
+      const addReason = (
+        leaf: number,
+        args: readonly Value[],
+        conjunctResults: readonly boolean[],
+      ): void => {
+        all.push({ ...explanationLeaves[leaf]!, args, conjunctResults });
       };
       functions['refusing']!(addReason);
       return all;
@@ -253,22 +275,27 @@ function createStepCheckers(
  */
 export function instantiateCode(
   { text: body, literals, objects }: CompiledCode,
-  { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
-): { readonly made: CompiledFunctions; readonly script: Script } {
+  {
+    order,
+    host,
+    compiled,
+    next = [],
+  }: Omit<StartOptions, 'trackingVariant'> & { readonly next?: Value[] },
+): { readonly functions: CompiledFunctions; readonly script: Script } {
   const script = new Script(factoryText(body), { ...(compiled && { cachedData: compiled }) });
   const factory = script.runInThisContext() as ProgramFactory;
-  return { made: factory(runtime, literals, objects, next, order, host), script };
+  return { functions: factory(runtime, literals, objects, next, order, host), script };
 }
 
 export function startProgram(compiledSpec: CompiledSpec, options: StartOptions): Program {
   const next: Value[] = [];
-  const { made: functions, script } = instantiateCode(compiledSpec, { ...options, next });
+  const { functions, script } = instantiateCode(compiledSpec, { ...options, next });
   const actions = Object.keys(functions).flatMap((name) =>
     /^action\d/.test(name) ? functions[name]! : [],
   );
   let temporal: TemporalFormulas | undefined;
   const bindProperties = (kind: PropertyKind): readonly EvaluableProperty[] =>
-    compiledSpec.claims[kind].map((property, i) => ({
+    compiledSpec.properties[kind].map((property, i) => ({
       ...property,
       holds: functions[`${kind}${i}`] as () => boolean,
     }));
@@ -276,36 +303,36 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
     variables: compiledSpec.variables,
     behaviour: compiledSpec.behaviour,
     next,
-    init: (found, known = []) => {
-      functions['listen']!(found);
+    init: (onState, known = []) => {
+      functions['listen']!(onState);
       functions['set']!([]);
       functions['assign']!(known);
       functions['init']!();
     },
-    step: (now, found) => {
-      functions['listen']!(found);
+    step: (now, onState) => {
+      functions['listen']!(onState);
       functions['set']!(now);
       functions['step']!();
     },
-    act: (action, now, filters, found) => {
-      functions['listen']!(found);
+    act: (action, now, filters, onState) => {
+      functions['listen']!(onState);
       functions['set']!(now);
       actions[action]!(...filters);
     },
-    probe: ({ action, filters }, { now, known }, listener, found) => {
+    probe: ({ action, filters }, { now, known }, listener, onState) => {
       functions['setListener']!(listener);
-      functions['listen']!(found);
+      functions['listen']!(onState);
       functions['set']!(now);
       functions['assign']!(known);
       actions[action]!(...filters);
     },
     guards: compiledSpec.guards,
     readOnly: compiledSpec.readOnly,
-    watchGuards: (evaluated) => void functions['watch']!(evaluated),
+    watchGuards: (onGuard) => void functions['watch']!(onGuard),
     setStep: (now, after) => void functions['setStep']!(now, after),
     ...createStepCheckers(functions, compiledSpec),
     invariants: bindProperties('invariants'),
-    beginnings: bindProperties('beginnings'),
+    initialProperties: bindProperties('initialProperties'),
     steps: bindProperties('steps'),
     constraints: bindProperties('constraints'),
     stepConstraints: bindProperties('stepConstraints'),
@@ -317,8 +344,8 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
       compiledSpec.behaviour.symmetryOperands === undefined
         ? undefined
         : (functions['symmetry'] as () => Value),
-    noting: options.noting,
-    place: () => compiledSpec.places[functions['place']!() as number],
+    trackingVariant: options.trackingVariant,
+    failurePosition: () => compiledSpec.trackedSpans[functions['place']!() as number],
     compiled: () => script.createCachedData(),
   };
 }
@@ -338,7 +365,7 @@ export function* falseAssumption({ assumptions }: Program): Generator<void, Span
  */
 const relocateTimeoutMs = 300;
 const withShortTimeout = (work: () => void): void =>
-  within({ until: performance.now() + relocateTimeoutMs, heapMax: Infinity }, work);
+  within({ deadlineMs: performance.now() + relocateTimeoutMs, heapMax: Infinity }, work);
 
 /** Must be repeatable, because `locateError` runs it again on another program. */
 export type Evaluation<T = unknown> = (program: Program) => T;
@@ -352,12 +379,12 @@ export function locateError(
   program: Program,
   evaluate: Evaluation,
 ): { readonly span: Span | undefined; readonly message: string } {
-  const tracking = program.noting();
+  const tracking = program.trackingVariant();
   try {
     if (error instanceof LimitReached) withShortTimeout(() => evaluate(tracking));
     else evaluate(tracking);
   } catch {
-    const span = tracking.place();
+    const span = tracking.failurePosition();
     if (span?.line)
       return {
         span,
@@ -389,9 +416,10 @@ export function withErrorPosition(error: unknown, program: Program, evaluate: Ev
 export function expansionEvaluation(now: State): Evaluation {
   const isInitial = now.length === 0;
   return (program) => {
-    const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = program;
+    const { assumptions, initialProperties, constraints, stepConstraints, invariants, steps } =
+      program;
     const properties = isInitial
-      ? [...constraints, ...invariants, ...beginnings]
+      ? [...constraints, ...invariants, ...initialProperties]
       : [...constraints, ...stepConstraints, ...invariants, ...steps];
     const evaluateProperties = (): void => properties.forEach(({ holds }) => holds());
     withShortTimeout(() => {

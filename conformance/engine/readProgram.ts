@@ -33,8 +33,8 @@ export async function readConstants(
 ): Promise<() => ReadonlyMap<string, Value>> {
   const order = new FirstSeenOrder(await orderRules(source));
   const compiled = writeConstants(syntax, parseCfg(source.cfgText), constants);
-  const { made } = instantiateCode(compiled, { order });
-  return () => new Map(constants.map((name, i) => [name, made[`constant${i}`]!() as Value]));
+  const { functions } = instantiateCode(compiled, { order });
+  return () => new Map(constants.map((name, i) => [name, functions[`constant${i}`]!() as Value]));
 }
 
 /**
@@ -46,12 +46,12 @@ export async function readProperties(
   syntax: SpecSyntax,
 ): Promise<(states: readonly Readonly<Record<string, string>>[], loopStart: number) => boolean> {
   const compiled = writeProperties(syntax, parseCfg(source.cfgText));
-  const { made } = instantiateCode(compiled, {
+  const { functions } = instantiateCode(compiled, {
     order: new FirstSeenOrder(await orderRules(source)),
   });
   return (states, loopStart) => {
     const rows = states.map((state) => parseState(compiled.variables, state));
-    return made['holds']!(new Lasso(rows, loopStart, made['setStep']!)) === true;
+    return functions['holds']!(new Lasso(rows, loopStart, functions['setStep']!)) === true;
   };
 }
 
@@ -78,9 +78,9 @@ export interface ProgramWithSource {
   readonly program: Program;
   /** The actions that `program` has. */
   readonly actions: readonly Action[];
-  readonly written: CompiledSpec;
+  readonly compiledSpec: CompiledSpec;
   /** Compiles the variant that tracks source positions. */
-  readonly noting: () => CompiledSpec;
+  readonly trackingVariant: () => CompiledSpec;
   readonly rules: OrderRules;
   /** Compiles further actions of the same model, without its properties. */
   readonly withActions: (options: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
@@ -103,10 +103,10 @@ export async function readProgram(
   const order = host?.order ?? new FirstSeenOrder(rules);
   const compile = (tracksPosition: boolean, changes: Partial<WriteOptions>): CompiledSpec =>
     writeProgram(syntax, cfg, {
-      isOracle: source.isOracle === true && !tracksPosition,
+      withStepCheck: source.withStepCheck === true && !tracksPosition,
       hasHost: host !== undefined,
       replacements,
-      isNoting: tracksPosition,
+      tracksPosition: tracksPosition,
       actions: source.actions,
       reportsGuards: source.reportsGuards === true,
       requirements: source.requirements,
@@ -114,13 +114,17 @@ export async function readProgram(
       ...changes,
     });
   const start = (compiled: CompiledSpec, changes: Partial<WriteOptions>): Program =>
-    startProgram(compiled, { order, host, noting: () => start(compile(true, changes), changes) });
+    startProgram(compiled, {
+      order,
+      host,
+      trackingVariant: () => start(compile(true, changes), changes),
+    });
   const compiled = compile(false, {});
   return {
     program: start(compiled, {}),
     actions: source.actions ?? [],
-    written: compiled,
-    noting: () => compile(true, {}),
+    compiledSpec: compiled,
+    trackingVariant: () => compile(true, {}),
     rules,
     withActions: (options) => {
       const changes = { ...options, omitsNext: true, requirements: [], assumed: [] };

@@ -6,8 +6,8 @@ import * as bags from './value/bags.ts';
 import * as folds from './value/folds.ts';
 import * as functions from './value/functions.ts';
 import * as given from './value/helpers.ts';
-import { Moved } from './value/moved.ts';
-import { Recent } from './value/recent.ts';
+import { ChangedKeys } from './value/moved.ts';
+import { RecentResults } from './value/recent.ts';
 import * as sets from './value/sets.ts';
 import * as values from './value/value.ts';
 
@@ -19,8 +19,8 @@ export const runtime: Readonly<Record<string, unknown>> = {
   ...sets,
   ...values,
   ...given,
-  Moved,
-  Recent,
+  ChangedKeys,
+  RecentResults,
 };
 
 /**

@@ -105,7 +105,7 @@ export class StateTable {
   }
 
   /** Returns the index of the state, adding it if it is new. */
-  numberOf(values: readonly Value[]): number {
+  findOrAdd(values: readonly Value[]): number {
     const number = this.add(values);
     return number < 0 ? -1 - number : number;
   }

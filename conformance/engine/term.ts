@@ -61,10 +61,14 @@ export type Term = HasSpan &
     | { readonly kind: 'operator'; readonly operator: Operator }
 
     /**
-     * An expression under an INSTANCE. `given` maps the ID of each constant and variable to its
+     * An expression under an INSTANCE. The map takes the ID of each constant and variable to its
      * substitute.
      */
-    | { readonly kind: 'instance'; readonly given: ReadonlyMap<string, Term>; readonly body: Term }
+    | {
+        readonly kind: 'instance';
+        readonly substitutions: ReadonlyMap<string, Term>;
+        readonly body: Term;
+      }
   );
 
 /** Maps the ID of a definition to the definition that replaces it. */
@@ -234,7 +238,7 @@ export class TermReader {
     }
     return {
       kind: 'instance',
-      given: substitutions,
+      substitutions,
       body: this.term(this.#requireChild(element, 'body', span)),
       span,
     };

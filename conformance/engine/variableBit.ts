@@ -6,5 +6,8 @@ const lastBit = 30;
 export const variableBit = (index: number | undefined): number =>
   index === undefined ? 0 : 1 << Math.min(index, lastBit);
 
-/** Set for an expression that observes the search or has an effect. */
+/**
+ * Set for an expression that reads the progress of the search (TLCGet) or has a side effect, so
+ * that its value must not be reused.
+ */
 export const volatileBit = 1 << 31;

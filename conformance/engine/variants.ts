@@ -89,6 +89,7 @@ export interface Variant {
 }
 
 export interface LoadedVariant {
+  /** The variant's compiled program. */
   readonly read: ProgramWithSource;
   /** The syntax tree that contains all variants of the batch. */
   readonly syntax: SpecSyntax;

@@ -95,7 +95,7 @@ export class ProgramWriter {
     return name;
   }
 
-  test(name: string, part: Part, isNext: boolean): void {
+  definePredicate(name: string, part: Part, isNext: boolean): void {
     this.defineExpression(name, () =>
       this.c.truth(part.term, this.#enterInstances(part, { ...rootScope, isNext })),
     );
@@ -104,13 +104,13 @@ export class ProgramWriter {
   /**
    * Defines a function for the value of a VIEW or a SYMMETRY in the next state, if the cfg has one.
    */
-  value(name: string, property: Property | undefined): void {
+  defineValue(name: string, property: Property | undefined): void {
     this.defineExpression(name, () =>
       property ? this.c.value(property.term, { ...rootScope, isNext: true }) : '',
     );
   }
 
-  search(
+  defineSearch(
     name: string,
     parts: readonly Part[],
     isNext: boolean,
@@ -133,7 +133,7 @@ export class ProgramWriter {
     });
   }
 
-  temporal({ fairness, temporal }: Behaviour): string {
+  defineTemporal({ fairness, temporal: properties }: Behaviour): string {
     const { c } = this;
     const formulas = (parts: readonly Part[]): string =>
       parts
@@ -142,21 +142,21 @@ export class ProgramWriter {
     c.code.defineFunction('temporal', [], () => {
       c.code.add('const atoms = [];');
       c.code.add(
-        `return { atoms, fairness: [${formulas(fairness)}], properties: [${formulas(temporal)}] };`,
+        `return { atoms, fairness: [${formulas(fairness)}], properties: [${formulas(properties)}] };`,
       );
     });
     return 'temporal';
   }
 
   /** Defines one function per action, which takes a filter for each argument. */
-  actions(
+  defineActions(
     all: readonly ActionSteps[],
     guards?: Guards,
     probes?: Instrumentation,
   ): readonly string[] {
     const { c } = this;
     const steps = new SearchCompiler(c, undefined, guards, probes);
-    return all.map(({ given: filters, term }, number) => {
+    return all.map(({ filters, term }, number) => {
       const js = filters.map(() => c.code.fresh('p'));
       const names = filters.map(({ id }, i): [string, ScopeEntry] => [
         id,
@@ -164,23 +164,23 @@ export class ProgramWriter {
       ]);
       const scope = withNames({ ...rootScope, isSearching: true }, names);
       // An explanation may prescribe parts of the next state.
-      const search = probes === undefined ? 'all' : 'completions';
-      c.code.defineFunction(`action${number}`, js, () => steps[search](term, scope));
+      const method = probes === undefined ? 'all' : 'completions';
+      c.code.defineFunction(`action${number}`, js, () => steps[method](term, scope));
       return `action${number}`;
     });
   }
 
   /**
-   * Defines a function that finds the action of Next that allows a given step. With `isReason`, it
-   * instead reports how far each action gets.
+   * Defines a function that finds the action of Next that allows a given step. With `explains`, the
+   * function instead reports which conjuncts of each action hold.
    */
-  judge(name: string, next: Part | undefined, isReason: boolean): readonly Leaf[] {
+  defineStepCheck(name: string, next: Part | undefined, explains: boolean): readonly Leaf[] {
     const { c } = this;
     const stepCheck = new StepCheckCompiler(c);
-    c.code.defineFunction(name, [isReason ? 'report' : 'only'], () => {
+    c.code.defineFunction(name, [explains ? 'report' : 'only'], () => {
       if (next === undefined) return;
       const scope = this.#enterInstances(next, rootScope);
-      if (isReason) stepCheck.writeExplanation(next.term, scope);
+      if (explains) stepCheck.writeExplanation(next.term, scope);
       else stepCheck.writeMatch(next.term, scope);
     });
     return stepCheck.leaves;
@@ -201,15 +201,15 @@ export class ProgramWriter {
       // of a `let` would check that it is initialized.
       `var ${list('s')}, ${list('n')}, onFound;`,
       `function found() { ${assign((i) => `if (n${i} === undefined) throwUnassigned(${i}); next[${i}] = n${i};`)} onFound(); }`,
-      `function set(now) { touched = -1; ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
-      `function saveState(isNext) { touched = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
+      `function set(now) { maybeChanged = -1; ${assign((i) => `s${i} = now[${i}]; n${i} = undefined;`)} }`,
+      `function saveState(isNext) { maybeChanged = -1; const all = [${list('s')}, ${list('n')}]; if (isNext) { ${assign((i) => `s${i} = n${i};`)} } ${assign((i) => `n${i} = undefined;`)} return all; }`,
       `function restoreState(all) { [${list('s')}, ${list('n')}] = all; }`,
-      // For a given step, `touched` has the bits of the variables that may have changed, and
-      // `moved` of those that certainly have.
-      'var touched = -1, moved = 0; const changedKeys = new Moved();',
-      `function touch(bit, old, value) { touched |= bit; if (hashesDiffer(old, value)) { moved |= bit; changedKeys.add(bit, old, value); } }`,
-      `function setStep(now, next) { tried = 0; touched = 0; moved = 0; changedKeys.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
-      'var tried = 0; function lastTried() { return tried; }',
+      // For a given step, `maybeChanged` has the bits of the variables that may have changed, and
+      // `surelyChanged` the bits of those that certainly have.
+      'var maybeChanged = -1, surelyChanged = 0; const changedKeys = new ChangedKeys();',
+      `function touch(bit, old, value) { maybeChanged |= bit; if (hashesDiffer(old, value)) { surelyChanged |= bit; changedKeys.add(bit, old, value); } }`,
+      `function setStep(now, next) { triedLeaf = 0; maybeChanged = 0; surelyChanged = 0; changedKeys.clear(); let s, n; ${assign((i) => `s${i} = s = now[${i}]; n${i} = n = next[${i}]; if (s !== n) touch(${variableBit(i)}, s, n);`)} }`,
+      'var triedLeaf = 0; function lastTried() { return triedLeaf; }',
       'function listen(to) { onFound = to; }',
       `function assign(all) { ${assign((i) => `n${i} = all[${i}];`)} } function assigned() { return [${list('n')}]; }`,
       'var listener; function setListener(to) { listener = to; }',
@@ -276,7 +276,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
     if (keepsOwnBody(operator, c.declared)) return operator.body;
     return { kind: 'call', operator, args: [], span: operator.span };
   });
-  c.code.outside('var lasso;');
+  c.code.addTopLevel('var lasso;');
   c.code.defineFunction('holds', ['behaviour'], () => {
     c.code.add('lasso = behaviour;');
     c.code.add(`return ${c.truth(builtin('$ConjList', args, noSpan), rootScope)};`);
@@ -320,7 +320,7 @@ export function writeTerm(
     params.map((id, i) => [id, { kind: 'value', js: js[i]!, isNext: false, isRigid: true }]),
   );
   if (mode === 'value') writer.defineExpression('run', () => c.value(term, scope), js);
-  else writer.search('run', [{ term, instances: [] }], mode === 'init');
+  else writer.defineSearch('run', [{ term, instances: [] }], mode === 'init');
   return writer.finish(['run']);
 }
 
@@ -330,17 +330,19 @@ export function writeTerm(
  */
 const statePredicateKinds: ReadonlySet<string> = new Set([
   'invariants',
-  'beginnings',
+  'initialProperties',
   'constraints',
 ]);
 
 export interface WriteOptions {
-  readonly isOracle: boolean;
+  /** Also compiles the step checker, which finds the action that allows a given step. */
+  readonly withStepCheck: boolean;
+  /** Whether the spec may use files, environment variables and TLCGet. */
   readonly hasHost: boolean;
   /** The definitions that a variant of the spec replaces. */
   readonly replacements: DefinitionReplacements | undefined;
-  /** Compiles the slower variant that tracks its source position, to locate errors. */
-  readonly isNoting: boolean;
+  /** Compiles a slower program that tracks its source position, to locate errors. */
+  readonly tracksPosition: boolean;
   /** The actions that `Program.act` runs. */
   readonly actions: readonly Action[] | undefined;
   /** Omits the search of Next as a whole, because an earlier program of the same model has it. */
@@ -358,7 +360,7 @@ const conjunctsOf = (term: Term): readonly Term[] =>
 const operandCount = (term: Term): number => ('args' in term ? term.args.length : 0);
 
 function readsOf({ analysis }: Compiler, { term, instances }: Property): number {
-  const substituted = instances.flatMap((each) => [...each.given.values()]);
+  const substituted = instances.flatMap((each) => [...each.substitutions.values()]);
   return [term, ...substituted].reduce(
     (bits, each) => bits | analysis.dependencies(each).variables,
     0,
@@ -368,33 +370,35 @@ function readsOf({ analysis }: Compiler, { term, instances }: Property): number 
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { isOracle, replacements, isNoting, requirements, assumed, ...options }: WriteOptions,
+  { withStepCheck, replacements, tracksPosition, requirements, assumed, ...options }: WriteOptions,
 ): CompiledSpec {
   const { reader, variables, c, writer } = writerFor(syntax, cfg, replacements);
   const behaviour = readBehaviour(reader, cfg, c.declared, options.hasHost);
-  // An oracle cannot fall back to TLC, so it treats such a value as TLA+ defines it.
+  // TLC has special rules for a typed model value. A program that runs single actions rejects one;
+  // a step checker cannot fall back to TLC, so it treats the value as TLA+ defines it.
   const typed = typedModelValue(cfg);
   if (typed !== undefined && options.actions?.length)
     throw new UnsupportedError(`${typed}, which the cfg names`);
   c.hasHost = options.hasHost;
   c.isInTlcOrder =
     options.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
-  if (isNoting) c.trackedSpans = [];
+  if (tracksPosition) c.trackedSpans = [];
   if (options.hasHost && variables.length === 0) c.code.defineFunction('init', [], () => undefined);
-  else writer.search('init', behaviour.initial, true, options.actions ? 'completions' : 'all');
+  else
+    writer.defineSearch('init', behaviour.initial, true, options.actions ? 'completions' : 'all');
   if (behaviour.next !== undefined && !options.omitsNext)
-    writer.search('step', [behaviour.next], false);
+    writer.defineSearch('step', [behaviour.next], false);
   else c.code.defineFunction('step', [], () => undefined);
-  const checkedNext = isOracle ? behaviour.next : undefined;
-  const allowing = writer.judge('allowing', checkedNext, false);
-  const refusing = writer.judge('refusing', checkedNext, true);
+  const checkedNext = withStepCheck ? behaviour.next : undefined;
+  const stepCheckLeaves = writer.defineStepCheck('allowing', checkedNext, false);
+  const explanationLeaves = writer.defineStepCheck('refusing', checkedNext, true);
   const assumptions = assumed.flatMap(({ body, name }) =>
     // Each conjunct is compiled separately, so that the false one can be reported.
     body === undefined
       ? []
       : conjunctsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
   );
-  const { invariants, beginnings, constraints, stepConstraints } = behaviour;
+  const { invariants, initialProperties, constraints, stepConstraints } = behaviour;
   const steps =
     requirements?.map(({ name, expression }) => ({
       name,
@@ -403,30 +407,31 @@ export function writeProgram(
     })) ?? behaviour.steps;
   const guards = options.reportsGuards ? new Guards() : undefined;
   const terms = (options.actions ?? []).map((action, i) => actionSteps(reader, action, i));
-  const actions = writer.actions(terms, guards, options.probes);
-  writer.value('view', behaviour.view);
-  writer.value('symmetry', behaviour.symmetry);
+  const actions = writer.defineActions(terms, guards, options.probes);
+  writer.defineValue('view', behaviour.view);
+  writer.defineValue('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
-  if (options.hasHost && behaviour.temporal.length > 0) exported.push(writer.temporal(behaviour));
+  if (options.hasHost && behaviour.temporal.length > 0)
+    exported.push(writer.defineTemporal(behaviour));
   const compileProperties = (
     kind: PropertyKind,
     properties: readonly Property[],
-  ): CompiledSpec['claims'][PropertyKind] =>
+  ): CompiledSpec['properties'][PropertyKind] =>
     properties.map((property, i) => {
       exported.push(`${kind}${i}`);
-      writer.test(`${kind}${i}`, property, statePredicateKinds.has(kind));
+      writer.definePredicate(`${kind}${i}`, property, statePredicateKinds.has(kind));
       return { name: property.name, reads: readsOf(c, property), span: property.term.span };
     });
   const properties = {
     invariants: compileProperties('invariants', invariants),
-    beginnings: compileProperties('beginnings', beginnings),
+    initialProperties: compileProperties('initialProperties', initialProperties),
     steps: compileProperties('steps', steps),
     constraints: compileProperties('constraints', constraints),
     stepConstraints: compileProperties('stepConstraints', stepConstraints),
     assumptions: compileProperties('assumptions', assumptions),
     postconditions: compileProperties('postconditions', behaviour.postconditions),
   };
-  const { beyond, temporal, next, view, symmetry } = behaviour;
+  const { unsupportedFeatures, temporal, next, view, symmetry } = behaviour;
   const features = {
     hasView: view !== undefined,
     symmetryOperands: symmetry && operandCount(symmetry.term),
@@ -434,17 +439,17 @@ export function writeProgram(
   return {
     ...writer.finish(exported),
     variables,
-    claims: properties,
-    allowing,
-    refusing,
+    properties,
+    stepCheckLeaves,
+    explanationLeaves,
     behaviour: {
-      beyond,
+      unsupportedFeatures,
       temporal: temporal.map(({ name }) => name),
-      restriction: isOracle ? findExtraSafetyConjunct(syntax, cfg) : undefined,
+      restriction: withStepCheck ? findExtraSafetyConjunct(syntax, cfg) : undefined,
       next: next?.term.span,
       ...features,
     },
-    places: c.trackedSpans ?? [],
+    trackedSpans: c.trackedSpans ?? [],
     guards: guards?.spans ?? [],
     readOnly: terms.map(({ term }) => new UnchangedAnalysis(c).isReadOnly(term)),
   };

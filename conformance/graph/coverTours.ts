@@ -13,7 +13,10 @@ interface CoverOptions {
   readonly coverage: TourCoverage;
   readonly maxLength?: number | undefined;
   readonly seed?: number | undefined;
-  /** The number of consecutive edges that `path` coverage combines. Default: 2. */
+  /**
+   * For `path` coverage, the length in edges of the paths to cover (the `--in-row` flag). Default:
+   * 2.
+   */
   readonly inRow?: number | undefined;
 }
 

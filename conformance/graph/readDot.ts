@@ -56,8 +56,8 @@ export class DotReader {
 
   push(chunk: Uint8Array): void {
     this.isEmpty &&= chunk.length === 0;
-    for (const parseLines of this.lines.runs(chunk))
-      this.parseLines(parseLines, 0, parseLines.length);
+    for (const completeLines of this.lines.runs(chunk))
+      this.parseLines(completeLines, 0, completeLines.length);
   }
 
   /** Returns the graph. Call this after pushing the last chunk. */
@@ -110,7 +110,7 @@ export class DotReader {
     if (this.depth <= 0) this.fail('not-a-dump', 'a state appears outside the graph');
     const at = this.nodes.read(bytes, start);
     if (at < 0) this.failLine(bytes, start);
-    const node = this.nodes.number();
+    const node = this.nodes.nodeIndex();
     if (bytes[at] === 32 && bytes[at + 1] === 45 && bytes[at + 2] === 62 && bytes[at + 3] === 32) {
       return this.parseEdge(bytes, start, node, at + 4);
     }
@@ -120,7 +120,7 @@ export class DotReader {
   private parseEdge(bytes: Uint8Array, start: number, source: number, targetAt: number): number {
     let at = this.nodes.read(bytes, targetAt);
     if (at < 0) this.failLine(bytes, start);
-    const target = this.nodes.number();
+    const target = this.nodes.nodeIndex();
     if (!startsWith(bytes, at, labelOpen)) {
       // TLC's liveness checker draws stuttering as a dashed self-loop, which belongs to no action.
       const isStutter = source === target && startsWith(bytes, at, stutterSuffix);
@@ -359,7 +359,7 @@ class Fingerprints {
   /**
    * Returns the node index of the last fingerprint read, and assigns the next index if it is new.
    */
-  number(): number {
+  nodeIndex(): number {
     const { head, middle, tail } = this;
     const mask = this.slots.length - 1;
     let hash =
@@ -376,14 +376,14 @@ class Fingerprints {
       }
       slot = (slot + 1) & mask;
     }
-    const number = this.count++;
-    if (number === this.heads.length) this.grow();
-    this.heads[number] = head;
-    this.middles[number] = middle;
-    this.tails[number] = tail;
-    this.slots[slot] = number + 1;
+    const nodeIndex = this.count++;
+    if (nodeIndex === this.heads.length) this.grow();
+    this.heads[nodeIndex] = head;
+    this.middles[nodeIndex] = middle;
+    this.tails[nodeIndex] = tail;
+    this.slots[slot] = nodeIndex + 1;
     if (this.count * 2 > this.slots.length) this.rehash();
-    return number;
+    return nodeIndex;
   }
 
   private grow(): void {

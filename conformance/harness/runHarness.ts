@@ -1,6 +1,8 @@
 /**
- * Runs a harness on tours of its models, on the counterexamples of its spec mutants and on its own
- * seeds, and decides its verdict.
+ * Runs a harness, which is user code that drives a whole system, and decides its verdict. The
+ * harness steers the system along tours of the models (paths through their state graphs) and along
+ * the counterexamples of spec mutants, and also runs it freely from random seeds. A run has
+ * "followed" a behaviour if the system took all of its steps.
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.
  */
@@ -73,7 +75,7 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
     const description = await runJob<HarnessDescription>('loading', { kind: 'describe' });
     // Each project seed has its own range of run seeds.
     let seed = context.seed * 1_000_000;
-    for await (const planned of plannedRuns(request, description, run, tally.missing)) {
+    for await (const planned of plannedRuns(request, description, run, tally.incompleteRuns)) {
       const { behaviour, title } = planned;
       seed += 1;
       const job: HarnessJob = behaviour
@@ -95,19 +97,23 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
     return { report: tally.report(), controls };
   } catch (error) {
     if (!(error instanceof NoResponseError)) throw error;
-    tally.missing.push(error.message);
+    tally.incompleteRuns.push(error.message);
     return { report: tally.report(), controls };
   } finally {
     await pool.close();
   }
 }
 
-/** Seeds come first, so that adding a model or a mutant does not change them. */
+/**
+ * Lists the runs to make, and appends to `incompleteRuns` the reason for each run that cannot be planned.
+ * The freely seeded runs come first, so that adding a model or a mutant does not change their
+ * seeds.
+ */
 async function* plannedRuns(
   { tier, models, mutants }: HarnessRequest,
   description: HarnessDescription,
   run: SeededRun,
-  missing: string[],
+  incompleteRuns: string[],
 ): AsyncGenerator<PlannedRun> {
   const { tours, seeds } = description[tier];
   for (let index = 1; index <= seeds; index += 1) yield { kind: 'seeds', title: `run ${index}` };
@@ -115,14 +121,15 @@ async function* plannedRuns(
   const counterexampleOf = counterexamplesOf(mutants, run);
   for (const mutant of mutants) {
     const behaviour = await counterexampleOf(mutant);
-    if (behaviour === undefined) missing.push(`mutant ${mutant.row.id} has no counterexample`);
+    if (behaviour === undefined)
+      incompleteRuns.push(`mutant ${mutant.row.id} has no counterexample`);
     else yield { kind: 'counterexamples', title: `counterexample of ${mutant.row.id}`, behaviour };
   }
   for (const model of tours > 0 ? models : []) {
     const { facts, graph: readGraph } = await explore({ ...run, model });
     const graph = await readGraph();
     if (facts?.verdict !== 'ok' || graph === undefined) {
-      missing.push(`${model.name} has no tours, because the model does not pass`);
+      incompleteRuns.push(`${model.name} has no tours, because the model does not pass`);
       continue;
     }
     for (const [index, path] of chooseTours(graph, tours, run.context.seed).entries()) {
@@ -134,8 +141,11 @@ async function* plannedRuns(
 
 class Tally {
   readonly problems: string[] = [];
-  /** Runs that could not be started or did not finish. They make the verdict inconclusive. */
-  readonly missing: string[] = [];
+  /**
+   * Describes each run that could not be started or did not finish. Any entry makes the verdict
+   * inconclusive.
+   */
+  readonly incompleteRuns: string[] = [];
   readonly #request: HarnessRequest;
   readonly #startedMs = performance.now();
   readonly #runs = {
@@ -193,20 +203,20 @@ class Tally {
   }
 
   report(): HarnessReport {
-    const { problems, missing } = this;
+    const { problems, incompleteRuns } = this;
     const { harness, tier } = this.#request;
     const { tours, counterexamples, seeds } = this.#runs;
     return {
       name: harness.name,
       room: harness.room,
       tier,
-      verdict: problems.length > 0 ? 'violation' : missing.length > 0 ? 'unknown' : 'ok',
+      verdict: problems.length > 0 ? 'violation' : incompleteRuns.length > 0 ? 'unknown' : 'ok',
       tours,
       counterexamples,
       seeds: seeds.run,
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
-      problems: [...problems, ...missing],
+      problems: [...problems, ...incompleteRuns],
       seconds: (performance.now() - this.#startedMs) / 1_000,
     };
   }

@@ -22,7 +22,13 @@ export type HarnessJob =
   | { readonly kind: 'run'; readonly seed: number }
   | { readonly kind: 'control'; readonly name: string };
 
-/** The settings of a harness, without its functions, so that they can be sent between threads. */
+/**
+ * The settings of a harness, without its functions, so that they can be sent between threads.
+ * `follows` is true if the harness has a `follow` function, which steers the system along a model's
+ * behaviour. `controls` names its negative controls (runs that must fail), `required` the counters
+ * that some run must increment, and `followedMin` is the fraction of tours that the system must
+ * follow to the end.
+ */
 export interface HarnessDescription extends Pick<Harness, 'fast' | 'long'> {
   readonly follows: boolean;
   readonly controls: readonly string[];

@@ -114,7 +114,14 @@ async function checkBoundedStaleness(
     return { ...eventualReadViolation, operations: columns.count, steps: 0 };
   const { checkStaleness } = await import('./weaker/staleness.ts');
   const history = operationsOf(columns);
-  const { verdict, reads, staleReads, worst, broken, reason } = checkStaleness(history, {
+  const {
+    verdict,
+    reads,
+    staleReads,
+    worst,
+    broken: guaranteeViolations,
+    reason,
+  } = checkStaleness(history, {
     staleness: bound,
     init,
   });
@@ -122,7 +129,7 @@ async function checkBoundedStaleness(
   const worstText = worst === undefined ? '' : `, at most by ${worst.staleness}`;
   const notes = [
     `${reads} eventual reads, ${staleReads} of them stale${worstText}`,
-    ...broken.map((each) => each.reason),
+    ...guaranteeViolations.map((each) => each.reason),
   ];
   const hasViolatingRead = verdict === 'violation' && worst !== undefined;
   return {
@@ -138,8 +145,8 @@ interface StoreCheckOptions extends CheckOptions {
 }
 
 /**
- * A history with up to this many operations first tries a fast path. If that fails, the second pass
- * is cheap.
+ * A history with up to this many operations is first checked in the order of its returns. If that
+ * order is illegal, the full check repeats the work, which is cheap at this size.
  */
 const fastPathOperationsMax = 5000;
 

@@ -1,7 +1,8 @@
 /**
  * The columnar form of a history, which the readers produce and the checkers consume. Row i of
- * every column describes operation i. Values, keys and processes are interned, so an operation
- * takes a few dozen bytes and no object, even in a history of millions.
+ * every column describes operation i. As in Jepsen, the status `info` means that the outcome is
+ * unknown. Values, keys and processes are interned, so an operation takes a few dozen bytes and no
+ * object, even in a history of millions.
  */
 import { HistoryError } from './operation.ts';
 import type { Operation, ProcessName, Status } from './operation.ts';
@@ -48,7 +49,10 @@ export interface Columns {
   readonly origin?: bigint;
   /** Defaults implied by the file format, used if no model is specified. */
   readonly suggested?: FormatDefaults;
-  /** Maps "op field" to the first line on which that operation omits that field. */
+  /**
+   * The fields that the file omits. Maps an operation name and a field, as in "get key", to the
+   * first line with that omission.
+   */
   readonly absent?: ReadonlyMap<string, number>;
   /** Fields of the file that the reader ignored. */
   readonly unread?: readonly string[];

@@ -45,7 +45,10 @@ export interface CheckOptions {
   readonly explainMs?: number;
 }
 
-/** Progress on a key that was not decided: `placed` out of `of` operations were ordered. */
+/**
+ * Progress on a key whose search did not finish. The search had ordered `placed` operations, and
+ * `of` is the key's total number of operations.
+ */
 export interface Undecided {
   readonly key: unknown;
   readonly placed: number;
@@ -153,16 +156,16 @@ export function* buildResult(
     return { verdict: 'ok', ...counts, ...orderFields };
   }
   if (outcome.verdict === 'unknown') return { ...undecidedResult(columns, outcome), ...counts };
-  const failed = outcome.unresolved[0] as Decision;
+  const violatingDecision = outcome.unresolved[0] as Decision;
   options.onViolation?.({
     verdict: 'violation',
     ...counts,
-    ...briefViolation(columns, failed),
+    ...briefViolation(columns, violatingDecision),
   });
   return {
     verdict: 'violation',
     ...counts,
-    ...(yield* explain(columns, failed, model, options.explainMs ?? 2000)),
+    ...(yield* explain(columns, violatingDecision, model, options.explainMs ?? 2000)),
   };
 }
 

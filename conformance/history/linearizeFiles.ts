@@ -52,7 +52,10 @@ export interface LinearizeOptions {
   /** Includes a valid order of the operations in an `ok` result. Default: false. */
   readonly order?: boolean;
   readonly signal?: AbortSignal;
-  /** Receives provisional results, for use if a custom model never returns. */
+  /**
+   * A callback that receives each provisional result. A caller with a watchdog reports the latest
+   * one if a custom model never returns.
+   */
   readonly known?: (result: FileResult) => void;
   /** Draws a timeline of each file. */
   readonly timeline?: Omit<TimelineOptions, 'title' | 'model'>;
@@ -180,12 +183,17 @@ async function checkFile(
 ): Promise<FileResult> {
   const { name = file } = options;
   if (model.name === 'register') checkKeysConsistent(columns, name);
-  const isTimeless = columns.suggested?.timeless === true;
-  const consistency = toIsolationLevel(requested, model, isTimeless);
+  const lacksTimestamps = columns.suggested?.timeless === true;
+  const consistency = toIsolationLevel(requested, model, lacksTimestamps);
   checkRequiredData(columns.suggested ?? {}, consistency, name);
-  const { limitMs, maxMemoryBytes, signal, known } = options;
+  const { limitMs, maxMemoryBytes, signal, known: onProvisionalResult } = options;
   const reportProvisional = (result: HistoryResult): void =>
-    known?.({ ...result, file, model: model.name, seconds: (nowMs() - startMs) / 1000 });
+    onProvisionalResult?.({
+      ...result,
+      file,
+      model: model.name,
+      seconds: (nowMs() - startMs) / 1000,
+    });
   const unfinished: HistoryResult = { ...inconclusive(columns, slowModelReason), spent: 'time' };
   reportProvisional(unfinished);
   let violation: HistoryResult | undefined;
@@ -204,7 +212,8 @@ async function checkFile(
     checkedColumns = currentColumns;
     return checkHistory(currentColumns, model, consistency, settings);
   }).catch((cause: unknown) => {
-    // Explaining a violation tries further steps, and a failure in those does not undo it.
+    // Explaining a violation makes further calls to the model. If one of those throws, the
+    // violation that was already found still stands.
     if (violation !== undefined && options.modelFactory && cause instanceof HistoryError) {
       return { ...violation, notes: [`no further explanation: ${cause.message}`] };
     }
@@ -228,25 +237,37 @@ async function checkFile(
     seconds,
   };
   if (options.timeline === undefined) return fileResult;
-  // Restarts the caller's watchdog. A provisional `ok` would hide later histories in the file.
+  // Reporting a result restarts the caller's watchdog before the timeline is drawn. An `ok` is not
+  // reported yet: if the watchdog then fired, the file would pass although its later histories were
+  // never checked.
   reportProvisional(result.verdict === 'violation' ? result : unfinished);
   const timeline = await drawTimeline(checkedColumns, fileResult, { model, consistency }, options);
   return { ...fileResult, timeline };
 }
 
-/** After a violation, the watchdog of a custom model allows two seconds at most. */
+/**
+ * The time limit for drawing a timeline after a violation. It must stay below the two seconds that
+ * the caller's watchdog then allows a custom model.
+ */
 const watchdogDrawLimitMs = 1000;
 
 async function drawTimeline(
   columns: Columns,
   result: FileResult,
   { model, consistency }: { readonly model: Model; readonly consistency: Consistency },
-  { timeline, name = result.file, limitMs = Infinity, known, signal }: LinearizeOptions,
+  {
+    timeline,
+    name = result.file,
+    limitMs = Infinity,
+    known: onProvisionalResult,
+    signal,
+  }: LinearizeOptions,
 ): Promise<string> {
   const { orderLimitMs, timelineData } = await import('./timeline/timelineData.ts');
   const { timelinePage } = await import('./timeline/timelineHtml.tsx');
   const { describerFor } = await import('./why/explain.ts');
-  const hasWatchdog = known !== undefined && limitMs !== Infinity && result.verdict === 'violation';
+  const hasWatchdog =
+    onProvisionalResult !== undefined && limitMs !== Infinity && result.verdict === 'violation';
   const work = timelineData(columns, result, {
     bands: shiftBands(columns, timeline?.bands ?? []),
     describe: timeline?.describe ?? (model.describe && describerFor(model)),
@@ -272,8 +293,11 @@ function checkRequiredData(defaults: FormatDefaults, requested: Consistency, nam
  * Throws if only some lines have a key. A single register needs none, but with several registers
  * every line must name one.
  */
-function checkKeysConsistent({ absent, count, key, names, table }: Columns, name: string): void {
-  const missing = names.flatMap((op) => absent?.get(`${op} key`) ?? []);
+function checkKeysConsistent(
+  { absent: missingFields, count, key, names, table }: Columns,
+  name: string,
+): void {
+  const missing = names.flatMap((op) => missingFields?.get(`${op} key`) ?? []);
   if (missing.length === 0) return;
   const isKeyed = key.subarray(0, count).some((id) => table.value(id) !== null);
   if (!isKeyed) return;
@@ -341,15 +365,17 @@ function originNote({ origin }: Columns): string[] {
   return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
 }
 
-function ignoredFieldsNote({ unread = [] }: Columns): string[] {
-  if (unread.length === 0) return [];
-  const names = unread.slice(0, 12).map(showValue).join(', ');
-  return [`fields that were not read: ${names}${unread.length > 12 ? ', …' : ''}`];
+function ignoredFieldsNote({ unread: ignoredFields = [] }: Columns): string[] {
+  if (ignoredFields.length === 0) return [];
+  const names = ignoredFields.slice(0, 12).map(showValue).join(', ');
+  return [`fields that were not read: ${names}${ignoredFields.length > 12 ? ', …' : ''}`];
 }
 
-function truncationNote({ torn }: Columns): string[] {
-  if (torn === undefined) return [];
-  return [`line ${torn} is truncated and was skipped; pending operations have an unknown outcome`];
+function truncationNote({ torn: truncatedLine }: Columns): string[] {
+  if (truncatedLine === undefined) return [];
+  return [
+    `line ${truncatedLine} is truncated and was skipped; pending operations have an unknown outcome`,
+  ];
 }
 
 async function loadInferredModel(columns: Columns, name: string, init: unknown): Promise<Model> {
@@ -372,10 +398,10 @@ async function applyInitialState(model: Model, init: unknown, columns: Columns):
 function toIsolationLevel(
   requested: Consistency,
   { name }: Model,
-  isTimeless: boolean,
+  lacksTimestamps: boolean,
 ): Consistency {
   if (name !== 'transactions' || requested.kind === 'transactions') return requested;
-  if (requested.kind === 'linearizable' && !isTimeless) {
+  if (requested.kind === 'linearizable' && !lacksTimestamps) {
     return { kind: 'transactions', level: 'strict-serializable' };
   }
   if (requested.kind === 'linearizable' || requested.kind === 'sequential') {

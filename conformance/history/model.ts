@@ -22,8 +22,8 @@ export interface Model<S = unknown> {
   readonly init: S;
   /**
    * Returns the next state, or undefined if the operation's result is impossible in `state`. Must
-   * not read the result of an `info` operation. Must be deterministic and leave `state` unchanged,
-   * because results are cached.
+   * not read the result of an `info` operation, whose outcome is unknown. Must be deterministic and
+   * leave `state` unchanged, because results are cached.
    */
   step(state: S, operation: Operation): S | undefined;
   /** Operations in different partitions are checked independently. Default: one partition. */
@@ -88,8 +88,8 @@ export interface MachineOptions {
   /** The state before the first operation. Default: the model's initial state. */
   readonly init?: unknown;
   /**
-   * Lets every append take effect wherever it is tried, even if later reads rule that out.
-   * Explanations use this to show how far an order can get.
+   * Disables the optimization that restricts an append to the one state in which later reads show
+   * that it ran. Explanations set this to show how far an order can get.
    */
   readonly plain?: boolean;
 }
@@ -159,8 +159,9 @@ export interface KnownEffects {
   /** For each effect, 1 if it is legal in every state but one, as a failed cas is. */
   readonly observes: Uint8Array;
   /**
-   * Effect e can produce the states `made[offset[e]]` up to, but excluding, `made[offset[e + 1]]`.
-   * An append's transitions to the `unread` state are not listed.
+   * `made` lists the states that each effect can produce: those of effect e are `made[offset[e]]`
+   * up to, but excluding, `made[offset[e + 1]]`. An append's transitions to the `unread` state are
+   * not listed.
    */
   readonly offset: Int32Array;
   readonly made: Int32Array;

@@ -31,6 +31,7 @@ interface CheckFilesOptions {
   readonly workers?: number;
   readonly cwd: string;
   readonly signal: AbortSignal;
+  /** Returns the shell command that repeats the check of these files. */
   readonly repeat: (files: readonly string[]) => string;
 }
 

@@ -10,11 +10,8 @@ import { HistoryError } from '../history/operation.ts';
 import { WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
-/**
- * A worker's result. An invalid history yields the error message `bad`, and is not a worker
- * failure.
- */
-export type FileJobResult = { readonly results: FileResult[] } | { readonly bad: string };
+/** A worker's result. An invalid history yields an error message, and is not a worker failure. */
+export type FileJobResult = { readonly results: FileResult[] } | { readonly historyError: string };
 
 interface ThreadOptions {
   readonly count: number;
@@ -74,7 +71,7 @@ async function runFileJob(pool: FilePool, job: FileJob): Promise<FileResult[]> {
   };
   try {
     const result = await pool.run(job, { onMessage, stop: timeout.signal });
-    if ('bad' in result) throw new HistoryError(result.bad);
+    if ('historyError' in result) throw new HistoryError(result.historyError);
     return result.results;
   } catch (error) {
     if (timeout.signal.aborted && partialResult !== undefined) return [partialResult];

@@ -31,7 +31,7 @@ export interface LinearizeRequest extends SpecFlags {
   /** The file for the timeline of the first failing history, or else of the first history. */
   readonly html?: string;
   /** Whether to render timelines, because a reporter shows them. */
-  readonly drawn?: boolean;
+  readonly rendersTimelines?: boolean;
   /** The path of a file of faults to highlight in timelines. */
   readonly faults?: string;
   /** The number of threads for several files. Default: one per core. */
@@ -62,7 +62,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     });
   const limitOption = limit === undefined ? {} : { limitMs: await parseLimit(limit) };
   const consistencyModel = withUsageErrors(() => consistencyNamed(consistency));
-  const needsTimeline = request.html !== undefined || request.drawn === true;
+  const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
   const results = await withUsageErrorsAsync(() =>
     checkFiles({

@@ -11,7 +11,7 @@ export const run = createJobHandler<FileJob, FileJobResult, FileResult>(
     try {
       return { results: await checkJob(job, signal, report) };
     } catch (error) {
-      if (error instanceof HistoryError) return { bad: error.message };
+      if (error instanceof HistoryError) return { historyError: error.message };
       throw error;
     }
   },

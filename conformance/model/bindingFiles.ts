@@ -121,16 +121,16 @@ export function isUnchanged(
 }
 
 /**
- * Returns the source files of a binding. The closure is marked opaque if they do not determine its
- * results.
+ * Returns the source files that a binding imports, transitively. If its results may depend on more
+ * than those files, the closure's `opaque` field gives the reason, and the results are not cached.
  */
 export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
   return isRunning(binding) ? markOpaqueIfExternal(codeClosure(path)) : codeClosure(path);
 }
 
 /**
- * Marks the closure of a running binding as opaque if it imports a third-party package, through
- * which it may reach a server whose code is not in the closure.
+ * Marks the closure of a running binding (one that drives a live system) as opaque if it imports a
+ * third-party package, through which it may reach a server whose code is not in the closure.
  */
 function markOpaqueIfExternal(closure: CodeClosure): CodeClosure {
   const externalPackage = closure.packages.find(

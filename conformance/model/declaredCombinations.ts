@@ -1,4 +1,7 @@
-/** The `combinations` entries of models.json, with their files resolved. */
+/**
+ * The `combinations` entries of models.json, with their files resolved. Each entry generates models
+ * by varying the constants of one cfg.
+ */
 import { join, relative } from 'node:path';
 import { moduleFile } from '../sources/specClosure.ts';
 import { requireFile } from './specFiles.ts';
@@ -7,6 +10,7 @@ import type { CombinationsRow } from './manifests.ts';
 export interface DeclaredCombinations {
   /** Unique among models, proofs and combinations. */
   readonly name: string;
+  /** The entry as written in models.json. */
   readonly row: CombinationsRow;
   /** The spec directory, relative to the root. */
   readonly room: string;

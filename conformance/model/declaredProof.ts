@@ -1,4 +1,7 @@
-/** The proofs declared in models.json, each with the mutants that it must kill. */
+/**
+ * The proofs declared in models.json, each with the mutants that it must kill. A mutant's `control`
+ * names the check that must pass without the mutation.
+ */
 import { join, relative, resolve } from 'node:path';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -8,6 +11,7 @@ import type { MutantRow, ProofRow } from './manifests.ts';
 export interface DeclaredProof {
   /** Unique among proofs and models. */
   readonly name: string;
+  /** The entry as written in models.json. */
   readonly row: ProofRow;
   /** The spec directory, relative to the root. */
   readonly room: string;

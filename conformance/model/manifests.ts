@@ -26,9 +26,15 @@ const modelRowFields = z.strictObject({
     z.enum(['check', 'simulate', 'liveness', 'guided']),
   ),
   replay: z.boolean().default(false),
-  /** Whether to check the histories of tours over the state graph for linearizability. */
+  /**
+   * Whether to run the code along tours (paths that cover the state graph) and check the resulting
+   * histories for linearizability.
+   */
   tours: z.boolean().default(false),
-  /** For a running binding: the steps of its walks and of its overlapping calls, instead of a time budget. */
+  /**
+   * For a binding that drives a live system: how many steps its random walks and its concurrent
+   * calls take. Replaces the time budget.
+   */
   steps: z.number().int().positive().optional(),
   tier: z.enum(['fast', 'long']).default('fast'),
   expect: expectation.default({ verdict: 'ok' }),
@@ -42,7 +48,10 @@ const modelRowFields = z.strictObject({
       seed: z.number().int(),
     })
     .optional(),
-  /** The budget of guided mode. */
+  /**
+   * The budget of guided mode, which replays random walks through the spec without building a state
+   * graph.
+   */
   guided: z
     .strictObject({
       steps: z.number().int().positive().optional(),
@@ -72,9 +81,14 @@ const proofRow = z.strictObject({
   invariant: z.string().min(1),
   /** The default is the cfg's invariants. */
   properties: z.array(z.string()).optional(),
-  /** Required, so that an edit of the spec cannot narrow the proof unnoticed. */
+  /**
+   * The constants that the proof treats as arbitrary. The list is required, so that an edit of the
+   * spec cannot narrow the proof unnoticed.
+   */
   any: z.array(z.string()),
+  /** For each proof goal, the lemmas to try first as hypotheses. */
   uses: z.record(z.string(), z.array(z.string())).optional(),
+  /** The SMT solver's resource limit. */
   rlimit: z.int32().positive().optional(),
   tier: z.enum(['fast', 'long']).default('fast'),
   about: z.string().default(''),
@@ -148,6 +162,7 @@ const mutantsSchema = z.array(
     replace: z.string(),
     killedBy: z.string().min(1),
     property: z.string().min(1),
+    /** The model or proof that must pass without the mutation. */
     control: z.string().min(1),
     /** Only for the mutants of a proof. */
     tier: z.enum(['fast', 'long']).optional(),

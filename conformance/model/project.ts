@@ -36,8 +36,9 @@ interface BindingFile {
 export interface Model {
   /** The name of its cfg file without the extension, which is unique in the project. */
   readonly name: string;
+  /** Its entry in models.json. */
   readonly row: ModelRow;
-  /** The spec directory, relative to the root. */
+  /** The spec directory, relative to the root. The config lists these directories under `rooms`. */
   readonly room: string;
   readonly module: string;
   readonly cfg: string;
@@ -52,6 +53,7 @@ export interface Model {
 }
 
 export interface Mutant {
+  /** Its entry in mutants.json. */
   readonly row: MutantRow;
   readonly kind: 'spec' | 'code';
   /** The model that must kill the mutant. */
@@ -116,13 +118,13 @@ export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): P
     proofRows.map(({ row }) => row),
     combinations,
   );
-  const seeded = mutantManifests.flatMap(({ path }) =>
+  const mutantEntries = mutantManifests.flatMap(({ path }) =>
     readMutants(path).map((row) => ({ path, row })),
   );
   const proofs = proofRows.map(({ row, folder }) =>
-    readProof(row, { root, folder, libraries, mutants: seeded.map((each) => each.row) }),
+    readProof(row, { root, folder, libraries, mutants: mutantEntries.map((each) => each.row) }),
   );
-  const mutants = seeded
+  const mutants = mutantEntries
     .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
     .map(({ path, row }) => resolveMutant(root, path, row, models));
   const { timeoutMs, memoryMb, seed, parallel } = config;
@@ -234,14 +236,15 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
   const module = rootModule(folder, row);
   const closure = specClosure(module, libraries);
   const hash = modelHash(root, closure, cfg);
-  const room = relative(root, folder);
-  const model = { name, row, room, module, cfg, closure, hash };
+  const specDirectory = relative(root, folder);
+  const model = { name, row, room: specDirectory, module, cfg, closure, hash };
   if (!isReplayed(row)) return model;
   const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
   // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
   // directory.
-  const used = candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
-  const included = candidates.filter(({ spec }) => includesModule(used, spec));
+  const closureWithoutComments =
+    candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
+  const included = candidates.filter(({ spec }) => includesModule(closureWithoutComments, spec));
   // If one spec extends another, the binding of the extending spec takes precedence.
   const fitting = included.filter(
     ({ spec }) =>
@@ -283,9 +286,11 @@ export function modelHash(root: string, { files }: SpecClosure, cfg: string): st
  * exist, the part of the model's name before the first dash is tried.
  */
 function rootModule(folder: string, { module, model }: ModelRow): string {
-  const own = moduleFile(folder, module ?? model);
-  const shared = moduleFile(folder, model.split('-')[0] ?? model);
-  return module === undefined && !existsSync(own) && existsSync(shared) ? shared : own;
+  const exactNameFile = moduleFile(folder, module ?? model);
+  const prefixNameFile = moduleFile(folder, model.split('-')[0] ?? model);
+  return module === undefined && !existsSync(exactNameFile) && existsSync(prefixNameFile)
+    ? prefixNameFile
+    : exactNameFile;
 }
 
 function checkUniqueNames(

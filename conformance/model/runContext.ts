@@ -24,9 +24,9 @@ export interface RunContext {
   readonly environmentHash: string;
   /** Whether to write small graphs to specs/**\/recorded. */
   readonly record: boolean;
-  /** If false, only TLC checks models and spec mutants. */
+  /** Whether the built-in engine checks models and spec mutants too. If false, only TLC does. */
   readonly secondOpinion?: boolean | undefined;
-  /** Replaces the default budget of the engine's second opinion. */
+  /** Replaces the default time limit for the built-in engine's cross-check of TLC's verdict. */
   readonly engineTimeoutMs?: number | undefined;
   /** Whether a reporter displays graphs, so that small ones must be retained in full. */
   readonly pictures?: boolean;

@@ -31,7 +31,10 @@ export interface SpecFiles {
   readonly root: string;
   /** The action names that the binding uses, if the files belong to a binding. */
   readonly bound?: readonly string[];
-  /** For each action, the arguments that an adapter receives after the constant ones. */
+  /**
+   * For each action, the names of the values that it picks with `\E`. An adapter receives them
+   * after the arguments that range over constant sets.
+   */
   readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 

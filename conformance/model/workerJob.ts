@@ -16,7 +16,7 @@ export interface JobRequest<Job> {
   readonly port: MessagePort;
 }
 
-export type Reply<Result> = { readonly answer: Result } | { readonly error: SerializedError };
+export type Reply<Result> = { readonly result: Result } | { readonly error: SerializedError };
 
 export interface SerializedError extends TaskError {
   /** The code of a `UsageError` or an `EnvironmentError`. */
@@ -30,7 +30,7 @@ export interface JobTools<Message> {
 }
 
 /**
- * Creates the function that a worker's module exports as `run`. `what` names the work in errors.
+ * Creates the function that a worker's module exports as `run`. `jobName` names the work in errors.
  */
 export function createJobHandler<Job, Result, Message = never>(
   jobName: string,
@@ -43,7 +43,7 @@ export function createJobHandler<Job, Result, Message = never>(
     port.on('message', cancel);
     const report = (message: Message): void => port.postMessage(message);
     try {
-      return { answer: await work(job, { signal: cancellation.signal, report }) };
+      return { result: await work(job, { signal: cancellation.signal, report }) };
     } catch (error) {
       const hasCode = error instanceof UsageError || error instanceof EnvironmentError;
       return { error: { ...taskError(jobName, error), ...(hasCode && { code: error.code }) } };

@@ -13,7 +13,9 @@ import { preferBundle } from '../sources/bundle.ts';
 import { deserializeError, type Reply, type JobRequest } from './workerJob.ts';
 
 export interface WorkerPoolOptions {
-  /** The path of the worker's built module, which must export a `run` created by `answering`. */
+  /**
+   * The path of the worker's built module, which must export a `run` created by `createJobHandler`.
+   */
   readonly path: string;
   readonly threads: number;
   /** The value passed to each worker as `workerData`. */
@@ -82,7 +84,7 @@ export class WorkerPool<Job, Result, Message = never> {
       for (let queued = receiveMessageOnPort(port1); queued; queued = receiveMessageOnPort(port1)) {
         deliver(queued.message);
       }
-      if ('answer' in reply) return reply.answer;
+      if ('result' in reply) return reply.result;
       throw deserializeError(reply.error);
     } finally {
       cancel?.removeEventListener('abort', requestStop);

@@ -1,5 +1,8 @@
 // Finds the conjunct of a spec action that a step of the code violates. This never changes a
-// verdict, and never blames the code for a variable that its view hides.
+// verdict, and never blames the code for a variable that the binding's view of the state leaves
+// out.
+//  Three kinds of failure concern a step: the code took a step that the spec forbids (`forbidden`),
+//  declined one that the spec allows (`missing`), or threw (`threw`).
 
 import { exactly, isSame } from '../engine/filters.ts';
 import type { ModelSource } from '../engine/loadProgram.ts';
@@ -39,9 +42,10 @@ export async function findViolatedConjunct(
     const before = system.variables.map((name) => parseValue(state[name]!));
     const filters = args.map(({ name, value }) => [name, exactly(parseValue(value))] as const);
     const call = { action, args: new Map(filters) };
-    const [allowed] = system.successors(before, call);
-    // Code that throws when it should have declined has also got past the guard.
-    if (allowed === undefined)
+    const [expectedState] = system.successors(before, call);
+    // The spec disables the action. Code that threw instead of declining also failed to enforce the
+    // guard.
+    if (expectedState === undefined)
       return kind === 'missing'
         ? undefined
         : breach('guard', system.explain([before], call)?.conjuncts[0]);
@@ -54,12 +58,16 @@ export async function findViolatedConjunct(
     const observed = system.variables.map((name) =>
       after[name] === undefined ? undefined : parseValue(after[name]),
     );
-    // A value of the wrong type makes no conjunct false, so the one that assigns it is blamed.
+    // If an observed value has the wrong type, no conjunct evaluates to false. In that case, blame
+    // the conjunct that assigns the variable.
     const mismatchIndex = observed.findIndex(
-      (value, i) => value !== undefined && !isSame(allowed[i]!, value),
+      (value, i) => value !== undefined && !isSame(expectedState[i]!, value),
     );
     const effect = system.explain([before], call, observed)?.conjuncts[0];
-    return breach('effect', effect ?? system.assignments(before, call, allowed)[mismatchIndex]);
+    return breach(
+      'effect',
+      effect ?? system.assignments(before, call, expectedState)[mismatchIndex],
+    );
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof ValueError) return undefined;
     throw error;

@@ -53,7 +53,7 @@ async function findWithEngine(
 ): Promise<Steps | undefined> {
   if (engine === undefined) return undefined;
   const { trace = [] } = found ?? (await engineViolation(engine, cfg, mutated)) ?? {};
-  const [initial, ...later] = trace;
+  const [initial, ...laterStates] = trace;
   if (initial === undefined) return undefined;
   try {
     const { read, syntax } = await engine.variants.read(engine.index, mutated.cfg);
@@ -63,7 +63,7 @@ async function findWithEngine(
     const system = new EngineSystem(read, recordableTable(actions, boundActions), () => '');
     const formatState = (state: State): Record<string, string> =>
       Object.fromEntries(system.variables.map((name, i) => [name, textOf(state[i]!)]));
-    const steps = later.flatMap((next, index) => {
+    const steps = laterStates.flatMap((next, index) => {
       const step = system
         .transitions(trace[index]!)
         .find(({ state }) => state.every((value, i) => isSame(value, next[i]!)));
@@ -75,7 +75,9 @@ async function findWithEngine(
           }
         : [];
     });
-    return steps.length === later.length ? { initial: formatState(initial), steps } : undefined;
+    return steps.length === laterStates.length
+      ? { initial: formatState(initial), steps }
+      : undefined;
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof SpecError) return undefined;
     throw error;
@@ -96,8 +98,12 @@ async function findWithTlc(
     { module, libraryPaths, modules, bound },
     tools,
   );
-  const [initial, ...later] = tlc.trace ?? [];
+  const [initial, ...laterStates] = tlc.trace ?? [];
   if (initial === undefined) return undefined;
-  const steps = later.map(({ action = 'Next', args = [], state }) => ({ action, args, state }));
+  const steps = laterStates.map(({ action = 'Next', args = [], state }) => ({
+    action,
+    args,
+    state,
+  }));
   return { initial: initial.state, steps };
 }

@@ -5,18 +5,18 @@ import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
 
 export interface CodeReplayOptions extends Omit<ReplayRequest, 'settings'> {
   /**
-   * Default: shorter walks than in a normal replay, because every surviving mutant runs them in
-   * full.
+   * Default: shorter random walks than in a normal replay, because every surviving mutant runs them
+   * in full.
    */
   readonly settings?: ReplaySettings;
 }
 
 interface FirstFailureResult {
-  /** Undefined if the code conforms. */
+  /** A summary of the first failure. Undefined if the code conforms. */
   readonly failure: string | undefined;
-  readonly first: Failure | undefined;
+  readonly failureDetails: Failure | undefined;
   /** Why a replay of pure code stopped early. */
-  readonly unfinished: string | undefined;
+  readonly inconclusiveReason: string | undefined;
   /** The number of (model state, code state) pairs explored; 0 for running code. */
   readonly pairs: number;
   readonly warnings: readonly string[];
@@ -40,8 +40,8 @@ export async function firstFailure(
   const neverEnabled = run.gaps.filter(({ kind }) => kind === 'never-enabled');
   return {
     failure: first?.summary ?? run.histories?.problems[0],
-    first,
-    unfinished: isExhaustive ? run.reason : undefined,
+    failureDetails: first,
+    inconclusiveReason: isExhaustive ? run.reason : undefined,
     pairs: isExhaustive ? run.paths : 0,
     warnings: [...run.warning, ...neverEnabled.map(({ text }) => text)],
   };

@@ -69,7 +69,7 @@ export function codeEdits(ts: TypescriptParser, file: string, text: string): Edi
   return context.edits;
 }
 
-function visit(context: FileContext, node: SyntaxNode, inside: string): void {
+function visit(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const { SyntaxKind: kinds } = context.ts;
   const { kind } = node;
   const isType = kind >= kinds['FirstTypeNode']! && kind <= kinds['LastTypeNode']!;
@@ -81,7 +81,7 @@ function visit(context: FileContext, node: SyntaxNode, inside: string): void {
     kinds['ThrowStatement'],
   ];
   if (isType || skippedKinds.includes(kind) || isAssertion(context, node)) return;
-  const name = nameOf(context, node) ?? inside;
+  const name = nameOf(context, node) ?? enclosingName;
   mutate(context, node, name);
   context.ts.forEachChild(node, (each) => visit(context, each, name));
 }
@@ -108,36 +108,36 @@ function nameOf({ ts, text, source }: FileContext, node: SyntaxNode): string | u
   return text.slice(name.getStart(source), name.end);
 }
 
-function mutate(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutate(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const kinds = context.ts.SyntaxKind;
   switch (node.kind) {
     case kinds['IfStatement']:
-      return mutateIf(context, node, inside);
+      return mutateIf(context, node, enclosingName);
     case kinds['ConditionalExpression']:
     case kinds['WhileStatement']:
       return mutateCondition(
         context,
         childNode(node, 'condition') ?? childNode(node, 'expression'),
-        inside,
+        enclosingName,
       );
     case kinds['BinaryExpression']:
-      return mutateBinary(context, node, inside);
+      return mutateBinary(context, node, enclosingName);
     case kinds['NumericLiteral']:
-      return mutateNumber(context, node, inside);
+      return mutateNumber(context, node, enclosingName);
     case kinds['ReturnStatement']:
-      return mutateReturnValue(context, childNode(node, 'expression'), inside);
+      return mutateReturnValue(context, childNode(node, 'expression'), enclosingName);
     case kinds['ArrowFunction']:
-      return mutateArrowFunction(context, node, inside);
+      return mutateArrowFunction(context, node, enclosingName);
     case kinds['ObjectLiteralExpression']:
-      return mutateObjectLiteral(context, node, inside);
+      return mutateObjectLiteral(context, node, enclosingName);
     case kinds['ExpressionStatement']:
-      return addEdit(context, 'drop-statement', node, ';', inside, probeStatement);
+      return addEdit(context, 'drop-statement', node, ';', enclosingName, probeStatement);
     case kinds['ArrayLiteralExpression']:
       return (node['elements'] as readonly unknown[]).length > 0
-        ? addEdit(context, 'empty-array', node, '[]', inside)
+        ? addEdit(context, 'empty-array', node, '[]', enclosingName)
         : undefined;
     case kinds['PropertyAccessExpression']:
-      return mutateMinMax(context, node, inside);
+      return mutateMinMax(context, node, enclosingName);
   }
 }
 
@@ -152,7 +152,7 @@ function addEdit(
   operator: string,
   node: SyntaxNode,
   replacement: string,
-  inside: string,
+  enclosingName: string,
   probe = probeExpression,
 ): void {
   const [start, end] = [node.getStart(context.source), node.end];
@@ -161,7 +161,7 @@ function addEdit(
   context.edits.push({
     operator,
     file,
-    inside,
+    inside: enclosingName,
     ...change,
     probe: { start, end, replacement: probe },
   });
@@ -171,21 +171,26 @@ function addEdit(
  * Negates a condition. An equality is skipped, because its comparison mutant is already its
  * negation.
  */
-function mutateCondition(context: FileContext, test: SyntaxNode | undefined, inside: string): void {
+function mutateCondition(
+  context: FileContext,
+  test: SyntaxNode | undefined,
+  enclosingName: string,
+): void {
   const token = test && childNode(test, 'operatorToken');
   if (token && /^[=!]==?$/.test(textOf(context, token))) return;
-  if (test) addEdit(context, 'negate-condition', test, `!(${textOf(context, test)})`, inside);
+  if (test)
+    addEdit(context, 'negate-condition', test, `!(${textOf(context, test)})`, enclosingName);
 }
 
-function mutateIf(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateIf(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const test = childNode(node, 'expression');
-  mutateCondition(context, test, inside);
-  if (test) addEdit(context, 'skip-guard', test, 'false', inside);
+  mutateCondition(context, test, enclosingName);
+  if (test) addEdit(context, 'skip-guard', test, 'false', enclosingName);
   const otherwise = childNode(node, 'elseStatement');
-  if (otherwise) addEdit(context, 'drop-else', otherwise, '{}', inside, probeStatement);
+  if (otherwise) addEdit(context, 'drop-else', otherwise, '{}', enclosingName, probeStatement);
 }
 
-function mutateBinary(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateBinary(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const token = childNode(node, 'operatorToken');
   const found = token && binaryMutations[textOf(context, token)];
   if (!token || !found) return;
@@ -200,7 +205,7 @@ function mutateBinary(context: FileContext, node: SyntaxNode, inside: string): v
   context.edits.push({
     operator,
     file,
-    inside,
+    inside: enclosingName,
     start,
     end,
     replacement: to,
@@ -209,29 +214,30 @@ function mutateBinary(context: FileContext, node: SyntaxNode, inside: string): v
 }
 
 /** Mutates a number, unless it is a property name rather than a value. */
-function mutateNumber(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateNumber(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   if (node.parent && childNode(node.parent, 'name') === node) return;
   const value = Number(textOf(context, node));
-  if (Number.isSafeInteger(value)) addEdit(context, 'off-by-one', node, String(value + 1), inside);
+  if (Number.isSafeInteger(value))
+    addEdit(context, 'off-by-one', node, String(value + 1), enclosingName);
 }
 
 function mutateReturnValue(
   context: FileContext,
   value: SyntaxNode | undefined,
-  inside: string,
+  enclosingName: string,
 ): void {
   if (value && textOf(context, value) !== 'undefined')
-    addEdit(context, 'return-undefined', value, 'undefined', inside);
+    addEdit(context, 'return-undefined', value, 'undefined', enclosingName);
 }
 
-function mutateArrowFunction(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateArrowFunction(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const body = childNode(node, 'body');
   if (body && body.kind !== context.ts.SyntaxKind['Block'])
-    mutateReturnValue(context, body, inside);
+    mutateReturnValue(context, body, enclosingName);
 }
 
 /** Drops each property that follows a spread, so that the value from the spread is retained. */
-function mutateObjectLiteral(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateObjectLiteral(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const kinds = context.ts.SyntaxKind;
   const properties = node['properties'] as readonly SyntaxNode[];
   const spread = properties.findIndex(({ kind }) => kind === kinds['SpreadAssignment']);
@@ -241,14 +247,14 @@ function mutateObjectLiteral(context: FileContext, node: SyntaxNode, inside: str
     const isShorthand = property.kind === kinds['ShorthandPropertyAssignment'];
     if (!isAssignment && !isShorthand) continue;
     const probe = `...${probeExpression}`;
-    addEdit(context, 'drop-property', property, '...{}', inside, probe);
+    addEdit(context, 'drop-property', property, '...{}', enclosingName, probe);
   }
 }
 
-function mutateMinMax(context: FileContext, node: SyntaxNode, inside: string): void {
+function mutateMinMax(context: FileContext, node: SyntaxNode, enclosingName: string): void {
   const text = textOf(context, node);
   const other = text === 'Math.min' ? 'Math.max' : text === 'Math.max' ? 'Math.min' : undefined;
-  if (other) addEdit(context, 'min-max', node, other, inside);
+  if (other) addEdit(context, 'min-max', node, other, enclosingName);
 }
 
 export interface GeneratedMutants {

@@ -1,8 +1,7 @@
 /**
  * Mutation testing of one binding: generates mutants of its spec and code, and judges them in
- * parallel.
- *
- * Invariants:
+ * parallel. A "hole" is a mutant that changes behaviour but that no check kills.
+ *  Invariants:
  * - No mutant is judged unless the unchanged code conforms to the unchanged model.
  * - The score of an interrupted run excludes the mutants that it did not judge.
  */
@@ -67,7 +66,7 @@ const callMsMin = 10_000;
  * code.
  */
 const pairsFactor = 20;
-const pairsSpare = 2_000;
+const pairsMargin = 2_000;
 
 interface MutationRun {
   readonly bound: BoundModel;
@@ -104,12 +103,13 @@ async function runMutationTests(
   const started = performance.now();
   const { binding, files } = bound;
   const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = requested;
-  // Mutants that are judged concurrently share the instances that a running binding allows.
-  const { hasImmutableStates, instancesMax: subjects = requested.parallel } =
+  // A binding for a live system limits how many instances of it may run at once. Mutants that are
+  // judged concurrently share that limit; `subjects` below is each mutant's share.
+  const { hasImmutableStates, instancesMax: instancesMax = requested.parallel } =
     capabilitiesOf(binding);
-  const options = { ...requested, parallel: Math.min(requested.parallel, subjects) };
-  const { mutants: possible, texts } = await makeMutants(bound, options);
-  const chosen = randomSample(possible, max, seed);
+  const options = { ...requested, parallel: Math.min(requested.parallel, instancesMax) };
+  const { mutants: allMutants, texts } = await makeMutants(bound, options);
+  const chosen = randomSample(allMutants, max, seed);
   const folder = requested.cache ? cacheFolder('results') : join(temporary, 'cache');
   const cache = new Cache({ folder, ...(onWarning && { warn: onWarning }) });
   const model = await modelGraph(files, {
@@ -128,7 +128,7 @@ async function runMutationTests(
     reusesThread: hasImmutableStates,
     timeoutMs,
     signal,
-    subjects: Math.floor(subjects / options.parallel),
+    subjects: Math.floor(instancesMax / options.parallel),
   };
   const run = { bound, options, temporary, cache, cacheFolder: folder, model, code, texts };
   const rows = await judgeAll(chosen, run);
@@ -141,7 +141,7 @@ async function runMutationTests(
     verdict: signal.aborted ? 'interrupted' : holes > 0 ? 'violation' : verdictWithoutHoles,
     binding: binding.name,
     model: files.name,
-    possible: possible.length,
+    possible: allMutants.length,
     judged: rows.length,
     killed,
     holes,
@@ -193,7 +193,13 @@ async function replayOriginal(run: MutationRun): Promise<{ pairs: number; ms: nu
   const { bound, model, code, cacheFolder: cache } = run;
   const { jar, onWarning } = run.options;
   const started = performance.now();
-  const { failure, first, unfinished, pairs, warnings } = await firstFailure(model, {
+  const {
+    failure,
+    failureDetails: first,
+    inconclusiveReason: unfinished,
+    pairs,
+    warnings,
+  } = await firstFailure(model, {
     ...code,
     spec: { files: bound.files, cache, ...(jar !== undefined && { jar }) },
     timeoutMs: code.limitsEachCall ? Math.max(code.timeoutMs, callMsMin) : baselineTimeoutMs,
@@ -228,8 +234,8 @@ async function createCodeJudge(
     facts: { constants, parameterNames, boundedLeaves },
     root: codeRoot(files.root, closure.files),
     closure,
-    temporary: run.temporary,
-    pairsMax: pairsFactor * original.pairs + pairsSpare,
+    temporaryRoot: run.temporary,
+    pairsMax: pairsFactor * original.pairs + pairsMargin,
     timeoutMs,
     subjects,
   });

@@ -1,8 +1,8 @@
 /**
- * Judges the mutants listed in mutants.json, caches their kills and reports them.
- *
- * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
- * that no longer applies is an error.
+ * Judges the seeded mutants, which are the hand-written ones in mutants.json, caches their kills
+ * and reports them.
+ *  Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
+ *  that no longer applies is an error.
  */
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
@@ -47,7 +47,7 @@ export interface SeededResults {
   readonly errors: readonly TaskError[];
 }
 
-/** `model` is the model or proof that must kill the mutant. */
+/** A mutant's entry in mutants.json (`row`), and the model or proof that must kill it. */
 interface NamedMutant {
   readonly row: MutantRow;
   readonly model: { readonly name: string };
@@ -153,7 +153,7 @@ const confirmationInterval = 10;
  * model, because a project's seed rarely changes. It does not depend on other models, whose edits
  * would otherwise invalidate this model's cached verdicts.
  */
-export function isSampled({ row, model }: Mutant, seed: number): boolean {
+export function isSampledForTlc({ row, model }: Mutant, seed: number): boolean {
   const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
   return Number.parseInt(hash.slice(0, 8), 16) % confirmationInterval === 0;
 }
@@ -198,12 +198,12 @@ export function judgeSpecMutants(
   const engineMutant = engineMutants(mutants, run);
   return judgeEach(mutants, tools, (mutant) => {
     const { row, model } = mutant;
-    const isConfirmed = options.confirmAll || isSampled(mutant, context.seed);
+    const needsTlcConfirmation = options.confirmAll || isSampledForTlc(mutant, context.seed);
     const entry = specCacheEntry(
       mutant,
       run,
       'spec-mutant',
-      `${isConfirmed} ${context.secondOpinion}`,
+      `${needsTlcConfirmation} ${context.secondOpinion}`,
     );
     const isReusable = ({ verdict }: SeededVerdict): boolean =>
       verdict === 'killed' && entry.isReusable();
@@ -220,7 +220,7 @@ export function judgeSpecMutants(
         },
         {
           engine,
-          isConfirmed,
+          mustConfirmWithTlc: needsTlcConfirmation,
           engineAgrees: () => options.engineAgrees(model),
           onViolation: options.keepsCounterexamples === true ? cacheCounterexample : undefined,
         },
@@ -282,21 +282,21 @@ export async function judgeCodeMutants(
   const { model, context, tools, cache, explored } = run;
   const { root, seed, limits } = context;
   const binding = model.binding!;
-  const isOpaque = binding.closure.opaque !== undefined;
+  const hasUntrackedInputs = binding.closure.opaque !== undefined;
   const inputs = [explored.key, binding.hash, basename(binding.path), context.environmentHash];
   const idle = idleJudges.get(limits.memoryMb) ?? [];
   idleJudges.set(limits.memoryMb, idle);
   let judge = idle.pop();
   let target: CodeTarget | undefined;
-  const passingCopies = new Set<string>();
+  const propertiesWithPassingBaseline = new Set<string>();
   const judgeOne = async (row: MutantRow): Promise<SeededVerdict> => {
     judge ??= new CodeJudge({ threads: 1, memoryMb: limits.memoryMb });
     target ??= await targetOf(run);
     const histories = row.property === 'history' && { histories: { model: model.name, seed } };
     const job = { target, ...histories };
-    if (isOpaque && !passingCopies.has(row.property))
+    if (hasUntrackedInputs && !propertiesWithPassingBaseline.has(row.property))
       await judge.assertCopyPasses(job, tools.signal);
-    passingCopies.add(row.property);
+    propertiesWithPassingBaseline.add(row.property);
     const result = await judge.judge({ ...job, mutant: patchedFile(row, root) }, tools.signal);
     const verdict = codeVerdict(result, row.property);
     return reportsConjuncts && verdict.verdict === 'killed'
@@ -308,7 +308,7 @@ export async function judgeCodeMutants(
   try {
     return await judgeEach(mutants, tools, ({ row }) => {
       const options = JSON.stringify([seed, reportsConjuncts, model.row.steps, row]);
-      const isCacheable = !isOpaque && hasLockfile(root);
+      const isCacheable = !hasUntrackedInputs && hasLockfile(root);
       const key = isCacheable ? hashParts(['code-mutant', ...inputs, options]) : undefined;
       return judgeOnce({ cache, key, isReusable }, () => judgeOne(row));
     });
@@ -329,13 +329,14 @@ async function targetOf(run: Parameters<typeof judgeCodeMutants>[1]): Promise<Co
   return codeTarget(graph, {
     facts: { constants, parameterNames, boundedLeaves },
     root,
-    temporary,
+    temporaryRoot: temporary,
     closure: model.binding!.closure,
     timeoutMs: limits.timeoutMs,
     settings: replaySettings({ steps, seed }),
   });
 }
 
+/** The verdict `hole` means that no check killed the mutant; `by` names the check that did. */
 function codeVerdict({ verdict, by, reason, threw }: CodeResult, property: string): SeededVerdict {
   if (verdict === 'hole') return { verdict: 'survived', reason: `${property} found nothing` };
   if (verdict === 'killed' && by !== 'limit' && !threw) return { verdict, reason };
@@ -351,9 +352,13 @@ async function withViolatedConjunct(
   const { libraries: libraryPaths, tlc } = run.context;
   const jar = tlc ? { jar: tlc.jar } : {};
   const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
-  const breaks = step && (await findViolatedConjunct(step, source));
-  if (breaks === undefined) return { verdict: 'killed', reason, breaks: null };
-  return { verdict: 'killed', reason: `${reason}: ${breachText(breaks)}`, breaks };
+  const violatedConjunct = step && (await findViolatedConjunct(step, source));
+  if (violatedConjunct === undefined) return { verdict: 'killed', reason, breaks: null };
+  return {
+    verdict: 'killed',
+    reason: `${reason}: ${breachText(violatedConjunct)}`,
+    breaks: violatedConjunct,
+  };
 }
 
 /**

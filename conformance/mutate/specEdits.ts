@@ -63,6 +63,7 @@ interface Traversal {
   readonly chained: Set<XmlElement>;
 }
 
+/** The module being edited, and the name of the enclosing definition (`inside`). */
 interface EditScope {
   readonly source: SourceText;
   readonly inside: string;

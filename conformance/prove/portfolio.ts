@@ -13,7 +13,7 @@ const firstRlimit = 200_000;
 export interface Attempt extends Settings {
   /** The lemmas to assume, if not all. */
   readonly lemmas?: readonly string[];
-  /** See `Query.script`. */
+  /** Adds quantifier trigger hints to the script, which help some queries and hinder others. */
   readonly isSelective?: boolean;
 }
 
@@ -26,19 +26,21 @@ export function escalatingLimits(highest: number): number[] {
 
 export interface Round {
   readonly rlimit: number;
-  readonly strategies: number;
+  readonly strategyCount: number;
   readonly lemmas: readonly string[];
   readonly uses: ProofRequest['uses'];
 }
 
 export function attemptsAt({ kind, action, goal }: Obligation, round: Round): Attempt[] {
   const { rlimit, lemmas } = round;
-  const full: Attempt[] = Array.from({ length: round.strategies }, (_, strategy) => ({
+  const withAllLemmas: Attempt[] = Array.from({ length: round.strategyCount }, (_, strategy) => ({
     rlimit,
     strategy,
   }));
-  full.unshift(...[full[0]!, full.at(-1)!].map((each) => ({ ...each, isSelective: true })));
-  if (kind === 'initiation') return full;
+  withAllLemmas.unshift(
+    ...[withAllLemmas[0]!, withAllLemmas.at(-1)!].map((each) => ({ ...each, isSelective: true })),
+  );
+  if (kind === 'initiation') return withAllLemmas;
   const withGoal = (others: readonly string[]): string[] =>
     lemmas.filter((name) => name === goal || others.includes(name));
   const uses = new Map(Object.entries(round.uses ?? {}));
@@ -47,8 +49,8 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
   if (hint !== undefined) {
     const hinted = withGoal(hint);
     return [
-      ...full.map((settings) => ({ ...settings, lemmas: hinted })),
-      ...(isFirstRound ? full.slice(0, 1) : full),
+      ...withAllLemmas.map((settings) => ({ ...settings, lemmas: hinted })),
+      ...(isFirstRound ? withAllLemmas.slice(0, 1) : withAllLemmas),
     ];
   }
   // Unneeded quantified hypotheses are the usual reason why the solver diverges. A proof without
@@ -58,11 +60,12 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
     lemmas: subset,
     isSelective: true,
   });
-  if (isFirstRound) return kind === 'consecution' ? [quickAttempt(withGoal([])), ...full] : full;
+  if (isFirstRound)
+    return kind === 'consecution' ? [quickAttempt(withGoal([])), ...withAllLemmas] : withAllLemmas;
   const others = lemmas.filter((name) => name !== goal);
   return [
     ...others.map((name) => quickAttempt(withGoal([name]))),
-    ...full,
+    ...withAllLemmas,
     ...others.map((name) => quickAttempt(lemmas.filter((other) => other !== name))),
   ];
 }

@@ -6,7 +6,10 @@ import type { Scope } from './scope.ts';
 import { SolverFailure } from './solver/solverProcess.ts';
 
 export interface Refutation {
-  /** The scope in which the model was found. */
+  /**
+   * The scope (the choice of arbitrary constants and size limit) in which the solver found the
+   * model.
+   */
   readonly scope: Scope;
   readonly obligation: Obligation;
   readonly query: Query;

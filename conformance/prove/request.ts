@@ -27,7 +27,10 @@ export interface ProofRequest {
   readonly uses?: Readonly<Record<string, readonly string[]>> | undefined;
   /** The highest resource limit of one attempt. */
   readonly rlimit?: number | undefined;
-  /** Looks for counterexamples last instead of first. Suits proofs that are expected to succeed. */
+  /**
+   * Skips the quick first proof at the cfg's constants, and so looks for counterexamples last
+   * instead of first. Suits proofs that are expected to succeed.
+   */
   readonly skipInstance?: boolean;
   /** Stops at the first confirmed counterexample. */
   readonly stopAtFailure?: boolean;
@@ -53,15 +56,17 @@ export function requireKnown(
 }
 
 export function checkFormulaNames({ syntax, invariants, properties }: ProofRequest): void {
-  const refuse = (message: string): never => {
+  const throwFormulaError = (message: string): never => {
     throw new UsageError('formula', message, 'Name a state predicate that takes no arguments.');
   };
-  if (invariants.length === 0) refuse('no invariant was given');
+  if (invariants.length === 0) throwFormulaError('no invariant was given');
   for (const name of [...invariants, ...properties]) {
     const { arity, level } =
-      syntax.named(name) ?? refuse(`${syntax.root} does not define ${JSON.stringify(name)}`);
-    if (arity > 0) refuse(`${name} takes arguments`);
-    if (level > 1 && invariants.includes(name)) refuse(`${name} is not a state predicate`);
+      syntax.named(name) ??
+      throwFormulaError(`${syntax.root} does not define ${JSON.stringify(name)}`);
+    if (arity > 0) throwFormulaError(`${name} takes arguments`);
+    if (level > 1 && invariants.includes(name))
+      throwFormulaError(`${name} is not a state predicate`);
   }
 }
 

@@ -67,8 +67,9 @@ export class Scopes {
   }
 
   /**
-   * The open definitions that the cfg overrides. If there is one, such as `Nat <- 0..3`, the cfg's
-   * instance is a different spec and not a special case of this scope.
+   * Returns the definitions that the cfg overrides, as in `Nat <- 0..3`, but that keep their
+   * original meaning in this scope. If there are any, the cfg's instance is a different spec and
+   * not a special case of this scope.
    */
   restoredDefinitions({ open }: Scope): string[] {
     return open.filter((name) => this.#request.syntax.named(name)?.kind !== 'constant');

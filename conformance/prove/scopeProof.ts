@@ -1,5 +1,6 @@
-// The proof for one scope. Contradictory hypotheses prove anything, so a proof must also show that
-// its hypotheses are satisfiable.
+// The proof for one scope, which is a choice of the constants that are open (arbitrary) instead of
+// fixed by the cfg. Contradictory hypotheses prove anything, so a proof must also show that its
+// hypotheses are satisfiable.
 
 import { formatInteger } from '../report/columns.ts';
 import type {
@@ -39,10 +40,10 @@ async function anySatisfiable(
 async function isSatisfiable(run: Run, scope: Scope, check: Satisfiability): Promise<Answer> {
   for (const rlimit of run.limits) {
     for await (const special of run.scopes.specialCases(scope)) {
-      const same = special.translation.satisfiability.find(
+      const matchingCheck = special.translation.satisfiability.find(
         ({ kind, name }) => kind === check.kind && name === check.name,
       );
-      const answer = same && (await anySatisfiable(run, same, rlimit));
+      const answer = matchingCheck && (await anySatisfiable(run, matchingCheck, rlimit));
       if (answer === 'sat' || (answer === 'unsat' && special === scope)) return answer;
     }
   }
@@ -79,7 +80,7 @@ interface Goal {
   /** The queries not yet shown unsatisfiable. The obligation is proved when none is left. */
   readonly remaining: Set<Query>;
   /** Why further attempts are pointless. */
-  givenUp?: 'sat' | 'limit';
+  giveUpReason?: 'sat' | 'limit';
   refutation?: Refutation | undefined;
   seconds: number;
 }
@@ -148,10 +149,10 @@ export class ScopeProof {
   async #discharge(goals: readonly Goal[]): Promise<void> {
     const { limits, request, isPreliminary } = this.#run;
     for (const rlimit of limits) {
-      const pending = goals.filter((goal) => !isProved(goal) && goal.givenUp === undefined);
+      const pending = goals.filter((goal) => !isProved(goal) && goal.giveUpReason === undefined);
       await forEachInParallel(this.#run, pending, (goal) => this.#tryToProve(goal, rlimit));
       for (const goal of goals.filter((each) => !isProved(each))) {
-        if ((request.skipInstance || isPreliminary) && goal.givenUp === undefined) continue;
+        if ((request.skipInstance || isPreliminary) && goal.giveUpReason === undefined) continue;
         await this.#tryToRefute(goal, rlimit);
         if (request.stopAtFailure && isRefuted(goal)) return;
       }
@@ -165,15 +166,15 @@ export class ScopeProof {
     const started = performance.now();
     const attempts = attemptsAt(goal.obligation, {
       rlimit,
-      strategies: strategyCount(solver.program),
+      strategyCount: strategyCount(solver.program),
       lemmas: this.scope.translation.lemmas.map(({ name }) => name),
       uses: request.uses,
     });
     for (const query of goal.remaining) {
       const answer = await decide(query, isPreliminary ? [{ rlimit }] : attempts, answers);
-      if (answer === 'sat') goal.givenUp = 'sat';
+      if (answer === 'sat') goal.giveUpReason = 'sat';
       if (answer === 'unknown' && rlimit === limits.at(-1) && !isPreliminary)
-        goal.givenUp = 'limit';
+        goal.giveUpReason = 'limit';
       if (answer !== 'unsat') break;
       goal.remaining.delete(query);
     }
@@ -186,7 +187,7 @@ export class ScopeProof {
     const started = performance.now();
     goal.refutation = await refute(this.#run, this.scope, goal.obligation.id, rlimit);
     // A model of a special case rules out a proof, even if the engine cannot confirm it.
-    if (goal.refutation !== undefined) goal.givenUp = 'sat';
+    if (goal.refutation !== undefined) goal.giveUpReason = 'sat';
     goal.seconds += (performance.now() - started) / 1_000;
   }
 
@@ -216,7 +217,7 @@ export class ScopeProof {
   }
 
   #report(goal: Goal): ObligationReport {
-    const { obligation, refutation, givenUp, seconds } = goal;
+    const { obligation, refutation, giveUpReason, seconds } = goal;
     const { id, kind, action, queries } = obligation;
     const [failed] = goal.remaining;
     const undefinedAt = (refutation?.query ?? failed)?.undefinedAt;
@@ -245,9 +246,9 @@ export class ScopeProof {
       };
     }
     if (isProved(goal)) return { ...report, status: 'proved' };
-    if (givenUp === undefined) return { ...report, status: 'skipped' };
+    if (giveUpReason === undefined) return { ...report, status: 'skipped' };
     const cause =
-      givenUp === 'sat'
+      giveUpReason === 'sat'
         ? 'the solver reports a counterexample, but no finite one was found'
         : `no answer within the resource limit of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
     const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;

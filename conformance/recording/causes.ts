@@ -61,8 +61,9 @@ export function causesOf(recordings: readonly RecordedProcess[]): Cause[][][] {
     return events.map((event) => {
       const knownSenders = Object.entries(event.heardFrom ?? {});
       const jump = event.jumped && canTrustJumps ? [event.clock - 1] : [];
-      // Timed events are split into lanes, and no single lane shows which messages its process had
-      // received, so clock values without a sender are ignored.
+      // The timed events of a process are split into lanes (sequences of events that do not
+      // overlap). No single lane shows which messages its process had received, so clock values
+      // without a sender are ignored.
       const anonymousClocks = event.span ? [] : [...(event.heard ?? []), ...jump];
       return [
         ...endedBefore(event, recordings, endedCounts),

@@ -70,7 +70,7 @@ export class EventReader {
   #events: RecordedEvent[] = [];
   #previous: RecordedEvent | undefined;
   #count = 0;
-  readonly #unread = new UnreadFields();
+  readonly #unreadFields = new UnreadFields();
   readonly #notes: string[] = [];
   readonly #inconclusiveReasons: string[] = [];
   #line = 0;
@@ -83,7 +83,7 @@ export class EventReader {
    * A line that is not valid JSON. It is tolerated only if the next line is the header of a
    * restart.
    */
-  #malformedLine: { line: number; why: string } | undefined;
+  #malformedLine: { line: number; reason: string } | undefined;
 
   constructor(options: ReaderOptions) {
     this.#options = options;
@@ -96,9 +96,9 @@ export class EventReader {
   get notes(): string[] {
     const { name } = this.#options;
     const broken = this.#malformedLine
-      ? [`${name}:${this.#malformedLine.line}: ${this.#malformedLine.why}`]
+      ? [`${name}:${this.#malformedLine.line}: ${this.#malformedLine.reason}`]
       : [];
-    return [...this.#notes, ...broken, ...this.#unread.notes(name)];
+    return [...this.#notes, ...broken, ...this.#unreadFields.notes(name)];
   }
 
   lines(texts: Iterable<string>): void {
@@ -189,8 +189,8 @@ export class EventReader {
   }
 
   #failOnMalformedLine(): never {
-    const { line, why } = this.#malformedLine!;
-    this.fail(why, line);
+    const { line, reason } = this.#malformedLine!;
+    this.fail(reason, line);
   }
 
   #parse(text: string): Json | undefined {
@@ -198,9 +198,9 @@ export class EventReader {
     try {
       json = JSON.parse(text) as unknown;
     } catch (error) {
-      const why = `not one JSON value: ${(error as Error).message.slice(0, 200)}`;
-      if (this.#header === undefined || this.#malformedLine) this.fail(why);
-      this.#malformedLine = { line: this.#line, why };
+      const reason = `not one JSON value: ${(error as Error).message.slice(0, 200)}`;
+      if (this.#header === undefined || this.#malformedLine) this.fail(reason);
+      this.#malformedLine = { line: this.#line, reason };
       return undefined;
     }
     if (!isObject(json)) this.fail('not a JSON object');
@@ -224,7 +224,7 @@ export class EventReader {
       );
     }
     const { process, run, state, constants, clock } = json;
-    this.#unread.add(json, headerLineFields, ' (header)');
+    this.#unreadFields.add(json, headerLineFields, ' (header)');
     if (typeof clock === 'number') this.#startClock = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
@@ -270,12 +270,12 @@ export class EventReader {
 
   #checkSpelling(json: Json): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
-    const { name, meant } = findMisspeltField(json) ?? {};
-    this.#unread.add(json, name === undefined ? eventFields : [...eventFields, name]);
+    const { name, intendedField } = findMisspeltField(json) ?? {};
+    this.#unreadFields.add(json, name === undefined ? eventFields : [...eventFields, name]);
     if (name === undefined) return;
     if (!ambiguousAliases.includes(name.toLowerCase()))
-      this.fail(`unknown field \`${name}\`: did you mean \`${meant}\`?`);
-    const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${meant}\`?`;
+      this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
+    const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${intendedField}\`?`;
     if (!this.#notes.includes(message)) this.addNote(message);
   }
 
@@ -315,7 +315,8 @@ export class EventReader {
   }
 
   /**
-   * Parses the clock values of received messages, which must be lower than the event's own clock.
+   * Parses the clock values of received messages: `heard` for unknown senders and `heardFrom` by
+   * sender. They must be lower than the event's own clock.
    */
   #parseReceivedClocks(json: Json, clock: number): Pick<RecordedEvent, 'heard' | 'heardFrom'> {
     const { heard = [], heardFrom = {} } = json;
@@ -408,7 +409,7 @@ export class EventReader {
         `${name}: a partial change needs a path \`at\` and one of ${changeKinds.join(', ')}`,
       );
     }
-    this.#unread.add(json, partFields, ' (#change)');
+    this.#unreadFields.add(json, partFields, ' (#change)');
     const [changeKind] = presentKinds as [ChangeKind];
     const value = this.#parseValue(json[changeKind], name);
     if ((changeKind === 'add' || changeKind === 'remove') && !(value instanceof Set)) {
@@ -458,8 +459,8 @@ const lettersOf = (name: string): string =>
   [...name.toLowerCase().replace(/[-_ ]/g, '')].sort().join('');
 
 const fieldByLetters = new Map(
-  Object.entries(fieldAliases).flatMap(([meant, names]) =>
-    names.map((name) => [lettersOf(name), meant] as const),
+  Object.entries(fieldAliases).flatMap(([intendedField, names]) =>
+    names.map((name) => [lettersOf(name), intendedField] as const),
   ),
 );
 
@@ -473,11 +474,11 @@ const isKeyedObject = (value: unknown): boolean =>
  */
 function findMisspeltField(
   event: Readonly<Record<string, unknown>>,
-): { readonly name: string; readonly meant: string } | undefined {
+): { readonly name: string; readonly intendedField: string } | undefined {
   for (const [name, value] of Object.entries(event)) {
     if (name in fieldAliases || ![value].flat().some(isKeyedObject)) continue;
-    const meant = fieldByLetters.get(lettersOf(name));
-    if (meant !== undefined && !(meant in event)) return { name, meant };
+    const intendedField = fieldByLetters.get(lettersOf(name));
+    if (intendedField !== undefined && !(intendedField in event)) return { name, intendedField };
   }
   return undefined;
 }

@@ -66,10 +66,10 @@ export function sortByTime(events: readonly RecordedEvent[]): readonly RecordedE
 }
 
 function throwCycleError(waiting: readonly RecordedEvent[]): never {
-  const places = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
+  const locations = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
   throw new UsageError(
     'circular',
-    `timestamps and messages order these events in a cycle: ${places.join(', ')}`,
+    `timestamps and messages order these events in a cycle: ${locations.join(', ')}`,
     'Timestamps need a shared clock. Across machines, omit `begin` and `end` and use `heardFrom`.',
   );
 }

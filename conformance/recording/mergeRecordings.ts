@@ -89,7 +89,10 @@ export function unreadArguments(events: readonly RecordedEvent[]): string[] {
   return [`${first.file}:${first.line}: arguments without an action are not compared`];
 }
 
-/** Returns notes rather than errors, because a process may send messages without recording. */
+/**
+ * Reports the senders of received messages (`heardFrom`) that have no recording. These are notes
+ * rather than errors, because a process may send messages without recording.
+ */
 function unknownSenders(
   recordings: readonly Recording[],
   events: readonly RecordedEvent[],

@@ -56,7 +56,7 @@ interface Call<S> {
 
 export class ActionInvoker<S> {
   private readonly calls: Call<S>[] = [];
-  private readonly numbers = new Map<EdgeLabel, number>();
+  private readonly labelIndexes = new Map<EdgeLabel, number>();
   private readonly binding: Binding<S>;
   private readonly parameterNames: ParameterNames;
   private readonly constants: Constants;
@@ -77,8 +77,8 @@ export class ActionInvoker<S> {
 
   /** Returns the label's index, and registers the label when it is first seen. */
   numberOf(label: EdgeLabel): number {
-    let number = this.numbers.get(label);
-    if (number === undefined) this.numbers.set(label, (number = this.add(label)));
+    let number = this.labelIndexes.get(label);
+    if (number === undefined) this.labelIndexes.set(label, (number = this.add(label)));
     return number;
   }
 

@@ -1,7 +1,7 @@
 /**
- * Negative controls that do not depend on the project. TLC must reject a spec whose invariant,
- * action property and liveness property are false, and the history checker must reject a stale
- * read. Otherwise the run fails.
+ * Negative controls (deliberately wrong inputs, "known-bad cases" in reports) that do not depend on
+ * the project. TLC must reject a spec whose invariant, action property and liveness property are
+ * false, and the history checker must reject a stale read. Otherwise the run fails.
  */
 import { Cache } from '../sources/cache.ts';
 import { kv } from '../history/models/kv.ts';

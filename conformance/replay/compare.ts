@@ -37,7 +37,10 @@ export interface Rejection {
   readonly summary: string;
   readonly label?: EdgeLabel | undefined;
   readonly choice?: unknown;
-  /** The states observed in the code. The report uses the one nearest to the model's. */
+  /**
+   * The states observed in the code, each as a row of interned value IDs. The report uses the one
+   * nearest to the model's.
+   */
   readonly rows?: readonly Int32Array[];
   /** The node whose state was expected. */
   readonly expected?: number;
@@ -89,16 +92,18 @@ interface CodeStep {
   /** Whether the model enables the same call. */
   readonly isEnabled: boolean;
   /** Running code reported a step, but its observed state did not change. */
-  readonly isIdle?: boolean;
+  readonly isStateUnchanged?: boolean;
 }
 
 export function forbiddenStep(values: Values, label: EdgeLabel, step: CodeStep): Rejection {
-  const { choice, row, isEnabled, isIdle = false } = step;
+  const { choice, row, isEnabled, isStateUnchanged = false } = step;
   const name = callText(values, label);
-  const hint = isIdle ? ' (the state is unchanged, but a disabled action must return false)' : '';
+  const hint = isStateUnchanged
+    ? ' (the state is unchanged, but a disabled action must return false)'
+    : '';
   const summary = !isEnabled
     ? `the code can do ${name} here, the model cannot${hint}`
-    : isIdle
+    : isStateUnchanged
       ? `the code's ${name} has no effect, but the model's does (if the effect is only late, make the action or observe wait for it)`
       : `the code's ${name} reaches a state that the model's does not`;
   return { kind: 'forbidden', summary, label, choice, rows: [row.slice()] };
@@ -106,7 +111,7 @@ export function forbiddenStep(values: Values, label: EdgeLabel, step: CodeStep):
 
 /** Where the code was before the failed step. */
 interface Position {
-  readonly place: Partial<FailureReport>;
+  readonly location: Partial<FailureReport>;
   readonly nodes: Nodes;
   readonly row: Int32Array | undefined;
 }
@@ -125,8 +130,8 @@ export function reportOf(
     ...(label !== undefined && locator.label(label)),
     ...(choice !== undefined && { choice: locator.choice(choice) }),
     ...(attemptedStep === undefined
-      ? position.place
-      : withAttemptedStep(position.place, attemptedStep)),
+      ? position.location
+      : withAttemptedStep(position.location, attemptedStep)),
     ...differences(locator, position, rejection, probe),
     ...(refused !== undefined && { refused }),
     ...(error !== undefined && { error }),

@@ -36,8 +36,8 @@ export interface DriverOptions {
   /** All labels of the model. Needed if a trace omits an action or its arguments. */
   readonly labels?: readonly EdgeLabel[];
   /**
-   * Also calls ("offers") the actions that the model disables, to check that the code refuses them.
-   * Default: true, but never on a trace.
+   * Whether to also call the actions that the model disables, to check that the code refuses them.
+   * Such a call is an "offer". Default: true, but never on a trace.
    */
   readonly offers?: boolean;
   /**
@@ -62,8 +62,9 @@ export interface Probe {
 
 export interface PathResult {
   /**
-   * `diverged`: hidden variables or `refines` let the code leave the path. `unknown`: the restart
-   * limit or the end of the run came first.
+   * `diverged`: the code validly took another step than the path's, which hidden variables or
+   * `refines` allow. `unknown`: the limit on restarts was reached, or the run was stopped, before
+   * the path was completed.
    */
   readonly verdict: 'ok' | 'violation' | 'diverged' | 'unknown';
   /** The number of steps that the code took. */
@@ -144,7 +145,10 @@ export interface Execution extends CodeCalls {
   readonly mayDecline: boolean;
   /** Must be called once, before any step. */
   checkInitial(): Awaitable<void>;
-  /** Checks that the code began in the requested node, unless `checkInitial` covers all of them. */
+  /**
+   * Checks that the code began in the requested node. Absent if `checkInitial` checks every initial
+   * node.
+   */
   checkRequestedStart?(): boolean;
   /** Checks that the code refuses everything that the model disables here. */
   checkDisabled(): Awaitable<unknown>;
@@ -174,8 +178,9 @@ export interface Branch extends PathEdge {
 }
 
 /**
- * The edges that match the step, which need not include the requested one. `declined`: refining code
- * refused. `ruled-out`: the refusal shows that hidden variables have other values.
+ * The edges that match the code's step, which need not include the requested one. `declined`: the
+ * code refused, which is allowed if it refines the spec. `ruled-out`: the code refused, which shows
+ * that its hidden variables have values that disable the edge.
  */
 export type Step =
   { readonly edges: readonly number[]; readonly choiceIndex?: number } | 'declined' | 'ruled-out';

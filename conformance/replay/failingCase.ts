@@ -31,9 +31,10 @@ interface FoundFailure {
 export function caseRunner({ graph, binding, options }: CaseContext): RunCase {
   const driver = driverFor(graph, binding, { ...options, offers: false });
   return async (failing) => {
-    // Dropping a step may also drop the message that the last call receives.
-    const offerable = adapterOf(binding)?.offerable(endOf(graph, failing));
-    if (failing.probe !== undefined && offerable?.includes(failing.probe) === false) return;
+    // Dropping a step may also drop the message that the last call receives, and an adapter must
+    // not be called with an argument that does not exist.
+    const callableLabels = adapterOf(binding)?.callableLabels(endOf(graph, failing));
+    if (failing.probe !== undefined && callableLabels?.includes(failing.probe) === false) return;
     const path = { start: failing.start, edges: Int32Array.from(failing.edges) };
     return (await driver.follow(path, probeOf(graph, failing, binding))).failure;
   };

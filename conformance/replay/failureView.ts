@@ -17,7 +17,7 @@ export function failureView(
   { title, repeat }: { readonly title: string; readonly repeat: string },
 ): BehaviourView {
   const { initial, path = [], state = initial, after, action, args = [], differences } = failure;
-  const before = [
+  const precedingSteps = [
     ...(initial === undefined ? [] : [{ state: initial }]),
     ...path.map((step) => ({ action: step.action, args: step.args, state: step.state ?? {} })),
   ];
@@ -27,8 +27,8 @@ export function failureView(
     ? { action: overlapLabel(overlap.calls) }
     : { ...(action && { action }), args };
   const last = { ...call, state: { ...state, ...after } };
-  const steps = toStepViews(hasFailingStep ? [...before, last] : before);
-  const modelSteps = modelPath(before, call, failure);
+  const steps = toStepViews(hasFailingStep ? [...precedingSteps, last] : precedingSteps);
+  const modelSteps = modelPath(precedingSteps, call, failure);
   return { title, reason: failure.text, steps: withDivergence(steps, failure), modelSteps, repeat };
 }
 
@@ -37,14 +37,14 @@ export function failureView(
  * explorer asks the other side to reach that state.
  */
 function modelPath(
-  before: readonly GivenStep[],
+  precedingSteps: readonly GivenStep[],
   call: GivenStep,
   failure: FailedReplay,
 ): GivenStep[] {
   const { summary: problem, state, after, differences, kind } = failure;
   if (problem === extraInitialState) return [{ state: after, problem }];
   const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
-  const path = before.length > 0 ? before : [{ state: state ?? expected }];
+  const path = precedingSteps.length > 0 ? precedingSteps : [{ state: state ?? expected }];
   if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });
   const isForbidden = kind === 'forbidden';
   return [...path, { ...call, state: isForbidden ? after : { ...after, ...expected }, problem }];

@@ -20,7 +20,7 @@ export interface HistoryCheckResult {
   /** The number of behaviours with at least one client operation. */
   readonly count: number;
   readonly problems: readonly string[];
-  /** Timelines of the violations. */
+  /** The timelines of the violations, to be shown in the report. */
   readonly shown: readonly HistoryView[];
 }
 

@@ -30,13 +30,13 @@ export function replayGraph<S>(
   options: ReplayOptions,
 ): ReplayResult {
   const guard = new ThreadGuard(binding, options.timeoutMs);
-  const subject = new PureReplayContext(graph, guard.binding, options);
+  const context = new PureReplayContext(graph, guard.binding, options);
   try {
-    return guard.runSync(() => replayEdges(subject));
+    return guard.runSync(() => replayEdges(context));
   } catch (error) {
     if (!(error instanceof TimeLimitError)) throw error;
     return {
-      ...buildReplayResult(subject, { pairs: 0, reason: error.message }),
+      ...buildReplayResult(context, { pairs: 0, reason: error.message }),
       verdict: 'unknown',
     };
   }
@@ -78,7 +78,10 @@ export function runBehaviour<S>(
   return new BehaviourRunner(trace, binding, options).run(trace);
 }
 
-/** Replays paths against a running binding. With `offers`, disabled actions are tried too. */
+/**
+ * Replays paths against a running binding. If `offers` is set, it also checks that the code refuses
+ * the actions that the model disables.
+ */
 export function replayRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,

@@ -66,8 +66,8 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
   const { hasImmutableStates, refines } = capabilitiesOf(binding);
   if (hasImmutableStates && (settings.mode !== 'tours' || settings.allPhases === true)) {
-    // A graph that has lost its only edge must be rejected because of the code's step, not for
-    // being empty.
+    // `mayStandStill` accepts a graph without edges. A graph that has lost its only edge must be
+    // rejected because of the code's step, not for being empty.
     const limits = { stopAfter: 1, mayStandStill: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
       negativeControl(
@@ -99,8 +99,15 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   ];
 }
 
-/** Guided walks have no stored graph, so they are repeated with one of the model's steps corrupted or missing. */
-export async function runGuidedControls({ setting, witness }: Walker): Promise<NegativeControl[]> {
+/**
+ * Guided walks have no stored graph, so they are repeated with one of the model's steps corrupted
+ * or missing. That step is `witness`, which the code took earlier and which visibly changed its
+ * state.
+ */
+export async function runGuidedControls({
+  setting,
+  stateChangingStep: witness,
+}: Walker): Promise<NegativeControl[]> {
   if (witness === undefined) return [];
   const { model, binding, options, random } = setting;
   const { action } = model.labels[witness.label]!;
@@ -123,13 +130,15 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
   const visible = model.variables.findIndex((name) => binding.hidden?.includes(name) !== true);
   const corrupted = await run(`with a corrupted result of ${action}`, (step) => {
     const state = step.state.with(visible, modelValue('bisimCorrupted'));
-    return [{ ...step, state, fingerprint: fingerprintOf(state), isInside: true }];
+    return [{ ...step, state, fingerprint: fingerprintOf(state), isWithinConstraints: true }];
   });
-  // A call with several outcomes is not tried as disabled while another of its outcomes is enabled.
+  // Several actions may be outcomes of one function. Replay does not test that the code refuses
+  // such an action while another of its outcomes is enabled.
   const { actions } = binding;
-  const isOwnCall = Object.values(actions).filter((each) => each === actions[action]).length === 1;
-  const isOffered = options.offers !== false && isOwnCall;
-  if (!isOffered && !capabilitiesOf(binding).hasImmutableStates) return [corrupted];
+  const hasSingleOutcome =
+    Object.values(actions).filter((each) => each === actions[action]).length === 1;
+  const isCalledWhenDisabled = options.offers !== false && hasSingleOutcome;
+  if (!isCalledWhenDisabled && !capabilitiesOf(binding).hasImmutableStates) return [corrupted];
   return [corrupted, await run(`without a step of ${action}`, () => [])];
 }
 

@@ -80,10 +80,10 @@ export async function replay(
     traces: traces?.traces,
     probes: traces?.probes,
   }));
-  const done = jobs.map(() => 0);
-  const onProgress = (index: number, now: number, total: number | undefined): void => {
-    done[index] = now;
-    const all = done.reduce((a, b) => a + b, 0);
+  const progressByShard = jobs.map(() => 0);
+  const onProgress = (index: number, count: number, total: number | undefined): void => {
+    progressByShard[index] = count;
+    const all = progressByShard.reduce((a, b) => a + b, 0);
     onDetail?.(total === undefined ? `${all} ${guided ? 'steps' : 'paths'}` : `${all} of ${total}`);
   };
   const timeoutMs = timeoutAfterBudget(guided ? settings : {}, request.timeoutMs);
@@ -110,16 +110,16 @@ export function mergeResults(
   const coverage = graph && new EdgeCoverage(graph, binding?.ignored ?? total.ignored);
   if (total.taken !== undefined) coverage?.merge(total.taken);
   const actions = coverage?.actions(Object.keys(facts.parameterNames)) ?? [];
-  const dropped = `a trace ends at its first ignored action; steps not run: ${total.dropped}`;
-  const warning = total.dropped > 0 ? [...total.warning, dropped] : total.warning;
+  const droppedStepsWarning = `a trace ends at its first ignored action; steps not run: ${total.dropped}`;
+  const warning = total.dropped > 0 ? [...total.warning, droppedStepsWarning] : total.warning;
   const gaps = total.verdict === 'ok' ? gapsOf(actions, total) : [];
   const run = { ...total, target, shards, actions, gaps, warning, ...(coverage && { coverage }) };
   const fail = (reason: string): ReplayRun => ({ ...run, verdict: 'violation', reason });
   const accepted = total.knownBad.filter(({ rejected }) => !rejected).map(({ what }) => what);
   if (accepted.length > 0)
     return fail(`self-test failed: the checker accepted ${accepted.join(', ')}`);
-  // The caller of a partial run merges the parts later. A history check detects an empty run
-  // itself.
+  // If only one `part` of the replay was run, the caller merges the parts and applies the checks
+  // below later. A history check detects an empty run itself.
   if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
   const empty = emptyRunReason(run, settings, shard);
   if (empty !== undefined) {

@@ -105,7 +105,8 @@ function repeatFlags(
 ): string[] {
   const defaults = replaySettings();
   const { depth, coverage, inRow } = settings;
-  // Overlapping calls are repeated without the strategies before them.
+  // A failure of overlapping calls is reproduced with `--mode overlap`, which skips the earlier
+  // strategies.
   const mode = failure.overlap ? 'overlap' : settings.allPhases ? undefined : settings.mode;
   // Guided walks are repeated by the shard that failed, with enough steps instead of a time budget.
   const isGuided = mode === 'guided';
@@ -182,7 +183,7 @@ function causeLines(
   return failureLines(first, title, saved.length);
 }
 
-function failureLines(failure: ReplayFailure, title: string, others: number): string[] {
+function failureLines(failure: ReplayFailure, title: string, otherSavedCount: number): string[] {
   const { steps, foundSteps, saved } = failure;
   const shrunk =
     steps !== undefined && foundSteps !== undefined && steps < foundSteps
@@ -194,7 +195,7 @@ function failureLines(failure: ReplayFailure, title: string, others: number): st
     ...shrunk,
     ...(saved === undefined
       ? []
-      : [`saved to ${saved}${others > 0 ? `, with ${others} others` : ''}`]),
+      : [`saved to ${saved}${otherSavedCount > 0 ? `, with ${otherSavedCount} others` : ''}`]),
     `again: ${failure.repeat}`,
     '',
   ];
@@ -233,16 +234,16 @@ function actionLines({ actions }: ReplayReport): string[] {
     `of ${formatInteger(edges)}`,
     ignored ? 'ignored: not implemented by the code' : replayed === 0 ? 'never taken' : '',
   ]);
-  return ['edges by action', ...formatColumns(rows, { right: [1, 2] }), ''];
+  return ['edges by action', ...formatColumns(rows, { rightAligned: [1, 2] }), ''];
 }
 
 function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): string[] {
-  const untaken = edges - replayed;
-  if (untaken === 0) return [];
+  const untakenCount = edges - replayed;
+  if (untakenCount === 0) return [];
   const listed = uncovered.slice(0, uncoveredPrintedMax).join(', ');
   const more = uncovered.length > uncoveredPrintedMax ? ', …' : '';
   const part = ignored > 0 ? `, ${formatInteger(ignored)} of them for ignored actions` : '';
-  const subject = untaken === 1 ? '1 edge was' : `${formatInteger(untaken)} edges were`;
+  const subject = untakenCount === 1 ? '1 edge was' : `${formatInteger(untakenCount)} edges were`;
   return [`${subject} not taken${part}: ${listed}${more}`, ''];
 }
 

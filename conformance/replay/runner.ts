@@ -1,6 +1,6 @@
 /**
- * Runs the paths of a strategy on a driver, concurrently if the code allows it. Each lane runs one
- * path at a time.
+ * Runs the paths of a strategy on a driver, concurrently if the code allows it. A "lane" is one of
+ * the concurrent loops, each of which runs one path at a time.
  *
  * Invariants: a run without any path fails, and a run that was stopped early never passes.
  */
@@ -66,7 +66,8 @@ export class ConcurrentRunner {
     const failed = this.#failed;
     if (this.driver.isStopped || failed.length >= maxFailures) return true;
     if (failed.length > 0 && this.driver.isBroken) return true;
-    // An instance that timed out may still be running, so a sole lane cannot start another.
+    // An instance that timed out may still be running, so if only one may exist at a time, no other
+    // can start.
     return this.lanes === 1 && failed.some(({ failure }) => failure.kind === 'no-answer');
   }
 

@@ -212,7 +212,8 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
     const applies = strategy.appliesTo?.(binding) !== false;
     const result = applies ? await strategy.run(context) : emptyResult;
     const { verdict, paths, steps, taken } = result;
-    // A skipped strategy gets a phase too, so that the summary shows what was not tried.
+    // Each strategy is listed as a phase of the run, even if it was skipped, so that the summary
+    // shows what was not tried.
     results.push(
       hasPhases ? { ...result, phases: [{ name: strategy.name, paths, steps }] } : result,
     );

@@ -27,7 +27,8 @@ export function* toursOf(
  */
 export async function runAdaptiveTours(driver: Driver, options: RunnerOptions): Promise<GraphRun> {
   const frontier = new Frontier(driver);
-  // One lane, because each tour depends on what the previous ones reached.
+  // Runs one tour at a time, because each tour depends on the states that the previous ones
+  // reached.
   const run = await runPaths(driver, { ...options, lanes: 1 }, frontier.tours(), async (path) => {
     const result = await driver.follow(path);
     frontier.markTried(path.edges.subarray(0, result.steps + 1));

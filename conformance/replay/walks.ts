@@ -44,13 +44,13 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
   const runner = new ConcurrentRunner(driver, options);
   const deadline = performance.now() + budgetMs;
   // Pure walks run one at a time, so each can learn from the one before.
-  const size = capabilitiesOf(binding).hasImmutableStates
+  const roundSize = capabilitiesOf(binding).hasImmutableStates
     ? 1
     : Math.max(walksPerRound, runner.lanes);
   let walks = 0;
   function* round(guides: Guide[]): Generator<Walk, void, void> {
-    while (guides.length < size && performance.now() < deadline) {
-      guides.push(size === 1 ? guide : guide.copy());
+    while (guides.length < roundSize && performance.now() < deadline) {
+      guides.push(roundSize === 1 ? guide : guide.copy());
       const random = new Random(options.seed, walks++ * shard.count + shard.index);
       yield new Walk(driver, guides.at(-1)!, random, options);
     }
@@ -60,7 +60,7 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
       before = runner.steps;
       const guides: Guide[] = [];
       await runner.run(round(guides), (walk) => asOrigin(() => walk.run()));
-      if (size > 1) for (const each of guides) guide.merge(each);
+      if (roundSize > 1) for (const each of guides) guide.merge(each);
     }
   });
 }
@@ -68,9 +68,9 @@ export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun
 class Walk {
   private readonly planned: (PlannedStep & { readonly isLast?: boolean })[] = [];
   /** The nodes at which this walk has tested that the code refuses the disabled actions. */
-  private readonly offered = new Set<number>();
+  private readonly refusalCheckedNodes = new Set<number>();
   /** Labels that refining code has refused since its last step. */
-  private readonly declined = new Set<number>();
+  private readonly declinedLabels = new Set<number>();
 
   constructor(
     private readonly driver: Driver,
@@ -98,7 +98,7 @@ class Walk {
   private plan(execution: Execution, stepsMax: number): void {
     const { guide, random, planned } = this;
     for (let { nodes } = execution; planned.length < stepsMax;) {
-      const step = { offers: this.isOfferDue(nodes), edge: guide.next(nodes, random) };
+      const step = { offers: this.shouldCheckDisabled(nodes), edge: guide.next(nodes, random) };
       const next = execution.announce?.(nodes, step);
       if (next === undefined) return void planned.push(step);
       guide.take(step.edge);
@@ -109,19 +109,19 @@ class Walk {
     }
   }
 
-  private isOfferDue(nodes: Nodes): boolean {
-    const { driver, random, offered } = this;
+  private shouldCheckDisabled(nodes: Nodes): boolean {
+    const { driver, random, refusalCheckedNodes } = this;
     const isRetest = random.below(retestOneIn) === 0;
     const isLeaf = (node: number): boolean => edgesOf(driver, [node]).length === 0;
     if (!driver.offers || (this.options.boundedLeaves === true && nodes.some(isLeaf))) return false;
-    if (!isRetest && nodes.every((node) => offered.has(node))) return false;
-    for (const node of nodes) offered.add(node);
+    if (!isRetest && nodes.every((node) => refusalCheckedNodes.has(node))) return false;
+    for (const node of nodes) refusalCheckedNodes.add(node);
     return true;
   }
 
   /** Returns false once refining code has refused everything that the model allows here. */
   private async step(execution: Execution, edge: number): Promise<boolean> {
-    const { driver, random, guide, declined } = this;
+    const { driver, random, guide, declinedLabels } = this;
     const { edgeLabel } = driver.graph;
     const step = await execution.take(edge, (count) => random.permutation(count));
     if (step === 'ruled-out') return true;
@@ -129,14 +129,14 @@ class Walk {
     guide.take(edge);
     if (step === 'declined') {
       guide.avoid(edge);
-      declined.add(edgeLabel[edge]!);
-      return edgesOf(driver, execution.nodes).some((each) => !declined.has(edgeLabel[each]!));
+      declinedLabels.add(edgeLabel[edge]!);
+      return edgesOf(driver, execution.nodes).some((each) => !declinedLabels.has(edgeLabel[each]!));
     }
     const taken = step.edges.includes(edge) ? edge : step.edges[0]!;
     driver.coverage.cover(taken);
     guide.take(taken);
     if (taken !== edge && execution.mayDecline) guide.avoid(edge);
-    declined.clear();
+    declinedLabels.clear();
     return true;
   }
 }
@@ -152,8 +152,8 @@ class Guide {
   private readonly takenLabels: Uint8Array;
   private readonly ignored: Uint8Array;
   /** Indexed by node: 1 if no untaken edge can be reached from it. */
-  private readonly exhausted: Uint8Array;
-  private readonly avoided = new Set<number>();
+  private readonly exhaustedNodes: Uint8Array;
+  private readonly avoidedEdges = new Set<number>();
 
   /** `ignored` is 1 for each label whose edges are never taken. */
   constructor(graph: StateGraph, ignored: Uint8Array) {
@@ -161,15 +161,15 @@ class Guide {
     this.ignored = ignored;
     this.taken = new Uint8Array(graph.edgeCount);
     this.takenLabels = new Uint8Array(graph.labels.length);
-    this.exhausted = new Uint8Array(graph.nodeCount);
+    this.exhaustedNodes = new Uint8Array(graph.nodeCount);
   }
 
   copy(): Guide {
     const copy = new Guide(this.graph, this.ignored);
     copy.taken.set(this.taken);
     copy.takenLabels.set(this.takenLabels);
-    copy.exhausted.set(this.exhausted);
-    for (const edge of this.avoided) copy.avoided.add(edge);
+    copy.exhaustedNodes.set(this.exhaustedNodes);
+    for (const edge of this.avoidedEdges) copy.avoidedEdges.add(edge);
     return copy;
   }
 
@@ -177,12 +177,12 @@ class Guide {
     for (let i = 0; i < this.taken.length; i += 1) if (other.taken[i] === 1) this.taken[i] = 1;
     for (let i = 0; i < this.takenLabels.length; i += 1)
       if (other.takenLabels[i] === 1) this.takenLabels[i] = 1;
-    for (const edge of other.avoided) this.avoided.add(edge);
+    for (const edge of other.avoidedEdges) this.avoidedEdges.add(edge);
   }
 
   /** Plans no route through this edge, because the code does not take it. */
   avoid(edge: number): void {
-    this.avoided.add(edge);
+    this.avoidedEdges.add(edge);
   }
 
   take(edge: number): void {
@@ -192,7 +192,7 @@ class Guide {
 
   /** Whether the walk should end, because nothing new can be reached from the node. */
   isDone(node: number, random: Random): boolean {
-    return this.exhausted[node] === 1 && random.below(randomChoiceOneIn) === 0;
+    return this.exhaustedNodes[node] === 1 && random.below(randomChoiceOneIn) === 0;
   }
 
   /** The edge to try from one of `nodes`; -1 if none leaves them. */
@@ -221,7 +221,7 @@ class Guide {
    * Returns the first edge of a shortest path to an untaken edge, or -1 if there is none nearby.
    */
   private routeFrom(from: number): number {
-    if (this.exhausted[from] === 1) return -1;
+    if (this.exhaustedNodes[from] === 1) return -1;
     const first = new Map<number, number>([[from, -1]]);
     const queue = [from];
     for (let i = 0; i < queue.length && queue.length < searchNodesMax; i += 1) {
@@ -230,12 +230,12 @@ class Guide {
         const firstEdge = first.get(node)!;
         if (this.taken[edge] === 0) return firstEdge < 0 ? edge : firstEdge;
         const target = this.graph.edgeTarget[edge]!;
-        if (first.has(target) || this.avoided.has(edge)) continue;
+        if (first.has(target) || this.avoidedEdges.has(edge)) continue;
         first.set(target, firstEdge < 0 ? edge : firstEdge);
         queue.push(target);
       }
     }
-    if (queue.length < searchNodesMax) for (const node of queue) this.exhausted[node] = 1;
+    if (queue.length < searchNodesMax) for (const node of queue) this.exhaustedNodes[node] = 1;
     return -1;
   }
 }

@@ -22,11 +22,12 @@ export function behaviourText(behaviour: BehaviourView): string {
   return lines.join('\n');
 }
 
-function lassoLine({ lasso, back, steps }: BehaviourView): string | undefined {
+function lassoLine({ lasso, back: loopStep, steps }: BehaviourView): string | undefined {
   if (lasso === undefined) return undefined;
   if (lasso === 'stuttering') return '   and stays there for ever (stuttering)';
   const { length } = steps;
-  const viaAction = back?.action === undefined ? '' : ` by ${truncateLine(stepTitle(back))}`;
+  const viaAction =
+    loopStep?.action === undefined ? '' : ` by ${truncateLine(stepTitle(loopStep))}`;
   return lasso === length
     ? `   and repeats step ${lasso}${viaAction} for ever`
     : `   and goes back to step ${lasso}${viaAction}: steps ${lasso} to ${length} repeat for ever`;

@@ -36,6 +36,7 @@ export function toBehaviourView(
     state,
     ...(reads === undefined ? {} : { reads }),
   }));
+  // A cfg's ALIAS replaces the printed state, but the explorer needs the model's own variables.
   const unaliased = (tlc.trace ?? []).map((step) => step.unaliased);
   return {
     title: options.title ?? titleOf(tlc),
@@ -71,6 +72,7 @@ function titleOf({ kind, property, verdict }: TlcFinding): string {
       return `${property ?? 'An action property'} does not hold`;
     case 'liveness':
       return `${property ?? 'A temporal property'} does not hold`;
+    // TLC reported a liveness counterexample that could not be confirmed.
     case 'doubtful':
       return `${property ?? 'A temporal property'} may well hold`;
     case 'deadlock':

@@ -12,13 +12,13 @@ export function formatSeconds(value: number): string {
 interface ColumnOptions {
   readonly indent?: string;
   /** The indexes of the columns to align right, as for numbers. */
-  readonly right?: readonly number[];
+  readonly rightAligned?: readonly number[];
 }
 
 /** Returns one line per row, with each column as wide as its widest cell. */
 export function formatColumns(
   rows: readonly (readonly string[])[],
-  { indent = '  ', right = [] }: ColumnOptions = {},
+  { indent = '  ', rightAligned = [] }: ColumnOptions = {},
 ): string[] {
   const widths: number[] = [];
   for (const row of rows) {
@@ -27,7 +27,9 @@ export function formatColumns(
   }
   return rows.map((row) => {
     const cells = row.map((cell, index) =>
-      right.includes(index) ? cell.padStart(widths[index] ?? 0) : cell.padEnd(widths[index] ?? 0),
+      rightAligned.includes(index)
+        ? cell.padStart(widths[index] ?? 0)
+        : cell.padEnd(widths[index] ?? 0),
     );
     return (indent + cells.join('  ')).trimEnd();
   });

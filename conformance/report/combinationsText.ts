@@ -1,4 +1,9 @@
-/** Formats the results of `combinations` entries. An unfinished search is never called complete. */
+/**
+ * Formats the results of the `combinations` entries in models.json. An entry lists alternative
+ * values for constants. Its report says which pairs and triples of alternatives no listed model
+ * covers, and how far the models generated to cover them were searched. The narrowest model uses
+ * the first alternative of each constant.
+ */
 import { formatColumns, formatInteger } from './columns.ts';
 import type {
   CombinationsReport,
@@ -81,6 +86,6 @@ export function combinationsDetails(report: CombinationsReport): string {
     ...tuples('triples', report.triples),
     ...(rows.length === 0
       ? []
-      : formatColumns([['search', 'states', 'depth', 'model'], ...rows], { right: [1, 2] })),
+      : formatColumns([['search', 'states', 'depth', 'model'], ...rows], { rightAligned: [1, 2] })),
   ].join('\n');
 }

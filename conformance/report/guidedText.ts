@@ -41,7 +41,7 @@ export function guidedLines(coverage: GuidedCoverage): string[] {
       : [];
   return [
     'transitions checked, by action',
-    ...formatColumns(rows, { right: [1] }),
+    ...formatColumns(rows, { rightAligned: [1] }),
     '',
     ...(gaps.length === 0
       ? []

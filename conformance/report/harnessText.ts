@@ -1,5 +1,6 @@
 /**
- * Formats the results of harnesses, which are shown separately from those of models and bindings.
+ * Formats the results of harnesses, which run a whole system on the model's tours, on mutants'
+ * counterexamples and on random seeds. A behaviour is "followed" if the system took all its steps.
  */
 import { formatColumns, formatInteger } from './columns.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';

@@ -40,8 +40,9 @@ export function solverText({ solver }: ProofReport): string {
 }
 
 /**
- * The scope of a proof, such as `for any Member that ASSUME allows, with Limit fixed`. Empty if the
- * spec has no constants.
+ * The scope of a proof, such as `for any Member that ASSUME allows, with Limit fixed`. An open
+ * constant ranges over all allowed values, and a restored definition is the spec's original instead
+ * of the cfg's override. Empty if the spec has no constants.
  */
 export function scopeText({ constants }: ProofReport): string {
   const names = (isOpen: boolean, isRestored = false): string =>
@@ -97,6 +98,7 @@ export function proofWarnings({ satisfiability, instance, result }: ProofReport)
       const finding = answer === 'unsat' ? 'is never enabled' : 'was not shown to be enabled';
       return `${locationText(location)}: ${name} ${finding}`;
     });
+  // `instance` is the result of the proof for the cfg's own constants.
   if (instance === 'excluded')
     warnings.push('the cfg’s constants violate an ASSUME, so the result does not cover them');
   if (instance !== 'refuted' || result !== 'proved') return warnings;
@@ -250,7 +252,7 @@ export function toCounterexampleView(counterexample: ProofCounterexample): Behav
   };
 }
 
-const statuses: Readonly<Record<Suggestion['result'], string>> = {
+const resultPhrases: Readonly<Record<Suggestion['result'], string>> = {
   proved: 'is',
   finite: "is proved only for the cfg's constants (--finite). In general,",
   unproved: 'is not proved:',
@@ -276,6 +278,6 @@ export function suggestionText({
   return [
     `Suggested ${definitions.length > 1 ? 'lemmas' : 'invariant'}, true in ${evidence}:`,
     definitionsText(definitions),
-    `${invariant} ${statuses[result]} ${detail}.\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
+    `${invariant} ${resultPhrases[result]} ${detail}.\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
   ].join('\n\n');
 }

@@ -78,8 +78,8 @@ export interface StepView extends StepText {
   /** The changed parts of those variables. Absent for the initial state, or if not computed. */
   readonly changes?: readonly ChangeView[];
   /**
-   * Present if code and model diverge at this step. It lists the parts in which their resulting
-   * states differ. The outer `model` says which state of the model was compared.
+   * Present if code and model diverge at this step. `parts` lists where their resulting states
+   * differ, and the outer `model` says which state of the model was compared.
    */
   readonly apart?: {
     readonly model: string;
@@ -141,7 +141,7 @@ export interface MutantView {
   readonly id: string;
   readonly file: string;
   /** A description of the mutation. */
-  readonly what: string;
+  readonly description: string;
   readonly verdict: 'killed' | 'survived' | 'equivalent' | 'error';
   /** The check that killed the mutant, or was expected to. */
   readonly by: string;

@@ -107,10 +107,10 @@ export function toStepView(
   const messageArguments = args
     .filter(({ value }) => isMessage(parser.value(value)))
     .map((arg) => arg.value);
-  const { sent, taken } =
+  const { sent, taken: consumed } =
     before === undefined ? noTraffic : messageTraffic(before.state, state, parser);
   const read = reads.map((text) => parser.canonical({ text })['text'] ?? text);
-  const received = [...new Set([...taken, ...read, ...messageArguments])];
+  const received = [...new Set([...consumed, ...read, ...messageArguments])];
   return {
     ...(action === undefined ? {} : { action }),
     args,
@@ -171,7 +171,7 @@ function messageTraffic(
   after: StateText,
   parser: ValueTextParser,
 ): { readonly sent: string[]; readonly taken: string[] } {
-  const [sent, taken]: [string[], string[]] = [[], []];
+  const [sent, consumed]: [string[], string[]] = [[], []];
   for (const [variable, text] of Object.entries(after)) {
     const oldText = Object.hasOwn(before, variable) ? (before[variable] ?? text) : text;
     const [left, right] = [parser.value(oldText), parser.value(text)];
@@ -181,9 +181,9 @@ function messageTraffic(
     for (const [message, count] of newCounts)
       if (count > (oldCounts.get(message) ?? 0)) sent.push(message);
     for (const [message, count] of oldCounts)
-      if (count > (newCounts.get(message) ?? 0)) taken.push(message);
+      if (count > (newCounts.get(message) ?? 0)) consumed.push(message);
   }
-  return { sent, taken };
+  return { sent, taken: consumed };
 }
 
 /** Whether the value is a set, a bag, or a function whose values are sets. */

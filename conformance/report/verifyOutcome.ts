@@ -1,6 +1,7 @@
 /**
  * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
- * case for each item that was checked, and the sections of the HTML page.
+ * case for each item that was checked, and the sections of the HTML page. The report's `knownBad`
+ * counts the negative controls: deliberately wrong cases that the checks must reject.
  */
 import { formatInteger, formatSeconds } from './columns.ts';
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
@@ -233,7 +234,7 @@ function pageOf(report: VerifyReport, attachments: ReportAttachments): ReportPag
       ({ id, title, file, model, property, verdict: mutantVerdict, reason }) => ({
         id,
         file,
-        what: title,
+        description: title,
         verdict: mutantVerdict === 'skipped' ? 'error' : mutantVerdict,
         by: `${property} in ${model}`,
         reason,

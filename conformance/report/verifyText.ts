@@ -1,6 +1,9 @@
 /**
  * The text report that `bisim verify` prints: models, edges, behaviours, histories, mutants, the
  * skipped checks with their reasons, and every failure in full.
+ *
+ * In the report, `room` is a spec directory, which usually holds one protocol, and `knownBad`
+ * counts the negative controls: deliberately wrong cases that the checks must reject.
  */
 import { formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import {
@@ -75,7 +78,7 @@ function modelTable({ models }: VerifyReport): string {
       verdictText(model),
     ]);
   }
-  return ['Models', ...formatColumns(rows, { right: [1, 2, 3, 4, 5, 6] })].join('\n');
+  return ['Models', ...formatColumns(rows, { rightAligned: [1, 2, 3, 4, 5, 6] })].join('\n');
 }
 
 function proofTable({ proofs = [] }: VerifyReport): string {
@@ -268,7 +271,7 @@ function protocolTable({
       worstVerdict(ownModels, [...ownProofs, ...ownCombinations, ...ownMutants]),
     ]);
   }
-  return formatColumns(rows, { indent: '', right: [1, 2, 3, 4] }).join('\n');
+  return formatColumns(rows, { indent: '', rightAligned: [1, 2, 3, 4] }).join('\n');
 }
 
 function fraction(part: number, whole: number): string {

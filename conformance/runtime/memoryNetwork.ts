@@ -6,7 +6,7 @@ import type { Network, NetworkFaults, Packet, Receiver } from './runtime.ts';
 interface DeliveryScheduler {
   random(): number;
   /** Runs the callback after the delay, in a seeded order among others that are due. */
-  later(callback: () => void, ms: number): void;
+  schedule(callback: () => void, ms: number): void;
 }
 
 interface Entry<Body> {
@@ -82,7 +82,7 @@ export class MemoryNetwork<Body> implements Network<Body> {
     const arrive = (): void => {
       if (this.remove(entry) && !this.isBlocked(entry)) this.receive(entry);
     };
-    this.scheduler.later(arrive, Math.floor(this.scheduler.random() * (maxDelayMs + 1)));
+    this.scheduler.schedule(arrive, Math.floor(this.scheduler.random() * (maxDelayMs + 1)));
   }
 
   private receive({ packet: { from, to, body }, receiver, onReply }: Entry<Body>): void {

@@ -26,18 +26,18 @@ export class SubjectRuntime implements Environment {
   /** The interface that the binding receives. */
   readonly api: Runtime;
   /** Counts the requests to advance time. */
-  advances = 0;
+  advanceCount = 0;
   /** Time does not advance automatically beyond this value of `now`. */
-  horizon = Infinity;
+  autoAdvanceLimit = Infinity;
   readonly autoAdvance: boolean;
   private readonly clock: VirtualClock;
   private readonly schedulerSeed: number;
   private scheduler: FastCheck.Scheduler | undefined;
   private readonly immediates = new Set<unknown>();
   /** Requests to advance time, oldest first. The deadline is fixed when a request starts. */
-  private readonly requests: { ms: number; deadline?: number; done: () => void }[] = [];
+  private readonly advanceRequests: { ms: number; deadline?: number; done: () => void }[] = [];
   /** The `reject` function of each call that has not returned. */
-  private readonly calls = new Set<(error: unknown) => void>();
+  private readonly pendingCalls = new Set<(error: unknown) => void>();
   private loop: Promise<void> | undefined;
   private busyTurns = 0;
   /** The first exception from a timer or other callback. */
@@ -55,7 +55,7 @@ export class SubjectRuntime implements Environment {
     this.api = {
       advance: (ms) => this.advance(ms),
       nextTimer: () => {
-        this.advances += 1;
+        this.advanceCount += 1;
         return this.clock.fireNext();
       },
       pause: () => this.pause(),
@@ -77,12 +77,12 @@ export class SubjectRuntime implements Environment {
     const result = currentEnvironment.run(this, call);
     if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
     return new Promise<T>((resolve, reject) => {
-      this.calls.add(reject);
+      this.pendingCalls.add(reject);
       this.wake();
       const end =
         <V>(finish: (value: V) => void) =>
         (value: V): void => {
-          this.calls.delete(reject);
+          this.pendingCalls.delete(reject);
           finish(value);
         };
       // A lazy thenable starts its work in `then`.
@@ -114,7 +114,7 @@ export class SubjectRuntime implements Environment {
   }
 
   setTimer(callback: () => void, ms: number, repeats: boolean): unknown {
-    if (this.calls.size > 0) this.wake();
+    if (this.pendingCalls.size > 0) this.wake();
     return this.clock.set(callback, ms, repeats);
   }
 
@@ -136,7 +136,7 @@ export class SubjectRuntime implements Environment {
     realTimers.clearImmediate(handle as NodeJS.Immediate);
   }
 
-  later(callback: () => void, ms: number): void {
+  schedule(callback: () => void, ms: number): void {
     const enter = (): void => void this.pause().then(() => this.runGuarded(callback));
     if (ms === 0) enter();
     else this.setTimer(enter, ms, false);
@@ -145,9 +145,9 @@ export class SubjectRuntime implements Environment {
   private advance(ms: number): Promise<void> {
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw new RangeError(`advance needs a non-negative whole number of milliseconds, not ${ms}`);
-    this.advances += 1;
+    this.advanceCount += 1;
     this.wake();
-    return new Promise((done) => this.requests.push({ ms, done }));
+    return new Promise((done) => this.advanceRequests.push({ ms, done }));
   }
 
   private pause(): Promise<void> {
@@ -179,8 +179,8 @@ export class SubjectRuntime implements Environment {
       currentEnvironment.run(this, callback);
     } catch (error) {
       this.failure ??= { error };
-      for (const reject of this.calls) reject(error);
-      this.calls.clear();
+      for (const reject of this.pendingCalls) reject(error);
+      this.pendingCalls.clear();
     }
   }
 
@@ -193,14 +193,14 @@ export class SubjectRuntime implements Environment {
     for (let working = true; working;) {
       await new Promise((resolve) => realTimers.setImmediate(resolve));
       working = false;
-      if (!this.closed) this.runGuarded(() => (working = this.turn()));
+      if (!this.closed) this.runGuarded(() => (working = this.runTurn()));
     }
     this.loop = undefined;
   }
 
   /** Releases one piece of work. Returns false if there is none. */
-  private turn(): boolean {
-    const isCallWaiting = this.calls.size > 0 && this.requests.length === 0;
+  private runTurn(): boolean {
+    const isCallWaiting = this.pendingCalls.size > 0 && this.advanceRequests.length === 0;
     if (this.scheduler !== undefined && this.scheduler.count() > 0) {
       void this.scheduler.waitNext(1);
       return true;
@@ -209,11 +209,14 @@ export class SubjectRuntime implements Environment {
     if (this.busyTurns <= busyTurnsMax && this.runReady()) return true;
     const wasBusy = this.busyTurns > busyTurnsMax;
     this.busyTurns = 0;
-    if (this.serveRequest()) return true;
+    if (this.serveAdvanceRequest()) return true;
     if (!isCallWaiting) return false;
-    if (!this.autoAdvance || !this.clock.hasTimers || this.now >= this.horizon) return wasBusy;
+    if (!this.autoAdvance || !this.clock.hasTimers || this.now >= this.autoAdvanceLimit)
+      return wasBusy;
     if (isUsingFiles()) return true;
-    return this.horizon === Infinity ? this.clock.fireNext() : this.clock.fireNextBy(this.horizon);
+    return this.autoAdvanceLimit === Infinity
+      ? this.clock.fireNext()
+      : this.clock.fireNextBy(this.autoAdvanceLimit);
   }
 
   /** Runs work that is due without advancing time. Returns false if there is none. */
@@ -222,12 +225,12 @@ export class SubjectRuntime implements Environment {
     return this.immediates.size > 0 || (clock.hasTimers && clock.fireNextBy(this.now));
   }
 
-  private serveRequest(): boolean {
-    const [request] = this.requests;
+  private serveAdvanceRequest(): boolean {
+    const [request] = this.advanceRequests;
     if (request === undefined) return false;
     request.deadline ??= this.now + request.ms;
     if (this.clock.fireNextBy(request.deadline)) return true;
-    this.requests.shift();
+    this.advanceRequests.shift();
     request.done();
     return true;
   }

@@ -1,6 +1,6 @@
 // Sets up evaluation for a choice of fixed and open constants. An open constant ranges over every
 // value that the assumptions allow. If no assumption gives it a type, the type is generalized from
-// its value in the cfg.
+// its value in the cfg. Strings and model values are called atoms.
 
 import { TermReader } from '../engine/term.ts';
 import { declaredIn } from '../engine/write.ts';
@@ -81,7 +81,7 @@ const noState: StateReader = (name) => {
   throw new Untranslatable(`a constant expression depends on the variable ${name}`);
 };
 
-const withoutValue = (name: string): never => {
+const throwMissingValue = (name: string): never => {
   throw new Untranslatable(`the cfg gives the constant ${name} no value`);
 };
 
@@ -89,7 +89,7 @@ export function createEnvironment(
   reader: TermReader,
   cfg: Cfg,
   atoms: Atoms = new Atoms(),
-  openConstant: (name: string) => Value = withoutValue,
+  openConstant: (name: string) => Value = throwMissingValue,
 ): Environment {
   const { syntax } = reader;
   for (const { name, kind, value } of declaredEntries(syntax, cfg))
@@ -105,13 +105,13 @@ export function createEnvironment(
 
 /** The values that the cfg gives to names without parameters, where they can be translated. */
 function cfgValues(reader: TermReader, cfg: Cfg): ReadonlyMap<string, Value> {
-  const e = new Evaluator(createEnvironment(reader, cfg), noState);
+  const evaluator = new Evaluator(createEnvironment(reader, cfg), noState);
   const values = new Map<string, Value>();
   for (const { id, name, arity, span } of reader.syntax.visible) {
     if (arity > 0 || !cfg.constants.some((each) => each.name === name)) continue;
     const term = { kind: 'constant', id, name, args: [], span } as const;
     try {
-      values.set(name, e.value({ term, scope: e.environment.names.root }));
+      values.set(name, evaluator.value({ term, scope: evaluator.environment.names.root }));
     } catch (error) {
       if (!(error instanceof Untranslatable)) throw error;
     }
@@ -125,9 +125,9 @@ const declaredEntries = (syntax: SpecSyntax, cfg: Cfg): readonly CfgConstant[] =
 function isUnboundedSet(reader: TermReader, cfg: Cfg, name: string): boolean {
   if (standardSets.includes(name)) return true;
   const constants = cfg.constants.filter((each) => ![name, ...standardSets].includes(each.name));
-  const e = new Evaluator(createEnvironment(reader, { ...cfg, constants }), noState);
+  const evaluator = new Evaluator(createEnvironment(reader, { ...cfg, constants }), noState);
   try {
-    const value = e.value(definitionNamed(reader, e.environment.names, name));
+    const value = evaluator.value(definitionNamed(reader, evaluator.environment.names, name));
     return value.kind === 'set' && !isListed(value.parts(maxListSize));
   } catch (error) {
     if (error instanceof Untranslatable) return false;
@@ -171,30 +171,31 @@ export class Constants {
   constructor(reader: TermReader, { syntax, cfg, open, maxSize }: TranslationInput) {
     const entries = declaredEntries(syntax, cfg);
     const declared = open.filter((name) => syntax.named(name)?.kind === 'constant');
-    for (const name of open) if (!entries.some((each) => each.name === name)) withoutValue(name);
+    for (const name of open)
+      if (!entries.some((each) => each.name === name)) throwMissingValue(name);
     this.#samples = cfgValues(reader, cfg);
     const openSets = declared.map((name) => atomsIn(this.#samples.get(name)));
     this.environment = createEnvironment(
       reader,
       { ...cfg, constants: entries.filter(({ name }) => !open.includes(name)) },
       new Atoms(openSets, maxSize),
-      (name) => (declared.includes(name) ? this.#typed.get(name) : withoutValue(name)),
+      (name) => (declared.includes(name) ? this.#typed.get(name) : throwMissingValue(name)),
     );
     const { names } = this.environment;
-    const e = new Evaluator(this.environment, noState);
+    const evaluator = new Evaluator(this.environment, noState);
     const assumed = syntax.assumptions.flatMap(({ body }) =>
       names.conjuncts({ term: reader.term(body!), scope: names.root }),
     );
     this.#typed = new TypedValues(
       'constant',
       typeFacts(names, assumed),
-      () => e,
+      () => evaluator,
       (name) => this.#guessType(name, syntax),
     );
     this.values = new Map(declared.map((name) => [name, this.#typed.get(name)]));
     this.assumptions = allOf([
       ...[...this.#guessed].map(([name, type]) => type.has(this.#typed.get(name))),
-      ...assumed.map((each) => this.#assume(e, each)),
+      ...assumed.map((each) => this.#assume(evaluator, each)),
     ]);
     const scopes = entries.map((entry) => this.#scope(entry, open.includes(entry.name)));
     // A cfg may repeat an override for several modules.
@@ -219,11 +220,14 @@ export class Constants {
   }
 
   /**
-   * An untranslatable assumption is dropped. That is sound: a proof without it also holds with it.
+   * An untranslatable assumption is dropped. That is sound, because a proof from fewer assumptions
+   * remains valid.
    */
-  #assume(e: Evaluator, assumption: Closure): Expr {
+  #assume(evaluator: Evaluator, assumption: Closure): Expr {
     try {
-      const { result, conditions } = e.definedness.collect(() => e.boolean(assumption));
+      const { result, conditions } = evaluator.definedness.collect(() =>
+        evaluator.boolean(assumption),
+      );
       // If the assumption is undefined, its arbitrary value must not rule out any constants.
       return implies(allOf(conditions.map(({ formula }) => formula)), result);
     } catch (error) {

@@ -24,11 +24,12 @@ import { Untranslatable, type Model, type SendCommands, type State } from './tra
 
 const maxValues = 20_000;
 
-const unreadable = (): Untranslatable => new Untranslatable('the model has no finite description');
+const unreadableModelError = (): Untranslatable =>
+  new Untranslatable('the model has no finite description');
 
 class ModelReader {
   readonly #literals = new Map<Expr, Expr>();
-  #values = 0;
+  #valueCount = 0;
 
   constructor(
     readonly script: Script,
@@ -45,14 +46,14 @@ class ModelReader {
   async literal(expr: Expr): Promise<Expr> {
     if (expr.literal !== undefined) return expr;
     const result = this.#literals.get(expr) ?? (await this.#evaluate(expr));
-    if (result.literal === undefined) throw unreadable();
+    if (result.literal === undefined) throw unreadableModelError();
     this.#literals.set(expr, result);
     return result;
   }
 
   async #evaluate(expr: Expr): Promise<Expr> {
     const { op, args } = expr;
-    if (isQuantifier(op)) throw unreadable();
+    if (isQuantifier(op)) throw unreadableModelError();
     if (op === 'ite') return this.literal(args[(await this.#holds(args[0]!)) ? 1 : 2]!);
     const literals: Expr[] = [];
     for (const each of args) {
@@ -72,18 +73,18 @@ class ModelReader {
     // The query does not constrain a symbol that it does not mention.
     if (name === undefined) return atoms[0]?.expr ?? placeholder(sort);
     if (args.some(({ literal }) => typeof literal === 'string' && !script.atoms.has(literal)))
-      throw unreadable();
+      throw unreadableModelError();
     const operands = args.map((each) => script.textOf(each));
     const term = applicationText(name, operands);
     if (sort === 'Int') {
       const answer = await this.send(`(get-value (${term}))`);
       const [, sign, digits] = /\s(\(-\s+)?(\d+)[\s)]*$/.exec(answer) ?? [];
-      if (digits === undefined) throw unreadable();
+      if (digits === undefined) throw unreadableModelError();
       return integer(sign === undefined ? BigInt(digits) : -BigInt(digits));
     }
     if (sort === 'Bool') return truth(await this.#isTrue(term));
     for (const each of atoms) if (await this.#isTrue(`(= ${term} ${each.name})`)) return each.expr;
-    throw unreadable();
+    throw unreadableModelError();
   }
 
   async #isTrue(term: string): Promise<boolean> {
@@ -98,14 +99,14 @@ class ModelReader {
     const bounds = set.range;
     const known = bounds && range(await this.literal(bounds.low), await this.literal(bounds.high));
     const parts = (known ?? set).parts(maxListSize);
-    if (!isListed(parts)) throw unreadable();
+    if (!isListed(parts)) throw unreadableModelError();
     const elements: Value[] = [];
     for (const { guard, value } of parts) if (await this.#holds(guard)) elements.push(value);
     return elements;
   }
 
   async #value(value: Value): Promise<TlaValue> {
-    if (++this.#values > maxValues) throw unreadable();
+    if (++this.#valueCount > maxValues) throw unreadableModelError();
     if (value.kind === 'scalar') {
       const { literal } = await this.literal(value.expr);
       return typeof literal === 'string' ? atomValue(literal) : literal!;
@@ -113,7 +114,7 @@ class ModelReader {
     if (value.kind === 'variant') {
       for (const each of value.cases)
         if (await this.#holds(each.guard)) return this.#value(each.value);
-      throw unreadable();
+      throw unreadableModelError();
     }
     const table = new ValueTable();
     const distinct = new Map<number, Value>();
@@ -280,8 +281,11 @@ export async function findModel(
     for (const value of (before ?? after)?.values() ?? []) groups[1].add(value);
     for (const value of args?.() ?? []) groups[1].add(value);
   });
-  const measures = groups.flatMap(({ memberships, numbers }) => [...memberships, ...numbers]);
-  const script = new Script(assertions, [...measures, ...atoms.used]);
+  const sizeExpressions = groups.flatMap(({ memberships, numbers }) => [
+    ...memberships,
+    ...numbers,
+  ]);
+  const script = new Script(assertions, [...sizeExpressions, ...atoms.used]);
   await send(script.text);
   const answer = await checkSat(send);
   if (answer !== 'sat') return answer === 'unsat' ? answer : 'unknown';

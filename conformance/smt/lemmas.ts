@@ -56,9 +56,9 @@ export function typeFacts(names: Names, formulas: readonly Closure[]): readonly 
   return facts.sort((a, b) => rank(a) - rank(b));
 }
 
-function allowedBy(e: Evaluator, { relation, operand }: Constraint): SetValue {
-  if (relation === '=') return listedSet([e.value(operand)]);
-  return relation === '\\in' ? e.set(operand) : powerSet(e.set(operand));
+function allowedBy(evaluator: Evaluator, { relation, operand }: Constraint): SetValue {
+  if (relation === '=') return listedSet([evaluator.value(operand)]);
+  return relation === '\\in' ? evaluator.set(operand) : powerSet(evaluator.set(operand));
 }
 
 /** Creates values on demand, because one type may depend on another name. */
@@ -81,8 +81,8 @@ export class TypedValues {
     if (this.#pending.has(name)) throw new Untranslatable(`the type of ${name} depends on itself`);
     this.#pending.add(name);
     try {
-      const e = this.evaluator();
-      const value = e.definedness.unchecked(() => this.#create(e, name));
+      const evaluator = this.evaluator();
+      const value = evaluator.definedness.unchecked(() => this.#create(evaluator, name));
       this.#values.set(name, value);
       return value;
     } finally {
@@ -90,8 +90,8 @@ export class TypedValues {
     }
   };
 
-  #create(e: Evaluator, name: string): Value {
-    const { maxSize } = e.environment.atoms;
+  #create(evaluator: Evaluator, name: string): Value {
+    const { maxSize } = evaluator.environment.atoms;
     const elementOf = (set: SetValue): Value =>
       arbitrary(set, new Slot(new FreeUnknowns(maxSize, this.kind === 'constant'), name));
     let failure: Untranslatable | undefined;
@@ -99,7 +99,7 @@ export class TypedValues {
       const { alternatives } = fact;
       try {
         const value = withLocation(alternatives[0]!.operand.term.span, () =>
-          elementOf(union(alternatives.map((each) => allowedBy(e, each)))),
+          elementOf(union(alternatives.map((each) => allowedBy(evaluator, each)))),
         );
         this.usedFacts.set(name, fact);
         return value;
@@ -144,7 +144,10 @@ function directConjuncts(names: Names, formula: Closure): readonly Closure[] {
   return operandsOf(formula).flatMap((each) => directConjuncts(names, each));
 }
 
-/** The invariant itself is always split, and a definition within it if it only lists other names. */
+/**
+ * Splits an invariant into lemmas. The invariant is split into its conjuncts, unless it is a type
+ * invariant such as TypeOK. Any definition that is only a conjunction of other names is split too.
+ */
 function split(names: Names, formula: Closure, invariant: string, isRoot = true): LemmaFormula[] {
   const { term } = formula;
   const { name, span } =
@@ -189,7 +192,7 @@ export function readInvariant(
     const typed = typeFacts(names, [...invariants, ...others].map(formulaOf));
     return variables.filter((variable) => !typed.some(({ name }) => name === variable)).length;
   };
-  const added = syntax.visible
+  const addedTypeInvariants = syntax.visible
     .filter(({ kind, arity }) => kind === 'operator' && arity === 0)
     .map(({ name }) => name)
     .filter((name) => typeInvariantName.test(name) && countUntyped(name) < countUntyped())
@@ -197,11 +200,11 @@ export function readInvariant(
     .slice(0, 1);
   const lemmas = distinct(
     names,
-    [...added, ...invariants].flatMap((name) => split(names, formulaOf(name), name)),
+    [...addedTypeInvariants, ...invariants].flatMap((name) => split(names, formulaOf(name), name)),
   );
   const rank = ({ name }: Lemma): number => (typeInvariantName.test(name) ? 0 : 1);
   const preferred = lemmas.toSorted((a, b) => rank(a) - rank(b)).map(({ formula }) => formula);
-  const untyped = (name: string, failure: Untranslatable | undefined): never => {
+  const throwUntyped = (name: string, failure: Untranslatable | undefined): never => {
     throw (
       failure ??
       new Untranslatable(
@@ -214,16 +217,18 @@ export function readInvariant(
   const values: TypedValues = new TypedValues(
     'variable',
     typeFacts(names, preferred),
-    () => e,
-    untyped,
+    () => evaluator,
+    throwUntyped,
   );
-  const e = new Evaluator(environment, values.get);
+  const evaluator = new Evaluator(environment, values.get);
   const state = new Map(variables.map((name) => [name, values.get(name)]));
   const used = new Set([...values.usedFacts.values()].map(({ source }) => source));
   return {
     types: lemmas.filter(({ formula }) => used.has(formula)),
     others: lemmas.filter(({ formula }) => !used.has(formula)),
     state,
-    notes: added.map((name) => `${name} was added to the invariant to give the variables types.`),
+    notes: addedTypeInvariants.map(
+      (name) => `${name} was added to the invariant to give the variables types.`,
+    ),
   };
 }

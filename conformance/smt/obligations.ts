@@ -1,8 +1,9 @@
 // The proof obligations of an inductive invariant.
 //
-// The induction hypothesis is that every lemma is defined and true. A type lemma is shown to be both
-// after each step, which makes the new state representable. Each other lemma is shown once to be
-// defined in all representable states that satisfy the lemmas before it.
+// The induction hypothesis is that every lemma is defined and true. The symbolic representation of
+// a state relies on the type lemmas, so each of them is proved both defined and true after every
+// step. For any other lemma, definedness is proved only once, for all representable states that
+// satisfy the lemmas before it.
 
 import type { Behaviour } from '../engine/behaviour.ts';
 import type { Span } from '../spec/syntax.ts';
@@ -123,7 +124,8 @@ export function readActions(
     const action = actions.get(name) ?? { name, span, steps: [], conditions: [] };
     actions.set(name, action);
     for (const branch of from ? check(formula, () => brancher.branches(formula, from)) : []) {
-      const args = (): Value[] => brancher.within(branch, (e) => call.args.map((a) => e.value(a)));
+      const args = (): Value[] =>
+        brancher.within(branch, (evaluator) => call.args.map((a) => evaluator.value(a)));
       action.steps.push({ ...branch, args });
     }
     action.conditions.push(...pending.splice(0));
@@ -220,9 +222,9 @@ export class Obligations {
       const formulas = action === this.init ? initially : eachStep;
       if (formulas.length === 0) return [];
       const queries = action.steps.flatMap((step) => {
-        const e =
+        const evaluator =
           action === this.init ? this.#stepEvaluator(step).primed : this.#stepEvaluator(step);
-        return this.#validityQueries({ ...this.#premises(action), step }, e, formulas);
+        return this.#validityQueries({ ...this.#premises(action), step }, evaluator, formulas);
       });
       return obligation('implication', action, property, queries);
     });
@@ -258,8 +260,8 @@ export class Obligations {
     return new Evaluator(this.constants.environment, this.#current.state, assignedState(step));
   }
 
-  #evaluateChecked(e: Evaluator, formula: Closure): Checked<Expr> {
-    return e.definedness.collect(() => e.boolean(formula));
+  #evaluateChecked(evaluator: Evaluator, formula: Closure): Checked<Expr> {
+    return evaluator.definedness.collect(() => evaluator.boolean(formula));
   }
 
   #definednessQueries(premises: Premises, conditions: readonly Condition[]): readonly Query[] {
@@ -271,9 +273,13 @@ export class Obligations {
     );
   }
 
-  #validityQueries(premises: Premises, e: Evaluator, formulas: readonly Closure[]): Query[] {
+  #validityQueries(
+    premises: Premises,
+    evaluator: Evaluator,
+    formulas: readonly Closure[],
+  ): Query[] {
     return formulas.flatMap((formula) => {
-      const { result, conditions } = this.#evaluateChecked(e, formula);
+      const { result, conditions } = this.#evaluateChecked(evaluator, formula);
       return [
         ...this.#definednessQueries(premises, conditions),
         ...this.#query(premises, not(result)),

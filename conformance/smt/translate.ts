@@ -44,7 +44,9 @@ function readProperty(reader: TermReader, names: Names, cfg: Cfg, name: string):
   const { span } = formula.term;
   if (!isTemporal(formula.term))
     return { name, span, always: [formula], initially: [], eachStep: [] };
-  const { invariants, beginnings, steps, temporal } = behaviourOf(reader, names, cfg, [name]);
+  const { invariants, initialProperties, steps, temporal } = behaviourOf(reader, names, cfg, [
+    name,
+  ]);
   if (temporal.length > 0)
     throw new Untranslatable(
       `${name} is not of the form P, []P or [][A]_v`,
@@ -57,7 +59,7 @@ function readProperty(reader: TermReader, names: Names, cfg: Cfg, name: string):
     name,
     span,
     always: closures(invariants),
-    initially: closures(beginnings),
+    initially: closures(initialProperties),
     eachStep: closures(steps),
   };
 }

@@ -127,7 +127,7 @@ export class Cache {
    */
   async prune(bytesMax = cacheBytesMax): Promise<number> {
     const entries = await this.entries();
-    entries.sort((a, b) => b.usedMs - a.usedMs);
+    entries.sort((a, b) => b.lastUsedMs - a.lastUsedMs);
     let retainedBytes = 0;
     let freedBytes = 0;
     for (const entry of entries) {
@@ -140,15 +140,15 @@ export class Cache {
     return freedBytes;
   }
 
-  private async entries(): Promise<{ path: string; bytes: number; usedMs: number }[]> {
-    const found: { path: string; bytes: number; usedMs: number }[] = [];
+  private async entries(): Promise<{ path: string; bytes: number; lastUsedMs: number }[]> {
+    const found: { path: string; bytes: number; lastUsedMs: number }[] = [];
     for (const prefix of await readdir(this.folder).catch(() => [])) {
       if (!/^[0-9a-f]{2}$/.test(prefix)) continue;
       for (const name of await readdir(join(this.folder, prefix)).catch(() => [])) {
         const path = join(this.folder, prefix, name);
         const stats = await stat(path).catch(() => undefined);
         if (stats === undefined) continue;
-        found.push({ path, bytes: stats.size, usedMs: stats.mtimeMs });
+        found.push({ path, bytes: stats.size, lastUsedMs: stats.mtimeMs });
       }
     }
     return found;

@@ -3,7 +3,7 @@
  * imports by relative path, transitively.
  *
  * Invariant: the closure includes every file that can affect a result, or else `opaque` says why
- * that cannot be determined. The results of opaque code are never read from a cache.
+ * that cannot be determined. The results of such code are never read from a cache.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';

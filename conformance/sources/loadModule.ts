@@ -20,7 +20,7 @@ export interface LoadOptions {
   readonly cacheFolder?: string;
   /** Also transpiles a JavaScript entry file, which Node would otherwise evaluate once per process. */
   readonly alwaysTranspile?: boolean;
-  /** The time limit of the run. Default: two minutes. */
+  /** The time limit of the command's run, which also limits loading. Default: two minutes. */
   readonly timeoutMs?: number | undefined;
 }
 

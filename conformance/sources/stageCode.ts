@@ -20,13 +20,18 @@ interface StageCodeOptions {
   readonly root: string;
   readonly closure: CodeClosure;
   /** Replacement text for the copy, keyed by the absolute path of a file in the closure. */
-  readonly replaced: ReadonlyMap<string, string>;
+  readonly replacements: ReadonlyMap<string, string>;
   /** The folder in which temporary folders are created. */
-  readonly temporary: string;
+  readonly temporaryRoot: string;
 }
 
-export function stageCode({ root, closure, replaced, temporary }: StageCodeOptions): StagedCode {
-  for (const path of replaced.keys()) {
+export function stageCode({
+  root,
+  closure,
+  replacements,
+  temporaryRoot,
+}: StageCodeOptions): StagedCode {
+  for (const path of replacements.keys()) {
     if (closure.files.includes(path)) continue;
     throw new UsageError(
       'not-imported',
@@ -39,7 +44,7 @@ export function stageCode({ root, closure, replaced, temporary }: StageCodeOptio
   // process, so their copies need a path that has not been used before.
   const needsFreshPath = closure.files.some((path) => !/\.[cm]?tsx?$/.test(path));
   const folder = join(
-    temporary,
+    temporaryRoot,
     `code-${threadId}-${slot}${needsFreshPath ? `-${(copyCount += 1)}` : ''}`,
   );
   const dispose = (): void => {
@@ -48,7 +53,7 @@ export function stageCode({ root, closure, replaced, temporary }: StageCodeOptio
   };
   try {
     mkdirSync(folder, { recursive: true });
-    for (const path of closure.files) copyInto(folder, root, path, replaced.get(path));
+    for (const path of closure.files) copyInto(folder, root, path, replacements.get(path));
     linkPackages(folder, root);
     for (const subfolder of intermediateFolders(root, closure.files))
       linkNestedPackages(folder, root, subfolder);

@@ -19,7 +19,7 @@ export class TimeLimitError extends Error {
 /** The longest delay that `setTimeout` accepts. */
 export const timerMsMax = 2 ** 31 - 1;
 
-interface Watch {
+interface WatchOptions {
   readonly timeoutMs: number;
   /**
    * Descriptions of what the code may be doing. `activity` is a shared cell with the current index.
@@ -49,9 +49,11 @@ const cleanupSource = `{
 }`;
 
 /**
- * The watched thread clears `armed` as soon as it reaches its event loop after the limit. Only the
- * main thread can be interrupted, and Node may abort if it was inside a timer's callback, so the
- * diagnosis is printed first. A process with a debugger may be at a breakpoint, and is left alone.
+ * The script of the watchdog thread, which interrupts the watched thread if `armed` is still set
+ * after the limit. The watched thread clears the flag as soon as it reaches its event loop. Only
+ * the main thread can be interrupted, and Node may abort if it was inside a timer's callback, so
+ * the diagnosis is printed first. A process with a debugger may be at a breakpoint, and is not
+ * watched.
  */
 const watchdogSource = `
 const { parentPort, workerData: isMainThread } = require('node:worker_threads');
@@ -101,7 +103,7 @@ async function hasDebugger(): Promise<boolean> {
  * Rejects with a `TimeLimitError` after the limit, even if `work` never yields. The work is then
  * abandoned.
  */
-export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Promise<T> {
+export async function withWatchdog<T>(work: () => Promise<T>, watch: WatchOptions): Promise<T> {
   if (await hasDebugger()) return work();
   const timeoutMs = Math.min(watch.timeoutMs, timerMsMax);
   const armed = new Int32Array(new SharedArrayBuffer(4)).fill(1);

@@ -103,7 +103,9 @@ class DisjunctBuilder {
   ) {
     this.name = leafActionName(leaf);
     this.layers = layersOf(syntax, text, leaf.path);
-    this.quantifiers = this.layers.flatMap((each) => (each.kind === 'bound' ? each.by : []));
+    this.quantifiers = this.layers.flatMap((each) =>
+      each.kind === 'bound' ? each.quantifiers : [],
+    );
     const operands = leaf.operator ? syntax.operands(leaf.expression) : [];
     const stateDependentNames = new Set(
       this.quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)),
@@ -193,7 +195,8 @@ class DisjunctBuilder {
     };
     const guardedLeaf = [...checks, `(${this.text(spanOf(this.leaf.expression))})`].join(' /\\ ');
     const body = this.layers.reduceRight((inner, layer) => {
-      if (layer.kind === 'bound') return `${layer.by.map(formatQuantifier).join('')} (${inner})`;
+      if (layer.kind === 'bound')
+        return `${layer.quantifiers.map(formatQuantifier).join('')} (${inner})`;
       const { before, after } = layer;
       const parenthesize = (text: string): string => `(${text})`;
       return [...before.map(parenthesize), `(${inner})`, ...after.map(parenthesize)].join(' /\\ ');
@@ -228,13 +231,11 @@ export interface Quantifier {
   readonly isConstant: boolean;
 }
 
-/**
- * One level of context around an expression: quantifiers (`bound`) or sibling conjuncts (`beside`).
- */
+/** One level of context around an expression: either quantifiers or sibling conjuncts. */
 export type Layer =
-  | { readonly kind: 'bound'; readonly by: readonly Quantifier[] }
+  | { readonly kind: 'bound'; readonly quantifiers: readonly Quantifier[] }
   | {
-      readonly kind: 'beside';
+      readonly kind: 'siblings';
       readonly before: readonly string[];
       readonly after: readonly string[];
     };
@@ -264,24 +265,26 @@ function layersOf(
   };
   return path.map((each): Layer => {
     if (each.kind === 'exists') {
-      const by = (syntax.binders(each.expression) ?? []).map(({ names, isTuple, domain }) => {
-        const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
-        return add(names, bound, text(spanOf(domain)), levelOf(domain));
-      });
-      return { kind: 'bound', by };
+      const layerQuantifiers = (syntax.binders(each.expression) ?? []).map(
+        ({ names, isTuple, domain }) => {
+          const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
+          return add(names, bound, text(spanOf(domain)), levelOf(domain));
+        },
+      );
+      return { kind: 'bound', quantifiers: layerQuantifiers };
     }
     if (each.kind === 'call') {
       const operands = syntax.operands(each.expression);
-      const by = syntax.parameters(each.operator).flatMap((name, position) => {
+      const layerQuantifiers = syntax.parameters(each.operator).flatMap((name, position) => {
         const operand = operands[position]!;
         const argument = text(spanOf(operand));
         return argument.trim() === name
           ? []
           : [add([name], name, `{${argument}}`, levelOf(operand))];
       });
-      return { kind: 'bound', by };
+      return { kind: 'bound', quantifiers: layerQuantifiers };
     }
     const parts = (all: typeof each.before): string[] => all.map((part) => text(spanOf(part)));
-    return { kind: 'beside', before: parts(each.before), after: parts(each.after) };
+    return { kind: 'siblings', before: parts(each.before), after: parts(each.after) };
   });
 }

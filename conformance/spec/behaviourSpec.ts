@@ -12,7 +12,7 @@ export interface BehaviourSpec {
   /** The initial predicate as TLA+ text: an operator's name, or conjuncts of the specification. */
   readonly init: string;
   /** The expressions that make up the initial predicate. */
-  readonly initials: readonly XmlElement[];
+  readonly initExpressions: readonly XmlElement[];
   /** If the relation has no name, its id is `inlineNext` and its text serves as its name. */
   readonly next: Definition;
   /** The subscript of [][Next]_vars, as TLA+ text. Absent if the cfg names INIT and NEXT. */
@@ -20,7 +20,7 @@ export interface BehaviourSpec {
   /** The other conjuncts of the specification, as TLA+ text. */
   readonly fairness: readonly string[];
   /** The conjuncts of `fairness` as expressions. */
-  readonly further: readonly XmlElement[];
+  readonly temporalConjuncts: readonly XmlElement[];
 }
 
 /** The id of a next-state relation that is written inline in the specification. */
@@ -43,11 +43,11 @@ function requireOperator(syntax: SpecSyntax, name: string, section: string): Def
 
 interface SpecParts {
   init: string[];
-  initials: XmlElement[];
+  initExpressions: XmlElement[];
   next: Definition | undefined;
   subscript: string | undefined;
   fairness: string[];
-  further: XmlElement[];
+  temporalConjuncts: XmlElement[];
 }
 
 function conjuncts(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): XmlElement[] {
@@ -87,12 +87,12 @@ function addConjunct(
   }
   if (levelOf(each) >= 2) {
     parts.fairness.push(text(spanOf(each)));
-    parts.further.push(each);
+    parts.temporalConjuncts.push(each);
     return true;
   }
   const operator = syntax.operator(each);
   const isNamed = operator?.kind === 'operator' && operator.arity === 0;
-  parts.initials.push(each);
+  parts.initExpressions.push(each);
   parts.init.push(isNamed ? operator.name : `(${text(spanOf(each))})`);
   return true;
 }
@@ -125,21 +125,21 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     const [initBody, nextBody] = [init, next].map((each) => bodyDespiteOverride(syntax, each, cfg));
     return {
       init: initBody ? `(${text(spanOf(initBody))})` : init.name,
-      initials: init.body ? [init.body] : [],
+      initExpressions: init.body ? [init.body] : [],
       next: nextBody ? nextOf(syntax, text, nextBody) : next,
       fairness: [],
-      further: [],
+      temporalConjuncts: [],
     };
   }
   const spec = requireOperator(syntax, cfg.specification, 'SPECIFICATION');
 
   const parts: SpecParts = {
     init: [],
-    initials: [],
+    initExpressions: [],
     next: undefined,
     subscript: undefined,
     fairness: [],
-    further: [],
+    temporalConjuncts: [],
   };
   const body =
     bodyDespiteOverride(syntax, spec, cfg) ??
@@ -163,13 +163,13 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     const message = `${spec.name} has no ${init === '' ? 'initial predicate' : '[][Next]_vars'}`;
     throw new SpecError('config', message, standardFormHint, spanLocation(spec.span));
   }
-  const { initials, further } = parts;
+  const { initExpressions, temporalConjuncts } = parts;
   return {
     init,
-    initials,
+    initExpressions,
     next,
     fairness,
-    further,
+    temporalConjuncts,
     ...(subscript === undefined ? {} : { subscript }),
   };
 }

@@ -9,7 +9,10 @@ import { child, childText, type XmlElement } from './xml.ts';
 /** Thrown if the expression cannot be written in the root module. */
 class NotExpressible extends Error {}
 
-/** The substitutions around a definition, outermost first, followed by its own body. */
+/**
+ * The layers of a definition: the INSTANCE substitutions around it, outermost first, followed by
+ * its own body.
+ */
 function layersOf({ instance, body }: Definition): readonly XmlElement[] {
   const layers: XmlElement[] = [];
   for (let layer = instance ?? body; layer !== undefined;) {

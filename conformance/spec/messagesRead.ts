@@ -23,16 +23,16 @@ import type { TlcQueryOptions } from './tlcQuery.ts';
 const questionsMax = 300;
 
 /**
- * Asks whether a step is possible without a message. `at` is the index of the state that it leads
- * to.
+ * Asks whether a step is possible without a message. `stateIndex` is the index of the state that the step
+ * leads to.
  */
 interface Question {
-  readonly at: number;
+  readonly stateIndex: number;
   /**
    * Absent for the control question about the unmodified step. Unless that step is possible, the
    * other answers about it are ignored.
    */
-  readonly without?: {
+  readonly removal?: {
     readonly message: string;
     /** The one-based index of the variable, followed by its values before and after the step. */
     readonly variable: number;
@@ -52,15 +52,17 @@ export async function annotateMessagesRead(
   const questions = rows === undefined ? [] : questionsOf(trace, variables);
   if (rows === undefined || questions.length === 0) return trace;
   const answer = await queryStates(rows, queryDefinitions(trace, questions, spec), spec, options);
-  const { asked, possible } = parseAnswers(answer.prints, trace, questions, spec);
-  return trace.map((step, at) => {
-    const stepQuestions = questions.flatMap((item, row) =>
-      item.at === at ? [{ ...item, row }] : [],
+  const { evaluated: asked, possible } = parseAnswers(answer.prints, trace, questions, spec);
+  return trace.map((step, stateIndex) => {
+    const stepQuestions = questions.flatMap((item, questionIndex) =>
+      item.stateIndex === stateIndex ? [{ ...item, row: questionIndex }] : [],
     );
-    const control = stepQuestions.find(({ without }) => without === undefined);
+    const control = stepQuestions.find(({ removal }) => removal === undefined);
     if (control === undefined || !possible.has(control.row)) return step;
-    const reads = stepQuestions.flatMap(({ row, without }) =>
-      without !== undefined && asked.has(row) && !possible.has(row) ? [without.message] : [],
+    const reads = stepQuestions.flatMap(({ row: questionIndex, removal }) =>
+      removal !== undefined && asked.has(questionIndex) && !possible.has(questionIndex)
+        ? [removal.message]
+        : [],
     );
     return reads.length === 0 ? step : { ...step, reads };
   });
@@ -69,17 +71,17 @@ export async function annotateMessagesRead(
 function questionsOf(trace: readonly TlcTraceStep[], variables: readonly string[]): Question[] {
   const table = new ValueTable();
   const questions: Question[] = [];
-  for (let at = trace.length - 1; at > 0; at -= 1) {
-    const [before, after] = [trace[at - 1]?.state ?? {}, trace[at]?.state ?? {}];
+  for (let stateIndex = trace.length - 1; stateIndex > 0; stateIndex -= 1) {
+    const [before, after] = [trace[stateIndex - 1]?.state ?? {}, trace[stateIndex]?.state ?? {}];
     const stepQuestions = variables.flatMap((name, variable) =>
       retainedMessages(table, [before[name] ?? '', after[name] ?? '']).map((item) => ({
-        at,
-        without: { ...item, variable: variable + 1 },
+        stateIndex,
+        removal: { ...item, variable: variable + 1 },
       })),
     );
     if (stepQuestions.length === 0) continue;
     if (questions.length + stepQuestions.length >= questionsMax) break;
-    questions.push({ at }, ...stepQuestions);
+    questions.push({ stateIndex }, ...stepQuestions);
   }
   return questions;
 }
@@ -129,15 +131,15 @@ function queryDefinitions(
         return `${name}${prime} = IF ${question}[3] = ${i + 1} THEN ${question}[${changed}] ELSE ${originalValue}`;
       })
       .join('\n  /\\ ');
-  const rows = questions.map(({ at, without }) =>
-    without === undefined
-      ? `<<${at}, ${at + 1}, 0, 0, 0>>`
-      : `<<${at}, ${at + 1}, ${without.variable}, ${without.before}, ${without.after}>>`,
+  const rows = questions.map(({ stateIndex, removal }) =>
+    removal === undefined
+      ? `<<${stateIndex}, ${stateIndex + 1}, 0, 0, 0>>`
+      : `<<${stateIndex}, ${stateIndex + 1}, ${removal.variable}, ${removal.before}, ${removal.after}>>`,
   );
-  const questionList = questions.map((_, row) => row + 1).join(', ');
+  const questionList = questions.map((_, questionIndex) => questionIndex + 1).join(', ');
   const reportDefinitions = disjuncts.map((disjunct, index) => {
-    const questionNumbers = questions.flatMap(({ at }, row) =>
-      trace[at]?.action === disjunct.action ? [row + 1] : [],
+    const questionNumbers = questions.flatMap(({ stateIndex }, questionIndex) =>
+      trace[stateIndex]?.action === disjunct.action ? [questionIndex + 1] : [],
     );
     return `BisimTell${index} == ${stepIndexVariable} \\in {${questionNumbers.join(', ')}} =>\n${printMatchesFormula(disjunct, index)}`;
   });
@@ -160,22 +162,22 @@ function parseAnswers(
   trace: readonly TlcTraceStep[],
   questions: readonly Question[],
   { disjuncts }: SpecBehaviour,
-): { readonly asked: ReadonlySet<number>; readonly possible: ReadonlySet<number> } {
-  const asked = new Set<number>();
+): { readonly evaluated: ReadonlySet<number>; readonly possible: ReadonlySet<number> } {
+  const evaluated = new Set<number>();
   const possible = new Set<number>();
   const table = new ValueTable();
   const normalize = (text: string): string => table.format(table.parse(text));
   for (const { head, values } of parsePrintedRecords(prints)) {
     const [at = '', ...printedArgs] = values;
-    const row = Number(at) - 1;
-    if (head === 'asked') asked.add(row);
+    const questionIndex = Number(at) - 1;
+    if (head === 'asked') evaluated.add(questionIndex);
     const disjunct = disjuncts[Number(head)];
-    const step = trace[questions[row]?.at ?? -1];
+    const step = trace[questions[questionIndex]?.stateIndex ?? -1];
     if (disjunct === undefined || step === undefined) continue;
     const args = (step.args ?? printedArgs).map(normalize);
     const isSameCall =
       disjunct.action === step.action && printedArgs.map(normalize).join() === args.join();
-    if (isSameCall) possible.add(row);
+    if (isSameCall) possible.add(questionIndex);
   }
-  return { asked, possible };
+  return { evaluated, possible };
 }

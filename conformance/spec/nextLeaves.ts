@@ -1,4 +1,4 @@
-// Splits a next-state relation into leaves, which are the actions that users know its steps by.
+// Splits a next-state relation into leaves: the individual actions by which its steps are named.
 //
 // Invariants:
 // - The disjunction of the leaves is the relation.
@@ -18,7 +18,7 @@ export type LeafContext =
   | { readonly kind: 'call'; readonly expression: XmlElement; readonly operator: Definition }
   /** The sibling conjuncts before and after the leaf. */
   | {
-      readonly kind: 'beside';
+      readonly kind: 'siblings';
       readonly before: readonly XmlElement[];
       readonly after: readonly XmlElement[];
     };
@@ -71,7 +71,7 @@ function isBoundAsOneAction(
 class NextSplitter {
   constructor(
     private readonly syntax: SpecSyntax,
-    private readonly names: SplitRules,
+    private readonly rules: SplitRules,
   ) {}
 
   /** Splits an expression of the relation itself, where an unnamed disjunct is also a leaf. */
@@ -101,7 +101,7 @@ class NextSplitter {
     if (namedPart === undefined || namedParts.length > 1) return [{ expression, path }];
     const index = parts.indexOf(namedPart);
     const siblings = {
-      kind: 'beside',
+      kind: 'siblings',
       before: parts.slice(0, index),
       after: parts.slice(index + 1),
     };
@@ -122,14 +122,14 @@ class NextSplitter {
     path: readonly LeafContext[],
   ): readonly Leaf[] | undefined {
     const body = bodyInRoot(this.syntax, operator);
-    const hasUsableBody = body !== undefined && !this.names.replaced.has(operator.name);
+    const hasUsableBody = body !== undefined && !this.rules.replaced.has(operator.name);
     const isRecursive = path.some((each) => each.kind === 'call' && each.operator === operator);
     if (!hasUsableBody || isRecursive || !this.canEnter(application, operator, path))
       return undefined;
     const call = { kind: 'call', expression: application, operator } as const;
     const inner = this.splitNamed(body, [...path, call]);
     if (inner === undefined || inner.length === 0) return undefined;
-    return isBoundAsOneAction(operator, inner, this.names) ? undefined : inner;
+    return isBoundAsOneAction(operator, inner, this.rules) ? undefined : inner;
   }
 
   /**
@@ -154,7 +154,10 @@ class NextSplitter {
       const binders = syntax.binders(expression);
       const isConstant = binders?.every(({ domain }) => levelOf(domain) === 0) === true;
       const boundNames = this.namesBoundIn(path);
-      if (!isConstant || binders.some(({ names }) => names.some((name) => boundNames.has(name))))
+      if (
+        !isConstant ||
+        binders.some(({ names: rules }) => rules.some((name) => boundNames.has(name)))
+      )
         return undefined;
     }
     const inner = exists ? [...path, { kind: 'exists', expression } as const] : path;
@@ -189,7 +192,7 @@ class NextSplitter {
     return new Set(
       path.flatMap((each) => {
         if (each.kind === 'exists')
-          return (this.syntax.binders(each.expression) ?? []).flatMap(({ names }) => names);
+          return (this.syntax.binders(each.expression) ?? []).flatMap(({ names: rules }) => rules);
         return each.kind === 'call' ? this.syntax.parameters(each.operator) : [];
       }),
     );

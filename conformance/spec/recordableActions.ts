@@ -10,13 +10,14 @@ import { levelOf, type SpecSyntax } from './syntax.ts';
 
 export interface RecordableAction {
   /**
-   * One-based. The actions of `SpecBehaviour` come first, and their constant parameters come first.
+   * A one-based ID. The actions of `SpecBehaviour` get the first IDs, and their `params` start with
+   * their constant parameters.
    */
   readonly number: number;
   readonly name: string;
   readonly params: readonly string[];
   /** The parameters whose values come from the state. */
-  readonly picked: ReadonlySet<string>;
+  readonly stateDependentParams: ReadonlySet<string>;
   readonly routes: readonly Route[];
 }
 
@@ -74,11 +75,13 @@ export class RecordableActions {
     let extended = this.#withBoundNames.get(action);
     if (extended === undefined) {
       const all = action.routes.map((route) => this.#extendSignature(action, route));
-      const { params, picked } = all[0]!;
+      const { params, stateDependentParams: picked } = all[0]!;
       const isUniform = all.every((each) => each.params.join() === params.join());
       const routes = all.flatMap((each) => each.routes);
       const hasMore = isUniform && params.length > action.params.length;
-      extended = hasMore ? this.#add({ ...action, params, picked, routes }) : action;
+      extended = hasMore
+        ? this.#add({ ...action, params, stateDependentParams: picked, routes })
+        : action;
       this.#withBoundNames.set(action, extended);
     }
     return extended;
@@ -172,12 +175,12 @@ export class RecordableActions {
       });
       return { expression: route.expression, path: [...route.path, ...layers] };
     });
-    return { name, params, picked, routes };
+    return { name, params, stateDependentParams: picked, routes };
   }
 
   #extendSignature(action: RecordableAction, call: Route): Signature {
     const finder = this.#finder;
-    const [params, picked] = [[...action.params], new Set(action.picked)];
+    const [params, picked] = [[...action.params], new Set(action.stateDependentParams)];
     let route = (finder.actionAt(call) && finder.children(call)[0]) ?? call;
     for (let inner; (inner = finder.intoQuantifier(route)) !== undefined;) {
       const layers = finder.boundBy(inner.path.at(-1)!).map((bound): ArgumentLayer => {
@@ -186,6 +189,6 @@ export class RecordableActions {
       });
       route = { ...inner, path: [...inner.path, ...layers] };
     }
-    return { name: action.name, params, picked, routes: [route] };
+    return { name: action.name, params, stateDependentParams: picked, routes: [route] };
   }
 }

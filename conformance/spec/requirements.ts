@@ -190,7 +190,7 @@ class RequirementCollector implements Requirements {
 export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
   const collector = new RequirementCollector(syntax, cfg);
   const { specification = '' } = cfg;
-  for (const conjunct of behaviourSpec(syntax, () => '', cfg).further)
+  for (const conjunct of behaviourSpec(syntax, () => '', cfg).temporalConjuncts)
     collector.add({ name: specification, source: 'specification' }, conjunct);
   const expressionFor = (name: string): XmlElement => {
     const definition = syntax.named(name)!;

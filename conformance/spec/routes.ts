@@ -78,7 +78,7 @@ export class RouteFinder {
       case '\\land':
         return operands.map((each, i) => {
           const [before, after] = [operands.slice(0, i), operands.slice(i + 1)];
-          return descend(route, each, { kind: 'beside', before, after });
+          return descend(route, each, { kind: 'siblings', before, after });
         });
       case '$IfThenElse':
         return [true, false].map((holds, i) =>
@@ -94,10 +94,12 @@ export class RouteFinder {
   /** TLC takes the first arm whose condition holds. */
   #arms(route: Route, pairs: readonly XmlElement[]): readonly Route[] {
     const arms = pairs.map((pair) => this.syntax.operands(pair) as [XmlElement, XmlElement]);
-    return arms.map(([, value], taken) => {
+    return arms.map(([, value], armIndex) => {
       const conditions = arms
-        .slice(0, taken + 1)
-        .map(([expression], i) => ({ kind: 'condition', expression, holds: i === taken }) as const)
+        .slice(0, armIndex + 1)
+        .map(
+          ([expression], i) => ({ kind: 'condition', expression, holds: i === armIndex }) as const,
+        )
         // SANY exports OTHER as a string.
         .filter(({ expression }) => expression.name !== 'StringNode');
       return descend(route, value, ...conditions);
@@ -136,7 +138,7 @@ export class RouteFinder {
   /** The conjuncts around a route that may change variables. */
   effectsOf({ path }: Route): readonly XmlElement[] {
     return path
-      .flatMap((each) => (each.kind === 'beside' ? [...each.before, ...each.after] : []))
+      .flatMap((each) => (each.kind === 'siblings' ? [...each.before, ...each.after] : []))
       .filter((each) => levelOf(each) === 2 && this.syntax.operator(each)?.name !== 'UNCHANGED');
   }
 

@@ -32,7 +32,8 @@ export async function labelCounterexample(
   if (target === undefined || back === undefined) {
     return { ...tlc, trace: await labelTraceSteps(trace, spec, options) };
   }
-  // The step that closes the lasso is labelled like any other step.
+  // `back`, the step that closes the loop of a liveness counterexample, is labelled like any other
+  // step.
   const labelled = await labelTraceSteps(
     [...trace, { ...back, state: target.state }],
     spec,
@@ -113,9 +114,9 @@ function queryDefinitions(
   const assignState = (prime: string, at: string): string[] =>
     variables.map((name, i) => `${name}${prime} = BisimStates[${at}][${i + 1}]`);
   // Successor indexes are listed instead of computed, because a spec need not extend Naturals.
-  const after = stepLabels.map((_, k) => k + 2).join(', ');
+  const successorIndexes = stepLabels.map((_, k) => k + 2).join(', ');
   return [
-    `BisimAfter == <<${after}>>`,
+    `BisimAfter == <<${successorIndexes}>>`,
     `BisimInit == ${[`${stepIndexVariable} = 1`, ...assignState('', '1')].join('\n  /\\ ')}`,
     ...disjuncts.map((disjunct, index) => {
       const stepNumbers = stepLabels.flatMap((action, k) =>

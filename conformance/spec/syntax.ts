@@ -206,7 +206,9 @@ export class SpecSyntax {
       const isTuple = child(bound, 'tuple') !== undefined;
       return domain && names.length > 0 ? { names, isTuple, domain } : undefined;
     });
-    const valid = binders.filter((each) => each !== undefined);
-    return valid.length > 0 && valid.length === bounds.length ? valid : undefined;
+    const parsedBinders = binders.filter((each) => each !== undefined);
+    return parsedBinders.length > 0 && parsedBinders.length === bounds.length
+      ? parsedBinders
+      : undefined;
   }
 }

@@ -47,7 +47,7 @@ const stepText = ({ action, args }: ActionInstance): string =>
 
 /** Generates a name for each instance, with enough underscores to avoid the spec's own names. */
 function labelNames(spec: SpecBehaviour, instances: readonly ActionInstance[]): string[] {
-  const taken = new Set([
+  const usedNames = new Set([
     ...spec.declarations.operators.map(({ name }) => name),
     ...spec.declarations.constants,
     ...spec.declarations.variables,
@@ -59,7 +59,7 @@ function labelNames(spec: SpecBehaviour, instances: readonly ActionInstance[]): 
       counts.set(action, count);
       return `${action}${separator}${count}`;
     });
-    if (!names.some((name) => taken.has(name))) return names;
+    if (!names.some((name) => usedNames.has(name))) return names;
   }
 }
 

@@ -103,13 +103,13 @@ export class EngineSystem implements TransitionSystem {
   readonly #probes = new Map<Action, ActionProbe>();
 
   constructor(
-    private readonly read: ProgramWithSource,
+    private readonly loaded: ProgramWithSource,
     private readonly table: ActionTable,
     private readonly text: TextAt,
   ) {
-    this.program = read.program;
-    this.variables = read.program.variables;
-    this.#compiled = { program: read.program, indexes: indexesOf(read.actions) };
+    this.program = loaded.program;
+    this.variables = loaded.program.variables;
+    this.#compiled = { program: loaded.program, indexes: indexesOf(loaded.actions) };
     this.#compile([...table.expected]);
   }
 
@@ -127,8 +127,8 @@ export class EngineSystem implements TransitionSystem {
     const cfgText = formatCfg(withChecks ? cfg : withoutChecks(cfg));
     const stringOrder = (await orderRules(source)).words;
     const actions = [...table.expected];
-    const read = await readProgram({ ...source, cfgText, stringOrder, actions }, syntax);
-    return new EngineSystem(read, table, await readSources({ ...source, names: syntax.modules }));
+    const loaded = await readProgram({ ...source, cfgText, stringOrder, actions }, syntax);
+    return new EngineSystem(loaded, table, await readSources({ ...source, names: syntax.modules }));
   }
 
   initial(known: PartialState = []): readonly State[] {
@@ -168,11 +168,11 @@ export class EngineSystem implements TransitionSystem {
 
   /**
    * Lists steps for display. The steps of an action are truncated at an evaluation error or after
-   * `transitionsMax` steps. The action of `like` is reported with the parameters that this call
-   * uses.
+   * `transitionsMax` steps. If a call is given, its action is reported with the parameters that the
+   * call uses.
    */
-  transitions(state: State, like?: Call): readonly Transition[] {
-    const preferred = like && this.table.resolve(like);
+  transitions(state: State, exampleCall?: Call): readonly Transition[] {
+    const preferred = exampleCall && this.table.resolve(exampleCall);
     const actions = this.table
       .listed()
       .map((each) => (each.name === preferred?.name ? preferred : each));
@@ -207,7 +207,8 @@ export class EngineSystem implements TransitionSystem {
 
   /** For each variable, the conjunct that assigns it in a step of the call. */
   assignments(now: State, call: Call, next: State): readonly (Conjunct | undefined)[] {
-    const isNext = (found: State): boolean => found.every((value, i) => isSame(value, next[i]!));
+    const isNext = (candidate: State): boolean =>
+      candidate.every((value, i) => isSame(value, next[i]!));
     return this.#probe(call)?.assignments(now, call, isNext) ?? [];
   }
 
@@ -238,7 +239,7 @@ export class EngineSystem implements TransitionSystem {
   #probe(call: Call): ActionProbe | undefined {
     const action = this.table.resolve(call);
     if (action !== undefined && !this.#probes.has(action))
-      this.#probes.set(action, new ActionProbe(this.read, action, this.text));
+      this.#probes.set(action, new ActionProbe(this.loaded, action, this.text));
     return action && this.#probes.get(action);
   }
 
@@ -251,7 +252,7 @@ export class EngineSystem implements TransitionSystem {
     const { indexes } = this.#compiled;
     if (needed.every((action) => indexes.has(action))) return;
     const actions = [...new Set([...indexes.keys(), ...this.table.expected, ...needed])];
-    this.#compiled = { program: this.read.withActions({ actions }), indexes: indexesOf(actions) };
+    this.#compiled = { program: this.loaded.withActions({ actions }), indexes: indexesOf(actions) };
   }
 
   #collect(program: Program, action: string, now: State, search: Search): State[] {

@@ -19,7 +19,11 @@ import type {
   State,
 } from './transitionSystem.ts';
 
-/** A failure after the arguments have matched is more informative than any earlier failure. */
+/**
+ * A candidate failure is ranked by its depth: the number of probes passed before it. A matched
+ * argument counts this many times, because a failure after it is more informative than any earlier
+ * failure.
+ */
 const argumentWeight = 1000;
 const valueCharsMax = 2000;
 const textCharsMax = 200;
@@ -133,7 +137,7 @@ export class ActionProbe implements ProbeListener {
     this.#path.pop();
   }
 
-  fail(number: number, operands: readonly (() => Value)[], lookInside?: () => void): void {
+  fail(number: number, operands: readonly (() => Value)[], evaluateInner?: () => void): void {
     const depth = this.#depth;
     const tied = depth === this.#failedDepth ? this.#furthest : undefined;
     if (depth < this.#failedDepth || tied?.probes.includes(number)) return;
@@ -143,7 +147,7 @@ export class ActionProbe implements ProbeListener {
       const value = ifEvaluable(() => formatOperand(evaluate()));
       return value === undefined || value === text ? [] : [[text, value] as const];
     });
-    const cause = lookInside && this.#findInnermostCause(lookInside);
+    const cause = evaluateInner && this.#findInnermostCause(evaluateInner);
     const conjunct = {
       ...conjunctAt(this.text, span),
       values: Object.fromEntries(values),
@@ -158,10 +162,10 @@ export class ActionProbe implements ProbeListener {
     this.#furthest = { ...first, probes, conjuncts };
   }
 
-  #findInnermostCause(lookInside: () => void): Conjunct | undefined {
+  #findInnermostCause(evaluateInner: () => void): Conjunct | undefined {
     const outer = this.#path;
     [this.#path, this.#furthest] = [[], undefined];
-    ifEvaluable(lookInside);
+    ifEvaluable(evaluateInner);
     this.#path = outer;
     const inner: FalseConjunct | undefined = (this.#furthest as Failure | undefined)?.conjuncts[0];
     return inner?.cause ?? inner;

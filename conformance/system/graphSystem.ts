@@ -60,14 +60,14 @@ export class GraphSystem implements TransitionSystem {
     if (state === undefined) {
       const row = rowOf(this.graph, node);
       this.#states.set(node, (state = Array.from(row, (id) => this.#ids.value(id))));
-      this.#nodes[this.#table.numberOf(state)] = node;
+      this.#nodes[this.#table.findOrAdd(state)] = node;
     }
     return state;
   }
 
   /** Undefined if the state is not in the graph. */
   nodeOf(state: State): number | undefined {
-    const number = this.#table.numberOf(state);
+    const number = this.#table.findOrAdd(state);
     const { nodeCount } = this.graph;
     if (this.#nodes[number] === undefined && this.#states.size < nodeCount)
       for (let node = 0; node < nodeCount; node++) this.stateOf(node);

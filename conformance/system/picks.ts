@@ -16,7 +16,7 @@ import { levelOf } from '../spec/syntax.ts';
 import { EngineSystem, exactCall, fixedTable } from './engineSystem.ts';
 import type { State } from './transitionSystem.ts';
 
-type Bound = ReadonlyMap<string, Parameter>;
+type ParametersByName = ReadonlyMap<string, Parameter>;
 type Quantifier = Extract<Term, { kind: 'binding' }>;
 type Call = Extract<Term, { kind: 'call' }>;
 
@@ -25,7 +25,7 @@ interface Enumeration {
   /** Whether to evaluate guards. Without them, a set that uses `Head(queue)` may be undefined. */
   readonly isGuarded: boolean;
   /** Builds the term that reports one combination of the picked values. */
-  readonly report: (bound: Bound) => Term;
+  readonly report: (bound: ParametersByName) => Term;
 }
 
 const isBuiltin = <Name extends string>(
@@ -49,12 +49,12 @@ class PickRewriter {
   constructor(private readonly replaced: ReadonlySet<string>) {}
 
   /** Whether the term refers to the next state. */
-  primes(term: Term): boolean {
+  refersToNextState(term: Term): boolean {
     if (isBuiltin(term, 'ENABLED')) return false;
     if (isBuiltin(term, ...primingNames)) return true;
-    if (term.kind === 'let' || term.kind === 'instance') return this.primes(term.body);
+    if (term.kind === 'let' || term.kind === 'instance') return this.refersToNextState(term.body);
     if (term.kind === 'call' && this.#operatorPrimes(term.operator)) return true;
-    return 'args' in term && term.args.some((each) => this.primes(each));
+    return 'args' in term && term.args.some((each) => this.refersToNextState(each));
   }
 
   /** The names that every step of the term picks, outermost first. */
@@ -77,7 +77,7 @@ class PickRewriter {
   }
 
   /** Restricts the term to the steps in which each wanted name passes its filter. */
-  restrictPicks(term: Term, wanted: readonly string[], filters: Bound): Term {
+  restrictPicks(term: Term, wanted: readonly string[], filters: ParametersByName): Term {
     if (wanted.length === 0) return term;
     const { span } = term;
     if (this.#isPick(term)) {
@@ -85,7 +85,7 @@ class PickRewriter {
       const checks = ownNames.map((each) =>
         accepts(filters.get(each.name)!, parameter(each, span)),
       );
-      const body = this.restrictPicks(term.args[0]!, without(wanted, ownNames), filters);
+      const body = this.restrictPicks(term.args[0]!, excludeParams(wanted, ownNames), filters);
       return { ...term, args: [builtin('$ConjList', [...checks, body], span)] };
     }
     if (isBuiltin(term, '\\land', '$ConjList')) {
@@ -99,37 +99,46 @@ class PickRewriter {
   }
 
   /** A term with one step for each combination of the wanted values, enabled or not. */
-  candidates(term: Term, wanted: readonly string[], enumeration: Enumeration, bound: Bound): Term {
+  candidates(
+    term: Term,
+    wanted: readonly string[],
+    enumeration: Enumeration,
+    bound: ParametersByName,
+  ): Term {
     if (wanted.length === 0) return enumeration.report(bound);
     if (this.#isPick(term)) {
       const ownNames = paramsOf(term).filter(({ name }) => wanted.includes(name));
-      const more = new Map([...bound, ...ownNames.map((each) => [each.name, each] as const)]);
+      const extended = new Map([...bound, ...ownNames.map((each) => [each.name, each] as const)]);
       return {
         ...term,
-        args: [this.candidates(term.args[0]!, without(wanted, ownNames), enumeration, more)],
+        args: [
+          this.candidates(term.args[0]!, excludeParams(wanted, ownNames), enumeration, extended),
+        ],
       };
     }
     if (isBuiltin(term, '\\land', '$ConjList')) {
       const namesByConjunct = this.#assignNames(term.args, wanted);
-      const from = (at: number, known: Bound): Term => {
+      const rewriteFrom = (at: number, known: ParametersByName): Term => {
         if (namesByConjunct.slice(at).every(({ length }) => length === 0))
           return enumeration.report(known);
         const [part, conjunctNames] = [term.args[at]!, namesByConjunct[at]!];
-        const report = (more: Bound): Term => from(at + 1, more);
+        const report = (extended: ParametersByName): Term => rewriteFrom(at + 1, extended);
         if (conjunctNames.length > 0)
           return this.candidates(part, conjunctNames, { ...enumeration, report }, known);
-        if (!enumeration.isGuarded || this.primes(part)) return report(known);
+        if (!enumeration.isGuarded || this.refersToNextState(part)) return report(known);
         return builtin('$ConjList', [part, report(known)], term.span);
       };
-      return from(0, bound);
+      return rewriteFrom(0, bound);
     }
     return this.#rewriteInside(term, (inner) => this.candidates(inner, wanted, enumeration, bound));
   }
 
   #isPick(term: Term): term is Quantifier {
     if (term.kind !== 'binding' || term.name !== '$BoundedExists') return false;
-    const isKnown = term.binders.every(({ domain }) => domain && !this.primes(domain));
-    return isKnown && this.primes(term.args[0]!);
+    const hasUnprimedDomains = term.binders.every(
+      ({ domain }) => domain && !this.refersToNextState(domain),
+    );
+    return hasUnprimedDomains && this.refersToNextState(term.args[0]!);
   }
 
   #canEnter(operator: Operator): boolean {
@@ -141,7 +150,7 @@ class PickRewriter {
     if (!this.#primesByOperator.has(operator.id)) {
       // A recursive call sees this provisional value.
       this.#primesByOperator.set(operator.id, false);
-      this.#primesByOperator.set(operator.id, this.primes(operator.body));
+      this.#primesByOperator.set(operator.id, this.refersToNextState(operator.body));
     }
     return this.#primesByOperator.get(operator.id)!;
   }
@@ -152,7 +161,7 @@ class PickRewriter {
     return parts.map((part) => this.pickedNames(part).filter((name) => unassigned.delete(name)));
   }
 
-  /** Rewrites the branches or the body of a term that `names` has looked into. */
+  /** Rewrites the branches or the body of a term that `pickedNames` has looked into. */
   #rewriteInside(term: Term, rewrite: (inner: Term) => Term): Term {
     if (isBuiltin(term, '$IfThenElse'))
       return { ...term, args: [term.args[0]!, ...branchesOf(term).map(rewrite)] };
@@ -172,7 +181,7 @@ function branchesOf(term: Term): readonly Term[] {
   return isBuiltin(term, '\\lor', '$DisjList') ? term.args : [];
 }
 
-const without = (names: readonly string[], params: readonly Parameter[]): string[] =>
+const excludeParams = (names: readonly string[], params: readonly Parameter[]): string[] =>
   names.filter((name) => !params.some((each) => each.name === name));
 
 /** One disjunct of Next. */
@@ -224,10 +233,10 @@ export class Picks {
   }
 }
 
-/** Undefined if no action picks anything, apart from those in `except`. */
+/** Undefined if no action picks anything, apart from those in `excludedActions`. */
 export async function loadPicks(
   source: BehaviourSource,
-  except: readonly string[],
+  excludedActions: readonly string[],
 ): Promise<Picks | undefined> {
   const { disjuncts, actions } = await readBehaviour(source);
   const syntax = await loadSyntax(source);
@@ -235,7 +244,7 @@ export async function loadPicks(
   const rewriter = new PickRewriter(new Set(source.cfg.constants.map(({ name }) => name)));
   const all = leavesOf(syntax, source).flatMap((leaf, i): PickingLeaf[] => {
     const { action, params } = disjuncts[i]!;
-    if (except.includes(action) || !actions.some(({ name }) => name === action)) return [];
+    if (excludedActions.includes(action) || !actions.some(({ name }) => name === action)) return [];
     const declared = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
     const constantIndexes = params.map((name) => declared.indexOf(name));
     return [{ action, leaf, params, term: bindOperands(reader, rewriter, leaf, constantIndexes) }];
@@ -290,7 +299,7 @@ function bindOperands(
   const binders = operands
     .filter(
       ([{ arity }, value], at) =>
-        !constantIndexes.includes(at) && arity === 0 && !rewriter.primes(value),
+        !constantIndexes.includes(at) && arity === 0 && !rewriter.refersToNextState(value),
     )
     .map(([param, value]) => ({
       params: [{ ...param, id: `picked ${param.id}` }],
@@ -320,16 +329,17 @@ function routesOf(
     });
     return builtin('$ConjList', assignments, span);
   };
-  // Conditions that Next conjoins with the action, such as `bag[m] > 0`, limit the candidates.
+  // Conditions that Next conjoins with the action, such as `bag[m] > 0`, limit the candidates. Each
+  // route below replaces the action's own term with a rewritten term.
   const isCondition = (each: Leaf['expression']): boolean => levelOf(each) < 2;
   const path = leaf.path.map((each) =>
-    each.kind === 'beside'
+    each.kind === 'siblings'
       ? { ...each, before: each.before.filter(isCondition), after: each.after.filter(isCondition) }
       : each,
   );
   const candidateRoute = (isGuarded: boolean): ActionRoute => ({
     ...leafRoute(reader.syntax, { ...leaf, path }, params),
-    instead: () => rewriter.candidates(term, names, { isGuarded, report }, new Map()),
+    buildTerm: () => rewriter.candidates(term, names, { isGuarded, report }, new Map()),
   });
   const instead = (filters: readonly Parameter[]): Term =>
     rewriter.restrictPicks(term, names, new Map(filters.map((filter) => [filter.name, filter])));

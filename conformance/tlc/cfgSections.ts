@@ -10,7 +10,7 @@ export interface CfgSection {
   readonly keywords: readonly string[];
   /** The kind of value that follows the keyword. `words` is a list that is stored as one string. */
   readonly takes: 'name' | 'names' | 'words' | 'constants' | 'boolean';
-  /** The keyword needs a rolling build of TLC 1.8. TLC 1.7 does not recognize it. */
+  /** The keyword needs a rolling (pre-release) build of TLC 1.8. TLC 1.7 does not recognize it. */
   readonly needsRolling?: true;
   /**
    * Whether a model can be checked without the section. If not, and TLC does not support the

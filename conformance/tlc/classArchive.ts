@@ -18,7 +18,10 @@ import { launcherJar } from './launcher.ts';
  * Java can write dynamic archives since version 13, but with every garbage collector only since 17.
  */
 const archiveJavaMajorMin = 17;
-/** Java rejects an archive if the modification time of a jar has changed, so a rewritten launcher keeps its time. */
+/**
+ * Java rejects an archive if the modification time of a jar has changed, so the launcher jar is
+ * always written with this time.
+ */
 const fixedMtime = new Date('2020-01-01T00:00:00Z');
 
 export interface ClassArchive {
@@ -104,22 +107,22 @@ export async function classArchive(options: {
   const cached = await archivePath(options.jar, options.java, options.environment ?? process.env);
   // Java would read such a path as a list of archives.
   if (cached.includes(delimiter)) return noArchive;
-  const quiet = '-Xlog:disable';
+  const quietFlag = '-Xlog:disable';
   if (await isIntact(cached)) {
-    return { ...noArchive, flags: [`-XX:SharedArchiveFile=${cached}`, '-Xshare:auto', quiet] };
+    return { ...noArchive, flags: [`-XX:SharedArchiveFile=${cached}`, '-Xshare:auto', quietFlag] };
   }
-  const disabled = `${cached}.disabled`;
-  if (!options.write || existsSync(disabled)) return noArchive;
-  const written = join(options.folder, 'classes.jsa');
+  const disabledMarkerPath = `${cached}.disabled`;
+  if (!options.write || existsSync(disabledMarkerPath)) return noArchive;
+  const outputPath = join(options.folder, 'classes.jsa');
   return {
-    flags: [`-XX:ArchiveClassesAtExit=${written}`, quiet],
+    flags: [`-XX:ArchiveClassesAtExit=${outputPath}`, quietFlag],
     writes: true,
     saveToCache: async (): Promise<void> => {
-      const bytes = await readFile(written).catch(() => undefined);
+      const bytes = await readFile(outputPath).catch(() => undefined);
       if (bytes === undefined) return;
       await store(cached, bytes);
       await store(`${cached}.crc`, String(crc32(bytes)));
     },
-    disable: () => store(disabled, ''),
+    disable: () => store(disabledMarkerPath, ''),
   };
 }

@@ -19,8 +19,9 @@ export function featuresOf({ rolling }: Pick<Jar, 'rolling'>): TlcFeatures {
 }
 
 /**
- * Whether several workers can check temporal properties without missing violations (tlaplus/tlaplus#971). Release
- * 2.19 has the fix; a pre-release with that number may predate it.
+ * Whether several workers can check temporal properties without missing violations
+ * (tlaplus/tlaplus#971). Release 2.19 has the fix; a pre-release (`rolling`) build with that number
+ * may predate it.
  */
 export function hasParallelLiveness({
   version,

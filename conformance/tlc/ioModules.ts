@@ -8,9 +8,9 @@ import { replacementPrefix } from './javaDefinitions.ts';
 function stubModule(
   name: string,
   uses: readonly string[] = [],
-  defined: readonly string[] = [],
+  definitions: readonly string[] = [],
 ): [string, LibraryModule] {
-  const operators = [...placeholderDefinitions(name), ...defined];
+  const operators = [...placeholderDefinitions(name), ...definitions];
   return [
     name,
     { uses, operators: operators.map((each) => each.replaceAll('$', replacementPrefix)) },

@@ -46,10 +46,10 @@ const computedPattern = new RegExp(`^Computed ${number}`);
  */
 const simulationCountPattern = new RegExp(`${number} states|states generated: ${number}`);
 const levelPattern = new RegExp(`^Starting level ${number}`);
-const progress = new RegExp(`^Progress\\(${number}\\)`);
+const progressPattern = new RegExp(`^Progress\\(${number}\\)`);
 
 export class TlcReader {
-  readonly #onProgress: ((progress: TlcProgress) => void) | undefined;
+  readonly #onProgress: ((progressPattern: TlcProgress) => void) | undefined;
   readonly #counts = zeroCounts();
   readonly #coverage = new CoverageReader();
   readonly #findings = new FindingCollector();
@@ -72,7 +72,7 @@ export class TlcReader {
   #serverDone = false;
   #phase: TlcProgress['phase'] = 'search';
 
-  constructor(onProgress?: (progress: TlcProgress) => void) {
+  constructor(onProgress?: (progressPattern: TlcProgress) => void) {
     this.#onProgress = onProgress;
   }
 
@@ -99,18 +99,18 @@ export class TlcReader {
    */
   finish(exitCode: number | undefined): TlcOutput {
     const { first } = this.#findings;
-    const end = first ?? this.#outcomeFromExit(exitCode);
-    const meaning = end.meaning;
-    const parse = meaning.kind === 'parse' ? this.#sany.problem() : undefined;
-    const message = parse?.message ?? end.message;
-    const location = parse?.location ?? first?.location;
+    const conclusion = first ?? this.#outcomeFromExit(exitCode);
+    const outcome = conclusion.outcome;
+    const parseProblem = outcome.kind === 'parse' ? this.#sany.problem() : undefined;
+    const message = parseProblem?.message ?? conclusion.message;
+    const location = parseProblem?.location ?? first?.location;
     if (this.#printsDropped > 0) {
       this.#warnings.push(
         `${this.#printsDropped} printed lines beyond ${printLinesMax} were dropped`,
       );
     }
     return {
-      ...meaning,
+      ...outcome,
       ...(first?.property === undefined ? {} : { property: first.property }),
       ...(message === undefined ? {} : { message }),
       ...(location ? { location } : {}),
@@ -131,24 +131,24 @@ export class TlcReader {
    * Derives the outcome of a run without an error message from the exit code and the JVM's output.
    */
   #outcomeFromExit(exitCode: number | undefined): {
-    meaning: TlcOutcome | { verdict: 'ok'; kind?: never };
+    outcome: TlcOutcome | { verdict: 'ok'; kind?: never };
     message?: string;
   } {
     const finished =
       this.#succeeded || this.#simulated || this.#depthFirst || this.#hasServerSucceeded();
-    if (exitCode === 0 && finished) return { meaning: { verdict: 'ok' } };
+    if (exitCode === 0 && finished) return { outcome: { verdict: 'ok' } };
     const exitOutcome = exitCode === undefined ? undefined : classifyExitCode(exitCode);
-    if (exitOutcome) return { meaning: exitOutcome };
+    if (exitOutcome) return { outcome: exitOutcome };
     if (exitCode === undefined) {
-      return { meaning: { verdict: 'unknown', kind: 'crash' }, message: 'TLC was stopped.' };
+      return { outcome: { verdict: 'unknown', kind: 'crash' }, message: 'TLC was stopped.' };
     }
     const jvmMessage = this.#version === '' ? this.#jvmOutput.slice(0, 3).join(' ') : '';
     const message = `TLC ended with ${exitCode} and no verdict. ${jvmMessage}`.trim();
     const isHeapFailure = /maximum heap|reserve enough space/.test(jvmMessage);
-    const meaning: TlcOutcome = isHeapFailure
+    const outcome: TlcOutcome = isHeapFailure
       ? { verdict: 'unknown', kind: 'memory' }
       : { verdict: 'error', kind: 'crash' };
-    return { meaning, message };
+    return { outcome, message };
   }
 
   /** The distributed server prints no success message. It only reports that its work is done. */
@@ -190,18 +190,18 @@ export class TlcReader {
       return;
     }
     const { message, location, state } = parseErrorText(frame.lines);
-    const meaning = classifyError(frame.code, frame.lines.join('\n'), frame.reasons);
-    if (!meaning) return;
-    const finding = findingOf(meaning, message, propertyOf(message));
+    const outcome = classifyError(frame.code, frame.lines.join('\n'), frame.reasons);
+    if (!outcome) return;
+    const finding = findingOf(outcome, message, propertyOf(message));
     finding.location = location;
     if (state !== undefined) finding.trace.push({ state });
-    if (!first || (first.meaning.verdict === 'violation' && meaning.verdict === 'violation')) {
+    if (!first || (first.outcome.verdict === 'violation' && outcome.verdict === 'violation')) {
       this.#findings.add(finding);
-    } else if (meaning.verdict === 'unknown') {
+    } else if (outcome.verdict === 'unknown') {
       // Running out of memory or disk space overrides the errors that TLC reports before and after
       // it.
       this.#findings.override(finding);
-    } else if (first.meaning.verdict === 'violation') {
+    } else if (first.outcome.verdict === 'violation') {
       // An error after a violation, such as the reason why it has no trace, becomes a warning.
       this.#warnings.push(message);
     } else {
@@ -290,7 +290,7 @@ export class TlcReader {
         break;
       case code.progress:
         this.#handleStatistics(text);
-        counts.depth = parseCount(progress.exec(text)?.[1]);
+        counts.depth = parseCount(progressPattern.exec(text)?.[1]);
         this.#reportProgress();
     }
   }
@@ -352,22 +352,23 @@ function propertyOf(text: string): string | undefined {
 // only its first, shortest trace is retained.
 
 const traceStepsMax = 100_000;
-/** Violations of further properties are counted, but not retained. */
+/** The maximum number of violated properties to retain. Violations beyond it are only counted. */
 const violationsMax = 64;
 
 interface Finding {
-  readonly meaning: TlcOutcome;
+  readonly outcome: TlcOutcome;
   message: string;
   readonly property: string | undefined;
   location: TlcLocation | undefined;
   readonly trace: TlcTraceStep[];
   lasso: 'stuttering' | number | undefined;
+  /** The step that closes the loop of a liveness counterexample. */
   back: { readonly action: string } | undefined;
 }
 
-function findingOf(meaning: TlcOutcome, message: string, property?: string): Finding {
+function findingOf(outcome: TlcOutcome, message: string, property?: string): Finding {
   return {
-    meaning,
+    outcome,
     message,
     property,
     location: undefined,
@@ -405,8 +406,8 @@ class FindingCollector {
   }
 
   add(finding: Finding): void {
-    this.#count += finding.meaning.verdict === 'violation' ? 1 : 0;
-    const key = `${finding.meaning.kind} ${finding.property ?? ''}`;
+    this.#count += finding.outcome.verdict === 'violation' ? 1 : 0;
+    const key = `${finding.outcome.kind} ${finding.property ?? ''}`;
     const isNew = !this.#seen.has(key) && this.#retained.length < violationsMax;
     this.#seen.add(key);
     this.#current = finding;
@@ -425,8 +426,8 @@ class FindingCollector {
   }
 
   laterViolations(): TlcViolation[] {
-    return this.#retained.slice(1).map(({ meaning, property, message, trace }) => ({
-      kind: meaning.kind,
+    return this.#retained.slice(1).map(({ outcome, property, message, trace }) => ({
+      kind: outcome.kind,
       ...(property === undefined ? {} : { property }),
       message,
       trace,

@@ -1,6 +1,7 @@
 // Some operators of the CommunityModules exist only as Java code, with a placeholder such as TRUE
-// for a definition. TLC would evaluate the placeholder without a warning, so the staged copy of each
-// fails with the operator's name instead. Where the Java code is loaded, no definition is evaluated.
+// for a definition. TLC would evaluate the placeholder without a warning, so the staged copy of
+// each gets a guard: a condition that fails to evaluate and quotes the operator's name. Where the
+// Java code is loaded, no definition is evaluated.
 
 import { withoutComments } from '../sources/specText.ts';
 import { replacedModules, withJavaDefinitions } from './javaDefinitions.ts';

@@ -46,7 +46,7 @@ interface DumpOptions {
 }
 
 interface DumpedRun {
-  readonly ended: JvmRun;
+  readonly jvmRun: JvmRun;
   /** Set if the reader threw an error. */
   readonly failure?: { readonly error: unknown } | undefined;
 }
@@ -105,13 +105,13 @@ export async function runWithDump(
     stop();
   });
   try {
-    const ended = await run((stopJvm) => {
+    const jvmRun = await run((stopJvm) => {
       stop = stopJvm;
       if (failure) stop();
     });
-    end = ended.end;
+    end = jvmRun.end;
     await readerDone;
-    return { ended: { ...ended, end }, failure };
+    return { jvmRun: { ...jvmRun, end }, failure };
   } finally {
     end ??= 'stopped';
     await file.close();
@@ -319,23 +319,23 @@ async function runStaged(options: TlcOptions, staged: StagedRun): Promise<TlcRes
       isDone: () => reader.concluded && !needsCleanExit(options, staged),
       ...(onStart ? { onStart } : {}),
     });
-  const { ended, failure }: DumpedRun = dump
+  const { jvmRun, failure }: DumpedRun = dump
     ? await runWithDump(dump, run)
-    : { ended: await run() };
+    : { jvmRun: await run() };
   frames.end();
-  if (staged.archive.flags.length > 0 && hasJvmFailed(ended))
+  if (staged.archive.flags.length > 0 && hasJvmFailed(jvmRun))
     return retryWithoutArchive(options, staged);
   // A JVM that was killed may have written only part of the archive.
-  if (ended.end === 'exited' && ended.exitCode !== undefined) await staged.archive.saveToCache();
-  const output = applyExitStatus(reader.finish(ended.exitCode), ended, options);
+  if (jvmRun.end === 'exited' && jvmRun.exitCode !== undefined) await staged.archive.saveToCache();
+  const output = applyExitStatus(reader.finish(jvmRun.exitCode), jvmRun, options);
   // If TLC reports a problem, its graph is partial and the reader may reject it.
-  if (failure && (ended.end === 'stopped' || output.verdict === 'ok')) throw failure.error;
+  if (failure && (jvmRun.end === 'stopped' || output.verdict === 'ok')) throw failure.error;
   return {
     ...output,
     version: output.version || staged.jar.version,
     jar: staged.jar.path,
-    seconds: ended.seconds,
-    exitCode: ended.exitCode,
+    seconds: jvmRun.seconds,
+    exitCode: jvmRun.exitCode,
     command: [staged.java, ...args],
     workers: options.workers ?? 1,
     traceFiles: await traceFiles(options, staged.stage),

@@ -39,7 +39,10 @@ export function hasIoCode({ path, rolling }: Pick<Jar, 'path' | 'rolling'>): boo
   });
 }
 
-/** A call within SVGSerialize counts only where that operator is used. */
+/**
+ * Matches the call of `Serialize` inside the definition of SVGSerialize. That call is ignored, so
+ * that importing SVG counts as a side effect only if the spec uses SVGSerialize.
+ */
 const svgWrapper = /\bSVGSerialize \([\w ,]+\) == LET IO == INSTANCE IOUtils IN IO ! Serialize /;
 
 /** TLC 1.8 looks for a module without a file anywhere in the root module's file, even after its end. */

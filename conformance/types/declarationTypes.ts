@@ -37,16 +37,18 @@ type CfgTypeLookup = (name: string) => TlaType | undefined;
 
 export function createCfgTypeLookup(syntax: SpecSyntax, cfg: Cfg): CfgTypeLookup {
   const table = new ValueTable();
-  const rows = new Map(cfg.constants.map((each) => [each.name, each]));
+  const constantsByName = new Map(cfg.constants.map((each) => [each.name, each]));
   const cache = new Map<string, TlaType>();
   const lookupType: CfgTypeLookup = (name) => {
-    const row = rows.get(name);
-    if (row === undefined) return undefined;
+    const constant = constantsByName.get(name);
+    if (constant === undefined) return undefined;
     const cached = cache.get(name);
     if (cached) return cached;
     cache.set(name, unknownType(`the cfg gives ${name} a value that depends on itself`));
     const type =
-      row.kind === '=' ? typeOfCfgValue(table, row) : typeOfSubstitution(syntax, row, lookupType);
+      constant.kind === '='
+        ? typeOfCfgValue(table, constant)
+        : typeOfSubstitution(syntax, constant, lookupType);
     cache.set(name, type);
     return type;
   };
@@ -190,14 +192,14 @@ export function variableTypes(
   variables: readonly string[],
   { initials, next, invariants }: Behaviour,
 ): TypedName[] {
-  const from = new Map<string, string>();
+  const typeSources = new Map<string, string>();
   for (const invariant of typeInvariants(types.syntax, invariants)) {
     const found = new Map<string, TlaType>();
     if (invariant.body) collectDeclaredTypes(types, invariant.body, emptyScope, found);
     for (const [name, type] of found) {
       if (types.variables.has(name) || whyUnknown(type) !== undefined) continue;
       types.variables.set(name, type);
-      from.set(name, invariant.name);
+      typeSources.set(name, invariant.name);
     }
   }
   const untyped = variables.filter((name) => !types.variables.has(name));
@@ -206,7 +208,7 @@ export function variableTypes(
   return variables.map((name) => {
     const type = types.variables.get(name) ?? unknownType(`nothing assigns ${name}`);
     const known = type.kind === 'none' ? unknownType(`nothing assigns ${name}`) : type;
-    return { name, type: known, from: from.get(name) ?? 'Init and the actions' };
+    return { name, type: known, from: typeSources.get(name) ?? 'Init and the actions' };
   });
 }
 

@@ -25,8 +25,8 @@ const headerSchema = z.object({
   /** Hash of the spec, the modules that it extends, the cfg and the generator. */
   made: z.string(),
   /**
-   * Present if the source hash ignores comments. Files from the first release lack this field, and
-   * their hash changes when a comment does.
+   * The version of the header's format: 2 if the source hash ignores comments. Files from the first
+   * release lack this field, and their hash changes when a comment does.
    */
   form: z.literal(2).optional(),
   /** Hash of the rest of the file, ignoring its layout. */
@@ -121,6 +121,7 @@ export function stalenessReason(path: string, text: string): string | undefined 
   if (textHash(body) !== header.text) return 'it was edited by hand';
   try {
     const inputs = { ...files, from: header.from };
+    // `made` is the hash of the inputs at the time when the file was generated.
     const isSame = (header.form === 2 ? hashInputs : hashInputsLegacy)(inputs) === header.made;
     return isSame ? undefined : `${header.spec} or ${header.cfg} changed since it was generated`;
   } catch {

@@ -221,7 +221,10 @@ export async function inferTypes(
   const types = new ExpressionTypes(syntax, cfgType);
   const text = await readSources({ ...files, names: syntax.modules });
   const behaviour = catchSpecError(() => behaviourSpec(syntax, text, cfg));
-  const { initials, next } = behaviour.found ?? { initials: [], next: undefined };
+  const { initExpressions: initials, next } = behaviour.found ?? {
+    initExpressions: [],
+    next: undefined,
+  };
   const { invariants } = cfg;
   const variables = variableTypes(types, declarations.variables, { initials, next, invariants });
   // An operator constant is part of the spec, and not a value that a binding could receive.
@@ -240,7 +243,7 @@ export async function inferTypes(
       : [];
   });
   const actions = inferredActions.found ?? [];
-  const noActions = behaviour.why ?? inferredActions.why;
+  const noActions = behaviour.reason ?? inferredActions.reason;
   const args = actions.flatMap(({ name, args: each }) =>
     Object.entries(each).map(([arg, type]) => ({ name: `${name}'s ${arg}`, type })),
   );
@@ -263,19 +266,19 @@ export async function inferTypes(
  * types would otherwise be mistaken for those of the algorithm.
  */
 function rejectUntranslatedPlusCal({ module, variables }: SpecDeclarations, path: string): void {
-  const next = variables.length === 0 ? translationHint(path) : undefined;
-  if (next !== undefined) throw new SpecError('no-actions', `${module} has no variables`, next);
+  const hint = variables.length === 0 ? translationHint(path) : undefined;
+  if (hint !== undefined) throw new SpecError('no-actions', `${module} has no variables`, hint);
 }
 
 /**
  * Returns a `SpecError` as a message instead of throwing it, so that every spec that SANY parses
  * gets types, even if its Init and Next cannot be analyzed.
  */
-function catchSpecError<T>(read: () => T): { readonly found?: T; readonly why?: string } {
+function catchSpecError<T>(analyze: () => T): { readonly found?: T; readonly reason?: string } {
   try {
-    return { found: read() };
+    return { found: analyze() };
   } catch (error) {
-    if (error instanceof SpecError) return { why: error.message };
+    if (error instanceof SpecError) return { reason: error.message };
     throw error;
   }
 }

@@ -153,11 +153,14 @@ function collectWarnings({ variables, unknown, noActions }: SpecTypes): string[]
   const undeclared = variables.filter(
     ({ from, type }) => isInferredFromAssignments(from) && type.kind !== 'unknown',
   );
-  const found = unknown.map((each) => `warning: type not inferred, using TlaValue: ${each}`);
-  if (noActions !== undefined) found.unshift(`warning: no actions: ${noActions}`);
-  if (undeclared.length === 0) return found;
+  const warnings = unknown.map((each) => `warning: type not inferred, using TlaValue: ${each}`);
+  if (noActions !== undefined) warnings.unshift(`warning: no actions: ${noActions}`);
+  if (undeclared.length === 0) return warnings;
   const names = undeclared.map(({ name }) => name).join(', ');
-  return [`warning: no TypeOK constrains ${names}; inferred from Init and the actions`, ...found];
+  return [
+    `warning: no TypeOK constrains ${names}; inferred from Init and the actions`,
+    ...warnings,
+  ];
 }
 
 const isInferredFromAssignments = (from: string): boolean => from.startsWith('Init');

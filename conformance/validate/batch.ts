@@ -44,8 +44,10 @@ export interface RequirementViolation {
 export interface TlcFailure {
   readonly message: string;
   readonly isAssertion: boolean;
-  /** Present if the failed expression is the spec's own, not a comparison with recorded values. */
-  readonly inSpec: TlcLocation | undefined;
+  /**
+   * The location of the failed expression, if it is in the spec and not in the generated module.
+   */
+  readonly specLocation: TlcLocation | undefined;
 }
 
 export interface BatchProgress {
@@ -150,7 +152,7 @@ function batchesToRetry(
     failures.set(failedTrace, {
       message: tlc.message ?? 'TLC could not evaluate this step',
       isAssertion: tlc.kind === 'assert',
-      inSpec: tlc.location?.file.startsWith('Bisim') ? undefined : tlc.location,
+      specLocation: tlc.location?.file.startsWith('Bisim') ? undefined : tlc.location,
     });
     return [traceIndexes.filter((traceIndex) => traceIndex !== failedTrace)];
   }
@@ -187,7 +189,7 @@ export interface BatchRun {
 
 export interface CorruptedCopy {
   /** The index of the original trace in the batch. */
-  readonly of: number;
+  readonly originalIndex: number;
   readonly trace: ModuleTrace;
 }
 
@@ -205,7 +207,7 @@ export function corruptedCopies(
     const { start, events } = batch[of]!;
     const prefix = events.slice(0, corruptedPrefixLength);
     const last = plan.corrupt(prefix.at(-1)!);
-    return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
+    return { originalIndex: of, trace: { start, events: [...prefix.slice(0, -1), last] } };
   });
 }
 
@@ -218,17 +220,17 @@ export interface TlcContext {
 
 interface BatchOptions extends TlcContext {
   /** The number of corrupted copies that the engine has already checked. */
-  readonly corruptedBefore: number;
+  readonly engineControlCount: number;
 }
 
 export async function runBatch(
   batch: readonly PlannedTrace[],
-  { plan, model, limits, corruptedBefore }: BatchOptions,
+  { plan, model, limits, engineControlCount }: BatchOptions,
 ): Promise<BatchRun> {
   const corrupted = corruptedCopies(
     batch,
     plan,
-    Math.max(1, corruptedTraceCount - corruptedBefore),
+    Math.max(1, corruptedTraceCount - engineControlCount),
   );
   const all: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
   const reached = await checkBatchWithRetries(all.length, (traceIndexes) =>

@@ -19,7 +19,7 @@ import { shareClass } from '../value/sharedClass.ts';
 import type { TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 
-/** The parts of a binding that are needed to check individual steps. */
+/** The parts of a binding that are needed to check individual steps against its spec. */
 export interface Judged<S> {
   readonly spec: string;
   readonly model?: string;
@@ -96,9 +96,9 @@ async function checkAssumptions(program: Program, { name }: { readonly name: str
   );
 }
 
-function requireKnownAction(action: string, { judged }: Program): void {
-  if (judged.has(action)) return;
-  const next = `Its actions are: ${[...judged].join(', ')}.`;
+function requireKnownAction(action: string, { judgeableActions: actionNames }: Program): void {
+  if (actionNames.has(action)) return;
+  const next = `Its actions are: ${[...actionNames].join(', ')}.`;
   throw new UsageError('unknown-action', `the spec has no action ${action}`, next);
 }
 
@@ -118,7 +118,7 @@ export async function createOracle<S>(
   const files = await modelFiles(binding, { from }, projectRoot(from));
   const { module, libraryPaths, cfg } = files;
   const cfgText = await readFile(cfg, 'utf8');
-  const program = await loadProgram({ module, libraryPaths, cfgText, isOracle: true });
+  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true });
   const { restriction } = program.behaviour;
   if (restriction !== undefined)
     throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
@@ -127,8 +127,8 @@ export async function createOracle<S>(
   const views = new StepViews(program.variables, files.name);
   const findMatchingAction = (expected: string | undefined): JudgedStep | undefined => {
     const { now, next } = views;
-    const asExpected = expected === undefined ? undefined : program.judge(now, next, expected);
-    const allowed = asExpected ?? oracle.allows(now, next);
+    const expectedMatch = expected === undefined ? undefined : program.judge(now, next, expected);
+    const allowed = expectedMatch ?? oracle.findAllowingAction(now, next);
     return allowed && { action: allowed.action, args: allowed.args.map(toTla) };
   };
   const stepLimits = { ...defaultLimits, timeoutMs };

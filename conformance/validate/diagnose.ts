@@ -1,6 +1,7 @@
 // Diagnoses a rejection with TLC, by running the trace again up to the rejected event. At that
 // point, TLC prints the state, the first false guard, the action's results, the enabled steps, and
-// other steps that would match.
+// the other steps that would match the event (`fits`). An event may consist of several steps of the
+// spec, and `part` is the index of one of them.
 //
 // The diagnostic additions to the module do not change how many events match. They come before the
 // module's own steps, one of which may make TLC fail, and the output that is least likely to fail
@@ -160,7 +161,7 @@ const counterRegisters = {
 const statesMax = 3;
 const resultsMax = 20;
 const enabledMax = 40;
-const fitsMax = 5;
+const matchingStepsMax = 5;
 
 interface DiagnosisRequest {
   readonly plan: TracePlan;
@@ -185,16 +186,16 @@ const print = (head: string, value?: string): string =>
 function diagnosisExtension(request: DiagnosisRequest): ModuleExtension {
   const { plan, event, matched, guards, printedStatesMax: printedStatesMax = statesMax } = request;
   const calls = plan.calls[event.calls - 1] ?? [];
-  const partOf = (i: number): string => (plan.composes ? `bisimPart = ${i}` : 'TRUE');
+  const isAtPart = (i: number): string => (plan.composes ? `bisimPart = ${i}` : 'TRUE');
   const definitions = [
     `ASSUME BisimClear({${Object.values(counterRegisters).join(', ')}})`,
     `BisimHere == bisimAt = ${matched}`,
     ...stateLines(request),
     ...calls.flatMap((call, i) => guardLines(call, i, plan, guards)),
-    ...resultLines(plan, partOf(calls.length - 1), calls.length),
+    ...resultLines(plan, isAtPart(calls.length - 1), calls.length),
     ...enabledLines(plan),
   ];
-  const guarded = calls.map((_, i) => `(IF ${partOf(i)} THEN BisimGuards${i} ELSE TRUE)`);
+  const guarded = calls.map((_, i) => `(IF ${isAtPart(i)} THEN BisimGuards${i} ELSE TRUE)`);
   const diagnoseOperator = [
     'BisimAsk ==',
     `  /\\ BisimHere /\\ BisimCount(${counterRegisters.states}, ${printedStatesMax - 1})`,
@@ -214,15 +215,15 @@ function stateLines({ plan, event }: DiagnosisRequest): string[] {
   const shape = plan.shapes[event.shape - 1] ?? [];
   const lines = ['BisimShow ==', `  /\\ ${print('state', part)}`];
   for (const [i, name] of variables.entries()) lines.push(`  /\\ ${print(`var ${i}`, name)}`);
-  let value = 0;
+  let valueIndex = 0;
   for (const [i, kind] of shape.entries()) {
-    if (kind === 'same' || kind === 'free') continue;
-    value += 1;
+    if (kind === 'unchanged' || kind === 'unconstrained') continue;
+    valueIndex += 1;
     if (kind !== 'parts') continue;
     const old = plan.composes
       ? `(IF bisimBase = <<>> THEN ${variables[i]} ELSE bisimBase[${i + 1}])`
       : variables[i];
-    const recorded = `BisimEvent[3][${value}]`;
+    const recorded = `BisimEvent[3][${valueIndex}]`;
     lines.push(`  /\\ ${print(`recorded ${i}`, `BisimChanged(${old}, ${recorded})`)}`);
   }
   return lines;
@@ -250,14 +251,14 @@ function guardLines(
       answer: `false ${part} ${k}`,
     })),
   ];
-  const holds = all.flatMap(({ name, formula }) =>
+  const guardDefinitions = all.flatMap(({ name, formula }) =>
     routeLines(model, declared, { name: `BisimHolds${part}_${name}`, formula }),
   );
   const chain = all.map(
     ({ name, answer }) =>
       `IF ~ENABLED BisimHolds${part}_${name}(${argsText}) THEN ${print(answer)} ELSE\n  `,
   );
-  return [...holds, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
+  return [...guardDefinitions, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
 }
 
 /**
@@ -280,19 +281,20 @@ function resultLines({ spec }: TracePlan, isLast: string, part: number): string[
 
 function enabledLines({ spec }: TracePlan): string[] {
   const { disjuncts } = spec;
-  const number = (name: string): number => spec.actions.findIndex((each) => each.name === name);
+  const actionIndex = (name: string): number =>
+    spec.actions.findIndex((each) => each.name === name);
   const tuple = (args: readonly string[]): string => `<<${args.join(', ')}>>`;
 
   const lists = disjuncts.map((disjunct, i) => {
     const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\A ${text} :\n`).join('');
-    const printCall = `BisimCount(${counterRegisters.enabled}, ${enabledMax - 1}) /\\ ${print(`enabled ${number(action)}`, tuple(args))}`;
+    const printCall = `BisimCount(${counterRegisters.enabled}, ${enabledMax - 1}) /\\ ${print(`enabled ${actionIndex(action)}`, tuple(args))}`;
     return `BisimList${i} ==\n ${quantifiers} (IF ENABLED (${formatDisjunctCall(disjunct, args)}) THEN ${printCall} ELSE TRUE)`;
   });
   const fits = disjuncts.map((disjunct, i) => {
     const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\E ${text} :\n`).join('');
-    const printCall = `BisimCount(${counterRegisters.fits}, ${fitsMax - 1}) /\\ ${print(`fits ${number(action)}`, tuple(args))}`;
+    const printCall = `BisimCount(${counterRegisters.fits}, ${matchingStepsMax - 1}) /\\ ${print(`fits ${actionIndex(action)}`, tuple(args))}`;
     return `BisimFit${i} ==\n ${quantifiers} (${formatDisjunctCall(disjunct, args)}) /\\ BisimFits(BisimEvent) /\\ ${printCall} /\\ FALSE`;
   });
   const once = `BisimCount(${counterRegisters.enabled}, 0)`;
@@ -378,11 +380,11 @@ async function diagnoseInitialState(options: DiagnoseOptions): Promise<Partial<R
     guards: new Map(),
     printedStatesMax: initialStatesMax,
   };
-  const addition = diagnosisExtension(request);
+  const extension = diagnosisExtension(request);
   const singleTrace = { start: [], events: [event] };
   const tlc = await runGeneratedModule(
     limits,
-    traceModule(plan, [singleTrace], { ...model, run: trace, addition }),
+    traceModule(plan, [singleTrace], { ...model, run: trace, extension }),
   );
   const values = new ValueTable();
   const rows = decodeMessages(values, parseMessages(tlc), plan).states.map(({ row }) => row);
@@ -430,11 +432,11 @@ async function runDiagnosis(
   event: PlannedEvent,
   guards: ReadonlyMap<number, readonly Guard[]>,
 ): Promise<readonly DiagnosticMessage[] | undefined> {
-  const addition: ModuleExtension = diagnosisExtension({ plan, event, matched, guards });
+  const extension: ModuleExtension = diagnosisExtension({ plan, event, matched, guards });
   const singleTrace = { start: trace.start, events: trace.events.slice(0, matched + 1) };
   const tlc = await runGeneratedModule(
     limits,
-    traceModule(plan, [singleTrace], { ...model, run: trace, addition }),
+    traceModule(plan, [singleTrace], { ...model, run: trace, extension }),
   );
   return tlc.kind === 'parse' || tlc.kind === 'config' ? undefined : parseMessages(tlc);
 }
@@ -586,7 +588,7 @@ function argumentDomainGuard(number: number, { model }: DiagnosisContext): False
   const { name, params, routes } = model.actions.at(number)!;
   const text = (expression: XmlElement): string => model.text(spanOf(expression));
   const conditionsOf = (layer: RouteLayer): string[] => {
-    if (layer.kind === 'beside') return layer.before.map(text);
+    if (layer.kind === 'siblings') return layer.before.map(text);
     if (layer.kind === 'condition') return [`${layer.holds ? '' : '~'}(${text(layer.expression)})`];
     if (layer.kind !== 'argument') return [];
     const { bound, operand, index } = layer;
@@ -629,7 +631,7 @@ function differencesOf(
   if (expected === undefined) return [];
   const patternDifferences = variables.flatMap((name, i) => {
     const [change, id] = [event.event.changed?.get(name), expected[i]];
-    if (shape[i] !== 'like' || change?.kind !== 'is' || id === undefined) return [];
+    if (shape[i] !== 'pattern' || change?.kind !== 'is' || id === undefined) return [];
     const [pattern, value] = [patternOf(change.value), fromTla(values.value(id))];
     return matcherOf(pattern)(value) ? [] : [differenceOf(name, pattern, value)];
   });
@@ -642,7 +644,7 @@ function recordedId(
   { event }: PlannedEvent,
   variable: { kind: string; column: number; name: string },
 ): number | undefined {
-  if (variable.kind === 'same') return row[variable.column];
+  if (variable.kind === 'unchanged') return row[variable.column];
   if (variable.kind === 'parts') return recorded.get(variable.column);
   const change = event.changed?.get(variable.name);
   return variable.kind === 'is' && change?.kind === 'is' ? values.intern(change.value) : undefined;

@@ -95,10 +95,10 @@ export class EngineValidator {
     for (const [i, trace] of traces.entries()) {
       const now = performance.now();
       this.#deadline = now + (end - now) / (traces.length - i);
-      const judgement = await orUndecided(this.#validateTrace(trace));
-      if (judgement instanceof Error) this.#errors.set(trace, judgement);
-      else this.#decided.set(trace, judgement);
-      if (judgement instanceof LimitReached && performance.now() > this.#deadline)
+      const result = await orUndecided(this.#validateTrace(trace));
+      if (result instanceof Error) this.#errors.set(trace, result);
+      else this.#decided.set(trace, result);
+      if (result instanceof LimitReached && performance.now() > this.#deadline)
         timedOut.push(trace);
     }
     return timedOut;
@@ -107,8 +107,8 @@ export class EngineValidator {
   async #validateTrace(original: PlannedTrace): Promise<TraceResult> {
     const { length } = original.events;
     const stepsMax = this.#options.stepsMax + length;
-    let found = await this.#match(original, original.events, stepsMax);
-    const isStuck = found.matched >= 0 && found.matched < length;
+    let best = await this.#match(original, original.events, stepsMax);
+    const isStuck = best.matched >= 0 && best.matched < length;
     const recordings = isStuck ? splitRecordings(original) : undefined;
     if (recordings !== undefined) {
       const lanes = recordings.map((each) => each.map(({ at }) => at));
@@ -119,10 +119,10 @@ export class EngineValidator {
         lanes,
         causes,
       });
-      if (reordered.matched > found.matched) found = reordered;
+      if (reordered.matched > best.matched) best = reordered;
     }
-    const { matched, states, assertion } = found;
-    const order = found.order.map((i) => original.events[i]!);
+    const { matched, states, assertion } = best;
+    const order = best.order.map((i) => original.events[i]!);
     if (matched === length)
       return { ...withMatchingOrder(original, order), matched, judgedBy: 'engine' };
     const run = await this.#runModelFor(original);
@@ -134,7 +134,7 @@ export class EngineValidator {
     const ordered =
       recordings === undefined ? { trace: original } : withFurthestOrder(original, order);
     const { variables } = this.#options.plan.spec.declarations;
-    const prefix = this.#options.keepRuns ? matchedPrefix(found, order, rejection, variables) : [];
+    const prefix = this.#options.keepRuns ? matchedPrefix(best, order, rejection, variables) : [];
     return { ...ordered, matched, rejection, prefix, judgedBy: 'engine' };
   }
 
@@ -144,7 +144,7 @@ export class EngineValidator {
     const batch = [...this.#decided.values()].map(({ trace }) => trace);
     const knownBad = { rejected: 0, total: 0 };
     this.#deadline = performance.now() + this.#totalMs;
-    for (const { of, trace } of corruptedCopies(batch, plan)) {
+    for (const { originalIndex: of, trace } of corruptedCopies(batch, plan)) {
       const original = batch[of]!;
       const isRejected = async (events: readonly PlannedEvent[], max: number): Promise<boolean> =>
         (await this.#match(original, events, max)).verdict === 'rejected';

@@ -44,7 +44,7 @@ const diagnosisLimits = { timeoutMs: 5000, memoryMb: 256 };
 /** The maximum number of equally near results that are compared in detail. */
 const comparedMax = 50;
 const enabledPerAction = 12;
-const fitsMax = 5;
+const matchingStepsMax = 5;
 const positionsMax = 5;
 
 function collectFindings(baseRejection: Rejection, findings: Findings): Rejection {
@@ -138,16 +138,17 @@ class Diagnosis {
     const { run } = this;
     const { system, rules } = run;
     const observed = this.#observed;
-    const unchecked = new Stepper(system, { ...rules, keepsUnsafe: true });
-    const unsafe = rules.violatedBy && ifEvaluable(() => unchecked.through(observed, states)[0]);
-    if (unsafe?.violated !== undefined)
+    const permissiveStepper = new Stepper(system, { ...rules, keepsViolatingStates: true });
+    const violatingPosition =
+      rules.violatedBy && ifEvaluable(() => permissiveStepper.matchEvent(observed, states)[0]);
+    if (violatingPosition?.violated !== undefined)
       return yield {
-        property: propertyOf(unsafe.violated),
-        state: formatRunState(run, unsafe.base!),
+        property: propertyOf(violatingPosition.violated),
+        state: formatRunState(run, violatingPosition.base!),
       };
     if (!isDetailed) return;
     const stepper = new Stepper(system, rules);
-    const positions = stepper.approach(observed, states);
+    const positions = stepper.advanceToLastStep(observed, states);
     const { part } = positions[0]!;
     const step = observed.steps[part]!;
     const call = typeof step === 'string' ? undefined : step.call;
@@ -223,12 +224,12 @@ class Diagnosis {
   ): Findings {
     // Counts the recorded arguments and fields that a step does not match. A different action adds
     // one.
-    const costOf = ({ action, args }: Transition): number =>
+    const mismatchCount = ({ action, args }: Transition): number =>
       [...patterns].reduce(
         (sum, [param, pattern]) => sum + distance(pattern, args.get(param)),
         Number(action !== call?.action),
       );
-    let fitting: Transition[] = [];
+    let closestSteps: Transition[] = [];
     for (const [i, { state, base = state }] of positions.slice(0, positionsMax).entries()) {
       const found = this.run.system.transitions(state, call);
       if (i === 0) {
@@ -241,12 +242,12 @@ class Diagnosis {
         yield { enabled };
       }
       const all = [
-        ...fitting,
+        ...closestSteps,
         ...found.filter((each) => matchesChanges(this.#observed, base, each.state)),
       ];
-      const best = minBy(all, costOf);
-      fitting = all.filter((step) => costOf(step) === costOf(best!));
-      yield { fits: callsOf(fitting, fitsMax) };
+      const best = minBy(all, mismatchCount);
+      closestSteps = all.filter((step) => mismatchCount(step) === mismatchCount(best!));
+      yield { fits: callsOf(closestSteps, matchingStepsMax) };
     }
   }
 }

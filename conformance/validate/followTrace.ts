@@ -192,13 +192,13 @@ class Follower {
   /** Deferred until the first event, because a mapping can add header fields until then. */
   async #start(): Promise<void> {
     const { constants, start } = this.#reader.recording();
-    const fits = await this.#validator.start({
+    const hasInitialState = await this.#validator.start({
       name: this.#name,
       constants,
       starts: start ? [start] : [],
     });
-    this.#phase = fits ? 'checking' : 'decided';
-    if (!fits) this.#stop();
+    this.#phase = hasInitialState ? 'checking' : 'decided';
+    if (!hasInitialState) this.#stop();
   }
 
   #check(event: RecordedEvent): void {

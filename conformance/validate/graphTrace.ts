@@ -161,7 +161,7 @@ export class GraphMatch {
     const { system } = this;
     const event = this.#events[this.result.matched]!;
     const stepper = new Stepper(system, { silent: this.#silent, silentMax: this.rules.silentMax });
-    const positions = stepper.approach(event, states);
+    const positions = stepper.advanceToLastStep(event, states);
     const step = event.steps[positions[0]!.part]!;
     const results = positions.flatMap(({ state }) => stepper.results(step, state));
     if (results.length === 0 && typeof step === 'object') {

@@ -32,9 +32,9 @@ import { specErrorText, specUsageError, vacuousText, verdictOf } from './verdict
 import { rejectedRun } from './rejectedRun.ts';
 
 /**
- * A step that changed a variable that no event had named yet, although the step's event claimed to
- * list all changes. If a later event names the variable, then it was observed all along, and this
- * step did not match.
+ * A step that changed a variable that no event had named so far. The step's event claimed to list
+ * all changes, so this is allowed only if the program does not record that variable at all. If a
+ * later event names the variable, the step turns out not to have matched.
  */
 interface UnrecordedChange extends StuckSearch {
   readonly column: number;
@@ -49,7 +49,7 @@ interface Candidate {
 
 const candidatesMax = 100_000;
 
-const rowOf = ({ state, unrecorded }: Candidate): State => [
+const candidateKey = ({ state, unrecorded }: Candidate): State => [
   ...state,
   ...unrecorded.map(({ column }) => column).sort((a, b) => a - b),
 ];
@@ -133,16 +133,16 @@ export class IncrementalValidator {
     const states = before.map(({ state }) => state);
     if (this.#negativeControls.total === 0) {
       const corrupted = eventOf(this.plan.corrupt(event));
-      this.#negativeControls.rejected = Number(stepper.through(corrupted, states).length === 0);
+      this.#negativeControls.rejected = Number(stepper.matchEvent(corrupted, states).length === 0);
       this.#negativeControls.total = 1;
     }
     const after = before.flatMap((from) =>
       stepper
-        .through(eventOf(event), [from.state])
+        .matchEvent(eventOf(event), [from.state])
         .map(({ base, state }) => this.#successor(from, event, base!, state)),
     );
     if (after.length === 0) return this.#reject(event, states);
-    this.#candidates = distinct(after, rowOf);
+    this.#candidates = distinct(after, candidateKey);
     if (this.#candidates.length > candidatesMax)
       throw new LimitReached(
         `more than ${candidatesMax} states match; record more arguments or variables`,
@@ -164,7 +164,7 @@ export class IncrementalValidator {
     if (this.target.binding !== undefined || changed === undefined || partial)
       return { state, unrecorded };
     for (const [column, kind] of event.columns.entries()) {
-      if (kind !== 'free' || unrecorded.some((each) => each.column === column)) continue;
+      if (kind !== 'unconstrained' || unrecorded.some((each) => each.column === column)) continue;
       if (isSame(state[column]!, base[column]!)) continue;
       const stuck = { event, lastMatched: this.#lastMatched, states: [from.state] };
       unrecorded = [...unrecorded, { ...stuck, column, matched: this.#matched }];
@@ -173,19 +173,20 @@ export class IncrementalValidator {
   }
 
   /**
-   * Marks variables as observed, and drops the candidates that changed them without a record.
-   * Without a binding, a variable is observed if any event of the run names it.
+   * Marks variables as observed, and drops the candidates that changed one of them in a step whose
+   * event did not list the change. Without a binding, a variable is observed if any event of the
+   * run names it.
    */
   #observe(names: Iterable<string>): void {
     if (this.target.binding !== undefined) return;
     const columns = this.plan.observe(names);
     if (columns.length === 0 || this.#candidates.length === 0) return;
-    const faults = this.#candidates.map(({ unrecorded }) =>
+    const conflictingChanges = this.#candidates.map(({ unrecorded }) =>
       unrecorded.find(({ column }) => columns.includes(column)),
     );
-    this.#candidates = this.#candidates.filter((_, i) => faults[i] === undefined);
+    this.#candidates = this.#candidates.filter((_, i) => conflictingChanges[i] === undefined);
     if (this.#candidates.length > 0) return;
-    const latest = faults.reduce((a, b) => (b!.matched > a!.matched ? b : a))!;
+    const latest = conflictingChanges.reduce((a, b) => (b!.matched > a!.matched ? b : a))!;
     this.#matched = latest.matched;
     this.#rejection = explainEvent(this.#run, {
       ...latest,

@@ -43,33 +43,33 @@ export interface MatchRules<C = Call> {
    * Continues past violations instead of dropping those states. A diagnosis uses this to find out
    * whether a violation caused the rejection.
    */
-  readonly keepsUnsafe?: boolean;
+  readonly keepsViolatingStates?: boolean;
 }
 
 export interface Position {
   readonly state: State;
-  /** How many steps of the current event have been taken. */
+  /** How many steps of the current event have been taken. An event may consist of several steps. */
   readonly part: number;
   /** The state before the current event's first step. */
   readonly base?: State | undefined;
   /** The number of silent steps since the previous event. */
   readonly silent: number;
-  /** With `keepsUnsafe`: the first requirement that was violated on the way here. */
+  /** With `keepsViolatingStates`: the first requirement that was violated on the way here. */
   readonly violated?: Requirement | undefined;
 }
 
-/** Removes duplicates: of the items with equal rows, only the first remains. */
-export function distinct<T>(items: readonly T[], rowOf: (item: T) => State): readonly T[] {
+/** Removes duplicates: of the items with equal keys, only the first remains. */
+export function distinct<T>(items: readonly T[], keyOf: (item: T) => State): readonly T[] {
   if (items.length < 2) return items;
   const seen = new Map<number, State[]>();
   return items.filter((item) => {
-    const row = rowOf(item);
-    const hash = row.reduce<number>((sum, value) => mix(hashOf(value), sum), row.length);
+    const key = keyOf(item);
+    const hash = key.reduce<number>((sum, value) => mix(hashOf(value), sum), key.length);
     const bucket = seen.get(hash) ?? [];
-    const equalsRow = (other: State): boolean =>
-      other.length === row.length && other.every((value, i) => isSame(value, row[i]!));
-    if (bucket.some(equalsRow)) return false;
-    seen.set(hash, [...bucket, row]);
+    const equalsKey = (other: State): boolean =>
+      other.length === key.length && other.every((value, i) => isSame(value, key[i]!));
+    if (bucket.some(equalsKey)) return false;
+    seen.set(hash, [...bucket, key]);
     return true;
   });
 }
@@ -109,7 +109,7 @@ export class Stepper<C = Call> {
    * Takes the event's next step. The result is compared with the recording only after the last
    * step.
    */
-  take(event: TraceEvent<C>, at: Position): readonly Position[] {
+  takeEventStep(event: TraceEvent<C>, at: Position): readonly Position[] {
     const { state, part, base = state } = at;
     const results = this.results(event.steps[part]!, state);
     const isLast = part === event.steps.length - 1;
@@ -127,10 +127,10 @@ export class Stepper<C = Call> {
    * Returns the positions just before the event's last step or, if an earlier step is never
    * enabled, just before that step.
    */
-  approach(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
+  advanceToLastStep(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
     let positions = this.#withSilent(from.map((state) => ({ state, part: 0, silent: 0 })));
     for (let part = 1; part < event.steps.length; part++) {
-      const next = positions.flatMap((at) => this.take(event, at));
+      const next = positions.flatMap((at) => this.takeEventStep(event, at));
       if (next.length === 0) break;
       positions = this.#withSilent(distinct(next, rowOf));
     }
@@ -138,20 +138,20 @@ export class Stepper<C = Call> {
   }
 
   /** Returns every position that can be reached by matching the whole event. */
-  through(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
-    return this.approach(event, from).flatMap((at) =>
-      at.part === event.steps.length - 1 ? this.take(event, at) : [],
+  matchEvent(event: TraceEvent<C>, from: readonly State[]): readonly Position[] {
+    return this.advanceToLastStep(event, from).flatMap((at) =>
+      at.part === event.steps.length - 1 ? this.takeEventStep(event, at) : [],
     );
   }
 
   #toPositions(from: Position, states: readonly State[], to: Omit<Position, 'state'>): Position[] {
-    const { violatedBy, keepsUnsafe } = this.rules;
+    const { violatedBy, keepsViolatingStates } = this.rules;
     const { part, base, silent } = to;
     const positions: Position[] = [];
     spend(states.length + 1);
     for (const state of states) {
       const violated = from.violated ?? violatedBy?.(from.state, state);
-      if (keepsUnsafe || violated === undefined)
+      if (keepsViolatingStates || violated === undefined)
         positions.push({ state, part, base, silent, violated });
     }
     return positions;
@@ -166,7 +166,7 @@ export class Stepper<C = Call> {
 
 /** The processes of a run, whose events may interleave in any order that respects causality. */
 export interface Interleaving {
-  /** One lane per process, which lists the indexes of its events in order. */
+  /** One lane per process. A lane lists the indexes of that process's events, in order. */
   readonly lanes: readonly (readonly number[])[];
   /** The causal dependencies of each event, indexed by lane and then by position in the lane. */
   readonly causes: readonly (readonly (readonly Cause[])[])[];
@@ -245,7 +245,7 @@ export function runSync<T>(search: Generator<void, T>): T {
 }
 
 interface Node extends Position {
-  /** The lane of the event in progress, if only some of its steps have been taken. */
+  /** The lane (process) of the event in progress, if only some of its steps have been taken. */
   readonly lane: number;
   /** The number of matched events in each lane. */
   readonly at: readonly number[];
@@ -356,7 +356,7 @@ class Search<C> {
         .takeSilentStep(node)
         .map((next) => ({ ...next, lane: node.lane, at: node.at }));
     const event = this.events.at(this.#lanes[lane]![node.at[lane]!]!)!;
-    const positions = this.#stepper.take(event, node);
+    const positions = this.#stepper.takeEventStep(event, node);
     if (node.part + 1 < event.steps.length)
       return positions.map((next) => ({ ...next, lane, at: node.at }));
     const at = node.at.with(lane, node.at[lane]! + 1);
@@ -365,7 +365,7 @@ class Search<C> {
 
   #visit(node: Node, parent: number): void {
     const { state, part, lane, base, silent, at } = node;
-    const baseNumber = base === undefined ? -1 : this.#bases.numberOf(base);
+    const baseNumber = base === undefined ? -1 : this.#bases.findOrAdd(base);
     const visited = this.#visited;
     const number = visited.table.add([...state, part, lane, baseNumber, silent, ...at]);
     if (number < 0) return;
@@ -417,11 +417,11 @@ class Search<C> {
     // A single lane has only one order, and its path may have been discarded.
     if (this.#furthest === undefined || lanes.length === 1) return lanes.flat();
     const { node } = this.#furthest;
-    const taken: number[] = [];
+    const matchedIndexes: number[] = [];
     let { at } = node;
     for (const { at: before } of this.#pathBack()) {
       const lane = before.findIndex((count, i) => count < at[i]!);
-      if (lane >= 0) taken.push(lanes[lane]![before[lane]!]!);
+      if (lane >= 0) matchedIndexes.push(lanes[lane]![before[lane]!]!);
       at = before;
     }
     // Prefer to blame an event that no order matches over one that some other order matches.
@@ -431,7 +431,7 @@ class Search<C> {
     const rest = lanes
       .flatMap((indexes, i) => indexes.slice(node.at[i]))
       .sort((a, b) => Number(b === blamed) - Number(a === blamed) || a - b);
-    return [...taken.reverse(), ...rest];
+    return [...matchedIndexes.reverse(), ...rest];
   }
 
   *#pathBack(isEnd: (state: State) => boolean = () => true): Generator<Node & PathState> {

@@ -5,8 +5,8 @@ import type { ArgumentFilter } from '../engine/actionSteps.ts';
 import { exactly, isSame, matching, valueIfAny } from '../engine/filters.ts';
 import { fromTla } from '../engine/fromTla.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
-import { asFunction, changed, concat, subSequence } from '../engine/value/functions.ts';
-import { elements, filtered, union } from '../engine/value/sets.ts';
+import { asFunction, concat, subSequence, withValueAt } from '../engine/value/functions.ts';
+import { elements, intersectOrSubtract, union } from '../engine/value/sets.ts';
 import { Composite, FcnLike, type Value } from '../engine/value/value.ts';
 import type { PartChange } from '../recording/change.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
@@ -27,14 +27,14 @@ export type Matcher = (value: Value) => boolean;
 
 function entryOf(value: Value, key: Value): Value | undefined {
   if (!(value instanceof FcnLike)) return undefined;
-  const { domain, values } = value.made();
+  const { domain, values } = value.materialize();
   return values[valueIfAny(() => domain.at(key)) ?? -1];
 }
 
 function membersOf(value: Value): readonly Value[] | undefined {
   if (!(value instanceof Composite)) return undefined;
   if (!(value instanceof FcnLike)) return elements(value);
-  const { domain, values } = value.made();
+  const { domain, values } = value.materialize();
   return domain.isSequence ? values : domain.keys;
 }
 
@@ -99,7 +99,7 @@ function applyUpdate(
 ): Value {
   if (key !== undefined) {
     const whole = asFunction(old);
-    return changed(whole, whole.domain.at(key), applyUpdate(whole.apply(key), path, update));
+    return withValueAt(whole, whole.domain.at(key), applyUpdate(whole.apply(key), path, update));
   }
   const { kind, value } = update;
   switch (kind) {
@@ -108,7 +108,7 @@ function applyUpdate(
     case 'add':
       return union(old, value);
     case 'remove':
-      return filtered(old, value, false);
+      return intersectOrSubtract(old, value, false);
     case 'append':
       return concat(old, value);
     case 'drop':

@@ -40,24 +40,24 @@ export interface SearchRules {
 
 /** The search tried every permitted order, and none matched all events. */
 export interface ExhaustedSearch {
-  readonly kind: 'stuck';
+  readonly kind: 'exhausted';
   /** For each recording, the number of its events in the order that got furthest. */
   readonly at: readonly number[];
   /** For each recording, the highest number of its events that any order matched. */
-  readonly most: readonly number[];
+  readonly maxMatched: readonly number[];
 }
 
 export interface FailedEvaluation {
-  readonly kind: 'strange';
+  readonly kind: 'evaluation-error';
   /** The events that were matched before TLC failed to evaluate the next one. */
   readonly order: readonly PlannedEvent[];
-  readonly why: string;
+  readonly reason: string;
 }
 
 export type SearchOutcome =
-  | { readonly kind: 'fits'; readonly order: readonly PlannedEvent[] }
+  | { readonly kind: 'matched'; readonly order: readonly PlannedEvent[] }
   /** The search is inconclusive: no order that it tried matches, but it did not try all. */
-  | { readonly kind: 'open'; readonly why: string }
+  | { readonly kind: 'inconclusive'; readonly reason: string }
   | ExhaustedSearch
   | FailedEvaluation;
 
@@ -66,27 +66,30 @@ async function searchOrder(
   recordings: Recordings,
   rules: SearchRules,
 ): Promise<SearchOutcome> {
-  const needs = eventPreconditions(recordings, rules);
+  const preconditions = eventPreconditions(recordings, rules);
   const traces = recordings.map((each, i) => ({
     start: i === 0 ? trace.start : [],
     events: each.map(({ planned }) => planned),
-    needs: needs[i]!,
+    preconditions: preconditions[i]!,
   }));
 
   const anyOrder = { ...featuresOf(await getJar(limits.jar)), stepsMax };
   const generated = traceModule(plan, traces, { ...model, run: trace, anyOrder });
   const tlc = await runGeneratedModule(limits, generated, { tiny: rules.isShort });
   if (tlc.property === unfinishedInvariantName)
-    return { kind: 'fits', order: extractOrder(tlc, recordings) };
+    return { kind: 'matched', order: extractOrder(tlc, recordings) };
   if (tlc.verdict !== 'ok') {
     const reason = tlc.message ?? `TLC ended early: ${tlc.kind ?? 'no reason given'}`;
     const isEvaluationError = tlc.kind === 'evaluation' || tlc.kind === 'assert';
     return isEvaluationError
-      ? { kind: 'strange', order: extractOrder(tlc, recordings), why: reason }
-      : { kind: 'open', why: reason };
+      ? { kind: 'evaluation-error', order: extractOrder(tlc, recordings), reason }
+      : { kind: 'inconclusive', reason };
   }
   if (tlc.prints.includes('"@bisim spent"')) {
-    return { kind: 'open', why: `none was found in ${stepsMax} steps, and more are possible` };
+    return {
+      kind: 'inconclusive',
+      reason: `none was found in ${stepsMax} steps, and more are possible`,
+    };
   }
   return parseSearchProgress(tlc, recordings.length);
 }
@@ -100,14 +103,14 @@ function eventPreconditions(
   { causes, reorderWindow }: SearchRules,
 ): string[][] {
   return recordings.map((events, ownRecording) => {
-    const passed = recordings.map(() => 0);
+    const requiredCounts = recordings.map(() => 0);
     return events.map(({ at }, i) => {
       const needed = causes[ownRecording]![i]!.map(formatPositions);
       for (const [recording, others] of recordings.entries()) {
-        const before = passed[recording]!;
+        const before = requiredCounts[recording]!;
         let count = before;
         while (count < others.length && others[count]!.at < at - reorderWindow) count += 1;
-        passed[recording] = count;
+        requiredCounts[recording] = count;
         if (recording !== ownRecording && count > before)
           needed.push(formatPositions([{ recording, count }]));
       }
@@ -116,8 +119,8 @@ function eventPreconditions(
   });
 }
 
-const formatPositions = (places: readonly RecordingPrefix[]): string =>
-  `{${places.map(({ recording, count }) => `<<${recording + 1}, ${count}>>`).join(', ')}}`;
+const formatPositions = (prefixes: readonly RecordingPrefix[]): string =>
+  `{${prefixes.map(({ recording, count }) => `<<${recording + 1}, ${count}>>`).join(', ')}}`;
 
 const parseNumberTuple = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
 
@@ -127,35 +130,35 @@ const parseNumberTuple = (text: string): number[] => (text.match(/\d+/g) ?? []).
  */
 function extractOrder({ trace = [] }: TlcResult, recordings: Recordings): PlannedEvent[] {
   const order: PlannedEvent[] = [];
-  const taken = recordings.map(() => 0);
+  const matchedCounts = recordings.map(() => 0);
   for (const { state } of trace) {
     for (const [i, count] of parseNumberTuple(state['bisimAt'] ?? '').entries()) {
-      if (count > taken[i]!) order.push(recordings[i]![taken[i]!]!.planned);
-      taken[i] = count;
+      if (count > matchedCounts[i]!) order.push(recordings[i]![matchedCounts[i]!]!.planned);
+      matchedCounts[i] = count;
     }
   }
   return order;
 }
 
 function parseSearchProgress({ prints }: TlcResult, count: number): ExhaustedSearch {
-  const most = new Array<number>(count).fill(0);
-  let at: readonly number[] = most;
+  const maxMatched = new Array<number>(count).fill(0);
+  let at: readonly number[] = maxMatched;
   for (const line of prints) {
     const [, furthestTuple] = /^"@bisim at (.*)"$/.exec(line) ?? [];
     if (furthestTuple !== undefined) at = parseNumberTuple(furthestTuple);
     const [, recording, events] = /^<<"@bisim", (\d+), (\d+)>>$/.exec(line) ?? [];
-    if (recording !== undefined) most[Number(recording) - 1] = Number(events);
+    if (recording !== undefined) maxMatched[Number(recording) - 1] = Number(events);
   }
-  return { kind: 'stuck', at, most: [...most] };
+  return { kind: 'exhausted', at, maxMatched: [...maxMatched] };
 }
 
 /**
- * The result of the search: a matching order (`fits`), the order that got furthest (`none`), or no
- * conclusion because not every order was tried (`open`).
+ * The result of the search: a matching order (`matched`), the order that got furthest if none
+ * matches (`unmatched`), or no conclusion because not every order was tried (`inconclusive`).
  */
 export type FoundOrder =
-  | { readonly kind: 'fits' | 'none'; readonly events: readonly PlannedEvent[] }
-  | { readonly kind: 'open'; readonly why: string };
+  | { readonly kind: 'matched' | 'unmatched'; readonly events: readonly PlannedEvent[] }
+  | { readonly kind: 'inconclusive'; readonly reason: string };
 
 /**
  * If there are many orders, the search first tries those in which no event is more than this many
@@ -188,19 +191,19 @@ async function findOrder(options: OrderSearchRequest, recordings: Recordings): P
   let remaining = recordings;
   for (;;) {
     const found = await searchAll(options, remaining, rules);
-    if (found.kind === 'open') return found;
-    if (found.kind === 'fits' && remaining === recordings)
-      return { kind: 'fits', events: found.order };
-    if (found.kind !== 'strange') {
+    if (found.kind === 'inconclusive') return found;
+    if (found.kind === 'matched' && remaining === recordings)
+      return { kind: 'matched', events: found.order };
+    if (found.kind !== 'evaluation-error') {
       const all = remaining.map(({ length }) => length);
-      const { at, most } = found.kind === 'stuck' ? found : { at: all, most: all };
+      const { at, maxMatched } = found.kind === 'exhausted' ? found : { at: all, maxMatched: all };
       return {
-        kind: 'none',
-        events: await furthestOrder(options, recordings, { ...rules, at, most }),
+        kind: 'unmatched',
+        events: await furthestOrder(options, recordings, { ...rules, at, maxMatched }),
       };
     }
     const failingEvent = await findFailingEvent(options, remaining, found);
-    if (failingEvent === undefined) return { kind: 'open', why: found.why };
+    if (failingEvent === undefined) return { kind: 'inconclusive', reason: found.reason };
     remaining = remaining.map((each) =>
       each.includes(failingEvent) ? each.slice(0, each.indexOf(failingEvent)) : each,
     );
@@ -214,7 +217,7 @@ async function searchAll(
 ): Promise<SearchOutcome> {
   for (const reorderWindow of rules.isShort ? [] : reorderWindows) {
     const found = await searchOrder(options, recordings, { ...rules, reorderWindow });
-    if (found.kind !== 'stuck') return found;
+    if (found.kind !== 'exhausted') return found;
   }
   return searchOrder(options, recordings, { ...rules, reorderWindow: Infinity });
 }
@@ -228,9 +231,9 @@ async function findFailingEvent(
   recordings: Recordings,
   { order }: FailedEvaluation,
 ): Promise<NumberedEvent | undefined> {
-  const taken = new Set(order);
+  const matchedEvents = new Set(order);
   const next = recordings.flatMap(
-    (events) => events.find(({ planned }) => !taken.has(planned)) ?? [],
+    (events) => events.find(({ planned }) => !matchedEvents.has(planned)) ?? [],
   );
   const traces = next.map(({ planned }) => ({ start: trace.start, events: [...order, planned] }));
 
@@ -249,13 +252,13 @@ async function findFailingEvent(
 async function furthestOrder(
   options: OrderSearchRequest,
   recordings: Recordings,
-  { at, most, ...rules }: Rules & Omit<ExhaustedSearch, 'kind'>,
+  { at, maxMatched, ...rules }: Rules & Omit<ExhaustedSearch, 'kind'>,
 ): Promise<readonly PlannedEvent[]> {
-  const reached = at.reduce((sum, count) => sum + count, 0);
-  if (reached <= options.matched) return options.trace.events;
+  const matchedCount = at.reduce((sum, count) => sum + count, 0);
+  if (matchedCount <= options.matched) return options.trace.events;
   const prefixes = recordings.map((events, i) => events.slice(0, at[i]));
   const rerun = await searchOrder(options, prefixes, { ...rules, reorderWindow: Infinity });
-  if (rerun.kind !== 'fits') return options.trace.events;
+  if (rerun.kind !== 'matched') return options.trace.events;
   const isReady = (i: number): boolean =>
     rules.causes[i]![at[i]!]!.every((cause) =>
       cause.some(({ recording, count }) => at[recording]! >= count),
@@ -264,9 +267,12 @@ async function furthestOrder(
   const next = recordings.flatMap((events, i) => {
     const event = events[at[i]!];
     // Prefer to blame an event that no order matches over one that some other order matches.
-    return event && isReady(i) ? [{ event, passes: most[i]! > at[i]! }] : [];
+    return event && isReady(i) ? [{ event, matchesInSomeOrder: maxMatched[i]! > at[i]! }] : [];
   });
-  next.sort((a, b) => Number(a.passes) - Number(b.passes) || a.event.at - b.event.at);
+  next.sort(
+    (a, b) =>
+      Number(a.matchesInSomeOrder) - Number(b.matchesInSomeOrder) || a.event.at - b.event.at,
+  );
   const blamed = next[0]?.event;
   const later = rest.filter((each) => each !== blamed).sort((a, b) => a.at - b.at);
   return [...rerun.order, ...[...(blamed ? [blamed] : []), ...later].map((each) => each.planned)];
@@ -285,11 +291,11 @@ interface ResolveOrderOptions extends TlcContext {
 export interface OrderedTrace {
   readonly trace: PlannedTrace;
   /** True if the events were reordered, so that the trace must be checked again. */
-  readonly isMoved: boolean;
+  readonly isReordered: boolean;
   /** A remark about the order, for the report. */
   readonly note?: string;
   /** Why the trace has no verdict. */
-  readonly open?: string;
+  readonly undecidedReason?: string;
 }
 
 export async function resolveOrders(
@@ -301,7 +307,7 @@ export async function resolveOrders(
     const matched = rejectedAt(trace);
     const recordings = matched === undefined ? undefined : splitRecordings(trace);
     if (matched === undefined || recordings === undefined) {
-      ordered.push({ trace, isMoved: false });
+      ordered.push({ trace, isReordered: false });
       continue;
     }
     onProgress?.(`${trace.trace.name}: trying other orders of its ${recordings.length} recordings`);
@@ -312,20 +318,22 @@ export async function resolveOrders(
 }
 
 const orderNotes = {
-  fits: 'its events match in an order other than clock order, which is consistent with all messages and timestamps',
-  none: 'no order of its events that respects process order, messages and timestamps matches the spec; this order gets furthest',
+  matched:
+    'its events match in an order other than clock order, which is consistent with all messages and timestamps',
+  unmatched:
+    'no order of its events that respects process order, messages and timestamps matches the spec; this order gets furthest',
 };
 
 function toOrderedTrace(original: PlannedTrace, found: FoundOrder, matched: number): OrderedTrace {
   const { trace, events } = original;
-  if (found.kind === 'open') {
+  if (found.kind === 'inconclusive') {
     const { file, line } = events[matched]!.event;
-    const open = `${trace.name}: in clock order, ${file}:${line} is not a step of the spec; another order may match, but not all were tried: ${found.why}`;
-    return { trace: original, isMoved: false, open };
+    const undecidedReason = `${trace.name}: in clock order, ${file}:${line} is not a step of the spec; another order may match, but not all were tried: ${found.reason}`;
+    return { trace: original, isReordered: false, undecidedReason };
   }
   const note = orderNotes[found.kind];
-  if (found.events === events) return { trace: original, isMoved: false, note };
-  return { trace: reorderEvents(original, found.events), isMoved: true, note };
+  if (found.events === events) return { trace: original, isReordered: false, note };
+  return { trace: reorderEvents(original, found.events), isReordered: true, note };
 }
 
 const reorderEvents = (original: PlannedTrace, events: readonly PlannedEvent[]): PlannedTrace => ({
@@ -339,10 +347,10 @@ export function withMatchingOrder(
   trace: PlannedTrace,
   events: readonly PlannedEvent[],
 ): OrderedTrace {
-  const isMoved = events.some((each, i) => each !== trace.events[i]);
-  return isMoved
-    ? { trace: reorderEvents(trace, events), isMoved, note: orderNotes.fits }
-    : { trace, isMoved };
+  const isReordered = events.some((each, i) => each !== trace.events[i]);
+  return isReordered
+    ? { trace: reorderEvents(trace, events), isReordered, note: orderNotes.matched }
+    : { trace, isReordered };
 }
 
 /** Reorders a trace that matches in no order into the order that got furthest. */
@@ -351,5 +359,5 @@ export const withFurthestOrder = (
   events: readonly PlannedEvent[],
 ): OrderedTrace => ({
   ...withMatchingOrder(trace, events),
-  note: orderNotes.none,
+  note: orderNotes.unmatched,
 });

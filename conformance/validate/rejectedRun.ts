@@ -25,12 +25,12 @@ export interface RejectedRun {
 const prefixStepsMax = 1_000;
 const prefixCharsMax = 4 << 20;
 
-export function rejectedRun(constants: Values, judgement?: TraceResult): RejectedRun {
+export function rejectedRun(constants: Values, result?: TraceResult): RejectedRun {
   const texts = [...constants].map(([name, value]) => [name, canonicalText(value)] as const);
   return {
     constants: Object.fromEntries(texts),
-    prefix: judgement?.prefix ?? [],
-    recorded: judgement === undefined ? {} : recordedValues(judgement),
+    prefix: result?.prefix ?? [],
+    recorded: result === undefined ? {} : recordedValues(result),
   };
 }
 

@@ -100,7 +100,7 @@ export class RunModel {
     ({ event, steps, columns, isCorrupted }: ResolvedEvent): TraceEvent => ({
       steps: steps.map(this.#stepOf),
       changes: this.system.variables.map((name, i) => {
-        if (columns[i] === 'free') return undefined;
+        if (columns[i] === 'unconstrained') return undefined;
         return comparisonOf(isCorrupted ? unmatchableChange : event.changed!.get(name));
       }),
     }),

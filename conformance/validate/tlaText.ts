@@ -87,9 +87,9 @@ const sanyStringPattern = /^[\x20-\x7e\x80-\xff\n\t\f\r]*$/;
 const escapePrefix = '@bisim:';
 
 /**
- * Formats a string literal. In tests, SANY rejects most Unicode characters, so no string in a spec
- * contains them. Strings that do are written in an escaped form, which keeps equal strings equal
- * and different strings different.
+ * Formats a string literal. SANY was observed to reject most Unicode characters, so no string in a
+ * spec contains them. Recorded strings that do are written in an escaped form, which keeps equal
+ * strings equal and different strings different.
  */
 function stringText(text: string): string {
   if (sanyStringPattern.test(text) && !text.startsWith(escapePrefix)) return formatString(text);

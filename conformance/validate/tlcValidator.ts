@@ -46,7 +46,7 @@ function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
 export interface TraceProgress {
   readonly matched: number;
   readonly failure: string | undefined;
-  readonly failedAt: TlcFailure['inSpec'];
+  readonly failedAt: TlcFailure['specLocation'];
   readonly isAssertion: boolean;
   readonly violated: RequirementViolation | undefined;
   /** Set if a limit or a signal stopped TLC before it finished. */
@@ -61,7 +61,7 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
     return {
       matched: matched[i]!,
       failure: failures.get(i)?.message,
-      failedAt: failures.get(i)?.inSpec,
+      failedAt: failures.get(i)?.specLocation,
       isAssertion: failures.get(i)?.isAssertion === true,
       violated: reached.violated.get(i),
       interruption,
@@ -92,7 +92,7 @@ export function countNegativeControls(runs: readonly BatchRun[]): {
 interface TlcValidatorOptions extends TlcContext {
   readonly stepsMax: number;
   /** The number of corrupted copies that the engine has already checked. */
-  readonly corruptedBefore: number;
+  readonly engineControlCount: number;
   /** Why the engine left each trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
   readonly explain?: boolean | undefined;
@@ -117,22 +117,22 @@ export class TlcValidator {
     const lacksStart = ({ snapshot }: PlannedTrace): boolean =>
       snapshot !== undefined && snapshot.length < variables.length;
     const traces = allTraces.filter((trace) => trace.events.length > 0 && !lacksStart(trace));
-    const expensive = traces.filter((trace) => errors.get(trace) instanceof LimitReached);
-    await this.#run(traces.filter((trace) => !expensive.includes(trace)));
-    await this.#runSeparately(expensive);
+    const overEngineLimit = traces.filter((trace) => errors.get(trace) instanceof LimitReached);
+    await this.#run(traces.filter((trace) => !overEngineLimit.includes(trace)));
+    await this.#runSeparately(overEngineLimit);
     const rejectedAt = (trace: PlannedTrace): number | undefined => {
       const { matched = -1, interruption } = findProgress(this.runs, trace) ?? {};
       return matched >= 0 && matched < trace.events.length && !interruption ? matched : undefined;
     };
     const ordered = await resolveOrders(allTraces, { ...this.options, rejectedAt });
-    await this.#run(ordered.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));
-    const judgements: TraceResult[] = [];
+    await this.#run(ordered.flatMap(({ trace, isReordered }) => (isReordered ? [trace] : [])));
+    const results: TraceResult[] = [];
     for (const [i, each] of ordered.entries()) {
       const { trace } = each;
       const error = errors.get(allTraces[i]!);
       const progress = findProgress(this.runs, trace);
       if (progress === undefined) {
-        judgements.push({
+        results.push({
           ...each,
           matched: 0,
           ...(lacksStart(trace) && incompleteSnapshotResult(trace, error)),
@@ -140,12 +140,12 @@ export class TlcValidator {
         continue;
       }
       const isStuck =
-        progress.matched < trace.events.length && !progress.interruption && !each.open;
+        progress.matched < trace.events.length && !progress.interruption && !each.undecidedReason;
       const reason = isStuck ? await this.#explainFailure(trace, progress, error) : {};
       const interrupted = progress.interruption && {
-        open: `${trace.trace.name}: ${progress.interruption.message}`,
+        undecidedReason: `${trace.trace.name}: ${progress.interruption.message}`,
       };
-      judgements.push({
+      results.push({
         ...each,
         ...interrupted,
         ...reason,
@@ -153,7 +153,7 @@ export class TlcValidator {
         judgedBy: 'tlc',
       });
     }
-    return judgements;
+    return results;
   }
 
   async #run(traces: readonly PlannedTrace[], limits = this.options.limits): Promise<void> {
@@ -185,9 +185,11 @@ export class TlcValidator {
     const { name } = trace.trace;
     const advice = limitAdvice(failure ?? '');
     if (advice !== undefined)
-      return { open: `${name}: TLC cannot evaluate the spec on this run: ${failure}\n${advice}` };
+      return {
+        undecidedReason: `${name}: TLC cannot evaluate the spec on this run: ${failure}\n${advice}`,
+      };
     const { property, undecided } = await findViolatedProperty(trace, progress, this.options);
-    if (undecided !== undefined) return { open: undecided };
+    if (undecided !== undefined) return { undecidedReason: undecided };
     if (
       failure !== undefined &&
       !progress.isAssertion &&
@@ -211,7 +213,9 @@ function incompleteSnapshotResult(
   if (error instanceof ActionError)
     return { specError: specErrorText(name, undefined, error.message) };
   const detail = error?.message ?? 'the engine gave no verdict';
-  return { open: `${name}: ${detail}. TLC can take over only if the snapshot has every variable.` };
+  return {
+    undecidedReason: `${name}: ${detail}. TLC can take over only if the snapshot has every variable.`,
+  };
 }
 
 export interface PropertyFinding {
@@ -227,7 +231,7 @@ async function passesWithoutProperties(
 ): Promise<boolean> {
   const prefix = { ...trace, events: trace.events.slice(0, Math.max(1, count)) };
   const model = { ...options.model, required: [] };
-  const { reached } = await runBatch([prefix], { ...options, model, corruptedBefore: 0 });
+  const { reached } = await runBatch([prefix], { ...options, model, engineControlCount: 0 });
   return reached.matched[0]! >= count;
 }
 

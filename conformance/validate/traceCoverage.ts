@@ -33,17 +33,21 @@ function extentOf(
   variable: string,
   column: number,
 ): 'whole' | 'partly' | undefined {
-  if (columns[column] !== 'like') return columns[column] === 'free' ? undefined : 'whole';
+  if (columns[column] !== 'pattern')
+    return columns[column] === 'unconstrained' ? undefined : 'whole';
   const change = event.changed!.get(variable)!;
   return change.kind === 'is' && matchesAnything(patternOf(change.value)) ? undefined : 'partly';
 }
 
-/** False for an event that a stuttering step of any spec matches. */
+/**
+ * Whether the event says anything about the spec. It does not if a stuttering step of any spec
+ * would match it.
+ */
 export function constrainsSpec({ spec, model }: TracePlan, event: ResolvedEvent): boolean {
   return (
     event.steps.some(({ action }) => model.actions.at(action) !== undefined) ||
     spec.declarations.variables.some(
-      (name, i) => event.columns[i] !== 'same' && extentOf(event, name, i),
+      (name, i) => event.columns[i] !== 'unchanged' && extentOf(event, name, i),
     )
   );
 }

@@ -52,14 +52,14 @@ class RouteRenderer {
    * follow the action.
    */
   renderGuard({ path, expression }: Route, name: string, formula: string): string {
-    const entered = path.findIndex(
+    const actionCallIndex = path.findIndex(
       (each) => each.kind === 'call' && shortName(each.operator) === name,
     );
     const operator = this.model.syntax.operator(expression);
     const call =
       operator?.kind === 'operator' ? [{ kind: 'call', expression, operator } as const] : [];
-    const layers = entered < 0 ? [...path, ...call] : path.slice(0, entered + 1);
-    const guards = layers.map((each) => (each.kind === 'beside' ? { ...each, after: [] } : each));
+    const layers = actionCallIndex < 0 ? [...path, ...call] : path.slice(0, actionCallIndex + 1);
+    const guards = layers.map((each) => (each.kind === 'siblings' ? { ...each, after: [] } : each));
     return this.#wrapInPath(guards, formula);
   }
 
@@ -81,7 +81,8 @@ class RouteRenderer {
     switch (layer.kind) {
       case 'exists':
         return `${this.#quantifiers(layer.expression, path)} ${body}`;
-      case 'beside':
+      // The conjuncts that stand before and after the action.
+      case 'siblings':
         return [...layer.before.map(quoted), body, ...layer.after.map(quoted)].join(' /\\ ');
       case 'condition':
         return `IF ${layer.holds ? '' : '~'}${quoted(layer.expression)} THEN ${body} ELSE FALSE`;
@@ -263,7 +264,7 @@ function stepLines(plan: TracePlan, stepsMax?: number): string[] {
     `${progressConstraintName} ==`,
     '  /\\ BisimStateOk',
     ...strategy.progress,
-    ...(plan.composes ? earlierParts(plan, strategy) : []),
+    ...(plan.composes ? earlierStepLines(plan, strategy) : []),
     `BisimTaken(bisimS, bisimE) == ${taken}`,
     ...strategy.step,
     ...silentLines(plan),
@@ -274,7 +275,10 @@ function stepLines(plan: TracePlan, stepsMax?: number): string[] {
  * Generates the steps of a composed event before its last one. Their results are not compared with
  * the recording.
  */
-function earlierParts({ spec, rules }: TracePlan, { traceInProgress }: OrderStrategy): string[] {
+function earlierStepLines(
+  { spec, rules }: TracePlan,
+  { traceInProgress }: OrderStrategy,
+): string[] {
   const variables = `<<${spec.declarations.variables.join(', ')}>>`;
   return [
     'BisimParts(bisimE) == BisimSize(BisimCalls[bisimE[1]])',
@@ -316,7 +320,7 @@ export interface ModuleTrace {
   readonly start: readonly string[];
   readonly events: readonly PlannedEvent[];
   /** When searching for an order: each event's preconditions, as TLA+ text. */
-  readonly needs?: readonly string[];
+  readonly preconditions?: readonly string[];
 }
 
 interface TraceModule {
@@ -336,7 +340,7 @@ interface ModuleOptions {
   readonly required: readonly CheckedFormula[];
   /** The run whose constants replace those of the cfg. */
   readonly run: PlannedTrace;
-  readonly addition?: ModuleExtension;
+  readonly extension?: ModuleExtension;
   /**
    * If set, the traces are recordings of one run, and TLC tries every interleaving that respects
    * the order within each recording and the events' preconditions. An order that matches all events
@@ -355,7 +359,7 @@ export function traceModule(
 ): TraceModule {
   assertNoNameClash(plan);
   const { module } = plan.spec.declarations;
-  const { definitions, disjuncts } = options.addition ?? noExtension;
+  const { definitions, disjuncts } = options.extension ?? noExtension;
   const { run, anyOrder } = options;
   const { constants } = run;
   const isAnyOrder = anyOrder !== undefined;
@@ -374,7 +378,7 @@ export function traceModule(
     'ASSUME BisimClear(DOMAIN BisimLengths)',
     ...definitionsOf(plan.spec.disjuncts),
     ...actionLines(plan),
-    ...fitLines(plan),
+    ...changeCheckLines(plan),
     ...requirementLines(options.required, isAnyOrder),
     ...initLines(plan, traces, run, isAnyOrder),
     ...stepLines(plan, anyOrder?.stepsMax),
@@ -458,14 +462,14 @@ function cfgOf(
   };
 }
 
-function eventLines({ events, needs }: ModuleTrace, number: number): string[] {
+function eventLines({ events, preconditions }: ModuleTrace, number: number): string[] {
   const lines: string[] = [];
   const names: string[] = [];
   for (let from = 0; from < events.length; from += chunkEvents) {
     const name = `BisimChunk${number}_${names.length + 1}`;
     const rows = events.slice(from, from + chunkEvents).map(({ calls, shape, values }, i) => {
-      const before = needs === undefined ? '' : `, ${needs[from + i]!}`;
-      return `  <<${calls}, ${shape}, <<${values.join(', ')}>>${before}>>`;
+      const preconditionsText = preconditions === undefined ? '' : `, ${preconditions[from + i]!}`;
+      return `  <<${calls}, ${shape}, <<${values.join(', ')}>>${preconditionsText}>>`;
     });
     lines.push(`${name} == <<`, rows.join(',\n'), '>>');
     names.push(name);
@@ -520,27 +524,27 @@ function actionLines(plan: TracePlan): string[] {
  */
 function narrowedDisjunct(disjunct: Disjunct): string {
   const { binders, args } = disjunct;
-  const picked = new Map<string, number>();
-  const single = new Set(
+  const argumentPositions = new Map<string, number>();
+  const nonTupleNames = new Set(
     binders.flatMap(({ names, text }) => (text.startsWith('<<') ? [] : names)),
   );
   for (const [i, arg] of args.entries()) {
     const name = arg.trim();
-    if (single.has(name) && !picked.has(name)) picked.set(name, i + 1);
+    if (nonTupleNames.has(name) && !argumentPositions.has(name)) argumentPositions.set(name, i + 1);
   }
   const quantifiers = binders.map(({ names, text }) => {
     if (text.startsWith('<<')) return `\\E ${text} :\n`;
     const domain = text.slice(text.indexOf(' \\in ') + ' \\in '.length);
     return names
       .map((name) => {
-        const at = picked.get(name);
+        const at = argumentPositions.get(name);
         const set = at === undefined ? `(${domain})` : `BisimPick(bisimG[${at}], (${domain}))`;
         return `\\E ${name} \\in ${set} :\n`;
       })
       .join('');
   });
   const checks = args.flatMap((arg, i) =>
-    picked.get(arg.trim()) === i + 1 ? [] : [`BisimIs(bisimG[${i + 1}], (${arg})) /\\ `],
+    argumentPositions.get(arg.trim()) === i + 1 ? [] : [`BisimIs(bisimG[${i + 1}], (${arg})) /\\ `],
   );
   return `${quantifiers.join('')} ${checks.join('')}${formatDisjunctCall(disjunct, args)}`;
 }
@@ -549,7 +553,7 @@ function narrowedDisjunct(disjunct: Disjunct): string {
  * Defines `BisimFits(e)`, which holds if the step just taken changed the variables as event `e`
  * recorded.
  */
-function fitLines(plan: TracePlan): string[] {
+function changeCheckLines(plan: TracePlan): string[] {
   const { variables } = plan.spec.declarations;
   const old = (name: string, i: number): string =>
     plan.composes ? `(IF bisimBase = <<>> THEN ${name} ELSE bisimBase[${i + 1}])` : name;
@@ -557,11 +561,11 @@ function fitLines(plan: TracePlan): string[] {
     let value = 0;
     const checks = shape.flatMap((kind, i) => {
       const name = variables[i]!;
-      if (kind === 'free') return [];
-      if (kind === 'same') return [`${name}' = ${old(name, i)}`];
+      if (kind === 'unconstrained') return [];
+      if (kind === 'unchanged') return [`${name}' = ${old(name, i)}`];
       value += 1;
       const recorded = `bisimE[3][${value}]`;
-      if (kind === 'like') return [`BisimIs(${recorded}, ${name}') = TRUE`];
+      if (kind === 'pattern') return [`BisimIs(${recorded}, ${name}') = TRUE`];
       if (kind === 'is') return [`${name}' = ${recorded}`];
       return [`${name}' = BisimChanged(${old(name, i)}, ${recorded})`];
     });

@@ -1,6 +1,7 @@
 /**
- * Resolves recordings against a spec. It turns events into the numbered calls and change shapes
- * from which the trace module is generated.
+ * Resolves recordings against a spec. It turns each event into numbered action calls and a shape,
+ * which says how the event constrains each variable (column). The trace module is generated from
+ * these.
  *
  * Invariants:
  * - Every name in a recording is checked against the spec before it is written into a module.
@@ -48,8 +49,11 @@ export interface PlannedCall extends ResolvedCall {
   readonly argsText: string;
 }
 
-/** How an event constrains a variable: by a value, a pattern, partial updates, as unchanged, or not at all. */
-type ColumnShape = 'is' | 'like' | 'parts' | 'same' | 'free';
+/**
+ * How an event constrains a variable: by an exact value (`is`), by a pattern, by partial updates
+ * (`parts`), as unchanged, or not at all.
+ */
+type ColumnShape = 'is' | 'pattern' | 'parts' | 'unchanged' | 'unconstrained';
 
 /** An event whose actions and variables have been resolved against the spec. */
 export interface ResolvedEvent {
@@ -161,7 +165,7 @@ export class TracePlan {
     );
   }
 
-  /** The variables that may change although an event that lists its changes omits them. */
+  /** The variables that may change even in an event whose list of changes omits them. */
   get hidden(): readonly string[] {
     return [...this.#hidden];
   }
@@ -263,7 +267,9 @@ export class TracePlan {
    */
   corrupt({ steps, event }: ResolvedEvent): PlannedEvent {
     const first = this.#variables.find((name) => !this.#hidden.has(name));
-    const columns = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
+    const columns = this.#variables.map((name): ColumnShape =>
+      name === first ? 'is' : 'unconstrained',
+    );
     const corruptedSteps = first === undefined ? [{ action: noAction, args: [] }] : steps;
     return {
       ...this.#planEvent({ event, steps: corruptedSteps, columns }),
@@ -278,8 +284,8 @@ export class TracePlan {
     const columns = this.#variables.map((name): ColumnShape => {
       const change = changed?.get(name);
       if (change === undefined)
-        return changed && !partial && !this.#hidden.has(name) ? 'same' : 'free';
-      if (change.kind === 'is') return hasPattern(change.value) ? 'like' : 'is';
+        return changed && !partial && !this.#hidden.has(name) ? 'unchanged' : 'unconstrained';
+      if (change.kind === 'is') return hasPattern(change.value) ? 'pattern' : 'is';
       if (change.parts.some(({ path, value }) => hasPattern(path) || hasPattern(value)))
         throwPatternNotAllowed(event, `a #change of ${name}`);
       return 'parts';
@@ -331,8 +337,8 @@ export class TracePlan {
   }
 
   /**
-   * Widens the steps to take all recorded arguments. An argument that is not a parameter may be a
-   * name that the action binds itself.
+   * Adds parameters to the steps' actions, so that they take all recorded arguments. An argument
+   * that is not a parameter may be a name that the action binds itself.
    */
   #bindExtraArguments(event: RecordedEvent, named: readonly NamedStep[]): readonly NamedStep[] {
     if (named.every(({ args }) => unusedArguments(args, named).length === 0)) return named;
@@ -360,7 +366,7 @@ export class TracePlan {
       const value = values.get(param);
       if (value === undefined) return undefined;
       // Logs seldom contain whole messages, so only the recorded fields must match.
-      return action.picked.has(param) && isPlainRecord(value)
+      return action.stateDependentParams.has(param) && isPlainRecord(value)
         ? entriesPattern(value, false)
         : patternOf(value);
     });

@@ -92,7 +92,10 @@ export interface ValidateOutcome {
   readonly uncheckedProperties?: readonly string[];
   /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
   readonly hidden: readonly string[];
-  /** Self-test: deliberately corrupted traces, each of which must be rejected at the corruption. */
+  /**
+   * The negative controls: deliberately corrupted traces, each of which must be rejected at the
+   * corruption.
+   */
   readonly knownBad: { readonly rejected: number; readonly total: number };
   readonly problems: readonly string[];
   readonly cached: boolean;
@@ -268,18 +271,18 @@ async function runValidators(
   const tlc = new TlcValidator({
     ...validatorOptions,
     errors: engine.errors,
-    corruptedBefore: engine.knownBad.total,
+    engineControlCount: engine.knownBad.total,
   });
-  const tlcJudgements = await tlc.judge(undecided);
-  const judgements = planned.map(
-    (trace) => engine.decided.get(trace) ?? tlcJudgements[undecided.indexOf(trace)]!,
+  const tlcResults = await tlc.judge(undecided);
+  const results = planned.map(
+    (trace) => engine.decided.get(trace) ?? tlcResults[undecided.indexOf(trace)]!,
   );
-  const specErrors = judgements.flatMap(({ specError }) => specError ?? []);
+  const specErrors = results.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
-  if (specErrors.length > 0 && !judgements.some(({ rejection }) => rejection))
+  if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
-  const reasonsByTrace = judgements.map((each) => inconclusiveReasons(plan, each));
-  const traces = judgements.map((each, i) => ({
+  const reasonsByTrace = results.map((each) => inconclusiveReasons(plan, each));
+  const traces = results.map((each, i) => ({
     ...toValidatedTrace(each, reasonsByTrace[i]!.length > 0),
     ...(options.keepRuns &&
       each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
@@ -289,16 +292,16 @@ async function runValidators(
     rejected: rejected + engine.knownBad.rejected,
     total: total + engine.knownBad.total,
   };
-  const interruption = judgements.some(({ judgedBy }) => judgedBy)
+  const interruption = results.some(({ judgedBy }) => judgedBy)
     ? undefined
-    : judgements.find(({ open }) => open)?.open;
+    : results.find(({ undecidedReason }) => undecidedReason)?.undecidedReason;
   const { verdict, problems } = verdictOf({ traces, knownBad, interruption });
   return {
     verdict,
     problems: [...new Set([...problems, ...reasonsByTrace.flat()])],
     ...describeModel(target, plan),
     traces,
-    ...summarizeMatches(plan, judgements),
+    ...summarizeMatches(plan, results),
     knownBad,
     cached: false,
     seconds: tlc.runs.reduce((sum, { reached }) => sum + reached.seconds, 0),
@@ -309,13 +312,13 @@ async function runValidators(
 /** Lists the reasons why the trace cannot be accepted even if all of its events match. */
 function inconclusiveReasons(
   plan: TracePlan,
-  { trace: { trace, events }, open, specError }: TraceResult,
+  { trace: { trace, events }, undecidedReason, specError }: TraceResult,
 ): string[] {
   const { name, doubts = [] } = trace;
   const isVacuous = events.length > 0 && !events.some((event) => constrainsSpec(plan, event));
   return [
     ...modelInconclusiveReasons(plan.model),
-    ...[open, specError].filter((each) => each !== undefined),
+    ...[undecidedReason, specError].filter((each) => each !== undefined),
     ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
   ];
 }
@@ -328,8 +331,8 @@ function unsupportedText({ source, name, span }: Unsupported): string {
   return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skip}.`;
 }
 
-function toValidatedTrace(judgement: TraceResult, isInconclusive: boolean): ValidatedTrace {
-  const { trace, matched, note, rejection, judgedBy } = judgement;
+function toValidatedTrace(result: TraceResult, isInconclusive: boolean): ValidatedTrace {
+  const { trace, matched, note, rejection, judgedBy } = result;
   const { name, events, notes, starts } = trace.trace;
   // A trace without events was not checked, and never passes.
   const isRejected = rejection !== undefined || events.length === 0;
@@ -365,11 +368,11 @@ export function describeModel(
 
 function summarizeMatches(
   plan: TracePlan,
-  judgements: readonly TraceResult[],
+  results: readonly TraceResult[],
 ): Pick<ValidateOutcome, 'matchedSteps' | 'coverage'> {
   const counter = new CoverageCounter(plan);
   const matchedSteps: MatchedStep[] = [];
-  for (const { trace, matched } of judgements) {
+  for (const { trace, matched } of results) {
     for (const each of trace.events.slice(0, Math.max(0, matched))) {
       const { file, line, actions } = each.event;
       matchedSteps.push({

@@ -21,7 +21,7 @@ export interface TraceResult {
   readonly rejection?: Rejection;
   readonly prefix?: RejectedRun['prefix'];
   /** Why the trace has no verdict. */
-  readonly open?: string;
+  readonly undecidedReason?: string;
   /** Why the trace has no verdict, if the cause is an error in the spec. */
   readonly specError?: string;
 }

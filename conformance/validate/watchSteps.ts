@@ -41,8 +41,11 @@ export interface WatchOptions {
 export interface StepWatch<S> {
   /** Call on every state transition. Never throws. */
   see(before: S, after: S): void;
+  /** Number of steps passed to `see`. */
   readonly seen: number;
+  /** Number of steps that were checked and got a verdict. */
   readonly judged: number;
+  /** Number of checked steps that the spec does not allow. */
   readonly refused: number;
   /** Number of steps that were skipped, timed out or could not be evaluated. */
   readonly undecided: number;

@@ -36,7 +36,7 @@ export const run = createJobHandler<WatchedStep, StepCheckResult>('the steps', a
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
   try {
-    const budget = { until: startMs + stepMsMax, heapMax: Infinity };
+    const budget = { deadlineMs: startMs + stepMsMax, heapMax: Infinity };
     within(budget, () => oracle.step(view(step.before), view(step.after)));
     return { ms: elapsedMs() };
   } catch (error) {

@@ -2,6 +2,9 @@
  * Formats values as canonical TLA+ text, which both TLC and `ValueTable.parse` can read. Equal
  * values have the same text in every table. Fields, elements and arguments are sorted by
  * `compareValues`, a total order that does not depend on value IDs.
+ *
+ * In the store, `forms` holds each value's JavaScript representation, and `extras` identifies a
+ * record's set of field names.
  */
 import {
   BOOLEAN,

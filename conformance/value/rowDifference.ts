@@ -1,6 +1,7 @@
 /**
  * Finds the differences between two values or states, down to the smallest parts that differ, such
- * as `log["r1"][2]` rather than two whole functions.
+ * as `log["r1"][2]` rather than two whole functions. A row is a state, as one value ID per
+ * variable. `code` is the implementation's side of a comparison, and `model` is the spec's.
  */
 import type { ValueTable } from './table.ts';
 import { entriesOf, type Entries, type TlaValue } from './value.ts';

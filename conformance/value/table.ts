@@ -100,7 +100,7 @@ export class Interner {
     this.store = store;
   }
 
-  /** Records that `form` permanently has the ID `id`. */
+  /** Records that the frozen object `form` permanently has the ID `id`. */
   cacheId(form: object, id: number): void {
     this.idCache.set(form, id);
   }

@@ -3,6 +3,9 @@
  * in models.json, replays every edge of the state graph on the code, and checks the client
  * histories of the model's behaviours.
  *
+ * A model's `row` is its entry in models.json, and its `room` is its spec directory. `facts` is the
+ * result of the model check, and `knownBad` lists the negative controls.
+ *
  * Invariants:
  * - A part that did not run is reported as skipped.
  * - An empty state graph is a failure.
@@ -167,8 +170,8 @@ async function runOnCode(
     if (graph === undefined) return {};
     const isReplayed = model.row.replay || adapter !== undefined;
     const replayed = isReplayed ? await replayModel(taskContext, { graph, facts }) : undefined;
-    // Skip the tours if the replay was inconclusive, because code that blocked once would only use
-    // up the time limit again.
+    // Skip the tours (the paths whose client histories are checked) if the replay was inconclusive,
+    // because code that blocked once would only use up the time limit again.
     const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
     const histories =
       hasTours && (await replayModel(taskContext, { graph, facts }, { histories: model.name }));
@@ -223,14 +226,15 @@ async function collectAttachments(
   { exploration, facts, codeResults }: Omit<ReportInputs, 'mismatchProblems'>,
 ): Promise<ReportAttachments> {
   const graph = context.pictures && facts.verdict === 'ok' ? await exploration.graph() : undefined;
-  const { shown } = facts;
+  const { shown: counterexample } = facts;
   const titleSuffix = model.row.expect.verdict === facts.verdict ? ' (as models.json expects)' : '';
-  const title = `${model.name}: ${shown?.title ?? ''}${titleSuffix}`;
+  const title = `${model.name}: ${counterexample?.title ?? ''}${titleSuffix}`;
   const repeat = verifyOnlyCommand(model.name);
-  const found = shown === undefined ? [] : [{ ...shown, title, repeat }];
+  const modelCounterexamples =
+    counterexample === undefined ? [] : [{ ...counterexample, title, repeat }];
   return {
     graphs: graph === undefined ? [] : [toGraphView(model.name, graph)],
-    counterexamples: [...found, ...(codeResults?.replayed?.counterexamples ?? [])],
+    counterexamples: [...modelCounterexamples, ...(codeResults?.replayed?.counterexamples ?? [])],
     histories: codeResults?.histories?.timelines ?? [],
   };
 }

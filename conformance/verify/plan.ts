@@ -1,5 +1,8 @@
 /**
- * Plans the tasks of a `verify` run.
+ * Plans the tasks of a `verify` run: which checks run, and in what order.
+ *
+ * A check's `room` is its spec directory, and its `row` is its entry in models.json or
+ * mutants.json.
  *
  * Invariant: Every check of the project that the run omits is listed as skipped, with a reason.
  */
@@ -16,6 +19,7 @@ export interface PlanOptions {
   /** Selects the models whose name or directory contains this text, and the mutants that they kill. */
   readonly only?: string;
   readonly isTierExplicit?: boolean;
+  /** Whether Java is installed. */
   readonly java: boolean;
 }
 
@@ -23,6 +27,29 @@ export interface Plan {
   readonly tasks: readonly Scheduled<Task>[];
   readonly skipped: VerifyReport['skipped'];
 }
+
+/**
+ * Among the tasks of one spec directory, those with a higher priority start first. Long tasks start
+ * early, so that the run does not end with a single busy worker. Two kinds of task have no base
+ * priority and so start last: code mutants (by their number) and spec mutants of a liveness model
+ * (by half of the model's estimated seconds).
+ */
+const priorities = {
+  harness: Number.MAX_SAFE_INTEGER,
+  /** Minus the number of mutants. Such a group starts as soon as its models have finished. */
+  specMutantGroup: 3_000,
+  /** Equal to a model that takes 20 seconds: no task waits for a proof, but each takes a while. */
+  proof: 1_020,
+  /** Plus the estimated seconds. Models start early, because mutants wait for their graphs. */
+  model: 1_000,
+  negativeControls: 1,
+};
+
+/** A rough estimate of TLC's speed, which is used only to order tasks. */
+const tlcStatesPerSecond = 20_000;
+const generatedPerDistinctState = 4;
+const livenessSlowdown = 3;
+const guidedSecondsDefault = 10;
 
 export function plan(project: Project, options: PlanOptions): Plan {
   const checks = [
@@ -84,15 +111,16 @@ function inConfigOrder(
 const isSpecMutant = ({ kind }: Mutant): boolean => kind === 'spec';
 
 // Estimates a model's run time, from the seconds given in models.json or else from the number of
-// generated states.
-function costOf({ row }: Model): number {
+// generated states. Every model is charged one extra second.
+function estimateSeconds({ row }: Model): number {
   const { expect, simulate, guided } = row;
-  if (row.mode === 'guided') return 1 + (row.seconds ?? guided?.seconds ?? 10);
-  const guess =
+  if (row.mode === 'guided') return 1 + (row.seconds ?? guided?.seconds ?? guidedSecondsDefault);
+  const secondsFromStates =
     row.mode === 'simulate'
-      ? ((simulate?.num ?? 0) * (simulate?.depth ?? 0)) / 20_000
-      : (expect.generated ?? (expect.distinct ?? 0) * 4) / 20_000;
-  return 1 + (row.seconds ?? guess * (row.mode === 'liveness' ? 3 : 1));
+      ? ((simulate?.num ?? 0) * (simulate?.depth ?? 0)) / tlcStatesPerSecond
+      : (expect.generated ?? (expect.distinct ?? 0) * generatedPerDistinctState) /
+        tlcStatesPerSecond;
+  return 1 + (row.seconds ?? secondsFromStates * (row.mode === 'liveness' ? livenessSlowdown : 1));
 }
 
 function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
@@ -100,17 +128,21 @@ function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
     (each) => isSpecMutant(each) && each.model.name === model.name,
   );
   const task: Task = { kind: 'model', name: model.name, model, hasSpecMutants };
-  // Models run before mutants, so that no task waits long for a graph.
-  return { task, id: model.name, cost: 1_000 + costOf(model), ...exclusiveResource(model) };
+  return {
+    task,
+    id: model.name,
+    priority: priorities.model + estimateSeconds(model),
+    ...exclusiveResourceOf(model),
+  };
 }
 
 /**
  * Makes the tasks that share a running binding or an adapter mutually exclusive, because one task
- * already starts as many instances as the binding allows.
+ * already starts as many instances of the code as the binding allows.
  */
-function exclusiveResource({ binding, exec }: Model): { uses?: string } {
-  if (exec !== undefined) return { uses: exec };
-  return binding?.isRunning === true ? { uses: binding.path } : {};
+function exclusiveResourceOf({ binding, exec }: Model): { exclusiveResource?: string } {
+  if (exec !== undefined) return { exclusiveResource: exec };
+  return binding?.isRunning === true ? { exclusiveResource: binding.path } : {};
 }
 
 /**
@@ -135,11 +167,13 @@ function specMutantTasks(
     const name = hasOwnTask
       ? `${row.id} in ${model.name}`
       : `spec mutants of ${basename(model.module, '.tla')}`;
-    const cost = hasOwnTask ? costOf(model) / 2 : 3_000 - list.length;
+    const priority = hasOwnTask
+      ? estimateSeconds(model) / 2
+      : priorities.specMutantGroup - list.length;
     const after = list.map((mutant) => mutant.model.name);
     const keepsCounterexamples = project.harnesses.some(({ room }) => room === model.room);
     const task: Task = { kind: 'spec-mutants', name, mutants: list, isLong, keepsCounterexamples };
-    return { task, id, cost, after };
+    return { task, id, priority, after };
   });
 }
 
@@ -154,15 +188,19 @@ function codeMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled
     return {
       task: { kind: 'code-mutants', name, model, mutants: list, isLong },
       id: name,
-      cost: list.length,
+      priority: list.length,
       after: model.name,
-      ...exclusiveResource(model),
+      ...exclusiveResourceOf(model),
     };
   });
 }
 
 function negativeControlsTask(): Scheduled<Task> {
-  return { task: { kind: 'known-bad', name: 'known-bad cases' }, id: 'known-bad', cost: 1 };
+  return {
+    task: { kind: 'known-bad', name: 'known-bad cases' },
+    id: 'known-bad',
+    priority: priorities.negativeControls,
+  };
 }
 
 interface Selection {
@@ -205,9 +243,13 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
       ({ tier }) => reason === undefined && (tier !== 'long' || options.tier === 'long'),
     );
     if (reason !== undefined) skipped.push({ what: name, reason });
-    // Proofs start among the larger models, since no task waits for them and each takes a while.
-    else tasks.push({ task: { kind: 'proof', name, proof, mutants }, id: name, cost: 1_020 });
-    for (const { id, file } of proof.mutants.filter((row) => !mutants.includes(row))) {
+    else
+      tasks.push({
+        task: { kind: 'proof', name, proof, mutants },
+        id: name,
+        priority: priorities.proof,
+      });
+    for (const { id, file } of proof.mutants.filter((mutant) => !mutants.includes(mutant))) {
       skipped.push({ what: `mutant ${id} (${file})`, reason: reason ?? longTierReason });
     }
   }
@@ -215,9 +257,12 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
 }
 
 /** A rough estimate of the engine's speed, which is used only to order tasks. */
-const statesPerSecond = 10_000;
+const engineStatesPerSecond = 10_000;
 
-/** Every entry runs in both tiers. The tier determines only its state budget. */
+/**
+ * Plans the `combinations` entries of models.json. Every entry runs in both tiers, and the tier
+ * determines only its state budget.
+ */
 function planCombinations(project: Project, options: PlanOptions): Plan {
   const { tier, java } = options;
   const tasks: Scheduled<Task>[] = [];
@@ -232,7 +277,11 @@ function planCombinations(project: Project, options: PlanOptions): Plan {
     } else {
       const models = project.models.filter((model) => model.room === room);
       const task: Task = { kind: 'combinations', name, entry, models, tier };
-      tasks.push({ task, id: name, cost: 1_000 + row.states[tier] / statesPerSecond });
+      tasks.push({
+        task,
+        id: name,
+        priority: priorities.model + row.states[tier] / engineStatesPerSecond,
+      });
     }
   }
   return { tasks, skipped };
@@ -272,7 +321,7 @@ function planHarnesses(
       ...specMutantTasks.filter(({ task }) => directoryOf(task) === room).map(({ id }) => id),
     ];
     const task: Task = { kind: 'harness', name, harness, tier, models, mutants };
-    tasks.push({ task, id: `harness ${name}`, cost: Number.MAX_SAFE_INTEGER, after });
+    tasks.push({ task, id: `harness ${name}`, priority: priorities.harness, after });
   }
   return { tasks, skipped };
 }
@@ -283,6 +332,7 @@ interface Selectable {
   readonly name: string;
   /** The spec directory. */
   readonly room: string;
+  /** The check's entry in models.json. */
   readonly row?: object & { readonly tier?: 'fast' | 'long' };
 }
 

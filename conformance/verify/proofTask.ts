@@ -1,6 +1,6 @@
 /**
  * Runs a proof from models.json and its mutants as a task of `verify`. They share one solver
- * process.
+ * process. A `row` is the entry of a proof in models.json, or of a mutant in mutants.json.
  */
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';

@@ -33,6 +33,7 @@ export interface ModelReplayResult extends Pick<
   readonly seconds: number;
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
+  /** The negative controls: deliberately wrong inputs, which replay must reject. */
   readonly knownBad: readonly NegativeControl[];
   readonly counterexamples: readonly BehaviourView[];
   readonly timelines: readonly HistoryView[];
@@ -55,8 +56,8 @@ export async function replayModel(
     ...(adapter ? { binding: adapter } : { path: model.binding!.path }),
     signal: tools.signal,
     timeoutMs: context.limits.timeoutMs,
-    // These runs are exhaustive and may legitimately take longer than TLC did, so the time limit
-    // applies to each call.
+    // Replay of pure code and history checks are exhaustive, and may legitimately take longer than
+    // TLC did. The time limit then applies to each call into the code, and not to the whole run.
     limitsEachCall: overrides.mode !== 'guided' && (isPure || overrides.histories !== undefined),
     reusesThread: isPure,
     spec: { files, cache, ...(jar !== undefined && { jar }) },

@@ -45,6 +45,7 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return (await import('./harnessTask.ts')).runHarnessTask(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
+    // The negative controls: deliberately wrong inputs, which the checkers must reject.
     case 'known-bad': {
       const knownBad = await runCheckerControls(context, tools);
       const count = knownBad.filter(({ rejected }) => rejected).length;

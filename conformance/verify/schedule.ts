@@ -1,6 +1,6 @@
 /**
- * Runs tasks concurrently, ordered by rank and then by decreasing cost. A task starts only after
- * its dependencies have finished.
+ * Runs tasks concurrently, ordered by rank and then by decreasing priority. A task starts only
+ * after its dependencies have finished.
  *
  * Invariants:
  * - Every task runs exactly once, unless the run is aborted.
@@ -9,14 +9,14 @@
 export interface Scheduled<T> {
   readonly task: T;
   readonly id: string;
-  /** Lower ranks start first, whatever their cost. Default: 0. */
+  /** Lower ranks start first, whatever their priority. Default: 0. */
   readonly rank?: number;
-  /** The expected cost, in any unit. It is used only to order the tasks. */
-  readonly cost: number;
+  /** Among tasks of the same rank, higher priorities start first. */
+  readonly priority: number;
   /** The IDs of the tasks that must finish first. */
   readonly after?: string | readonly string[];
   /** Tasks that name the same resource never run at the same time. */
-  readonly uses?: string;
+  readonly exclusiveResource?: string;
 }
 
 export async function schedule<T>(
@@ -25,15 +25,17 @@ export async function schedule<T>(
   run: (task: T) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  const waiting = [...tasks].sort((a, b) => (a.rank ?? 0) - (b.rank ?? 0) || b.cost - a.cost);
+  const waiting = [...tasks].sort(
+    (a, b) => (a.rank ?? 0) - (b.rank ?? 0) || b.priority - a.priority,
+  );
   const finished = new Set<string>();
   const scheduledIds = new Set(tasks.map(({ id }) => id));
   const running = new Set<Promise<void>>();
   const busyResources = new Set<string>();
   const takeReady = (): Scheduled<T> | undefined => {
     const at = waiting.findIndex(
-      ({ after = [], uses }) =>
-        (uses === undefined || !busyResources.has(uses)) &&
+      ({ after = [], exclusiveResource }) =>
+        (exclusiveResource === undefined || !busyResources.has(exclusiveResource)) &&
         [after].flat().every((id) => finished.has(id) || !scheduledIds.has(id)),
     );
     return at < 0 ? undefined : waiting.splice(at, 1)[0];
@@ -42,9 +44,9 @@ export async function schedule<T>(
     while (!signal.aborted && running.size < slots) {
       const next = takeReady();
       if (next === undefined) break;
-      if (next.uses !== undefined) busyResources.add(next.uses);
+      if (next.exclusiveResource !== undefined) busyResources.add(next.exclusiveResource);
       const work = run(next.task).finally(() => {
-        if (next.uses !== undefined) busyResources.delete(next.uses);
+        if (next.exclusiveResource !== undefined) busyResources.delete(next.exclusiveResource);
         finished.add(next.id);
         running.delete(work);
       });

@@ -112,9 +112,10 @@ export function summarize(input: SummaryInput): VerifyReport {
 }
 
 /**
- * Without a negative control, a passing check proves nothing, because it might be unable to fail.
+ * Without a negative control (a "known-bad case", which a checker must reject), a passing check
+ * proves nothing, because it might be unable to fail.
  */
-const noControlsMessage = 'no known-bad case was run: the check itself is not checked';
+const noControlsMessage = 'no known-bad case was run, so nothing shows that the checks can fail';
 const hasPassed = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
 type Exit = keyof typeof exitCodes;
@@ -134,6 +135,7 @@ interface Findings {
 function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Findings): Exit {
   if (input.interrupted) return 'interrupted';
   const kinds = new Set<Exit>(errors.map(({ exit }) => exit));
+  // Only the report of a `combinations` entry has the field `narrowest`.
   if (checks.some((check) => 'narrowest' in check && check.verdict === 'error')) kinds.add('usage');
   const violated =
     checks.some(({ verdict }) => verdict === 'violation') ||
@@ -174,14 +176,14 @@ function unreachedActionProblems(models: readonly ModelReport[]): string[] {
       verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
   );
   if (isIncomplete) return [];
-  const reached = new Map<string, number>();
-  for (const { room, actions } of models) {
+  const edgesByMessage = new Map<string, number>();
+  for (const { room: specDirectory, actions } of models) {
     for (const { action, edges } of actions) {
-      const key = `${room}: no model that was replayed reaches ${neverEnabledMessage(action, 'any of them')}`;
-      reached.set(key, (reached.get(key) ?? 0) + edges);
+      const key = `${specDirectory}: no model that was replayed reaches ${neverEnabledMessage(action, 'any of them')}`;
+      edgesByMessage.set(key, (edgesByMessage.get(key) ?? 0) + edges);
     }
   }
-  return [...reached].filter(([, edges]) => edges === 0).map(([text]) => text);
+  return [...edgesByMessage].filter(([, edges]) => edges === 0).map(([text]) => text);
 }
 
 /** Returns a filter that drops the mutants whose error is already reported as a task error. */

@@ -1,6 +1,7 @@
 /**
  * The tasks that `verify` sends to its workers, and their results. Both are plain data, because
- * they cross thread boundaries.
+ * they cross thread boundaries. A model's `room` is its spec directory, and its `row` is its entry
+ * in models.json.
  */
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
@@ -9,7 +10,7 @@ import type { Model, Mutant } from '../model/project.ts';
 import type { TaskError } from '../model/runContext.ts';
 import type { MutantRow } from '../model/manifests.ts';
 import { taskError } from '../model/taskError.ts';
-import { notJudged } from '../mutate/judge/verdict.ts';
+import { unjudgedReports } from '../mutate/judge/verdict.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
 import type { HarnessReport } from '../report/schemas/harnessReport.ts';
@@ -156,7 +157,7 @@ export function uncheckedMutantsResult(
   task: CodeMutantsTask,
   report: ModelReport | undefined,
 ): TaskResult {
-  const mutants = notJudged(task.mutants, report?.verdict ?? 'not run');
+  const mutants = unjudgedReports(task.mutants, report?.verdict ?? 'not run');
   const skipped = mutants
     .filter(({ verdict }) => verdict === 'skipped')
     .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));

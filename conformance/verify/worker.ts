@@ -11,9 +11,9 @@ import type { Task, TaskResult } from './task.ts';
 
 export const run = createJobHandler<Task, TaskResult, TaskProgress>(
   'verify',
-  (task, { signal, report: tell }) => {
-    const detail = (text: string): void => tell({ kind: 'detail', text });
-    const warn = (text: string): void => tell({ kind: 'warn', text });
+  (task, { signal, report: reportProgress }) => {
+    const detail = (text: string): void => reportProgress({ kind: 'detail', text });
+    const warn = (text: string): void => reportProgress({ kind: 'warn', text });
     return runTask(task, workerData as RunContext, { signal, detail, warn });
   },
 );

@@ -49,7 +49,10 @@ export interface SuiteOptions {
   readonly histories?: string | HistoryModel;
   /** Trace files or directories, relative to the test file. Each trace becomes a test. */
   readonly traces?: readonly string[];
-  /** Actions that are allowed to be never enabled in this model, or never taken by running code. */
+  /**
+   * Actions that the suite does not require to occur: this model may never enable them, or running
+   * code may never take them.
+   */
   readonly mayMiss?: readonly string[];
   /** Time limit per test, in milliseconds. It also stops code that never returns. */
   readonly timeoutMs?: number;

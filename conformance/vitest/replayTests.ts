@@ -1,4 +1,8 @@
-/** Presents `replay` as Vitest tests: one per action, or one per tour and strategy. */
+/**
+ * Presents `replay` as Vitest tests: one per action, or one per tour and strategy. Tours are paths
+ * that together cover every edge of the state graph. `knownBad` holds the results of the negative
+ * controls, which are corrupted graphs that replay must reject.
+ */
 import { afterAll, it, type TestContext } from 'vitest';
 import type { ModelFacts } from '../check/modelGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';

@@ -121,8 +121,8 @@ export class AvailabilityReporter {
     const { tables } = this.#options;
     if (names.every((name) => tables.isKnown(name))) return new Set(names);
     const listed = await this.#listTablesWithTimeout();
-    // Filtering would discard the whole report. Fail instead, so that the client keeps it and sends
-    // it again.
+    // No table could be confirmed to exist, so filtering would discard the whole report. Fail
+    // instead, so that the client keeps the report and sends it again.
     if (listed === undefined && !names.some((name) => tables.isKnown(name))) throw unavailable();
     const listedNames = new Set(listed?.map(({ name }) => name));
     return new Set(names.filter((name) => listedNames.has(name) || tables.isKnown(name)));

@@ -228,7 +228,7 @@ export const throttled = (reason: ThrottlingReason): ApiError =>
     { extraFields: { throttlingReasons: [reason] } },
   );
 
-/** A write may have taken effect, or may still do so. */
+/** After this error, a write may have taken effect, or may still do so. */
 export const internal = (): ApiError =>
   new ApiError(`${dynamoDbNamespace}InternalServerError`, 'Internal server error', { status: 500 });
 

@@ -47,7 +47,7 @@ interface CapacityUpdate {
 
 type Update =
   | {
-      readonly kind: 'make';
+      readonly kind: 'create';
       readonly name: string;
       readonly index: IndexDefinition | VectorIndexRequest;
     }
@@ -60,7 +60,7 @@ export interface IndexUpdates {
 }
 
 const indexesMax = 20;
-const oneAtATime = 'Only 1 online index can be created or deleted simultaneously per table';
+const oneAtATimeMessage = 'Only 1 online index can be created or deleted simultaneously per table';
 
 function parseIndexUpdate(params: Parameters): Update {
   const [toCreate, toUpdate, toDelete] = ['Create', 'Update', 'Delete'].map((kind) =>
@@ -74,7 +74,7 @@ function parseIndexUpdate(params: Parameters): Update {
       'Each of GlobalSecondaryIndexUpdates must have exactly one of Create, Update and Delete',
     );
   const name = action.requiredText('IndexName');
-  if (toCreate !== undefined) return { kind: 'make', name, index: readIndex(toCreate) };
+  if (toCreate !== undefined) return { kind: 'create', name, index: readIndex(toCreate) };
   if (toUpdate === undefined) return { kind: 'delete', name };
   const [units, limits] = [readIndexThroughput(toUpdate), parseThroughputLimits(toUpdate)];
   if ((units ?? limits.onDemand ?? limits.warm) === undefined)
@@ -91,7 +91,7 @@ function parseVectorIndexUpdate(params: Parameters): Update {
   const name = (toCreate ?? toDelete)!.requiredText('IndexName');
   return toCreate === undefined
     ? { kind: 'delete', name, isVector: true }
-    : { kind: 'make', name, index: readVectorIndex(toCreate) };
+    : { kind: 'create', name, index: readVectorIndex(toCreate) };
 }
 
 /** Returns undefined if the request has no index updates. */
@@ -106,7 +106,8 @@ export function readIndexUpdates(params: Parameters): IndexUpdates | undefined {
     throw invalidValues(
       `Only one global secondary index update per index is allowed simultaneously. Index: ${duplicate.name}`,
     );
-  if (all.filter(({ kind }) => kind !== 'change').length > 1) throw limitExceeded(oneAtATime);
+  if (all.filter(({ kind }) => kind !== 'change').length > 1)
+    throw limitExceeded(oneAtATimeMessage);
   const types = params
     .nestedList('AttributeDefinitions')
     .map(
@@ -203,13 +204,14 @@ function withUnits(index: Index, units: CapacityUpdate['units'], nowMs: number):
 }
 
 /**
- * An index cannot be changed or deleted until all groups know of it, or while it is being deleted.
+ * An index cannot be changed or deleted until all groups know of it (phase `made`), or while it is
+ * being deleted (phase `gone`).
  */
 function rejectIfBusy(table: Table, { name, work }: Index, kind: 'change' | 'delete'): void {
   const isBusy = work?.phase === 'made' || work?.phase === 'gone';
   if (!isBusy) return;
   const activity = work.phase === 'made' ? 'created' : 'deleted';
-  if (kind === 'delete' && work.phase === 'gone') throw limitExceeded(oneAtATime);
+  if (kind === 'delete' && work.phase === 'gone') throw limitExceeded(oneAtATimeMessage);
   throw resourceInUse(
     `Attempt to change a resource which is still in use: Index is being ${activity}.  Table: ${table.name} Index: ${name}`,
   );
@@ -217,7 +219,7 @@ function rejectIfBusy(table: Table, { name, work }: Index, kind: 'change' | 'del
 
 function withChangedIndex(
   table: Table,
-  update: Exclude<Update, { kind: 'make' }>,
+  update: Exclude<Update, { kind: 'create' }>,
   generators: IndexGenerators,
 ): Table {
   const { global = [] } = table;
@@ -241,13 +243,14 @@ export function withIndexUpdates(
   { all, types }: IndexUpdates,
   context: IndexGenerators,
 ): Table {
-  const busy = table.global?.find(({ work }) => work !== undefined);
+  const busyIndex = table.global?.find(({ work }) => work !== undefined);
   const createsOrDeletesAnother = ({ kind, name }: Update): boolean =>
-    kind !== 'change' && name !== busy?.name;
-  if (busy !== undefined && all.some(createsOrDeletesAnother)) throw limitExceeded(oneAtATime);
+    kind !== 'change' && name !== busyIndex?.name;
+  if (busyIndex !== undefined && all.some(createsOrDeletesAnother))
+    throw limitExceeded(oneAtATimeMessage);
   const updated = all.reduce(
     (latest, update) =>
-      update.kind === 'make'
+      update.kind === 'create'
         ? withNewIndex(latest, update.index, types, context)
         : withChangedIndex(latest, update, context),
     table,

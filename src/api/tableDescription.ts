@@ -152,7 +152,10 @@ function indexDescriptions(table: Table, options: DescribeOptions): Json {
   };
 }
 
-/** Whether a stream or index change has not yet reached all of the table's groups. */
+/**
+ * Whether a stream change or a new index (phase `made`) has not yet reached all of the table's
+ * groups.
+ */
 function isUpdating(table: Table): boolean {
   const { status, global = [] } = table;
   const isStreamSettled = (liveStream(table)?.status ?? 'ENABLED') === 'ENABLED';

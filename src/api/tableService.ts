@@ -76,7 +76,7 @@ export interface TableServiceOptions {
 /** The options of admission control: see src/services/admission. */
 export interface AdmissionOptions {
   /** If true, requests beyond a table's capacity are throttled. Otherwise they are only counted. */
-  readonly isHeld: boolean;
+  readonly isEnforced: boolean;
   /**
    * An admission server that does not respond within this time is presumed down, and the next one
    * is used.
@@ -88,10 +88,10 @@ function newAdmissionClient(
   { client, clock }: TableServiceOptions,
   options: AdmissionOptions,
 ): AdmissionClient {
-  const { isHeld, serverTimeoutMs = 250 } = options;
+  const { isEnforced, serverTimeoutMs = 250 } = options;
   return new AdmissionClient({
     clock,
-    isEnforced: isHeld,
+    isEnforced,
     router: randomName(),
     servers: client.nodes,
     requestFromServer: async (node, request) =>

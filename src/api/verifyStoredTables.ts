@@ -2,6 +2,9 @@
  * Verifies offline that the items and index entries stored by a stopped region are logically valid.
  * Each record is read once and the records that it depends on are looked up, so memory use does not
  * grow with the size of the tables.
+ *
+ * Findings are reported under three checks: `items` (each item can be decoded), `places` (each
+ * record is under the right key, in the group that owns it) and `indexes` (entries match items).
  */
 import { terminateKeyPart, buildIndexEntry, hasEntry, indexedValues } from '../item/indexes.ts';
 import { attributesToJson } from '../item/json.ts';
@@ -156,7 +159,7 @@ async function itemsOf(stored: StoredRegion, table: Table | undefined): Promise<
 }
 
 export const tableRules: TableRules = {
-  marks: marksRange,
+  indexQueueRange: marksRange,
   async verify(stored, findings) {
     const tables = await loadTables(stored);
     const ownersById = new Map<string, RecordOwner>();

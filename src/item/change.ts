@@ -24,7 +24,10 @@ export type Change = {
   readonly condition?: Condition | undefined;
   /** The values that the expressions refer to, by placeholder. */
   readonly values: Attributes;
-  /** Present if the item's table has secondary indexes, a stream or replicas. */
+  /**
+   * Describes the other keys that the leader must write with the item. Present if the table has
+   * secondary indexes or a stream, or is a global table.
+   */
   readonly indexing?: Indexing | undefined;
   /** The version of the table that the change was built for. Undefined means the first version. */
   readonly version?: number | undefined;
@@ -130,14 +133,15 @@ export function encodeChange(change: Change, { isBlind = false } = {}): string {
 }
 
 /**
- * Returns the oldest version of a key's table or index for which the group accepts writes, or
- * Infinity if that table or index has been deleted.
+ * Returns the fence of a key's table or index: the oldest version of its definition for which the
+ * group accepts writes, or Infinity if the table or index has been deleted.
  */
 export type FenceLookup = (key: string) => number;
 
 /**
- * Computes a key's new value from its current one, and other keys to write with it (`also`).
- * Returns undefined to leave everything unchanged.
+ * The function that the leader runs to decide a write. Given a key's current value and the log slot
+ * of the write, it returns the key's new value and, in `also`, additional keys to write atomically
+ * with it. It returns undefined to leave everything unchanged.
  */
 export type Decision = (
   current: string | null,
@@ -145,16 +149,20 @@ export type Decision = (
   fences: FenceLookup,
 ) => { readonly value: string | null; readonly also?: readonly KeyWrite[] } | undefined;
 
-/** Whether an encoded change may write more than one key. */
+/**
+ * Whether an encoded change may write more than one key: it has index data, or is a `MultiWrite`
+ * (JSON key `several`).
+ */
 export const mayWriteMultipleKeys = (text: string): boolean =>
   text.startsWith('{"indexing"') || text.startsWith('{"several"');
 
 /**
- * Whether an encoded change is for a table with a stream, but without a destination or replicas.
+ * Whether an encoded change is for a table that has a stream, has no Kinesis destination and is not
+ * global.
  */
 export const isStreamed = (text: string): boolean => text.startsWith('{"indexing":{"stream"');
 
-/** Whether an encoded change is for a table with a Kinesis destination, but without replicas. */
+/** Whether an encoded change is for a table that has a Kinesis destination and is not global. */
 export const hasKinesisDestination = (text: string): boolean =>
   text.startsWith('{"indexing":{"destination"');
 
@@ -162,19 +170,21 @@ export const hasKinesisDestination = (text: string): boolean =>
 export const isReplicated = (text: string): boolean => text.startsWith('{"indexing":{"replicas"');
 
 /**
- * An atomic write of one key (`value`) and further keys (`also`), optionally conditional on the
- * first.
+ * An atomic write of one key and of additional keys, optionally conditional on the first key's
+ * current value. The field names are part of the wire format.
  */
 export interface MultiWrite {
   /** The value that the first key must have. Undefined makes the write unconditional. */
   readonly expected?: string | null;
   readonly value: string | null;
+  /** The additional keys to write. */
   readonly also: readonly KeyWrite[];
 }
 
 export const encodeMultiWrite = (several: MultiWrite): string => JSON.stringify({ several });
 
 interface ChangeOrMultiWriteJson extends ChangeJson {
+  /** Present if the JSON encodes a write of several keys instead of an item change. */
   readonly several?: MultiWrite;
 }
 
@@ -217,7 +227,7 @@ function createMultiWriteDecision({ expected, value, also }: MultiWrite): Decisi
   if (!areAllStrings) throw new Error('invalid multi-item change: a value is not a string');
   return (current, _, fences) => {
     if (expected !== undefined && current !== expected) return undefined;
-    // The writer of index entries may not know yet that the index has been deleted.
+    // Drop the entries of deleted indexes, because the sender may not know of the deletion yet.
     const accepted = also.filter((each) => each.value === null || fences(each.key) < Infinity);
     return { value, also: accepted };
   };

@@ -125,7 +125,7 @@ export function checkIndexedResult(
 export function bytesWithLocalEntries({ local }: Indexing, item: Attributes): number {
   let bytes = attributesBytes(item);
   for (const index of local) {
-    const { held: projected } = index;
+    const { held: projected } = index; // The wire format calls the projected attributes `held`.
     if (projected !== undefined && hasEntry(index, item))
       bytes += attributesBytes(
         projected === 'all' ? item : buildIndexEntry(index, projected, item),

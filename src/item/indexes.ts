@@ -6,6 +6,8 @@
  * writes a mark: a record of a pending update, from which a background worker updates the entries
  * (see src/api/indexes/feed.ts).
  *
+ * `Indexing`, `Mark` and their parts are sent or stored as JSON, so their field names are fixed.
+ *
  * Invariants: The writes depend only on the item before and after the change. An item that lacks a
  * key attribute of an index has no entry in that index.
  */
@@ -37,7 +39,10 @@ export interface IndexKeys {
   readonly name: string;
   readonly partition: KeyAttribute;
   readonly sort?: KeyAttribute;
-  /** Each key of a global index may consist of several attributes. These follow the first one. */
+  /**
+   * Each key of a global index may consist of several attributes. `partition` and `sort` above are
+   * the first attribute of each key, and this field lists the remaining ones.
+   */
   readonly more?: {
     readonly partition: readonly KeyAttribute[];
     readonly sort: readonly KeyAttribute[];
@@ -188,14 +193,15 @@ export function buildIndexEntry(
 }
 
 function localWrites(
-  { key, end, local }: Indexing,
+  { key, end: keySuffix, local }: Indexing,
   before: Attributes | undefined,
   after: Attributes | undefined,
 ): readonly KeyWrite[] {
   return local.flatMap((index) => {
     const [oldKey, newKey] = [before, after].map((item) => {
       const sort = indexedValues(index, item)?.[1];
-      return sort && index.from + terminateKeyPart(encodeKeyValue(sort)) + end;
+      const { from: keyPrefix } = index;
+      return sort && keyPrefix + terminateKeyPart(encodeKeyValue(sort)) + keySuffix;
     });
     if (oldKey === newKey) return [];
     return [
@@ -213,7 +219,9 @@ export interface WritePosition {
   readonly slot: number;
   /** The position of this write within a log entry that writes several items. */
   readonly nth?: number;
-  /** The oldest version of the item's table for which the group accepts writes. */
+  /**
+   * The group's fence: the oldest version of the item's table for which the group accepts writes.
+   */
   readonly fence: number;
 }
 
@@ -239,9 +247,9 @@ function streamWrites(
 }
 
 /**
- * Returns the writes that are logged together with the item. The group's fence, not the writer,
- * decides which global indexes a mark lists, so that a mark never names an index that other writers
- * may not know yet.
+ * Returns the writes that are logged together with the item. A mark lists only the global indexes
+ * that already existed in the table version of the group's fence. Every accepted writer knows that
+ * version, so all writers maintain the same indexes.
  */
 export function indexWrites(
   indexing: Indexing,
@@ -256,7 +264,7 @@ export function indexWrites(
     ...streamWrites(indexing.stream, transition, position),
     ...streamWrites(indexing.destination, transition, position),
   ];
-  const { marks, key, atMs } = indexing;
+  const { marks: markKeyPrefix, key, atMs } = indexing;
   const global = indexing.global.filter(({ since = 0 }) => since <= fence);
   const names = new Set(global.flatMap(keysOf).map(({ name }) => name));
   const items = [before, after].flatMap((item) => {
@@ -266,7 +274,7 @@ export function indexWrites(
   });
   if (items.length === 0) return writes;
   // The slot is zero-padded so that marks sort in log order.
-  const markKey = marks + String(slot).padStart(slotDigits, '0') + (nth ?? '');
+  const markKey = markKeyPrefix + String(slot).padStart(slotDigits, '0') + (nth ?? '');
   const mark: Mark = { mark: markKey, key, global, items: [...new Set(items)], atMs };
   return [...writes, { key: markKey, value: JSON.stringify(mark) }];
 }

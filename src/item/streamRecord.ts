@@ -18,8 +18,8 @@ export interface StreamConfig {
   /** The names of the table's key attributes. */
   readonly keys: readonly string[];
   /**
-   * The stream is active from table version `since` up to `until`. Each group compares these with
-   * its own fence.
+   * The stream is active from table version `since` up to, but excluding, `until`. Each group
+   * compares these with its fence, the oldest table version for which it accepts writes.
    */
   readonly since: number;
   readonly until?: number | undefined;
@@ -42,8 +42,8 @@ export const writeIndexMax = 9_999;
  * Builds a sequence number. AWS's have at least 21 digits and are compared as numbers. These have a
  * fixed width, so they sort the same way as strings.
  */
-export const formatSequenceNumber = (slot: number, nth: number): string =>
-  `1${String(slot).padStart(16, '0')}${String(nth).padStart(4, '0')}`;
+export const formatSequenceNumber = (slot: number, writeIndex: number): string =>
+  `1${String(slot).padStart(16, '0')}${String(writeIndex).padStart(4, '0')}`;
 
 type Item = Attributes | undefined;
 

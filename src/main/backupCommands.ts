@@ -67,7 +67,9 @@ function formatMissingNodes(missing: readonly string[]): string {
         'writes and stays unavailable: see triad status.';
 }
 
-/** A script must not mistake a partial restore for a whole one, nor for one that wrote nothing. */
+/**
+ * Has its own code, so that a script can tell a partial restore from a complete or a failed one.
+ */
 const partialRestoreExitCode = 3;
 
 interface RestoreFlags {
@@ -111,6 +113,7 @@ async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
     progress,
     ...request,
   });
+  // Every write acknowledged before `provenMs` is known to be included.
   const { groups, provenMs, warnings, missing } = restored;
   for (const warning of warnings) process.stderr.write(`triad restore: warning: ${warning}\n`);
   if (missing.length > 0) {

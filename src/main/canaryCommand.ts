@@ -44,9 +44,9 @@ function createKeyProvider(
   const file = clientKeyFile(credentials, warn);
   const find = (): CanaryAccessKey | undefined =>
     file.current.find((key) => profile === undefined || key.profile === profile);
-  const first = find();
-  if (first === undefined) throw new BadConfig(`${credentials} has no profile ${profile}.`);
-  return () => find() ?? first;
+  const initialKey = find();
+  if (initialKey === undefined) throw new BadConfig(`${credentials} has no profile ${profile}.`);
+  return () => find() ?? initialKey;
 }
 
 async function startCanary(flags: CanaryFlags, log: Logger): Promise<Canary> {
@@ -71,10 +71,10 @@ async function startCanary(flags: CanaryFlags, log: Logger): Promise<Canary> {
     clock: realClock,
     callApi: signedHttp(url, key),
     send,
-    onChange: (why) =>
-      why === undefined
+    onChange: (failureReason) =>
+      failureReason === undefined
         ? log.info({ zone }, 'probes succeed again')
-        : log.warn({ zone, why }, 'probes fail'),
+        : log.warn({ zone, why: failureReason }, 'probes fail'),
   });
 }
 
@@ -90,20 +90,20 @@ export async function startZoneCanaries(
   const { nodes } = await readRegion(config);
   const zones = zonesOf({ nodes: nodes.filter(({ role }) => role === 'storage') });
   const log = createLogger('canary');
-  const started: Canary[] = [];
-  onClose(() => Promise.all(started.map((each) => each.close())));
-  for (const zone of zones) started.push(await startCanary({ config, zone, endpoint }, log));
+  const canaries: Canary[] = [];
+  onClose(() => Promise.all(canaries.map((each) => each.close())));
+  for (const zone of zones) canaries.push(await startCanary({ config, zone, endpoint }, log));
 }
 
 async function runCanary(flags: CanaryFlags): Promise<void> {
   const shutdown = waitForShutdown();
-  const started = await startCanary(flags, createLogger('canary'));
+  const canary = await startCanary(flags, createLogger('canary'));
   process.stdout.write(
     `The canary in ${flags.zone} is probing the table ${canaryTable} at ` +
       `${flags.endpoint}. Results: triad status. Stop: Ctrl-C.\n`,
   );
   await shutdown;
-  await started.close();
+  await canary.close();
 }
 
 export const canaryCommand = buildCommand<CanaryFlags, [], CommandContext>({

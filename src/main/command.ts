@@ -13,7 +13,8 @@ export const portMax = 65_535;
 /** The values of TRIAD_LOG. */
 export const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
 
-export const heldFlagHelp =
+/** The help text of `--held`, the flag that turns on runtime spec checking. */
+export const specCheckFlagHelp =
   'Check a sample of live protocol steps against Membership.tla and ' +
   'Replication.tla, and log violations (requires Java)';
 

@@ -18,9 +18,9 @@ async function runControlPlane({ config, credentials }: ControlFlags): Promise<v
   const log = createLogger('control');
   const warn = (message: string): void => log.warn(message);
   const keys = loadProcessKeys({ region, config, role: 'control', name: 'control', warn });
-  const started = await startControl(region, log, keys, credentials);
+  const controlPlane = await startControl(region, log, keys, credentials);
   await shutdown;
-  await started.close();
+  await controlPlane.close();
 }
 
 export const controlCommand = buildCommand<ControlFlags, [], CommandContext>({

@@ -30,9 +30,9 @@ const mainScript = fileURLToPath(new URL('../main.js', import.meta.url));
 
 interface StartContext {
   readonly folder: string;
-  readonly others: ReturnType<typeof validateDevRegions>;
+  readonly globalTableFlags: ReturnType<typeof validateDevRegions>;
   readonly signal: AbortSignal;
-  readonly atEnd: OnClose;
+  readonly onClose: OnClose;
 }
 
 function layoutOf({ groups, inMemory, control, port }: DevFlags, folder: string): DevLayout {
@@ -40,34 +40,34 @@ function layoutOf({ groups, inMemory, control, port }: DevFlags, folder: string)
 }
 
 async function startProcesses(flags: DevFlags, context: StartContext): Promise<RegionConfig> {
-  const { port, auth, throttle, record, held } = flags;
-  const started = await startDevRegion({
+  const { port, auth, throttle, record, held: shouldCheckSpec } = flags;
+  const devRegion = await startDevRegion({
     ...layoutOf(flags, context.folder),
     logger: createLogger('dev'),
     signal: context.signal,
-    held,
+    held: shouldCheckSpec,
     ...(record !== undefined && { record: resolve(record) }),
-    ...(port !== undefined && { endpoint: { port, auth, throttle, ...context.others } }),
+    ...(port !== undefined && { endpoint: { port, auth, throttle, ...context.globalTableFlags } }),
     program: [process.execPath, ...process.execArgv, mainScript],
   });
-  context.atEnd(() => started.close());
-  return started.region;
+  context.onClose(() => devRegion.close());
+  return devRegion.region;
 }
 
 async function startInProcess(flags: DevFlags, context: StartContext): Promise<RegionConfig> {
-  const { port, auth, throttle, record, held } = flags;
-  if (record !== undefined || held) {
-    const flag = held ? '--held' : '--record';
+  const { port, auth, throttle, record, held: shouldCheckSpec } = flags;
+  if (record !== undefined || shouldCheckSpec) {
+    const flag = shouldCheckSpec ? '--held' : '--record';
     throw new BadConfig(`${flag} cannot be combined with --in-process`);
   }
   // Check the port first, so that a new region is not created in vain.
   if (port !== undefined) await checkEndpointPortFree({ host: loopback, port });
-  const started = await startInProcessRegion({
+  const devRegion = await startInProcessRegion({
     ...layoutOf(flags, context.folder),
     logger: createLogger('dev'),
   });
-  context.atEnd(() => started.close());
-  if (port === undefined) return started.region;
+  context.onClose(() => devRegion.close());
+  if (port === undefined) return devRegion.region;
   const endpoint = await startRegionEndpoint(
     {
       config: regionFile(context.folder),
@@ -75,19 +75,19 @@ async function startInProcess(flags: DevFlags, context: StartContext): Promise<R
       port,
       throttle,
       acceptSse: true,
-      ...context.others,
+      ...context.globalTableFlags,
     },
     loadEndpointAccess({ host: loopback, auth }),
     createLogger('endpoint'),
   );
-  context.atEnd(() => endpoint.close());
-  return started.region;
+  context.onClose(() => endpoint.close());
+  return devRegion.region;
 }
 
 export async function runCluster(flags: DevFlags, shutdown: Promise<void>): Promise<void> {
   const { data, port } = flags;
   if (flags.canaries && port === undefined) throw new BadConfig('--canaries requires --port.');
-  const regionsSettings = validateDevRegions(flags);
+  const globalTableFlags = validateDevRegions(flags);
   const abortController = new AbortController();
   const aborted = shutdown.then(() => abortController.abort());
   const folder = data ?? (await mkdtemp(join(tmpdir(), 'triad-')));
@@ -96,9 +96,9 @@ export async function runCluster(flags: DevFlags, shutdown: Promise<void>): Prom
       const start = flags.inProcess ? startInProcess : startProcesses;
       const region = await start(flags, {
         folder,
-        others: regionsSettings,
+        globalTableFlags,
         signal: abortController.signal,
-        atEnd: onClose,
+        onClose,
       });
       if (flags.canaries)
         await startZoneCanaries(regionFile(folder), `http://${loopback}:${port}`, onClose);

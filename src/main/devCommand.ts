@@ -5,7 +5,7 @@ import { controlPort } from '../services/local/devLayout.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import {
   waitForShutdown,
-  heldFlagHelp,
+  specCheckFlagHelp,
   logLevels,
   portMax,
   parseText,
@@ -22,15 +22,18 @@ export interface DevFlags extends RegionsFlags {
   readonly data?: string;
   readonly inMemory: boolean;
   readonly groups: number;
+  /** The HTTP port of the control plane. */
   readonly control: number;
   readonly port?: number;
   readonly auth: boolean;
   readonly throttle: boolean;
   readonly canaries: boolean;
   readonly record?: string;
+  /** Check a sample of each node's protocol steps against the TLA+ specs at run time. */
   readonly held: boolean;
   readonly inProcess: boolean;
   readonly test: boolean;
+  /** The seed from which test mode derives stale reads. */
   readonly stale?: number;
   readonly sharedDb: boolean;
   readonly host?: string;
@@ -147,7 +150,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
         brief: "Record every node's protocol steps in this folder, for triad validate",
         optional: true,
       },
-      held: { kind: 'boolean', brief: heldFlagHelp, default: false },
+      held: { kind: 'boolean', brief: specCheckFlagHelp, default: false },
       inProcess: {
         kind: 'boolean',
         brief: 'Run all components in one process, for debugging',

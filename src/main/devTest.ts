@@ -6,6 +6,7 @@ import { startTestServer } from './testServer.ts';
 /** The same as DynamoDB Local's. */
 const defaultPort = 8000;
 
+/** The flags that test mode rejects. `--held` turns on runtime checking against the TLA+ specs. */
 const fullRegionFlags = ['data', 'record', 'held', 'canaries', 'regions', 'region'] as const;
 
 export async function runTestMode(flags: DevFlags, shutdown: Promise<void>): Promise<void> {

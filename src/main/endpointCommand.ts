@@ -72,7 +72,10 @@ function createRouter(
   return new Router({ instances, region, clock: realClock, wire: securedWire(keys, 'metadata') });
 }
 
-/** Clients only get AWS's error, which does not say which key would work. */
+/**
+ * Returns a callback that logs, at the first authentication failure, which key to sign with.
+ * Clients only get AWS's error, which does not say.
+ */
 function explainLocalKeyOnce(log: Logger): (error: unknown) => void {
   let isExplained = false;
   return (error) => {
@@ -91,13 +94,13 @@ export function startRegionEndpoint(
   access: Access,
   log: Logger,
 ): Promise<Endpoint> {
-  return startWithCleanup((onClose) => startComponents(flags, access, { log, atEnd: onClose }));
+  return startWithCleanup((onClose) => startComponents(flags, access, { log, onClose }));
 }
 
 async function startComponents(
   flags: ServeOptions,
-  { secrets, certificate, isAsked }: Access,
-  { log, atEnd: onClose }: { readonly log: Logger; readonly atEnd: OnClose },
+  { secrets, certificate, usesControlPlaneKeys }: Access,
+  { log, onClose }: { readonly log: Logger; readonly onClose: OnClose },
 ): Promise<void> {
   const { config, host, port, throttle } = flags;
   const region = await readRegion(config);
@@ -112,7 +115,8 @@ async function startComponents(
   );
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
   onClose(() => client.close());
-  const fetchedKeys = isAsked === true ? await fetchAccessKeys(region, keys, log) : undefined;
+  const fetchedKeys =
+    usesControlPlaneKeys === true ? await fetchAccessKeys(region, keys, log) : undefined;
   onClose(() => fetchedKeys?.close());
   const router = createRouter(region, keys);
   onClose(() => router?.close());
@@ -144,14 +148,15 @@ async function startComponents(
     regions,
     regionKeys: keys,
     acceptsSse: flags.acceptSse,
-    admission: { isHeld: throttle },
+    admission: { isEnforced: throttle },
     ownGroups: {
-      onDemand: Math.min(onDemandPartitionsMax, activeStorageNodes.length),
-      // A failure is harmless: the control plane also polls for tables to place, only later.
+      onDemandGroupCount: Math.min(onDemandPartitionsMax, activeStorageNodes.length),
+      // Asks the control plane to assign groups to a new table now. A failure only causes a delay,
+      // because the control plane also polls for such tables.
       wake: () => void fetchPage(region.control, '/placing', { keys }).catch(() => undefined),
     },
     ...((secrets ?? fetchedKeys) && { secrets: secrets ?? fetchedKeys! }),
-    authFailed: secrets === localKeys ? explainLocalKeyOnce(log) : undefined,
+    onAuthFailure: secrets === localKeys ? explainLocalKeyOnce(log) : undefined,
     ...(certificate && { certificate }),
     warn: (err, worker) =>
       log.error(
@@ -188,11 +193,11 @@ async function runEndpoint(flags: EndpointFlags): Promise<void> {
   const shutdown = waitForShutdown();
   const log = createLogger('endpoint');
   const access = loadEndpointAccess(flags, (message) => log.warn(message));
-  const started = await startRegionEndpoint(flags, access, log);
+  const endpoint = await startRegionEndpoint(flags, access, log);
   // If `triad dev` started this process, the parent prints the client settings instead.
   if (process.send === undefined) process.stdout.write(clientSetupLine(flags, access));
   await shutdown;
-  await started.close();
+  await endpoint.close();
 }
 
 export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({

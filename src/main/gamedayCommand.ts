@@ -50,7 +50,7 @@ async function runGameday(
   await checkPreflight({
     folder,
     hasOwnDisks: flags.disks,
-    hasNodes: flags.nodes !== undefined,
+    hasNodesFlag: flags.nodes !== undefined,
     isRecorded,
   });
   const recorder = isRecorded ? await import('./gamedayRecording.ts') : undefined;
@@ -70,7 +70,7 @@ async function runGameday(
     seed: flags.seed ?? randomBelow(seedsMax),
     clients: flags.clients,
     hasOwnDisks: flags.disks,
-    patienceMs: 1_000 * flags.patience,
+    waitTimeoutMs: 1_000 * flags.patience,
     rules: tableRules,
     progress: printProgress,
     signal,

@@ -11,6 +11,10 @@ import { parseText, runReportingErrors } from './command.ts';
 import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
 import type { RegionFlags } from './locateRegion.ts';
 
+/**
+ * Keyed by AWS's Contributor Insights rule: partition key (PK) or sort key (SK), consumed (C) or
+ * throttled (T).
+ */
 const titles: Readonly<Record<Rule, string>> = {
   PKC: 'most accessed partition keys, in units',
   SKC: 'most accessed items, in units',

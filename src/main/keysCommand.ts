@@ -17,6 +17,11 @@ interface KeysFlags {
   readonly changeAuthority: boolean;
 }
 
+/**
+ * What to do after each step of a CA rotation. The step names are stored in the CA's file:
+ * `believed` (the new CA is trusted), `signs` (it issues certificates) and `alone` (the old CA is
+ * removed).
+ */
 const instructionsByStep: Record<RotationStep, string> = {
   believed:
     'Step 1 of 3: the new certificate authority is trusted, but does not sign yet. ' +

@@ -18,6 +18,7 @@ export interface RegionFlags {
   readonly json: boolean;
 }
 
+// In the config, `"keys": "offered"` means that TLS is optional while certificates are rolled out.
 const plainHttpMessage =
   'uses plain HTTP: the control plane has no certificates, or was started with `"keys": ' +
   '"offered"`. Pass its address with --control and omit --keys.';
@@ -41,8 +42,8 @@ export async function locateRegion({
   control: controlAddress,
   keys: file,
 }: RegionFlags): Promise<RegionLocation> {
-  const keysFromFlag = (isOffered: boolean): KeyRing | undefined =>
-    file === undefined ? undefined : new KeyFile(file, isOffered);
+  const keysFromFlag = (isTlsOptional: boolean): KeyRing | undefined =>
+    file === undefined ? undefined : new KeyFile(file, isTlsOptional);
   const data = dataFolder ?? (controlAddress === undefined ? findDefaultFolder() : undefined);
   if (data === undefined)
     return { address: parseControlAddress(controlAddress), keys: keysFromFlag(false) };

@@ -21,9 +21,9 @@ async function runMetadataService({ config, instance }: MetadataFlags): Promise<
   const log = createLogger(instance);
   const warn = (message: string): void => log.warn(message);
   const keys = loadProcessKeys({ region, config, role: 'metadata', name: instance, warn });
-  const started = await startMetadata({ region, instance, logger: log, keys });
+  const service = await startMetadata({ region, instance, logger: log, keys });
   await shutdown;
-  await started.close();
+  await service.close();
 }
 
 export const metadataCommand = buildCommand<MetadataFlags, [], CommandContext>({

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { startNode } from '../services/node/nodeProcess.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
 import { loadProcessKeys } from '../services/region/regionKeys.ts';
-import { waitForShutdown, heldFlagHelp, parseText, runReportingErrors } from './command.ts';
+import { waitForShutdown, specCheckFlagHelp, parseText, runReportingErrors } from './command.ts';
 import { tuneHeapGrowth } from './heapGrowth.ts';
 import { createLogger } from './logger.ts';
 import { createNodeTrace } from './nodeTrace.ts';
@@ -15,12 +15,24 @@ const ownerOnlyUmask = 0o077;
 interface NodeFlags {
   readonly config: string;
   readonly node: string;
+  /** This is the first start of a new region, so an empty folder does not mean a lost disk. */
   readonly fresh: boolean;
+  /** The file to append the node's protocol steps to. */
   readonly record?: string;
+  /**
+   * `--held` turns on runtime spec checking: the node checks a sample of its protocol steps against
+   * the TLA+ specs ("is held to" them) and logs violations.
+   */
   readonly held: boolean;
 }
 
-async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Promise<void> {
+async function runNode({
+  config,
+  node: id,
+  fresh,
+  record,
+  held: shouldCheckSpec,
+}: NodeFlags): Promise<void> {
   tuneHeapGrowth();
   const shutdown = waitForShutdown();
   // Without this, the item store would create world-readable files.
@@ -39,10 +51,10 @@ async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Pr
   const tracing = await createNodeTrace({
     node: id,
     log,
-    held,
+    shouldCheckSpec,
     ...(record !== undefined && { record }),
   });
-  const started = await startNode({
+  const runningNode = await startNode({
     region,
     node: id,
     folder,
@@ -51,8 +63,8 @@ async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Pr
     keys,
     ...(tracing.trace && { trace: tracing.trace }),
   });
-  const failure = await Promise.race([shutdown, started.failed]);
-  await started.close();
+  const failure = await Promise.race([shutdown, runningNode.failed]);
+  await runningNode.close();
   await tracing.close();
   if (failure !== undefined) throw failure;
 }
@@ -94,7 +106,7 @@ export const nodeCommand = buildCommand<NodeFlags, [], CommandContext>({
         brief: "Append the node's protocol steps to this .ndjson file, for triad validate",
         optional: true,
       },
-      held: { kind: 'boolean', brief: heldFlagHelp, default: false },
+      held: { kind: 'boolean', brief: specCheckFlagHelp, default: false },
     },
   },
   func: (flags: NodeFlags) => runReportingErrors('node', () => runNode(flags)),

@@ -16,8 +16,8 @@ interface NodeTraceOptions {
   readonly log: ReturnType<typeof createLogger>;
   /** The file to record to. */
   readonly record?: string;
-  /** Whether to check steps against the spec. */
-  readonly held: boolean;
+  /** Whether to check a sample of the steps against the spec (the flag `--held`). */
+  readonly shouldCheckSpec: boolean;
 }
 
 interface NodeTrace {
@@ -36,13 +36,13 @@ function createRecordingTrace({ node, log }: NodeTraceOptions, file: string): Re
 export async function createNodeTrace(options: NodeTraceOptions): Promise<NodeTrace> {
   const recording =
     options.record === undefined ? undefined : createRecordingTrace(options, options.record);
-  if (!options.held)
+  if (!options.shouldCheckSpec)
     return { ...(recording && { trace: recording }), close: async () => undefined };
   // Imported lazily, because it loads the toolkit, which a node does not otherwise need.
   const { watchReplicas } = await import('../recorded/watchReplicas.ts');
   const watcher = watchReplicas({
-    refused: (why) => options.log.error({ why }, 'a step violates the spec'),
-    ended: (err) => options.log.warn({ err }, 'runtime spec checking stopped'),
+    onRejected: (why) => options.log.error({ why }, 'a step violates the spec'),
+    onStopped: (err) => options.log.warn({ err }, 'runtime spec checking stopped'),
   });
   let hasStarted = false;
   const traceOf: RegionTrace['of'] = (group, replica) => {

@@ -24,7 +24,7 @@ async function serveDashboard({ port, ...flags }: PageFlags): Promise<void> {
   await fetchFromControl(address, '/region', keys);
   const listenAddress = { host: loopback, port };
   const hint = 'Stop the process that uses the port, or choose another with --port.';
-  await checkPortsFree([{ whose: 'the dashboard', address: listenAddress }], hint);
+  await checkPortsFree([{ owner: 'the dashboard', address: listenAddress }], hint);
   const shutdown = waitForShutdown();
   const httpServer = await startHttpServer(listenAddress, {
     '/': async () => operatorsPage((await fetchOverview()) as Overview),

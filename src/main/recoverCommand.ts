@@ -34,8 +34,9 @@ function formatGroupList<T>(all: readonly T[], formatLine: (entry: T) => string)
 
 const formatStuckGroup = ({ group, why }: UnrecoverableGroup): string => `group ${group}: ${why}`;
 
-function filterByGroup(all: GroupsToRecover, only: number | undefined): GroupsToRecover {
-  const isSelected = ({ group }: { readonly group: number }): boolean => group === (only ?? group);
+function filterByGroup(all: GroupsToRecover, onlyGroup: number | undefined): GroupsToRecover {
+  const isSelected = ({ group }: { readonly group: number }): boolean =>
+    group === (onlyGroup ?? group);
   const { plans, waiting, stuck } = all;
   return {
     plans: plans.filter(isSelected),
@@ -64,8 +65,8 @@ function formatWaitingGroups(waiting: readonly LostMembers[]): string[] {
   if (waiting.length === 0) return [];
   return [
     'These groups are waiting for all their members, because a power failure truncated a log:',
-    ...formatGroupList(waiting, ({ group, left, lost }) => {
-      return `group ${group}: ${left.join(' and ')} would continue without ${lost.join(' and ')}`;
+    ...formatGroupList(waiting, ({ group, left: survivors, lost }) => {
+      return `group ${group}: ${survivors.join(' and ')} would continue without ${lost.join(' and ')}`;
     }),
     'This loses no data, unless a surviving disk has lost synced writes.',
   ];
@@ -82,25 +83,28 @@ function formatDryRun({ plans, waiting }: GroupsToRecover, lost: readonly string
 }
 
 function formatOutcome(
-  done: readonly RecoveryResult[],
+  results: readonly RecoveryResult[],
   failed: readonly UnrecoverableGroup[],
 ): string {
-  if (done.length + failed.length === 0) return 'Every group has a quorum.';
-  const count = done.filter(({ why }) => why === undefined).length;
-  return [`${count} groups recovered.`, ...formatGroupList(failed, formatStuckGroup)].join('\n');
+  if (results.length + failed.length === 0) return 'Every group has a quorum.';
+  // A result has a `why` (the reason) only if the recovery failed.
+  const recoveredCount = results.filter(({ why }) => why === undefined).length;
+  return [`${recoveredCount} groups recovered.`, ...formatGroupList(failed, formatStuckGroup)].join(
+    '\n',
+  );
 }
 
-/** Returns the groups that have no replica left. If `only` is given, considers only that group. */
+/** Returns the groups that have no replica left. If `onlyGroup` is given, considers only that group. */
 async function findGroupsWithoutReplica(
   config: RegionConfig,
-  only: number | undefined,
+  onlyGroup: number | undefined,
   keys: KeyRing | undefined,
 ): Promise<readonly UnrecoverableGroup[]> {
-  const { groups, isComplete: isAll } = await findLostGroups(config, keys);
-  if (!isAll) process.stderr.write(`triad recover: ${incompleteListWarning}\n`);
-  const selected = groups.filter(({ number }) => number === (only ?? number));
-  if (only !== undefined && selected.length === 0) {
-    throw new BadConfig(`the region has no group ${only}`);
+  const { groups, isComplete } = await findLostGroups(config, keys);
+  if (!isComplete) process.stderr.write(`triad recover: ${incompleteListWarning}\n`);
+  const selected = groups.filter(({ number }) => number === (onlyGroup ?? number));
+  if (onlyGroup !== undefined && selected.length === 0) {
+    throw new BadConfig(`the region has no group ${onlyGroup}`);
   }
   return selected.map(({ number }) => ({ group: number, why: noReplicaReason }));
 }
@@ -113,12 +117,14 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   if (statuses.every((each) => each === undefined))
     throw new Error('no node of the region answers');
   const region = withRuntimeGroups(config, statuses);
-  const found = filterByGroup(findGroupsToRecover(config, statuses), flags.group);
-  const { plans, waiting } = found;
+  const groupsToRecover = filterByGroup(findGroupsToRecover(config, statuses), flags.group);
+  const { plans, waiting } = groupsToRecover;
   const lost = lostNodesOf([...plans, ...waiting]);
   const confirmedLost = flags.lost?.split(',').filter((node) => node !== '');
   if (lost.length > 0 && confirmedLost === undefined) {
-    process.stdout.write(`${flags.json ? JSON.stringify(found) : formatDryRun(found, lost)}\n`);
+    process.stdout.write(
+      `${flags.json ? JSON.stringify(groupsToRecover) : formatDryRun(groupsToRecover, lost)}\n`,
+    );
     process.exitCode = 1;
     return;
   }
@@ -136,7 +142,7 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   // recovered.
   const hasReplica = region.groups.some(({ number }) => number === flags.group);
   const stuck = [
-    ...found.stuck,
+    ...groupsToRecover.stuck,
     ...(hasReplica ? [] : await findGroupsWithoutReplica(config, flags.group, keys)),
   ];
   const failed = [...stuck, ...recovered.flatMap(({ group, why }) => (why ? { group, why } : []))];

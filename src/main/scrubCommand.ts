@@ -14,31 +14,33 @@ import type { RegionFlags } from './locateRegion.ts';
 
 interface ScrubFlags extends RegionFlags {
   readonly group?: number;
+  /** Repair the differences that are found. */
   readonly mend: boolean;
 }
 
 const progressMs = 2_000;
 
 /**
- * Adds the tables' groups to the config, including those of which no replica responds. The search
- * for those is skipped if `only` names a group that is already listed.
+ * Returns the config extended with the groups that were created for tables at run time, including
+ * groups of which no replica responds. Searching for unresponsive groups is skipped if `onlyGroup` names
+ * a group that is already listed.
  */
 async function withAllGroups(
   config: RegionConfig,
-  only: number | undefined,
+  onlyGroup: number | undefined,
   keys: KeyRing | undefined,
 ): Promise<RegionConfig> {
   const region = withRuntimeGroups(config, await fetchNodeStatuses(config, keys));
   const listedGroups = new Set(region.groups.map(({ number }) => number));
-  if (only !== undefined && listedGroups.has(only)) return region;
-  const { groups, isComplete: isAll } = await findLostGroups(config, keys);
-  if (!isAll) process.stderr.write(`triad scrub: ${incompleteListWarning}\n`);
+  if (onlyGroup !== undefined && listedGroups.has(onlyGroup)) return region;
+  const { groups, isComplete } = await findLostGroups(config, keys);
+  if (!isComplete) process.stderr.write(`triad scrub: ${incompleteListWarning}\n`);
   const lost = groups.filter(({ number }) => !listedGroups.has(number));
   return { ...region, groups: [...region.groups, ...lost] };
 }
 
 async function scrubRegion(flags: ScrubFlags): Promise<void> {
-  const { group, json, mend: mends } = flags;
+  const { group, json, mend: shouldRepair } = flags;
   const { address, keys, region: localConfig } = await locateRegion(flags);
   const config =
     localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
@@ -57,7 +59,7 @@ async function scrubRegion(flags: ScrubFlags): Promise<void> {
     const report = await scrub({
       region,
       keys,
-      shouldRepair: mends,
+      shouldRepair,
       ...(group !== undefined && { groups: [group] }),
       signal: abortController.signal,
       onSaveFailed: (number, error) =>

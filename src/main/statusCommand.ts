@@ -12,14 +12,17 @@ import type { RegionFlags } from './locateRegion.ts';
 
 async function showStatus(flags: RegionFlags): Promise<void> {
   const { address, keys } = await locateRegion(flags);
-  const [page, consumption] = (await Promise.all([
+  const [status, consumption] = (await Promise.all([
     fetchFromControl(address, '/status', keys),
-    // Consumption is optional. It needs the table names, which are stored in a group, and the rest
-    // of the status matters most when that group has no leader.
+    // Tolerate a failure here. The consumption report needs the table names, which are stored in a
+    // replication group, and the status must still be shown when that group has no leader.
     fetchFromControl(address, consumptionPage, keys).catch(() => undefined),
   ])) as [RegionStatus, ConsumptionReport | undefined];
-  const formatText = (): string => statusText(page) + (consumption ? busiestText(consumption) : '');
-  process.stdout.write(flags.json ? `${JSON.stringify({ ...page, consumption })}\n` : formatText());
+  const formatText = (): string =>
+    statusText(status) + (consumption ? busiestText(consumption) : '');
+  process.stdout.write(
+    flags.json ? `${JSON.stringify({ ...status, consumption })}\n` : formatText(),
+  );
 }
 
 export const statusCommand = buildCommand<RegionFlags, [], CommandContext>({

@@ -14,6 +14,7 @@ import type { OnClose } from './startWithCleanup.ts';
 interface Options {
   readonly host: string;
   readonly port: number;
+  /** The seed for stale reads, or undefined if reads are always up to date. */
   readonly stale: number | undefined;
   readonly throttle: boolean;
   readonly sharedDb: boolean;
@@ -41,7 +42,7 @@ async function startDatabase({ stale, throttle }: Options, onClose: OnClose): Pr
     clock: realClock,
     nowMs: wallMs,
     acceptsSse: true,
-    admission: { isHeld: throttle },
+    admission: { isEnforced: throttle },
     testMode: new TestMode(stale === undefined ? undefined : new StaleReads(region, stale)),
     warn,
   };
@@ -67,6 +68,7 @@ export async function startTestEndpoint(options: Options): Promise<RunningEndpoi
       : new TestRegions(first.testMode, (host) => startService(options, host, onClose));
     endpoint = await startEndpoint({ ...first, host: options.host, port: options.port, testMode });
   });
-  // The endpoint drains first: its requests may use databases that were started after it.
+  // Close the endpoint first, because its pending requests may use databases that were started
+  // after it.
   return { port: endpoint.port, close: () => endpoint.close().finally(databases.close) };
 }

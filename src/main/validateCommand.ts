@@ -13,9 +13,9 @@ async function validate({ json, timeout }: ValidateFlags, folder: string): Promi
   const { BadRecordings, validateRegion, ValidatorUnavailable } =
     await import('../recorded/validateRegion.ts');
   const { regionReportText } = await import('../recorded/regionReport.ts');
-  const interrupted = new AbortController();
-  const { signal } = interrupted;
-  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupted.abort());
+  const abortController = new AbortController();
+  const { signal } = abortController;
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => abortController.abort());
   try {
     const { report, details } = await validateRegion(folder, { signal, timeoutSeconds: timeout });
     const summary = `${details}${details === '' ? '' : '\n'}${regionReportText(report)}`;

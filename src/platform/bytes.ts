@@ -217,7 +217,7 @@ export class ByteReader {
    * Like `text`, but rejects invalid UTF-8. Use it for untrusted input, where different invalid
    * byte sequences would decode to the same string.
    */
-  exactText(): string {
+  strictText(): string {
     const size = this.#skipLengthPrefixed();
     const bytes = this.#bytes.subarray(this.#offset - size, this.#offset);
     const text = bytes.toString('utf8');

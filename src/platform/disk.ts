@@ -38,7 +38,7 @@ export interface Disk {
    * Reads from the device, bypassing the cache. Returns fewer bytes if the file ends early. Only
    * disks with a cache implement it.
    */
-  readStored?(name: string, position: number, length: number): Promise<Uint8Array>;
+  readUncached?(name: string, position: number, length: number): Promise<Uint8Array>;
   /** Returns the file system's free and total space. Only disks that can fill up implement it. */
   space?(): Promise<Space>;
   /** Returns the sorted names in the folder. */
@@ -131,7 +131,7 @@ export async function realDisk(folder: string): Promise<Disk> {
       const handle = await open(join(folder, name), O_RDWR | createFlags | syncFlags, 0o600);
       return new RealFile(handle, syncFlags !== 0);
     },
-    readStored: (name, position, length) =>
+    readUncached: (name, position, length) =>
       readFromDevice(join(folder, name), { position, length }),
     space: () => freeSpace(folder),
     async list() {

@@ -28,9 +28,10 @@ const ignoreMissing = (error: unknown): undefined => {
 };
 
 /**
- * Locks a file. This process must not have locked it already: the kernel would grant the lock
- * again, and release both with the first. `temporaryPrefix` is the path prefix of a temporary folder on the
- * same file system, which exists until the call returns.
+ * Locks a file. Returns 'taken' if another process holds the lock, and 'missing' if the file does
+ * not exist. This process must not have locked it already: the kernel would grant the lock again,
+ * and releasing either lock would release both. `temporaryPrefix` is the path prefix of a temporary
+ * folder on the same file system, which exists until the call returns.
  */
 export async function kernelLock(
   path: string,

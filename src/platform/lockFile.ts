@@ -18,7 +18,7 @@ import { refuseNetworkFolder } from './networkFolder.ts';
  * The locks that this process holds or is acquiring. A second attempt from the same process must
  * fail too.
  */
-const held = new Set<string>();
+const claimedPaths = new Set<string>();
 /** An attempt is repeated only if another process took or released the lock at the same moment. */
 const attemptsMax = 100;
 
@@ -26,14 +26,14 @@ const attemptsMax = 100;
 export async function lockFile(path: string): Promise<(() => Promise<void>) | undefined> {
   const folder = await realpath(dirname(path));
   const name = join(folder, basename(path));
-  if (held.has(name)) return undefined;
-  held.add(name);
+  if (claimedPaths.has(name)) return undefined;
+  claimedPaths.add(name);
   let lock: KernelLock | undefined;
   try {
     await refuseNetworkFolder(folder);
     lock = await acquire(name);
   } finally {
-    if (lock === undefined) held.delete(name);
+    if (lock === undefined) claimedPaths.delete(name);
   }
   if (lock === undefined) return undefined;
   const { isAt, release } = lock;
@@ -42,7 +42,7 @@ export async function lockFile(path: string): Promise<(() => Promise<void>) | un
       if (await isAt(name)) await rm(name);
     } finally {
       await release();
-      held.delete(name);
+      claimedPaths.delete(name);
     }
   };
   let unlocking: Promise<void> | undefined;

@@ -11,9 +11,10 @@ import { join } from 'node:path';
 import { hasCode, kernelLock } from './kernelLock.ts';
 
 /**
- * Returns the lock file's contents for this process. Earlier versions parse a process id and a
- * start time, and consider process 0 alive from any container. If this process is killed, they
- * therefore reject the folder until the file is removed.
+ * Returns the lock file's contents for this process. Earlier versions read the first two fields as
+ * a process id and a start time. The id 0 makes them consider the owner alive, from any container.
+ * As a result, if this process is killed, an earlier version refuses the folder until the file is
+ * removed.
  */
 export async function formatLockOwner(): Promise<string> {
   return `0 kernel:${process.pid}:${await startTimeOf(process.pid)}\n`;
@@ -24,16 +25,16 @@ export async function formatLockOwner(): Promise<string> {
  * `folder`.
  */
 export async function hasLiveOwner(text: string, folder: string): Promise<boolean> {
-  const [, pid, started] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
+  const [, pid, startTime] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
   if (pid === undefined) return isHeldByEarlierVersion(text, folder);
-  return started !== 'unknown' && (await startTimeOf(Number(pid))) === started;
+  return startTime !== 'unknown' && (await startTimeOf(Number(pid))) === startTime;
 }
 
 async function isHeldByEarlierVersion(text: string, folder: string): Promise<boolean> {
-  const [, pid = '', started = ''] = /^([1-9]\d*) (\S+)\n$/.exec(text) ?? [];
-  if (started !== '') {
+  const [, pid = '', startTime = ''] = /^([1-9]\d*) (\S+)\n$/.exec(text) ?? [];
+  if (startTime !== '') {
     const currentStart = await startTimeOf(Number(pid));
-    if (currentStart !== '' && (currentStart === started || currentStart === 'unknown'))
+    if (currentStart !== '' && (currentStart === startTime || currentStart === 'unknown'))
       return true;
   }
   // Earlier versions always held a kernel lock on their item stores, so probe the store of this

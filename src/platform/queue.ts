@@ -58,7 +58,7 @@ export class Queue<T> {
   }
 
   /** Removes the values that fail the predicate, which changes the indexes of the rest. */
-  keep(predicate: (value: T) => boolean): void {
+  retainIf(predicate: (value: T) => boolean): void {
     this.#compact();
     this.#values = this.#values.filter(predicate);
   }

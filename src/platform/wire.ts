@@ -61,8 +61,8 @@ const unsentBytesMax = 64 << 20;
 const keepAliveMs = 10_000;
 
 /**
- * A link with stall detection. Its check returns whether the peer has owed its first frame, or the
- * rest of a frame, since the previous call.
+ * A link with stall detection. `checkStalled` returns true if the peer's first frame, or the rest
+ * of a partial frame, was already awaited at the previous call and has still not arrived.
  */
 interface WatchedLink {
   readonly link: Link;
@@ -71,11 +71,11 @@ interface WatchedLink {
 
 function createLink(socket: Socket, events: LinkEvents, identity?: Identity): WatchedLink {
   const reader = new FrameReader();
-  let onFrame = (content: Buffer): void => events.frame(content, self);
+  let onFrame = (content: Buffer): void => events.frame(content, link);
   let frameCount = 0;
-  let [isFrameOwed, framesAtLastCheck] = [false, 0];
+  let [isAwaitingFrame, framesAtLastCheck] = [false, 0];
   let reason: string | undefined;
-  const self: Link = {
+  const link: Link = {
     remote: `${socket.remoteAddress}:${socket.remotePort}`,
     ...(identity !== undefined && { identity }),
     send(content) {
@@ -104,18 +104,18 @@ function createLink(socket: Socket, events: LinkEvents, identity?: Identity): Wa
       }
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
-      self.close(error.message);
+      link.close(error.message);
     }
   });
-  socket.on('error', (error) => self.close(error.message));
-  socket.on('close', () => events.closed(self, reason));
+  socket.on('error', (error) => link.close(error.message));
+  socket.on('close', () => events.closed(link, reason));
   const checkStalled = (): boolean => {
-    const wasFrameOwed = isFrameOwed && framesAtLastCheck === frameCount;
-    isFrameOwed = frameCount === 0 || reader.isPartial;
+    const wasAwaitingFrame = isAwaitingFrame && framesAtLastCheck === frameCount;
+    isAwaitingFrame = frameCount === 0 || reader.isPartial;
     framesAtLastCheck = frameCount;
-    return wasFrameOwed && isFrameOwed;
+    return wasAwaitingFrame && isAwaitingFrame;
   };
-  return { link: self, checkStalled };
+  return { link, checkStalled };
 }
 
 /** The limit on inbound links. Further connections are refused. */
@@ -147,19 +147,19 @@ interface WireOptions {
 export const makeWire = ({ stalledMs, keys, to = 'node' }: WireOptions): Wire => ({
   listen: ({ host, port }, events) =>
     new Promise((resolve, reject) => {
-      const open = new Map<Socket, WatchedLink>();
+      const openLinks = new Map<Socket, WatchedLink>();
       const { accept, close: closeAcceptor } = createTlsAcceptor(
         keys,
         stalledMs,
         (socket, identity) => {
-          open.set(socket, createLink(socket, events, identity));
-          socket.on('close', () => open.delete(socket));
+          openLinks.set(socket, createLink(socket, events, identity));
+          socket.on('close', () => openLinks.delete(socket));
         },
       );
       const server = createServer(accept);
       server.maxConnections = linksMax;
       const stallTimer = setInterval(() => {
-        for (const connection of open.values())
+        for (const connection of openLinks.values())
           if (connection.checkStalled()) connection.link.close('it has stalled');
       }, stalledMs);
       server.once('close', () => clearInterval(stallTimer));
@@ -171,13 +171,13 @@ export const makeWire = ({ stalledMs, keys, to = 'node' }: WireOptions): Wire =>
         const close = (): Promise<void> =>
           new Promise((onClosed) => {
             const drainTimer = setTimeout(() => {
-              for (const socket of open.keys()) socket.destroy();
+              for (const socket of openLinks.keys()) socket.destroy();
             }, drainTimeoutMs);
             server.close(() => {
               clearTimeout(drainTimer);
               onClosed();
             });
-            for (const connection of open.values()) connection.link.close();
+            for (const connection of openLinks.values()) connection.link.close();
             closeAcceptor();
           });
         resolve({ address, close });

@@ -1,6 +1,7 @@
 /**
  * Starts the child group of a split with a leader already in place, so that clients do not wait for
- * an election. Spec: specs/split/Birth.tla.
+ * an election. Each member of the parent "forks" the child: it creates its own replica of the child
+ * from its copy of the parent. Spec: specs/split/Birth.tla.
  *
  * Invariant: At most one process ever leads under the child's initial ballot.
  */

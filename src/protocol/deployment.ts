@@ -1,6 +1,7 @@
 /**
  * Decides which data formats a node may write during a rolling upgrade, and which program versions
- * may start on its data. Spec: specs/deployment/Deployment.tla.
+ * may start on its data. A node "pins" a format by refusing, from then on, to start any program
+ * that cannot read it. Spec: specs/deployment/Deployment.tla.
  *
  * Invariant: A format is written only after every node has pinned it. The caller must persist
  * `pinned` and `inUse` before it announces them or relies on them to write.

@@ -43,15 +43,15 @@ function vow(state: State, ballot: Ballot): Step {
   return step({ ...state, joining: [...state.joining, ballot] });
 }
 
-/** Campaigns for a ballot. A member in doubt must choose one above every other member's promise. */
+/**
+ * Campaigns ("stands") for a ballot. A member in doubt must choose one above every other member's
+ * promise.
+ */
 export function stand(
   state: State,
-  {
-    ballot,
-    fellows: otherMembers,
-  }: { readonly ballot: Ballot; readonly fellows: readonly string[] },
+  { ballot, requiredPeers }: { readonly ballot: Ballot; readonly requiredPeers: readonly string[] },
 ): Step | undefined {
-  if (state.doubt && !otherMembers.every((by) => isNew(state, ballot, by))) return undefined;
+  if (state.doubt && !requiredPeers.every((by) => isNew(state, ballot, by))) return undefined;
   return vow(state, ballot);
 }
 

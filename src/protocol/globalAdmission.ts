@@ -37,11 +37,11 @@ export interface Router {
   readonly tokens: number;
   /** Time until the router's tokens expire. */
   readonly life: number;
-  /** Time until its latest request expires. */
+  /** Time until the router's latest request for tokens expires. */
   readonly asked: number;
-  /** That request has not been granted yet. */
+  /** Whether the latest request has yet to be granted. */
   readonly waiting: boolean;
-  /** The sequence number of that request. */
+  /** The sequence number of the latest request. */
   readonly number: number;
 }
 export interface RequestMessage {

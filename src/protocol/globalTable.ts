@@ -28,16 +28,17 @@ interface LocalWrite {
 }
 
 /**
- * A local write. The caller must log it together with a mark (a pending replication) for every
- * other region.
+ * A local write. The caller must log it together with a "mark" for every other region: a record
+ * that the item has yet to be sent to that region.
  */
 export function write(local: Stamp, { region, now, value }: LocalWrite): Copy {
   return { time: Math.max(now, local.time + 1), region, value };
 }
 
 /**
- * Deletes an item whose time to live has expired. The tombstone wins over the expired version but
- * over nothing later, because `!` sorts before every character of a region name.
+ * Deletes an item whose time to live has expired. The tombstone keeps the expired version's time
+ * and appends `!` to its region. That orders it just after the expired version, and before every
+ * later write, because `!` sorts before every character of a region name.
  */
 export function expire({ time, region }: Stamp): Copy {
   return { time, region: `${region}!`, value: null };

@@ -28,7 +28,10 @@ export function init<Body>(damaged: State<Body>['damaged']): State<Body> {
   return { damaged, found: new Map() };
 }
 
-/** Whether every damaged record has been found, so that a restart would end the quarantine. */
+/**
+ * Whether a copy of every damaged record has been found, so that the replica could serve again
+ * after they are written back and it restarts.
+ */
 export function isComplete<Body>({ damaged, found }: State<Body>): boolean {
   return damaged.size > 0 && [...damaged.keys()].every((position) => found.has(position));
 }
@@ -66,7 +69,8 @@ export function retire<Body>(state: State<Body>): Step<Body> {
 
 export const invariants = {
   /**
-   * The part that one member can check: a copy that will be written back has its record's checksum.
+   * The part of the invariant that one member can check: a copy that will be written back has its
+   * record's checksum.
    */
   ExactInv: ({ damaged, found }: State<unknown>): boolean =>
     [...found].every(([position, { sum }]) => damaged.get(position)?.includes(sum) !== false),

@@ -1,8 +1,13 @@
 /**
- * Creates and deletes the replication groups of a table. Spec: specs/placement/Placement.tla.
+ * Creates and deletes the replication groups of a table. Spec: specs/placement/Placement.tla. The
+ * functions are named after its actions: `bear` starts a replica, and `strike` removes the table's
+ * record.
  *
  * Before any replica is started, the table's record assigns the group a number that has never been
  * used, and its members' disks. A disk starts a replica for each number at most once.
+ *
+ * The phases are stored in the record: `making` means being created, `made` created, `ending` being
+ * deleted, and `ended` deleted.
  *
  * Invariants: No step has to wait for a message that may be delayed. A deleted table's data is
  * never served again.
@@ -26,10 +31,13 @@ export interface State {
   readonly groups: readonly Group[];
 }
 
-/** A disk's record of groups. The disk gets its ID when it is formatted. */
+/**
+ * The record that a node stores on its disk of the groups that it has hosted. The disk gets its ID
+ * when it is formatted.
+ */
 export interface Disk {
   readonly id: string;
-  /** The group numbers that this disk has ever started or dropped. */
+  /** The numbers of all groups whose replica was ever started on this disk or dropped from it. */
   readonly known: ReadonlySet<number>;
   /** The subset of `known` of which the disk currently holds a replica. */
   readonly held: ReadonlySet<number>;
@@ -77,15 +85,16 @@ export function giveUp(state: State, { number }: GroupArgs): State | undefined {
 }
 
 /**
- * Marks a group as created once a quorum has started; `standing` lists those members. The table
- * becomes active when every partition has such a group.
+ * Marks a group as created once a quorum of its members has started. The table becomes active when
+ * every partition has such a group.
  */
 export function confirm(
   state: State,
-  { number, standing }: GroupArgs & { readonly standing: readonly string[] },
+  { number, startedMembers }: GroupArgs & { readonly startedMembers: readonly string[] },
 ): State | undefined {
   const group = findInPhase(state, number, 'making');
-  if (group === undefined || !isQuorum(standing.length, group.members.length)) return undefined;
+  if (group === undefined || !isQuorum(startedMembers.length, group.members.length))
+    return undefined;
   const after = withPhase(state, group, 'made');
   const readyParts = new Set(
     after.groups.flatMap(({ phase, from }) => (phase === 'made' ? from : [])),
@@ -94,8 +103,8 @@ export function confirm(
 }
 
 /**
- * Starts a member's replica on a disk. A disk does this at most once per number, so its answer is
- * final.
+ * Starts a member's replica on a disk. This happens at most once per group number, so a replica
+ * that was dropped never comes back.
  */
 export function bear(
   disk: Disk,
@@ -114,15 +123,15 @@ export function drop(disk: Disk, { number }: GroupArgs): Disk | undefined {
 }
 
 /**
- * Ends a group once a quorum is gone. `without` lists the members that can never hold a replica of
- * it in future.
+ * Marks a group as deleted once a quorum is gone. `goneMembers` lists the members that can never
+ * hold a replica of it in future.
  */
 export function end(
   state: State,
-  { number, without }: GroupArgs & { readonly without: readonly string[] },
+  { number, goneMembers }: GroupArgs & { readonly goneMembers: readonly string[] },
 ): State | undefined {
   const group = findInPhase(state, number, 'ending');
-  if (group === undefined || !isQuorum(without.length, group.members.length)) return undefined;
+  if (group === undefined || !isQuorum(goneMembers.length, group.members.length)) return undefined;
   return withPhase(state, group, 'ended');
 }
 

@@ -1,19 +1,20 @@
 /**
- * Computes the consistent cut of a region restore, and the completeness marks that bound it. Spec:
- * specs/backup/RegionRestore.tla.
+ * Computes the consistent cut of a region restore (the slot through which each group is restored),
+ * and the completeness marks that bound it. Spec: specs/backup/RegionRestore.tla.
  *
- * A mark consists of two consecutive passes over the commit slots of all groups. At some instant
- * between the passes, every group was at or above its slot in `slots`, and at or below its slot in
- * `reach`. Consistency relies only on that, and not on clocks.
+ * A completeness mark is a checkpoint across all groups. It consists of two consecutive passes over
+ * their commit slots, `slots` and then `reach`. At some instant between the passes, every group was
+ * at or above its slot in `slots`, and at or below its slot in `reach`. Consistency relies only on
+ * that, and not on clocks.
  */
 
 /** A slot for each group, by its number. A group that is not listed is at slot 0. */
 export type Slots = ReadonlyMap<number, number>;
 
 export interface Mark {
-  /** Includes everything that was acknowledged before the first pass began. */
+  /** The first pass. It includes everything that was acknowledged before that pass began. */
   readonly slots: Slots;
-  /** Includes everything that `slots` depends on. */
+  /** The second pass. It includes everything that the entries within `slots` depend on. */
   readonly reach: Slots;
 }
 
@@ -76,7 +77,10 @@ export function missing({ reach }: Mark, archived: Slots): readonly number[] {
   return [...reach].flatMap(([group, slot]) => (slotOf(archived, group) < slot ? [group] : []));
 }
 
-/** The newest of these marks, listed oldest first, that may be published. */
+/**
+ * The newest of these marks, listed oldest first, that may be published because the archive holds
+ * all its slots.
+ */
 export function publish<M extends Mark>(observed: readonly M[], archived: Slots): M | undefined {
   return observed.findLast((mark) => missing(mark, archived).length === 0);
 }
@@ -120,9 +124,12 @@ export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): 
   for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
     for (const steps of transactions) {
-      const reached = Math.max(0, ...steps.map((step) => (isInCut(step, result) ? step.phase : 0)));
+      const latestPhaseInCut = Math.max(
+        0,
+        ...steps.map((step) => (isInCut(step, result) ? step.phase : 0)),
+      );
       for (const step of steps) {
-        if (step.phase >= reached || isInCut(step, result)) continue;
+        if (step.phase >= latestPhaseInCut || isInCut(step, result)) continue;
         result.set(step.group, step.slot);
         hasChanged = true;
       }
@@ -132,8 +139,10 @@ export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): 
 }
 
 /**
- * Whether an index update in the window must be queued again. The index may already have a write
- * that the cut lacks, or lack one that the cut has dequeued. Applying an update twice is harmless.
+ * Whether an index update in the window must be queued again. That is so in two cases. If the
+ * update was queued after the cut, the restored index may already have a write that the restored
+ * table lacks. If it was dequeued within the cut, the restored index may still lack it. Applying an
+ * update twice is harmless.
  */
 export function isRequeued(step: QueueStep, cut: Slots): boolean {
   return step.isDequeued === isInCut(step, cut);

@@ -9,7 +9,7 @@
  */
 import { isQuorum } from './replication/operators.ts';
 
-/** A group as seen by the observer that has its copies rebuilt. */
+/** A group as seen by the observer, which decides which copies are rebuilt. */
 export interface State {
   readonly members: readonly string[];
   /** The members that hold a copy. The others are waiting to be rebuilt. */

@@ -41,15 +41,16 @@ const learnOwner = (known: Owners, owner: Owner): Owners =>
 const groupAt = ({ cache }: State, place: string): number => ownerOf(cache, place)?.group ?? 0;
 
 /**
- * A metadata instance, whose routing table is `memds`, receives a possibly outdated update from a
- * group.
+ * Merges a group's possibly outdated update into the routing table of an instance of the metadata
+ * service (MemDS).
  */
-export const hear = (memds: Owners, owner: Owner): Owners => learnOwner(memds, owner);
+export const hear = (metadataRoutes: Owners, owner: Owner): Owners =>
+  learnOwner(metadataRoutes, owner);
 
 /**
- * Merges a group's report of its own range and its successor's. Key hashes that the group once
- * owned beyond the successor's initial range are also routed to the successor, which redirects
- * further.
+ * Merges a group's report of its own range and its successor's (the group whose range follows). Key
+ * hashes that the group once owned beyond the successor's initial range are also routed to the
+ * successor, which redirects further.
  */
 export function learnTold(known: Owners, range: Range): Owners {
   const { group, generation, child } = range;

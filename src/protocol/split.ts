@@ -3,8 +3,8 @@
  * specs/split/Split.tla, which calls a key hash a "place".
  *
  * A group's range is stored in its own log, so every write is checked against it. Range reads state
- * the boundary they expect and are rejected if it has moved. Index marks stay with the parent
- * (specs/indexes/IndexSplit.tla).
+ * the boundary they expect and are rejected if it has moved. Queued index updates stay with the
+ * parent (specs/indexes/IndexSplit.tla).
  *
  * Invariants: Each key hash has one owner in each generation. Routing tables converge even if
  * ownership updates arrive late or out of order.
@@ -26,7 +26,10 @@ export interface Owner {
   readonly generation: number;
 }
 
-/** A newly split group. `members` lists the disks on which it is forked. */
+/**
+ * A newly split group. `members` lists the disks on which it is forked, that is, created from the
+ * local replica of its parent.
+ */
 export interface Child extends Owner {
   readonly members: readonly string[];
 }

@@ -38,7 +38,10 @@ export interface ReadRecord extends LogRecord {
 }
 export interface State {
   readonly mode: 'up' | 'down' | 'quarantined';
-  /** Why the replica is quarantined. */
+  /**
+   * Why the replica is quarantined, that is, barred from voting and serving until its log is
+   * repaired.
+   */
   readonly reason: 'none' | 'corrupt' | 'torn';
   /** Entries that are waiting in memory to be written. */
   readonly pending: readonly Entry[];

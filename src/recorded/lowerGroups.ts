@@ -1,4 +1,7 @@
-/** Translates a region's recordings into one trace per group. Each group succeeds or fails alone. */
+/**
+ * Translates ("lowers") a region's recordings into one trace per group, in the terms of the spec.
+ * The translation of each group succeeds or fails independently.
+ */
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Origin } from './membershipTrace/logEntries.ts';

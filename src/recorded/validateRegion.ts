@@ -34,7 +34,7 @@ export class ValidatorUnavailable extends Error {}
 
 const environmentExitCode = 3;
 
-async function lowerFolder(folder: string): Promise<LoweredGroup[]> {
+async function translateFolder(folder: string): Promise<LoweredGroup[]> {
   const advice = 'Pass the folder given to triad dev --record';
   try {
     const names = (await readdir(folder)).filter((name) => name.endsWith('.ndjson')).sort();
@@ -148,14 +148,15 @@ export async function validateRegion(
   folder: string,
   options: ValidateRegionOptions,
 ): Promise<RegionValidation> {
-  const lowered = await lowerFolder(folder);
+  const lowered = await translateFolder(folder);
   const byFile = await runForEach(
     lowered.flatMap(({ file }) => file ?? []),
     options,
   );
   const runs = [...new Set(byFile.values())];
   const groups = lowered.map((group) => groupReport(group, byFile.get(group.file ?? '')));
-  // The toolkit also fails if it accepts one of its negative controls.
+  // The toolkit also fails if it accepts one of its negative controls (traces that are wrong on
+  // purpose).
   const problems = runs.flatMap(({ exitCode, traces, problems: all }) => {
     const isExplained = traces.length === 0 || traces.some(({ verdict }) => verdict !== 'accepted');
     return exitCode === 0 || isExplained ? [] : [`the validator exited with ${exitCode}`, ...all];

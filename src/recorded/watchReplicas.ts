@@ -19,16 +19,19 @@ export interface WatchedReplicas {
     after: ReplicaStep['after'],
     outputs: ReplicaStep['outputs'],
   ) => void;
-  /** The number of steps seen, and the outcomes of the sampled ones, summed over all specs. */
+  /**
+   * The number of steps seen and, summed over all specs, the number of sampled steps that were
+   * checked (`judged`), rejected (`refused`) or could not be decided.
+   */
   readonly counts: Readonly<Record<'seen' | 'judged' | 'refused' | 'undecided', number>>;
   close(): Promise<void>;
 }
 
 interface WatchCallbacks {
   /** Called with the reason when a spec rejects a step. */
-  readonly refused: (why: string) => void;
+  readonly onRejected: (reason: string) => void;
   /** Called when checking against one of the specs stops because of an error. */
-  readonly ended: (error: Error) => void;
+  readonly onStopped: (error: Error) => void;
 }
 
 /** The fraction of one core that checking may use, for all specs together. */
@@ -50,7 +53,10 @@ function createView({ statesOf }: ValidationTarget): (side: StepSide) => StateVi
   };
 }
 
-export function watchReplicas({ refused, ended }: WatchCallbacks): WatchedReplicas {
+export function watchReplicas({
+  onRejected: refused,
+  onStopped: ended,
+}: WatchCallbacks): WatchedReplicas {
   const watches = validationTargets.map(
     (target): readonly [ValidationTarget, StepWatch<StepSide>] => {
       const callbacks = {

@@ -20,9 +20,10 @@ import { readWhole, replaceFile } from './wholeFile.ts';
 /** The copies are written in this order. */
 export const identityNames = ['identity-a', 'identity-b'] as const;
 /**
- * A newer format is written only when earlier versions must be locked out. Format 2 means that the
- * log has groups that they would drop. Format 3 means that the pinned region format is newer than
- * any of them reads.
+ * A newer file format is written only when earlier versions must be locked out. Format 2 means that
+ * the log has groups created at runtime, which those versions would drop. Format 3 means that the
+ * region's pinned data format (the one that all its nodes write) is newer than those versions can
+ * read.
  */
 export const identityKind: FileKind = { magic: 'triadidn', format: 3 };
 /** The newest region format that versions without format pinning support. */
@@ -49,7 +50,10 @@ export interface Identity {
    * track of groups. Folders from earlier versions have none.
    */
   readonly disk?: string;
-  /** Whether the folder has ever hosted a group that the config does not list. */
+  /**
+   * Whether the folder has ever hosted a group that was created at runtime, and that the config
+   * therefore does not list. The field's name is part of the stored JSON.
+   */
   readonly bears?: boolean;
   /** Whether the folder has lost durable log records whose group cannot be determined. */
   readonly hasForgotten?: boolean;
@@ -59,12 +63,13 @@ export interface Identity {
 /** The persisted state of format upgrades. See src/protocol/deployment.ts. */
 export interface PersistedFormats extends FormatState {
   /**
-   * The last program with format pinning that started on this folder. `reads` is its newest format.
+   * The last version of triad that supports format pinning and started on this folder. `reads` is
+   * the newest format that it can read.
    */
   readonly program?: { readonly version: string; readonly reads: number };
   /**
-   * The start count when that program started. Earlier versions increment the identity's own count,
-   * but not this one.
+   * The value of `Identity.starts` when that version last started. Versions without pinning
+   * increment only `Identity.starts`, so a difference shows that one of them has run since.
    */
   readonly starts?: number;
 }

@@ -21,16 +21,16 @@ export const configuredGroupsMax = 1_000_000;
  * The first character of the keys of table items. It keeps them apart from the raw keys of other
  * clients.
  */
-export const itemMark = '\u0000';
+export const itemKeyPrefix = '\u0000';
 export const tableIdLength = 16;
 export const keyHashLength = 22;
 /** The length of the part of a key that determines the item's group: its table id and key hash. */
-const partitionPrefixLength = itemMark.length + tableIdLength + keyHashLength;
+const partitionPrefixLength = itemKeyPrefix.length + tableIdLength + keyHashLength;
 
 /** Returns the prefix that all items with one partition key share. `table` is the table's id. */
 export function partitionPrefix(table: string, partition: string): string {
   const keyHash = hash('sha256', partition, 'base64url').slice(0, keyHashLength);
-  return `${itemMark}${table}${keyHash}`;
+  return `${itemKeyPrefix}${table}${keyHash}`;
 }
 
 /** Returns the prefix that a key shares with all items that have the same partition key. */
@@ -38,13 +38,13 @@ export const partitionOfKey = (key: string): string => key.slice(0, partitionPre
 
 /** Returns the same key in another table or index, whose id is `table`. */
 export const keyInTable = (key: string, table: string): string =>
-  itemMark + table + key.slice(itemMark.length + tableIdLength);
+  itemKeyPrefix + table + key.slice(itemKeyPrefix.length + tableIdLength);
 
 /** Returns the id of the table or index that a key belongs to. */
 export const tableOfKey = (key: string): string =>
-  key.slice(itemMark.length, itemMark.length + tableIdLength);
+  key.slice(itemKeyPrefix.length, itemKeyPrefix.length + tableIdLength);
 
-const fencesPrefix = `${itemMark}${'fences'.padEnd(tableIdLength, '-')}`;
+const fencesPrefix = `${itemKeyPrefix}${'fences'.padEnd(tableIdLength, '-')}`;
 
 /**
  * Returns the key of a table's or index's fence, given any of its keys. A fence is the oldest
@@ -60,12 +60,14 @@ export const isFence = (key: string): boolean => key.startsWith(fencesPrefix);
  * The key under which each group of a table stores its range of key hashes. See
  * src/protocol/split.ts.
  */
-export const rangeKey = itemMark + 'range'.padEnd(tableIdLength, '-');
+export const rangeKey = itemKeyPrefix + 'range'.padEnd(tableIdLength, '-');
 
-/** The key prefix of a group's queued index updates. No table has this id. */
-export const indexMarksPrefix = itemMark + 'marks'.padEnd(tableIdLength, '-');
+/**
+ * The key prefix of a group's queued index updates, which are called marks. No table has this id.
+ */
+export const indexMarksPrefix = itemKeyPrefix + 'marks'.padEnd(tableIdLength, '-');
 
-const tablePrefixLength = itemMark.length + tableIdLength;
+const tablePrefixLength = itemKeyPrefix.length + tableIdLength;
 
 /** Returns the prefix that is unique to the keys of one table or index. */
 export const tablePrefixOf = (key: string): string => key.slice(0, tablePrefixLength);
@@ -75,7 +77,9 @@ export const tablePrefixOf = (key: string): string => key.slice(0, tablePrefixLe
  * are alphanumeric, whereas reserved ids are padded with `-`.
  */
 export const hasKeyHash = (key: string): boolean =>
-  key.length >= tablePrefixLength && key.startsWith(itemMark) && key[tablePrefixLength - 1] !== '-';
+  key.length >= tablePrefixLength &&
+  key.startsWith(itemKeyPrefix) &&
+  key[tablePrefixLength - 1] !== '-';
 
 /** Returns the key hash of such a key, or as much of it as the key contains. */
 export const keyHashOfKey = (key: string): string =>
@@ -106,12 +110,12 @@ const guardLetters = 'GHIJKLMNOPQRSTUV';
  * item's key hash, but a different table id.
  */
 export function guardOf(key: string): string {
-  const letter = guardLetters[parseInt(key.charAt(itemMark.length), 16)] ?? 'W';
-  return itemMark + letter + key.slice(itemMark.length + 1);
+  const letter = guardLetters[parseInt(key.charAt(itemKeyPrefix.length), 16)] ?? 'W';
+  return itemKeyPrefix + letter + key.slice(itemKeyPrefix.length + 1);
 }
 
 export const isGuard = (key: string): boolean =>
-  hasKeyHash(key) && `${guardLetters}W`.includes(key.charAt(itemMark.length));
+  hasKeyHash(key) && `${guardLetters}W`.includes(key.charAt(itemKeyPrefix.length));
 
 /**
  * A partition of a table with dedicated groups. It owns the key hashes from `from` up to the next
@@ -127,16 +131,15 @@ export const keyHashAlphabet = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghij
 
 /** The number of characters in the boundary of an initial partition. */
 const boundaryLength = 2;
-export const partsMax = 1_024;
 
 const fractionLength = 4;
 
 /**
- * Returns the key hash that has the fraction `share / shares` of the hash space before it. Key
- * hashes are uniformly distributed.
+ * Returns the key hash that has the fraction `numerator / denominator` of the hash space before it.
+ * Key hashes are uniformly distributed.
  */
-export function keyHashAtFraction(share: number, shares: number): string {
-  let value = Math.floor((share * keyHashAlphabet.length ** fractionLength) / shares);
+export function keyHashAtFraction(numerator: number, denominator: number): string {
+  let value = Math.floor((numerator * keyHashAlphabet.length ** fractionLength) / denominator);
   let keyHash = '';
   for (let i = 0; i < fractionLength; i += 1) {
     keyHash = keyHashAlphabet[value % keyHashAlphabet.length]! + keyHash;
@@ -186,20 +189,20 @@ export function evenBoundaries(count: number): readonly string[] {
   });
 }
 
-const groupMark = '#';
+const groupIdPrefix = '#';
 
 /**
  * Builds a key that is routed to a specific group that was created at runtime. No table has such an
  * id.
  */
 export const keyInGroup = (group: number, name: string): string =>
-  partitionPrefix(`${groupMark}${group}`.padEnd(tableIdLength, '-'), name);
+  partitionPrefix(`${groupIdPrefix}${group}`.padEnd(tableIdLength, '-'), name);
 
 /**
  * Returns the number of the group that holds an item. All items with the same partition key are
  * stored there, in order.
  */
 export const itemGroupOf = (key: string, groups: number): number =>
-  key[itemMark.length] === groupMark
-    ? parseInt(tableOfKey(key).slice(groupMark.length), 10)
+  key[itemKeyPrefix.length] === groupIdPrefix
+    ? parseInt(tableOfKey(key).slice(groupIdPrefix.length), 10)
     : groupOf(partitionOfKey(key), groups);

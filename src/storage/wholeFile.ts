@@ -76,7 +76,7 @@ export async function readPart(
   name: string,
   { position, length }: { readonly position: number; readonly length: number },
 ): Promise<Uint8Array> {
-  if (disk.readStored !== undefined) return disk.readStored(name, position, length);
+  if (disk.readUncached !== undefined) return disk.readUncached(name, position, length);
   const file = await disk.open(name, 'existing');
   try {
     return await file.read(position, length);

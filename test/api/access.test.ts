@@ -52,15 +52,15 @@ it('refuses to listen publicly without TLS or with the well-known default key', 
 });
 
 it('reports which file is unusable, and why', () => {
-  const loading = (credentials: string) => () =>
+  const loadingCredentials = (credentials: string) => () =>
     loadEndpointAccess({ host: '::1', auth: true, credentials });
-  expect(loading(file('none'))).toThrow(/none cannot be used: ENOENT/);
-  expect(loading(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
-  expect(loading(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(
+  expect(loadingCredentials(file('none'))).toThrow(/none cannot be used: ENOENT/);
+  expect(loadingCredentials(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
+  expect(loadingCredentials(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(
     /\[my\.app\] needs both/,
   );
   const withTypo = `${profile('shop', 'A', 'a')}triad_reads = prices\n`;
-  expect(loading(write('slip', withTypo))).toThrow(
+  expect(loadingCredentials(write('slip', withTypo))).toThrow(
     /slip cannot be used: unknown setting triad_reads/,
   );
   const swapped = { certificate: files.certificateKey, certificateKey: files.certificate };
@@ -142,7 +142,9 @@ it('parses secrets that contain comment characters, ignores empty ones, and reje
     undefined,
     undefined,
   ]);
-  const twice = profile('all', 'A', 'a') + profile('shop', 'A', 'a');
-  expect(secretsOf(twice).get('A')).toBe('a');
-  expect(() => secretsOf(`${twice}triad_read = prices`)).toThrow(/have the same access key ID/);
+  const duplicateKeyProfiles = profile('all', 'A', 'a') + profile('shop', 'A', 'a');
+  expect(secretsOf(duplicateKeyProfiles).get('A')).toBe('a');
+  expect(() => secretsOf(`${duplicateKeyProfiles}triad_read = prices`)).toThrow(
+    /have the same access key ID/,
+  );
 });

@@ -1,6 +1,6 @@
 /**
  * Tests availability reporting over real connections. An endpoint, the official client and a canary
- * report to the control plane.
+ * (a probe that sends synthetic requests) report to the control plane.
  */
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { createServer, request } from 'node:http';
@@ -40,7 +40,10 @@ const keys = [
 const Key = { k: { S: 'k' } };
 let endpoint: StartedEndpoint;
 let balancerUrl: string;
-/** The faults that the load balancer injects into the next responses. */
+/**
+ * The faults that the load balancer injects into the next responses: `cut` drops the connection,
+ * `damage` truncates the body, `hold` never responds, and 502 is sent as the status.
+ */
 let faults: readonly ('cut' | 'damage' | 'hold' | 502)[] = [];
 
 const balancer = createServer((incoming, outgoing) => {
@@ -83,7 +86,7 @@ const availabilityOf = async (name: string): Promise<AvailabilityViews | undefin
 const controlUrl = (path: string): string =>
   `http://127.0.0.1:${endpoint.region.control.port}${path}`;
 
-async function report(key: string | undefined, json: unknown): Promise<ApiResponse> {
+async function sendReport(key: string | undefined, json: unknown): Promise<ApiResponse> {
   const { host, hostname, protocol } = new URL(endpoint.url);
   const body = JSON.stringify(json);
   const headers = { host, 'x-amz-target': reportTarget, 'content-type': 'application/json' };
@@ -92,7 +95,7 @@ async function report(key: string | undefined, json: unknown): Promise<ApiRespon
   return sendRequest(endpoint.url, '', body, signed.headers);
 }
 
-const row = (table: string, failed = 1) => ({
+const reportRow = (table: string, failed = 1) => ({
   table,
   read: { requests: 1, failed },
   write: { requests: 0, failed: 0 },
@@ -128,6 +131,7 @@ describe("a client's report", () => {
     await expect
       .poll(() => availabilityOf('orders'), { timeout: 60_000 })
       .toMatchObject({
+        // `lately` counts the last five minutes, as seen by clients and as `served` by endpoints.
         clients: { lately: { read: { requests: 6, failed: 5 }, write } },
         served: { lately: { read: { failed: 0 }, write } },
       });
@@ -144,32 +148,33 @@ describe("a client's report", () => {
   });
 
   it('counts only once, and only for existing tables that its key may read', async () => {
-    const rows = ['own', 'own-missing', 'other'].map((table) => row(table));
-    for (let i = 0; i < 2; i += 1) expect((await report('some', reportOf(rows))).status).toBe(200);
+    const rows = ['own', 'own-missing', 'other'].map((table) => reportRow(table));
+    for (let i = 0; i < 2; i += 1)
+      expect((await sendReport('some', reportOf(rows))).status).toBe(200);
     const names = (await status()).tables.map(({ table }) => table);
     expect(names.filter((name) => name !== 'orders')).toEqual(['own']);
     expect((await availabilityOf('own'))?.clients?.lately.read).toEqual({ requests: 1, failed: 1 });
   });
 
   it.each([
-    ['is not signed', undefined, reportOf([row('other')]), 'MissingAuthenticationToken'],
-    ['has an unknown key', 'nobody', reportOf([row('other')]), 'UnrecognizedClient'],
+    ['is not signed', undefined, reportOf([reportRow('other')]), 'MissingAuthenticationToken'],
+    ['has an unknown key', 'nobody', reportOf([reportRow('other')]), 'UnrecognizedClient'],
     [
       'has more failures than requests',
       'local',
-      reportOf([row('other', 2)]),
+      reportOf([reportRow('other', 2)]),
       'more failures than requests',
     ],
-    ['has an invalid table name', 'local', reportOf([row('<b>')]), 'invalid table name'],
+    ['has an invalid table name', 'local', reportOf([reportRow('<b>')]), 'invalid table name'],
     [
       'is too long',
       'local',
-      reportOf(Array<object>(2_001).fill(row('other'))),
+      reportOf(Array<object>(2_001).fill(reportRow('other'))),
       'more than 2000 rows',
     ],
     ['is empty', 'local', {}, 'ValidationException'],
   ])('is rejected if it %s', async (_, key, json, message) => {
-    const { status, bytes } = await report(key, json);
+    const { status, bytes } = await sendReport(key, json);
     expect([status, bytes.toString()]).toEqual([400, expect.stringContaining(message)]);
     expect(await availabilityOf('other')).toBeUndefined();
   });
@@ -183,11 +188,11 @@ describe('an endpoint', () => {
       clock: { ...realClock, nowMs: () => 0 },
       send: async (each) => void sent.push(each),
     });
-    return { served: reporter, sent };
+    return { reporter, sent };
   }
 
   it('counts server errors as failures, and ignores unauthenticated requests and unknown table names', async () => {
-    const { served: reporter, sent } = createReporter();
+    const { reporter, sent } = createReporter();
     for (const error of [internal(), new TypeError('a bug'), conditionFailed()])
       reporter.trackRequest('PutItem', { TableName: 'orders' }, Promise.reject(error));
     reporter.trackRequest('GetItem', { TableName: 'missing' }, Promise.reject(resourceNotFound()));
@@ -203,7 +208,7 @@ describe('an endpoint', () => {
   });
 
   it('counts a batch of statements as failed if one statement has a server error', async () => {
-    const { served: reporter, sent } = createReporter();
+    const { reporter, sent } = createReporter();
     const request = { Statements: [{ Statement: 'SELECT * FROM orders' }] };
     for (const error of [unavailable(), conditionFailed()]) {
       const Responses = [{}, { Error: reasonOf(error) }];
@@ -214,14 +219,14 @@ describe('an endpoint', () => {
   });
 
   it('asks the client to retry a report whose tables it cannot look up', async () => {
-    const { served: reporter } = createReporter(() => Promise.reject(unavailable()));
-    const forwarding = reporter.forwardClientReport(reportOf([row('unknown')]), undefined);
+    const { reporter } = createReporter(() => Promise.reject(unavailable()));
+    const forwarding = reporter.forwardClientReport(reportOf([reportRow('unknown')]), undefined);
     await expect(forwarding).rejects.toMatchObject({ status: 503 });
   });
 
   it('forwards the largest allowed report in a form that the control plane accepts', async () => {
-    const { served: reporter, sent } = createReporter();
-    const rows = Array.from({ length: 10 }, () => row('orders'));
+    const { reporter, sent } = createReporter();
+    const rows = Array.from({ length: 10 }, () => reportRow('orders'));
     const batches = Array.from({ length: rowsMax / 10 }, (_, number) => ({
       number,
       ageMs: 0,
@@ -232,9 +237,9 @@ describe('an endpoint', () => {
   });
 
   it('limits the rate of forwarded reports, and asks clients to retry the rest', async () => {
-    const { served: reporter } = createReporter();
+    const { reporter } = createReporter();
     const forward = (): Promise<unknown> =>
-      reporter.forwardClientReport(reportOf([row('orders')]), undefined);
+      reporter.forwardClientReport(reportOf([reportRow('orders')]), undefined);
     for (let i = 0; i < reportsPerSecondMax; i += 1) await forward();
     await expect(forward()).rejects.toMatchObject({ status: 503 });
   });
@@ -244,11 +249,11 @@ it('the control plane accepts only small, valid JSON reports', async () => {
   const post = async (path: string, body: string, type = 'application/json'): Promise<number> =>
     (await fetch(controlUrl(path), { method: 'POST', body, headers: { 'content-type': type } }))
       .status;
-  const good = { by: 'endpoint', reporter: 'e', batches: [] };
-  const canary = { ...good, by: 'canary', zone: 'z9', why: '', isLast: false };
+  const validReport = { by: 'endpoint', reporter: 'e', batches: [] };
+  const canary = { ...validReport, by: 'canary', zone: 'z9', why: '', isLast: false };
   expect([
-    await post(reportsPage, JSON.stringify(good)),
-    await post(reportsPage, JSON.stringify(good), 'text/plain'),
+    await post(reportsPage, JSON.stringify(validReport)),
+    await post(reportsPage, JSON.stringify(validReport), 'text/plain'),
     await post(reportsPage, JSON.stringify(canary)),
     await post(reportsPage, '{'),
     await post('/status', '{}'),

@@ -8,7 +8,7 @@ import { SimulatedProcess } from '../simulation/simulatedProcess.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
 import { stubContext } from './stubContext.ts';
 
-const tableOf = (id: string, backups: number) => ({
+const tableWithPendingBackups = (id: string, backups: number) => ({
   id,
   name: id,
   backingUp: Array.from({ length: backups }, (_, i) => {
@@ -20,10 +20,10 @@ it.each(['fail', 'are never archived'])(
   'starts a backup that is queued behind twelve that %s',
   async (outcome) => {
     const events = new EventQueue();
-    const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
+    const clocks = { rate: 1, monotonicLagUs: 0, wallOffsetUs: 0 };
     const { clock } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
     const { signal } = new AbortController();
-    const tables = [tableOf('a', 12)];
+    const tables = [tableWithPendingBackups('a', 12)];
     const started: string[] = [];
     const claims = new Map<string, string>();
     const write = async (id: string, texts: AsyncGenerator<string>): Promise<never> => {
@@ -48,13 +48,13 @@ it.each(['fail', 'are never archived'])(
       archive: {
         jobs: new JobQueue(),
         backups: { write },
-        history: { reaches: async () => false },
+        history: { hasArchived: async () => false },
       },
     });
     void runArchiveJobs(context, signal);
     await events.until(10_000_000);
     expect(started).toHaveLength(4);
-    tables.push(tableOf('z', 1));
+    tables.push(tableWithPendingBackups('z', 1));
     await events.until(90_000_000);
     expect(started.indexOf('z0')).toBe(12);
   },

@@ -6,8 +6,12 @@ import { BodyReader } from '../../src/api/http/bodyReader.ts';
 import { ApiError } from '../../src/api/errors.ts';
 
 const graceMs = 1_000;
-let ms = 0;
-const reader = new BodyReader({ bytesMax: 1 << 20, gracePeriodMs: graceMs, nowMs: () => ms });
+let currentMs = 0;
+const reader = new BodyReader({
+  bytesMax: 1 << 20,
+  gracePeriodMs: graceMs,
+  nowMs: () => currentMs,
+});
 
 /** Starts a request. Its result is the body's length, or the status with which it was rejected. */
 function startRequest(bytes: number): {
@@ -28,13 +32,13 @@ function sendComplete(bytes: number): Promise<number> {
   return result;
 }
 
-const large = 900_000;
+const largeBytes = 900_000;
 
 it('evicts a slow large request in favour of another once its grace period is over', async () => {
   const [slow, slower] = [startRequest(500_000), startRequest(400_000)];
-  ms += graceMs - 1;
-  expect(await sendComplete(large)).toBe(503);
-  ms += 1;
+  currentMs += graceMs - 1;
+  expect(await sendComplete(largeBytes)).toBe(503);
+  currentMs += 1;
   expect(await sendComplete(400_000)).toBe(400_000);
   slower.request.emit('end');
   expect(await slower.result).toBe(503);
@@ -45,13 +49,13 @@ it('evicts a slow large request in favour of another once its grace period is ov
 it('never evicts a request whose body is complete', async () => {
   const request = new EventEmitter();
   let finish = (_: string): void => undefined;
-  const working = new Promise<string>((done) => (finish = done));
-  const result = reader.withBody(request as IncomingMessage, () => working);
-  request.emit('data', Buffer.alloc(large));
+  const handlerResult = new Promise<string>((done) => (finish = done));
+  const result = reader.withBody(request as IncomingMessage, () => handlerResult);
+  request.emit('data', Buffer.alloc(largeBytes));
   request.emit('end');
-  ms += graceMs;
-  expect(await sendComplete(large)).toBe(503);
+  currentMs += graceMs;
+  expect(await sendComplete(largeBytes)).toBe(503);
   finish('done');
   expect(await result).toBe('done');
-  expect(await sendComplete(large)).toBe(large);
+  expect(await sendComplete(largeBytes)).toBe(largeBytes);
 });

@@ -85,16 +85,16 @@ async function waitUntilActive(TableName: string): Promise<void> {
   await vi.waitFor(expectActive, polling);
 }
 
-const prefix = '1 validation error detected: ';
+const validationErrorPrefix = '1 validation error detected: ';
 const prefixingOperations = ['PutItem', 'UpdateItem', 'DeleteItem', 'Query'];
 
 let caseCount = 0;
 
-async function check({
+async function runCase({
   steps,
-  response: answer,
-  partialResponse: part,
-  refused,
+  response: expectedResponse,
+  partialResponse: expectedFields,
+  expectedError,
   isEventual,
 }: Case): Promise<void> {
   caseCount += 1;
@@ -111,15 +111,17 @@ async function check({
   }
   const checkLast = async (): Promise<void> => {
     const { status, json } = await runStep(steps.at(-1)!);
-    if (answer !== undefined) expect(json).toEqual(JSON.parse(withUniqueKey(answer)));
-    if (part !== undefined) expect(json).toMatchObject(part);
-    if (refused === undefined) return;
-    const [name, message = ''] = refused;
+    if (expectedResponse !== undefined)
+      expect(json).toEqual(JSON.parse(withUniqueKey(expectedResponse)));
+    if (expectedFields !== undefined) expect(json).toMatchObject(expectedFields);
+    if (expectedError === undefined) return;
+    const [name, message = ''] = expectedError;
     expect([status, String(json['__type']).split('#')[1]]).toEqual([400, name]);
     const actualMessage = String(json['message'] ?? json['Message']);
     // Not every AWS region adds this prefix. requestRules.test.ts checks where triad does.
     const hasPrefix =
-      actualMessage.startsWith(prefix + message) && prefixingOperations.includes(steps.at(-1)![0]);
+      actualMessage.startsWith(validationErrorPrefix + message) &&
+      prefixingOperations.includes(steps.at(-1)![0]);
     if (!hasPrefix) expect(actualMessage.slice(0, message.length)).toBe(message);
   };
   await (isEventual ? vi.waitFor(checkLast, polling) : checkLast());
@@ -161,5 +163,5 @@ const groups: Readonly<Record<string, readonly Case[]>> = {
   inputs,
 };
 describe.each(Object.entries(groups))('%s', (_, all) => {
-  it.each(all.map((each) => [each.says, each] as const))('%s', (_title, each) => check(each));
+  it.each(all.map((each) => [each.title, each] as const))('%s', (_title, each) => runCase(each));
 });

@@ -27,7 +27,7 @@ import type { ApiResponse, StartedEndpoint } from './startedEndpoint.ts';
 const folder = mkdtempSync(join(tmpdir(), 'triad-authority-'));
 const credentials = join(folder, 'keys.ini');
 const logger = pino({ level: 'silent' });
-const keysOf = (name: string) => readKeys(readFileSync(join(folder, 'keys', name), 'utf8'));
+const readTlsKeys = (name: string) => readKeys(readFileSync(join(folder, 'keys', name), 'utf8'));
 
 let region: RegionConfig;
 let control: Awaited<ReturnType<typeof startControl>> | undefined;
@@ -41,17 +41,21 @@ const clock = {
 const keyCache = new ControlPlaneKeyCache({
   fetchKeys: async () =>
     (await fetchPage(region.control, accessKeysPath, {
-      keys: keysOf('client.pem'),
+      keys: readTlsKeys('client.pem'),
     })) as ClientKey[],
   ...{ clock, nowMs: () => 0, onError: (error) => void failures.push(error) },
 });
 
 beforeAll(async () => {
   const ports = await freePorts(7, '127.0.0.1');
-  const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
-  const three = threeNodes({ leaseMs: 1_000, driftMs: 50 });
-  const nodes = three.nodes.map((node) => ({ ...node, address: next(), http: next() }));
-  region = { ...three, nodes, control: next() };
+  const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
+  const threeNodeRegion = threeNodes({ leaseMs: 1_000, driftMs: 50 });
+  const nodes = threeNodeRegion.nodes.map((node) => ({
+    ...node,
+    address: nextAddress(),
+    http: nextAddress(),
+  }));
+  region = { ...threeNodeRegion, nodes, control: nextAddress() };
   const disk = await realDisk(join(folder, 'keys'));
   await makeKeys({ region, disk, changeAuthority: false, nowMs: Date.now() });
   const profiles = [
@@ -59,7 +63,7 @@ beforeAll(async () => {
     '[shop]\naws_access_key_id = S\naws_secret_access_key = s\ntriad_read = prices\ntriad_write = shop.*, carts\n',
   ];
   writeFileSync(credentials, profiles.join('\n'));
-  control = await startControl(region, logger, keysOf('control.pem'), credentials);
+  control = await startControl(region, logger, readTlsKeys('control.pem'), credentials);
   endpoint = await startedEndpoint({ secrets: keyCache });
 });
 afterAll(async () => {
@@ -90,12 +94,12 @@ async function outcomeOf(key: string, operation: string, request: object): Promi
   return String(json['__type'] ?? Object.keys(json)[0]).replace(/.*#/, '');
 }
 
-const denied = 'AccessDeniedException';
+const errorIfDenied = 'AccessDeniedException';
 /** The tables do not exist, so an authorized request fails with this error. */
-const authorized = 'ResourceNotFoundException';
+const errorIfAuthorized = 'ResourceNotFoundException';
 const Key = { id: { S: 'a' } };
 
-it('serves no requests until it has fetched the keys, and then accepts only known keys', async () => {
+it('an endpoint serves no requests until it has fetched the keys, and then accepts only known keys', async () => {
   expect(await outcomeOf('A', 'ListTables', {})).toBe('ServiceUnavailableException');
   await keyCache.refresh();
   expect(await outcomeOf('A', 'ListTables', {})).toBe('TableNames');
@@ -106,24 +110,28 @@ it('restricts a key to the tables that it may read and write', async () => {
   const statement = (text: string) => ({ Statement: text });
   const keyRequest = (TableName: string): object => ({ TableName, Key });
   const cases: [string, object, string][] = [
-    ['GetItem', keyRequest('prices'), authorized],
-    ['GetItem', keyRequest('shop.orders'), authorized],
-    ['GetItem', keyRequest('people'), denied],
-    ['GetItem', keyRequest('shopping'), denied],
-    ['DeleteItem', keyRequest('carts'), authorized],
-    ['DeleteItem', keyRequest('prices'), denied],
-    ['DeleteItem', keyRequest('arn:aws:dynamodb:local:000000000000:table/people'), denied],
-    ['BatchGetItem', { RequestItems: { carts: { Keys: [Key] }, people: { Keys: [Key] } } }, denied],
-    ['ExecuteStatement', statement('SELECT * FROM prices'), authorized],
-    ['ExecuteStatement', statement(`DELETE FROM prices WHERE id = 'a'`), denied],
-    ['ListTables', {}, denied],
+    ['GetItem', keyRequest('prices'), errorIfAuthorized],
+    ['GetItem', keyRequest('shop.orders'), errorIfAuthorized],
+    ['GetItem', keyRequest('people'), errorIfDenied],
+    ['GetItem', keyRequest('shopping'), errorIfDenied],
+    ['DeleteItem', keyRequest('carts'), errorIfAuthorized],
+    ['DeleteItem', keyRequest('prices'), errorIfDenied],
+    ['DeleteItem', keyRequest('arn:aws:dynamodb:local:000000000000:table/people'), errorIfDenied],
+    [
+      'BatchGetItem',
+      { RequestItems: { carts: { Keys: [Key] }, people: { Keys: [Key] } } },
+      errorIfDenied,
+    ],
+    ['ExecuteStatement', statement('SELECT * FROM prices'), errorIfAuthorized],
+    ['ExecuteStatement', statement(`DELETE FROM prices WHERE id = 'a'`), errorIfDenied],
+    ['ListTables', {}, errorIfDenied],
     ['DescribeLimits', {}, 'AccountMaxReadCapacityUnits'],
   ];
   for (const [operation, request, expected] of cases)
     expect([request, await outcomeOf('S', operation, request)]).toEqual([request, expected]);
 });
 
-it('serves requests for 12 hours without the control plane, and then stops', async () => {
+it('an endpoint serves requests for 12 hours without the control plane, and then stops', async () => {
   const TableName = 'shop.stock';
   await sendAs('A', 'CreateTable', {
     ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
@@ -142,11 +150,11 @@ it('serves requests for 12 hours without the control plane, and then stops', asy
   const read = { TableName, Key, ConsistentRead: true };
   expect(await sendAs('S', 'PutItem', { TableName, Item })).toEqual({});
   expect(await sendAs('S', 'GetItem', read)).toEqual({ Item });
-  expect(await outcomeOf('S', 'PutItem', { TableName: 'prices', Item })).toBe(denied);
+  expect(await outcomeOf('S', 'PutItem', { TableName: 'prices', Item })).toBe(errorIfDenied);
   nowMs += 2;
   expect(await outcomeOf('S', 'GetItem', read)).toBe('ServiceUnavailableException');
   expect(await outcomeOf('A', 'ListTables', {})).toBe('ServiceUnavailableException');
-  control = await startControl(region, logger, keysOf('control.pem'), credentials);
+  control = await startControl(region, logger, readTlsKeys('control.pem'), credentials);
   await keyCache.refresh();
   expect(await outcomeOf('A', 'ListTables', {})).toBe('TableNames');
 });
@@ -165,7 +173,7 @@ it('counts the time that the machine was suspended towards the expiry of cached 
   expect(keys.isUnavailable).toBe(true);
 });
 
-it('does not serve secrets without mutual TLS', async () => {
+it('the control plane does not serve secrets without mutual TLS', async () => {
   await expect(fetchPage(region.control, accessKeysPath)).rejects.toThrow();
   const withoutTls = {
     ...region,

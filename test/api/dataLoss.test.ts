@@ -1,6 +1,7 @@
 /**
- * Tests recovery after a table's groups lose their placement records, initial snapshots or
- * replicas. The nodes run in this process and use real files.
+ * Tests recovery after a table's replication groups lose their placement record (the list of the
+ * table's groups and their members), their initial snapshots or their replicas. The nodes run in
+ * this process and use real files.
  */
 import { execa } from 'execa';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -79,62 +80,67 @@ async function scrubGroup(group: number, shouldRepair = false): Promise<GroupScr
 const waitUntilScrubPasses = (group: number): Promise<void> =>
   expect.poll(async () => (await scrubGroup(group)).verdict, { timeout: timeoutMs }).toBe('equal');
 
-describe("the initial snapshot in the archive of a split's child", { timeout: timeoutMs }, () => {
-  async function flipBit(path: string): Promise<void> {
-    const bytes = await readFile(path);
-    bytes[40]! ^= 1;
-    await writeFile(path, bytes);
-  }
+describe(
+  'the archived initial snapshot of a group that a split created',
+  { timeout: timeoutMs },
+  () => {
+    async function flipBit(path: string): Promise<void> {
+      const bytes = await readFile(path);
+      bytes[40]! ^= 1;
+      await writeFile(path, bytes);
+    }
 
-  it.each([
-    ['damaged', 'idle', flipBit, /rewritten from|removed: the region/],
-    ['damaged', 'written', flipBit, /removed: the region cannot be restored to times before/],
-    ['lost', 'idle', rm, /Later times can be restored from a snapshot/],
-    ['lost', 'written', rm, /Later times can be restored from a snapshot/],
-  ] as const)(
-    'is replaced if it is %s and the child is %s',
-    async (damageKind, childActivity, damage, expectedRepair) => {
-      const name = `${damageKind}-${childActivity}`;
-      await createFilledTable(name);
-      const { child } = await region.split(name);
-      await waitUntilScrubPasses(child);
-      if (childActivity === 'written') {
-        // Writes fewer items than the child has, so that a scrub does not take a new snapshot anyway.
-        await region.startCounters(name, 4).stop();
+    it.each([
+      ['damaged', 'idle', flipBit, /rewritten from|removed: the region/],
+      ['damaged', 'written', flipBit, /removed: the region cannot be restored to times before/],
+      ['lost', 'idle', rm, /Later times can be restored from a snapshot/],
+      ['lost', 'written', rm, /Later times can be restored from a snapshot/],
+    ] as const)(
+      'is replaced if it is %s and the child is %s',
+      async (damageKind, childActivity, damage, expectedRepair) => {
+        const name = `${damageKind}-${childActivity}`;
+        await createFilledTable(name);
+        const { child } = await region.split(name);
         await waitUntilScrubPasses(child);
-      }
-      const archive = join(folder, 'region/archive');
-      const names = await readdir(archive, { recursive: true });
-      const snapshots = names.filter((each) => each.includes(`${child}.snapshot-`));
-      for (const snapshot of snapshots) await damage(join(archive, snapshot));
-      const repairs: string[] = [];
-      const repair = async (): Promise<string> => {
-        const { verdict, mended: repaired = [] } = await scrubGroup(child, true);
-        repairs.push(...repaired);
-        return verdict;
-      };
-      await expect.poll(repair, { timeout: waitMs }).toBe('equal');
-      expect(repairs).toContainEqual(expect.stringMatching(expectedRepair));
-    },
-  );
+        if (childActivity === 'written') {
+          // Writes fewer items than the child has, so that a scrub does not take a new snapshot anyway.
+          await region.startCounters(name, 4).stop();
+          await waitUntilScrubPasses(child);
+        }
+        const archive = join(folder, 'region/archive');
+        const names = await readdir(archive, { recursive: true });
+        const snapshots = names.filter((each) => each.includes(`${child}.snapshot-`));
+        for (const snapshot of snapshots) await damage(join(archive, snapshot));
+        const repairs: string[] = [];
+        const repair = async (): Promise<string> => {
+          const { verdict, mended: repaired = [] } = await scrubGroup(child, true);
+          repairs.push(...repaired);
+          return verdict;
+        };
+        await expect.poll(repair, { timeout: waitMs }).toBe('equal');
+        expect(repairs).toContainEqual(expect.stringMatching(expectedRepair));
+      },
+    );
 
-  it('lets the region be restored once it has been repaired', async () => {
-    const groups = [1, ...(await region.dedicatedGroups())];
-    await Promise.all(groups.map(waitUntilScrubPasses));
-    const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
-    // A restore ends at the last completeness mark, which may be older than these tables.
-    const [atMs, marks] = [wallMs(), new CompleteMarks(directoryStore(join(from, 'archive')))];
-    const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;
-    await expect.poll(throughMs, { timeout: 2 * waitMs }).toBeGreaterThanOrEqual(atMs);
-    const { groups: points } = await restoreTo({
-      from,
-      data,
-      atMs,
-      assignAddresses: withFreePorts,
+    it('lets the region be restored once it has been repaired', async () => {
+      const groups = [1, ...(await region.dedicatedGroups())];
+      await Promise.all(groups.map(waitUntilScrubPasses));
+      const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
+      // A restore ends at the last completeness mark, the time up to which the archive has every
+      // write. That mark may be older than these tables.
+      const [atMs, marks] = [wallMs(), new CompleteMarks(directoryStore(join(from, 'archive')))];
+      const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;
+      await expect.poll(throughMs, { timeout: 2 * waitMs }).toBeGreaterThanOrEqual(atMs);
+      const { groups: points } = await restoreTo({
+        from,
+        data,
+        atMs,
+        assignAddresses: withFreePorts,
+      });
+      expect(new Set(points.map(({ group }) => group))).toEqual(new Set(groups));
     });
-    expect(new Set(points.map(({ group }) => group))).toEqual(new Set(groups));
-  });
-});
+  },
+);
 
 describe(
   'a placement record that a forced recovery has rolled back',
@@ -150,7 +156,7 @@ describe(
       await expect.poll(runPlacement, { timeout: waitMs }).toMatchObject(expected);
     }
 
-    it('regains the children that it lost', async () => {
+    it('regains the child groups of later splits', async () => {
       const before = await createFilledTable('children');
       const { child: last } = await region.split('children', 'k');
       const { child: middle } = await region.split('children', 'F');
@@ -178,16 +184,20 @@ describe(
   },
 );
 
-it("reports a table's group that has no replica left", { timeout: timeoutMs }, async () => {
-  const group = (await createFilledTable('no-copy')).groups[0]!.number;
-  await region.dropEverywhere(group);
-  const run = async (...args: string[]): Promise<unknown> => {
-    const command = [main, ...args, '--data', join(folder, 'region')];
-    const { exitCode, stdout } = await execa(process.execPath, command, { reject: false });
-    return [exitCode, stdout];
-  };
-  expect(await Promise.all([run('recover'), run('scrub', '--group', `${group}`)])).toEqual([
-    [1, expect.stringContaining(`group ${group}: no replica is reachable`)],
-    [3, expect.stringContaining('1 not fully compared')],
-  ]);
-});
+it(
+  "recover and scrub report a table's group that has no replica left",
+  { timeout: timeoutMs },
+  async () => {
+    const group = (await createFilledTable('no-copy')).groups[0]!.number;
+    await region.dropEverywhere(group);
+    const run = async (...args: string[]): Promise<unknown> => {
+      const command = [main, ...args, '--data', join(folder, 'region')];
+      const { exitCode, stdout } = await execa(process.execPath, command, { reject: false });
+      return [exitCode, stdout];
+    };
+    expect(await Promise.all([run('recover'), run('scrub', '--group', `${group}`)])).toEqual([
+      [1, expect.stringContaining(`group ${group}: no replica is reachable`)],
+      [3, expect.stringContaining('1 not fully compared')],
+    ]);
+  },
+);

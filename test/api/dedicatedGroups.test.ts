@@ -29,7 +29,7 @@ const host = '127.0.0.1';
 /**
  * With three groups, the placement records and the group number counter are in different groups.
  */
-const groups = 3;
+const sharedGroupCount = 3;
 let folder = '';
 let ports: readonly number[] = [];
 beforeAll(async () => {
@@ -49,26 +49,33 @@ interface RunningRegion {
   readonly items: ItemClient;
 }
 
-/** An undefined `onDemand` emulates an endpoint from before tables had dedicated groups. */
+/**
+ * Starts a region and an endpoint in the directory `data`, runs `work`, and stops them. `onDemand`
+ * is the number of dedicated groups that a new on-demand table gets. Undefined emulates an endpoint
+ * from before tables had dedicated groups.
+ */
 async function withRegion<T>(
-  onDemand: number | undefined,
+  groupsPerTable: number | undefined,
   work: (region: RunningRegion) => Promise<T>,
-  data = 'region',
+  directoryName = 'region',
 ): Promise<T> {
   const [controlPort = 0, port = 0] = ports;
   const logger = pino({ level: 'silent' });
   const layout = {
-    folder: join(folder, data),
-    groups,
+    folder: join(folder, directoryName),
+    groups: sharedGroupCount,
     inMemory: false,
     controlPort,
   };
   const region = await startInProcessRegion({ ...layout, logger });
-  const client = connect(region.region.nodes, groups, { timeoutMs: 30_000 });
+  const client = connect(region.region.nodes, sharedGroupCount, { timeoutMs: 30_000 });
   const wake = () => void fetchPage(region.region.control, '/placing').catch(() => undefined);
   const endpoint = await startEndpoint({
-    ...{ host, port, client, groups, nowMs: wallMs, warn: () => undefined },
-    ...(onDemand !== undefined && { ownGroups: { onDemand, wake }, admission: { isHeld: false } }),
+    ...{ host, port, client, groups: sharedGroupCount, nowMs: wallMs, warn: () => undefined },
+    ...(groupsPerTable !== undefined && {
+      ownGroups: { onDemandGroupCount: groupsPerTable, wake },
+      admission: { isEnforced: false },
+    }),
   });
   const send: RunningRegion['send'] = async (operation, request) =>
     (await sendRequest(`http://${host}:${port}/`, operation, JSON.stringify(request))).json;
@@ -87,7 +94,7 @@ async function withRegion<T>(
       waitUntilArchived,
       dedicatedGroups,
       meteredGroups,
-      items: new ItemClient(client, groups),
+      items: new ItemClient(client, sharedGroupCount),
     });
   } finally {
     await endpoint.close();
@@ -101,15 +108,18 @@ const tableDefinition = {
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'N' }],
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 };
-const count = 40;
+const itemCount = 40;
 
 async function createAndFill({ send }: RunningRegion, TableName: string): Promise<void> {
   await send('CreateTable', { TableName, ...tableDefinition });
-  await put({ send }, TableName);
+  await putAllItems({ send }, TableName);
 }
 
-async function put({ send }: Pick<RunningRegion, 'send'>, TableName: string): Promise<void> {
-  for (let i = 0; i < count; i += 1)
+async function putAllItems(
+  { send }: Pick<RunningRegion, 'send'>,
+  TableName: string,
+): Promise<void> {
+  for (let i = 0; i < itemCount; i += 1)
     expect(await send('PutItem', { TableName, Item: { k: { N: String(i) } } })).toEqual({});
 }
 
@@ -134,30 +144,30 @@ async function reuseGroupNumber({ items }: RunningRegion, number: number): Promi
 
 it('preserves items and group numbers across restarts, deletions and restores from the archive', async () => {
   await withRegion(undefined, (region) => createAndFill(region, 'older'));
-  const first = await withRegion(3, async (region) => {
+  const initialGroups = await withRegion(3, async (region) => {
     await createAndFill(region, 'music');
-    expect(await countOf(region, 'older')).toBe(count);
+    expect(await countOf(region, 'older')).toBe(itemCount);
     return region.dedicatedGroups();
   });
   // One of these groups stores the metadata.
-  expect(first).toHaveLength(4);
+  expect(initialGroups).toHaveLength(4);
   await withRegion(3, async (region) => {
-    expect(await region.dedicatedGroups()).toEqual(first);
-    expect(await countOf(region, 'music')).toBe(count);
+    expect(await region.dedicatedGroups()).toEqual(initialGroups);
+    expect(await countOf(region, 'music')).toBe(itemCount);
     expect((await region.send('ListTables', {}))['TableNames']).toEqual(['music', 'older']);
-    expect(await region.meteredGroups()).toEqual(first.slice(1));
+    expect(await region.meteredGroups()).toEqual(initialGroups.slice(1));
     await region.send('DeleteTable', { TableName: 'music' });
     await expect
       .poll(() => region.send('ListTables', {}), { timeout: 20_000 })
       .toEqual({ TableNames: ['older'] });
-    expect(await region.dedicatedGroups()).toEqual(first.slice(0, 1));
+    expect(await region.dedicatedGroups()).toEqual(initialGroups.slice(0, 1));
     expect(await region.meteredGroups()).toEqual([]);
     await createAndFill(region, 'music');
     const [, ...next] = await region.dedicatedGroups();
-    expect(next).toEqual(first.slice(1).map((number) => number + 3));
-    expect(await countOf(region, 'music')).toBe(count);
+    expect(next).toEqual(initialGroups.slice(1).map((number) => number + 3));
+    expect(await countOf(region, 'music')).toBe(itemCount);
     // Log entries that only elections have added are archived with the group's next write.
-    await put(region, 'older');
+    await putAllItems(region, 'older');
     await region.waitUntilArchived();
   });
   const [from, data] = [join(folder, 'region'), join(folder, 'restored')];
@@ -166,14 +176,14 @@ it('preserves items and group numbers across restarts, deletions and restores fr
   await withRegion(
     3,
     async (region) => {
-      expect(await countOf(region, 'music')).toBe(count);
-      expect(await countOf(region, 'older')).toBe(count);
+      expect(await countOf(region, 'music')).toBe(itemCount);
+      expect(await countOf(region, 'older')).toBe(itemCount);
     },
     'restored',
   );
   // Restores one group of the table. That brings back all placement records, but not the group
   // number counter.
-  const group = first.at(-1)! + 3;
+  const group = initialGroups.at(-1)! + 3;
   await restoreTo({ from, data: join(folder, 'one'), atMs, assignAddresses: withFreePorts, group });
   await withRegion(
     3,
@@ -189,7 +199,7 @@ it('preserves items and group numbers across restarts, deletions and restores fr
         restoredGroups,
       );
       expect(await countOf(region, 'music')).toBe(restoredCount);
-      expect(await countOf(region, 'next')).toBe(count);
+      expect(await countOf(region, 'next')).toBe(itemCount);
       await reuseGroupNumber(region, group);
       expect(await countOf(region, 'music')).toBe(restoredCount);
     },

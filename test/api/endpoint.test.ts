@@ -56,10 +56,10 @@ describe('an endpoint', () => {
   });
 
   const json = { 'content-type': 'application/x-amz-json-1.0' };
-  const unknown = '<UnknownOperationException/>\n';
+  const unknownOperationXml = '<UnknownOperationException/>\n';
   it.each([
-    ['PUT', json, 404, unknown],
-    ['POST', { 'content-type': 'text/plain' }, 404, unknown],
+    ['PUT', json, 404, unknownOperationXml],
+    ['POST', { 'content-type': 'text/plain' }, 404, unknownOperationXml],
     ['POST', json, 400, '{"__type":"com.amazon.coral.service#UnknownOperationException"}'],
   ])('responds to an unknown operation: %s with %j', async (method, headers, status, text) => {
     const response = await fetch(endpoint.url, { method, headers, body: '{}' });
@@ -185,16 +185,16 @@ describe('the signature check', () => {
 
   it('does not reuse a cached signing key for another secret or another day', async () => {
     const secrets = new Map([['local', 'secret']]);
-    const changing = new SignatureVerifier(secrets);
+    const verifier = new SignatureVerifier(secrets);
     const [before, yesterday] = [
       await signRequest('local', 'secret'),
       await signRequest('local', 'secret', nowMs - 86_400_000),
     ];
-    changing.check(before);
+    verifier.check(before);
     const headers = { ...before.headers, authorization: yesterday.headers['authorization']! };
-    expect(() => changing.check({ ...before, headers })).toThrow('does not match');
+    expect(() => verifier.check({ ...before, headers })).toThrow('does not match');
     secrets.set('local', 'other');
-    expect(() => changing.check(before)).toThrow('does not match');
+    expect(() => verifier.check(before)).toThrow('does not match');
   });
 
   it.each([

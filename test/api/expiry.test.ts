@@ -1,6 +1,6 @@
 /** Tests time-to-live expiry in a region where two endpoints both scan for expired items. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { expiryDelete } from '../../src/api/maintenance/expiry.ts';
+import { buildExpiryDelete } from '../../src/api/maintenance/expiry.ts';
 import { evaluateChange } from '../../src/item/change.ts';
 import { wallMs } from '../../src/platform/clock.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
@@ -57,7 +57,7 @@ it('deletes expired items and no others', async () => {
 
 it('does not delete an item that was renewed after it was read', () => {
   const item = (until: string) => new Map([['until', { type: 'N', value: until }]] as const);
-  const removal = expiryDelete('until', nowMs());
+  const removal = buildExpiryDelete('until', nowMs());
   expect(evaluateChange(removal, item(epochSecondsIn(-1)))).toEqual({
     kind: 'changed',
     item: undefined,

@@ -1,6 +1,7 @@
 /**
- * Tests that a global index converges to its table under any interleaving, although feeders crash,
- * groups fail to respond, and writes arrive long after their feeder is gone.
+ * Tests that a global index converges to its table under any interleaving. Feeders, the background
+ * workers that copy a table's changes to its indexes, may crash, groups may fail to respond, and a
+ * write may arrive long after its feeder has stopped.
  */
 import { fc, it } from '@fast-check/vitest';
 import { expect } from 'vitest';
@@ -61,14 +62,14 @@ class FakeRegion {
 
   /**
    * A client for one feeder, which crashes after `requests` requests. A request gets no response if
-   * the number of requests remaining after it is in `lost`.
+   * the number of requests remaining after it is in `lostRequests`.
    */
-  clientFor(requests: number, lost: readonly number[] = []) {
+  clientFor(requests: number, lostRequests: readonly number[] = []) {
     let remaining = requests;
     const send = async <T>(execute: () => T, isWrite = false): Promise<T> => {
       await this.#yieldToScheduler();
       remaining -= 1;
-      if (remaining < 0 || lost.includes(remaining)) {
+      if (remaining < 0 || lostRequests.includes(remaining)) {
         if (isWrite) this.delayedWrites.push(execute);
         throw remaining < 0 ? new Crash() : new Unavailable('away');
       }
@@ -78,7 +79,7 @@ class FakeRegion {
     };
     return {
       groupOf: (key: string) => this.groupOf(key),
-      placeWith: () => undefined,
+      routeIndexWithTable: () => undefined,
       rootOf: (group: number) => group,
       get: (key: string) => send(() => this.#items[this.groupOf(key) - 1]!.get(key) ?? null),
       change: (key: string, change: string) => send(() => this.changeNow(key, change), true),
@@ -126,7 +127,7 @@ it.prop(
   { numRuns: 150 },
 )(
   'the index ends up with no missing or stale entries',
-  async (scheduler, writes, crashes, lost) => {
+  async (scheduler, writes, requestsBeforeCrash, lostRequests) => {
     const region = new FakeRegion(() => scheduler.schedule(Promise.resolve()));
     const writer = async (): Promise<void> => {
       for (const { k, g, n, isDeleted } of writes) {
@@ -149,7 +150,7 @@ it.prop(
       for (let group = 1; group <= groups; group += 1) while (await feeder.step(group));
     };
     const feedUntilCrash = async (requests: number): Promise<void> => {
-      const feeder = new IndexFeed(region.clientFor(requests, lost), realClock, randomName);
+      const feeder = new IndexFeed(region.clientFor(requests, lostRequests), realClock, randomName);
       for (let i = 0; ; i += 1) {
         try {
           await feeder.step(1 + (i % groups));
@@ -159,10 +160,10 @@ it.prop(
         }
       }
     };
-    const feeders = crashes.map(feedUntilCrash);
+    const feeders = requestsBeforeCrash.map(feedUntilCrash);
     await scheduler.waitFor(Promise.all([writer(), ...feeders]));
-    const half = region.delayedWrites.splice(0, region.delayedWrites.length / 2);
-    for (const deliver of half) deliver();
+    const firstDelayedWrites = region.delayedWrites.splice(0, region.delayedWrites.length / 2);
+    for (const deliver of firstDelayedWrites) deliver();
     await scheduler.waitFor(feed(Infinity));
     for (const deliver of region.delayedWrites) deliver();
     const [entries, expected] = region.entries();

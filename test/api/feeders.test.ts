@@ -1,9 +1,12 @@
-/** Tests how index feeders are started and stopped. */
+/**
+ * Tests the starting and stopping of index feeders, the background workers that copy a table's
+ * changes to its global indexes.
+ */
 import { expect, it, vi } from 'vitest';
 import { runIndexPropagation } from '../../src/api/indexes/feeders.ts';
 import { stubContext } from './stubContext.ts';
 
-it('keeps its feeders running if the tables cannot be read, and stops them all on shutdown', async () => {
+it('an endpoint keeps its feeders running if it cannot list the tables, and stops them all on shutdown', async () => {
   const table = { status: 'ACTIVE', global: [], parts: [{ from: '', group: 1 }] };
   const feeders: AbortSignal[] = [];
   const failures: unknown[] = [];

@@ -170,8 +170,8 @@ function arbitraryStructure(
   allowsInvalid: boolean,
 ): fc.Arbitrary<object> {
   const all = [...members.values()];
-  const required = all.filter(({ isRequired: isNeeded }) => isNeeded);
-  const optional = all.filter(({ isRequired: isNeeded }) => !isNeeded);
+  const required = all.filter(({ isRequired }) => isRequired);
+  const optional = all.filter(({ isRequired }) => !isRequired);
   // A write request has exactly one of its members.
   const exactlyOne = { minLength: 1, maxLength: 1 };
   const countLimits = ['WriteRequest', 'TransactWriteItem'].includes(parameterName)
@@ -222,14 +222,17 @@ describe('an endpoint', () => {
   }
 
   // DeleteTable runs last, so that the other operations find the tables and their items.
-  const isLast = ([operation]: readonly [string, Structure]): number =>
+  const sortRank = ([operation]: readonly [string, Structure]): number =>
     Number(operation === 'DeleteTable');
-  const operations = [...inputs].sort((a, b) => isLast(a) - isLast(b));
+  const operations = [...inputs].sort((a, b) => sortRank(a) - sortRank(b));
   it.each(operations)(
     'handles any %s request without an internal error',
     async (operation, input) => {
-      const any = fc.oneof(arbitraryStructure(input, false), arbitraryStructure(input, true));
-      const requests = fc.asyncProperty(any, async (request) => {
+      const anyRequest = fc.oneof(
+        arbitraryStructure(input, false),
+        arbitraryStructure(input, true),
+      );
+      const requests = fc.asyncProperty(anyRequest, async (request) => {
         const answer = await send(operation, request);
         expect(answer.join(' ')).toMatch(/^(200 |400 .*#[A-Z][A-Za-z]+Exception)$/);
         if (operation === 'DeleteTable' && answer[1].endsWith('#ResourceNotFoundException'))

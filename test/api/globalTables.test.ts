@@ -41,7 +41,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const each of [...endpoints, ...transports]) await each.close();
-  expect(endpoints.flatMap(({ warnings: warned }) => warned)).toEqual([]);
+  expect(endpoints.flatMap(({ warnings }) => warnings)).toEqual([]);
 });
 
 const eventually = <T>(check: () => Promise<T>): Promise<T> =>
@@ -365,7 +365,7 @@ it('fails over to the next endpoint of a region after one returns a server error
   failingServer.close();
 });
 
-it('replicates an item that a released version nested in 32 maps', async () => {
+it('replicates an item that an earlier release stored with 32 nested maps', async () => {
   const TableName = 'deep';
   const maps = (n: number): object => (n === 0 ? { N: '0' } : { M: { a: maps(n - 1) } });
   const old = { ...Key, doc: maps(32) };
@@ -373,7 +373,7 @@ it('replicates an item that a released version nested in 32 maps', async () => {
   await untilActive(TableName, east);
   // PutItem rejects it now, so it is written to the storage nodes directly.
   const { items } = endpoints[0]!;
-  const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
+  const groups = new TableGroups(items, { onDemandGroupCount: 1, wake: () => undefined });
   const tables = new Tables({ items, groups, clock: realClock, nowMs: wallMs });
   const item = parseAttributeMap(old, -1);
   const key = keyOfItem(await tables.get(TableName), item);

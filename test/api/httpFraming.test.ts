@@ -22,14 +22,19 @@ const head = (...more: string[]): string =>
     ...more,
     '\r\n',
   ].join('\r\n');
-const plain = `${head('Content-Length: 2')}{}`;
-const chunked = `${head('Transfer-Encoding: chunked')}2\r\n{}\r\n0\r\n\r\n`;
-const health = 'GET /health HTTP/1.1\r\nHost: here\r\n\r\n';
-const tables = '{"TableNames":[]}';
-const healthy = '{"node":"endpoint","healthy":true,"reasons":[],"indexLagMs":0,';
+const plainRequest = `${head('Content-Length: 2')}{}`;
+const chunkedRequest = `${head('Transfer-Encoding: chunked')}2\r\n{}\r\n0\r\n\r\n`;
+const healthRequest = 'GET /health HTTP/1.1\r\nHost: here\r\n\r\n';
+const listTablesBody = '{"TableNames":[]}';
+const healthyBodyPrefix = '{"node":"endpoint","healthy":true,"reasons":[],"indexLagMs":0,';
 
-/** Sends each part after the responses to earlier parts arrive. Returns all statuses and bodies. */
-function bodiesOf(parts: readonly (readonly [bytes: string, answers: number])[]): Promise<string> {
+/**
+ * Writes the parts to one connection. After each part, waits for the number of responses that is
+ * paired with it. Returns all statuses and bodies.
+ */
+function sendParts(
+  parts: readonly (readonly [bytes: string, responseCount: number])[],
+): Promise<string> {
   const { hostname, port } = new URL(endpoint.url);
   const socket = connect(Number(port), hostname);
   let text = '';
@@ -61,58 +66,58 @@ it.each([
   [
     'one after the other',
     [
-      [plain, 1],
-      [plain, 1],
+      [plainRequest, 1],
+      [plainRequest, 1],
     ],
-    [tables, tables],
+    [listTablesBody, listTablesBody],
   ],
-  ['in a single write', [[plain + plain, 2]], [tables, tables]],
+  ['in a single write', [[plainRequest + plainRequest, 2]], [listTablesBody, listTablesBody]],
   [
     'before the previous one is answered',
     [
-      [plain, 0],
-      [plain, 2],
+      [plainRequest, 0],
+      [plainRequest, 2],
     ],
-    [tables, tables],
+    [listTablesBody, listTablesBody],
   ],
   [
     'in two parts',
     [
-      [plain, 1],
-      [plain.slice(0, 50), 0],
-      [plain.slice(50), 1],
+      [plainRequest, 1],
+      [plainRequest.slice(0, 50), 0],
+      [plainRequest.slice(50), 1],
     ],
-    [tables, tables],
+    [listTablesBody, listTablesBody],
   ],
   [
     'with the body in a separate write',
     [
-      [plain.slice(0, -2), 0],
+      [plainRequest.slice(0, -2), 0],
       ['{}', 1],
-      [plain, 1],
+      [plainRequest, 1],
     ],
-    [tables, tables],
+    [listTablesBody, listTablesBody],
   ],
   [
     'chunked, between unchunked ones',
     [
-      [plain, 1],
-      [chunked, 1],
-      [plain, 1],
+      [plainRequest, 1],
+      [chunkedRequest, 1],
+      [plainRequest, 1],
     ],
-    [tables, tables, tables],
+    [listTablesBody, listTablesBody, listTablesBody],
   ],
 ] as const)('responds to requests that arrive %s', async (_, parts, bodies) => {
-  expect(await bodiesOf(parts)).toBe(bodies.map((body) => `200 ${body}`).join(''));
+  expect(await sendParts(parts)).toBe(bodies.map((body) => `200 ${body}`).join(''));
 });
 
 it('serves a health check between API requests on the same connection', async () => {
-  const responses = await bodiesOf([
-    [plain, 1],
-    [health, 1],
-    [plain, 1],
+  const responses = await sendParts([
+    [plainRequest, 1],
+    [healthRequest, 1],
+    [plainRequest, 1],
   ]);
-  expect(responses.replace(/\r\n|^[0-9a-f]+$/gm, '')).toContain(healthy);
+  expect(responses.replace(/\r\n|^[0-9a-f]+$/gm, '')).toContain(healthyBodyPrefix);
 });
 
 it('sends the same headers whether or not the request is chunked', async () => {
@@ -128,9 +133,9 @@ it('sends the same headers whether or not the request is chunked', async () => {
     const varies = /^(x-amzn-requestid|date): .*/i;
     return [status, ...lines.map((line) => line.replace(varies, '$1')).sort()];
   };
-  expect(await responseHeadOf(plain)).toEqual(await responseHeadOf(chunked));
-  const unknownOperation = plain.replace('ListTables', 'constructor');
+  expect(await responseHeadOf(plainRequest)).toEqual(await responseHeadOf(chunkedRequest));
+  const unknownOperation = plainRequest.replace('ListTables', 'constructor');
   expect(await responseHeadOf(unknownOperation)).toEqual(
-    await responseHeadOf(chunked.replace('ListTables', 'constructor')),
+    await responseHeadOf(chunkedRequest.replace('ListTables', 'constructor')),
   );
 });

@@ -14,13 +14,14 @@ import { stubContext } from './stubContext.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 const keys = { partition: { name: 'k', type: 'S' } } as const;
-const tableWith = (phase: 'made' | 'filling' | 'gone'): Table => ({
+/** A table whose index is just created (`made`), backfilling (`filling`) or being deleted (`gone`). */
+const tableWithIndexInPhase = (phase: 'made' | 'filling' | 'gone'): Table => ({
   ...{ name: 'table', id: 't', status: 'ACTIVE', createdMs: 0, isProtected: false, ...keys },
   global: [{ name: 'by-k', id: 'i', projection: 'ALL', ...keys, work: newIndexWork(phase, 0) }],
 });
 
 it('an index cannot be read until its backfill is complete', () => {
-  expect(() => new ReadSource(tableWith('filling'), 'by-k', 'Scan')).toThrow(
+  expect(() => new ReadSource(tableWithIndexInPhase('filling'), 'by-k', 'Scan')).toThrow(
     'Cannot read from backfilling global secondary index: by-k',
   );
 });
@@ -29,7 +30,7 @@ it('a table cannot be deleted while an index is being created', async () => {
   const tryDelete = async (phase: 'made' | 'filling' | 'gone', nowMs: number): Promise<unknown> => {
     const tables = {
       update: (_: string, change: (table: Table) => Table) =>
-        Promise.resolve(change(tableWith(phase))),
+        Promise.resolve(change(tableWithIndexInPhase(phase))),
     };
     const context = stubContext({ tables, nowMs: () => nowMs, runInBackground: () => undefined });
     const { TableDescription } = await deleteTable(
@@ -51,7 +52,7 @@ it('a table cannot be deleted while an index is being created', async () => {
 
 it('the indexes of a table that is being deleted are hidden from DescribeTable, but not from backups', async () => {
   const local = [{ name: 'by-n', id: 'l', projection: 'ALL', ...keys }] as const;
-  const table: Table = { ...tableWith('gone'), local, status: 'DELETING' };
+  const table: Table = { ...tableWithIndexInPhase('gone'), local, status: 'DELETING' };
   const tables = { find: () => Promise.resolve(table) };
   const context = stubContext({ tables, nowMs: () => 0 });
   const indexesIn = (description: unknown): readonly string[] =>
@@ -76,7 +77,7 @@ const call = async (url: string, operation: string, request: object): Promise<Js
 const send = (operation: string, request: object): Promise<Json> =>
   call(endpoint.url, operation, request);
 const item = (i: number, g: object): object => ({ k: { S: `k${i}` }, g });
-const group = (i: number): object => ({ N: String(i % 7) });
+const indexKeyValue = (i: number): object => ({ N: String(i % 7) });
 
 async function indexes(): Promise<readonly Json[] | undefined> {
   const { Table } = await send('DescribeTable', {});
@@ -121,7 +122,7 @@ beforeAll(async () => {
   await vi.waitFor(createTable, { timeout: 60_000 });
   for (let from = 0; from < 500; from += 25) {
     const puts = Array.from({ length: 25 }, (_, i) => ({
-      PutRequest: { Item: item(from + i, group(from + i)) },
+      PutRequest: { Item: item(from + i, indexKeyValue(from + i)) },
     }));
     await send('BatchWriteItem', { RequestItems: { [TableName]: puts } });
   }
@@ -141,7 +142,7 @@ it('a backfilled index has every indexable item, and no stale entries', async ()
       const response =
         i % 5 === 0
           ? await call(url, 'DeleteItem', { Key: key })
-          : await call(url, 'PutItem', { Item: item(i, group(written)) });
+          : await call(url, 'PutItem', { Item: item(i, indexKeyValue(written)) });
       expect(response).toEqual({});
       written += 1;
     }

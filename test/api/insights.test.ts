@@ -16,7 +16,7 @@ const nowMs = (): number => startMs + Math.floor((Date.now() - startMs) / 10);
 let endpoint: StartedEndpoint;
 let client: DynamoDB;
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ admission: { isHeld: true }, nowMs });
+  endpoint = await startedEndpoint({ admission: { isEnforced: true }, nowMs });
   client = officialClient(endpoint.url);
 });
 afterAll(async () => {
@@ -27,6 +27,7 @@ afterAll(async () => {
 
 const ContributorInsightsAction = 'ENABLE';
 const polling = { timeout: 60_000 };
+/** The rule `PKC` ranks partition keys by consumed capacity, and `PKT` by throttled requests. */
 const rankingsOf = async (TableName: string): Promise<unknown> =>
   (await readRankings(endpoint.items, nowMs())).filter(({ table }) => table === TableName);
 

@@ -11,7 +11,9 @@ import { directoryStore } from '../../src/storage/archive/directoryStore.ts';
 import { configuredGroupsMax } from '../../src/storage/placement.ts';
 import { wallMs } from '../../src/platform/clock.ts';
 
-/** The numbers of those groups that are dedicated to a table, sorted and without duplicates. */
+/**
+ * Returns the numbers of the groups that are dedicated to a table, sorted and without duplicates.
+ */
 export const dedicatedGroupNumbers = (
   all: readonly { readonly group: number }[],
 ): readonly number[] =>
@@ -24,7 +26,7 @@ export async function hostedGroups(region: RegionConfig): Promise<readonly Group
   return statuses.flatMap((status) => status?.groups ?? []);
 }
 
-/** Waits for a completeness mark that covers all writes so far, which a restore requires. */
+/** Waits until the archive records that it has every write so far, which a restore requires. */
 export async function untilArchived(folder: string): Promise<void> {
   const marks = new CompleteMarks(directoryStore(join(folder, 'archive')));
   const throughMs = async (): Promise<number> => (await marks.head())?.throughMs ?? 0;

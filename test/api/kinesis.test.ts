@@ -93,7 +93,7 @@ it(
 );
 
 it(
-  'sends the changes made while it is enabled, in the format that AWS uses',
+  'sends the changes made while a destination is enabled, in the format that AWS uses',
   { timeout },
   async () => {
     const Key = { k: { S: 'a' } };

@@ -25,17 +25,17 @@ function unwrapSchema(wrapped: unknown): Schema | undefined {
 
 /** The members that the SDK may send but that triad's input shape lacks. */
 function unknownMembers(wrapped: unknown, shape: Shape | undefined): readonly string[] {
-  const [kind, , name, , first, second] = unwrapSchema(wrapped) ?? [];
+  const [kind, , name, , memberNamesOrElement, memberSchemasOrValue] = unwrapSchema(wrapped) ?? [];
   if (kind === list || kind === map)
     return unknownMembers(
-      kind === list ? first : second,
+      kind === list ? memberNamesOrElement : memberSchemasOrValue,
       shape && 'of' in shape ? shape.of : undefined,
     );
   if (kind !== structure) return [];
-  return (first as readonly string[]).flatMap((member, i) => {
+  return (memberNamesOrElement as readonly string[]).flatMap((member, i) => {
     const known = shape?.is === 'structure' ? shape.members.get(member) : undefined;
     return known
-      ? unknownMembers((second as readonly unknown[])[i], known.shape)
+      ? unknownMembers((memberSchemasOrValue as readonly unknown[])[i], known.shape)
       : `${name}.${member}`;
   });
 }

@@ -21,7 +21,7 @@ const runs = isLong ? 1_000_000 : 300;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
 const targetOf = (valid: readonly string[], read: (text: string) => unknown): FuzzTarget => ({
-  valid: (random) => pick(random, valid),
+  generateValid: (random) => pick(random, valid),
   read: (bytes) => void read(Buffer.from(bytes).toString()),
   isRefusal: (error) => apiErrorOf(error, () => undefined).status === 400,
 });
@@ -93,8 +93,8 @@ it.each(Object.entries(targets))(
   'corrupted %s are parsed or rejected in time',
   { timeout: 14_400_000 },
   (_, target) => {
-    const { refused, failures: broken } = fuzzParser(target, runs, seed);
-    expect(broken).toEqual([]);
+    const { rejectedCount: refused, failures } = fuzzParser(target, runs, seed);
+    expect(failures).toEqual([]);
     // If a parser rejects almost nothing or everything, the fuzzing is ineffective.
     expect([refused > runs / 10, refused < runs]).toEqual([true, true]);
   },

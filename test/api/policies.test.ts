@@ -62,8 +62,8 @@ const allow = {
 };
 const deny = { ...allow, Effect: 'Deny', Principal: '*' };
 
-const attach = (Statement: readonly object[], to = ResourceArn) =>
-  owner.putResourcePolicy({ ResourceArn: to, Policy: JSON.stringify({ Statement }) });
+const attach = (Statement: readonly object[], resourceArn = ResourceArn) =>
+  owner.putResourcePolicy({ ResourceArn: resourceArn, Policy: JSON.stringify({ Statement }) });
 
 const isAllowed = (pending: Promise<unknown>): Promise<boolean> =>
   pending.then(
@@ -73,7 +73,7 @@ const isAllowed = (pending: Promise<unknown>): Promise<boolean> =>
 const canRead = (client: DynamoDB): Promise<boolean> =>
   isAllowed(client.getItem({ TableName, Key }));
 
-const when = (operator: string, key: string, value: unknown): object => ({
+const withCondition = (operator: string, key: string, value: unknown): object => ({
   Condition: { [operator]: { [key]: value } },
 });
 
@@ -88,12 +88,12 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
   ['allows no other action', [{ ...allow, Action: 'dynamodb:PutItem' }], ['owner']],
   [
     'allows nothing through a condition that it cannot evaluate',
-    [{ ...allow, ...when('StringNotEquals', 'aws:SourceVpc', 'a') }],
+    [{ ...allow, ...withCondition('StringNotEquals', 'aws:SourceVpc', 'a') }],
     ['owner'],
   ],
   [
     'allows users that match a pattern',
-    [{ ...allow, Principal: '*', ...when('ArnLike', 'aws:PrincipalArn', user('G*')) }],
+    [{ ...allow, Principal: '*', ...withCondition('ArnLike', 'aws:PrincipalArn', user('G*')) }],
     ['owner', 'guest'],
   ],
   [
@@ -115,7 +115,10 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     'denies a user regardless of the account in its ARN',
     [
       allow,
-      { ...deny, ...when('ArnEquals', 'aws:PrincipalArn', user('GUEST').replace('00', '12')) },
+      {
+        ...deny,
+        ...withCondition('ArnEquals', 'aws:PrincipalArn', user('GUEST').replace('00', '12')),
+      },
     ],
     ['owner'],
   ],
@@ -125,7 +128,7 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
       {
         ...allow,
         Principal: '*',
-        ...when('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::999999999999:*'),
+        ...withCondition('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::999999999999:*'),
       },
     ],
     ['owner'],
@@ -147,10 +150,10 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     [allow, { ...deny, Action: undefined, NotAction: 'dynamodb:*Policy' }],
     [],
   ],
-  ['denies HTTP', [allow, { ...deny, ...when('Bool', 'aws:SecureTransport', false) }], []],
+  ['denies HTTP', [allow, { ...deny, ...withCondition('Bool', 'aws:SecureTransport', false) }], []],
   [
     'denies by user name',
-    [allow, { ...deny, ...when('StringNotEquals', 'aws:username', 'GUEST') }],
+    [allow, { ...deny, ...withCondition('StringNotEquals', 'aws:username', 'GUEST') }],
     ['guest'],
   ],
 ])('%s', async (_, statements, allowedKeys) => {
@@ -162,9 +165,9 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
 });
 
 it.each([
-  when('NotIpAddress', 'aws:SourceIp', '10.0.0.0/8'),
-  when('NumericEquals', 'aws:username', 1),
-  when('StringEquals', 'aws:username', '${aws:userid}'),
+  withCondition('NotIpAddress', 'aws:SourceIp', '10.0.0.0/8'),
+  withCondition('NumericEquals', 'aws:username', 1),
+  withCondition('StringEquals', 'aws:username', '${aws:userid}'),
   { Principal: { AWS: 'arn:aws:iam::000000000000:role/clerk' } },
   { Action: 'dynamodb:*DataForReplication' },
   { Resource: arnOf('other') },
@@ -194,9 +197,9 @@ it('does not authorize a PartiQL statement by the name of its operation', async 
 });
 
 it.each([
-  when('StringLike', 'aws:PrincipalArn', '*'),
-  when('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::*:user/*'),
-  when('StringNotEquals', 'aws:username', 'X'),
+  withCondition('StringLike', 'aws:PrincipalArn', '*'),
+  withCondition('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::*:user/*'),
+  withCondition('StringNotEquals', 'aws:username', 'X'),
 ])('rejects an Allow whose condition matches everybody: %j', async (more) => {
   expect(await isAllowed(attach([{ ...allow, Principal: '*', ...more }]))).toBe(false);
 });
@@ -243,7 +246,7 @@ it('gives a stream its own policy', async () => {
   streams.destroy();
 });
 
-it('is enforced by an endpoint that did not attach it', async () => {
+it('a policy is also enforced by endpoints other than the one that attached it', async () => {
   await attach([allow]);
   const other = new DynamoDB(configOf('GUEST', await endpoint.startSecond()));
   expect(await canRead(other)).toBe(true);

@@ -8,8 +8,8 @@ import * as vectors from './cases/vectorBuilders.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
-const prefix = '1 validation error detected: ';
-const malformed = "Statement wasn't well formed, can't be processed: ";
+const validationErrorPrefix = '1 validation error detected: ';
+const malformedPrefix = "Statement wasn't well formed, can't be processed: ";
 const TableName = 'rules';
 const Key = { k: S('a'), s: S('b') };
 const byKey = "WHERE k = 'a' AND s = 'b'";
@@ -36,7 +36,8 @@ const update = (UpdateExpression: string, value: object): Step => [
   { TableName, Key, UpdateExpression, ExpressionAttributeValues: { ':v': value } },
 ];
 const transact = (action: object): Step => ['TransactWriteItems', { TransactItems: [action] }];
-const lists = (count: number): object => (count === 0 ? one : { L: [lists(count - 1)] });
+const nestedLists = (count: number): object =>
+  count === 0 ? one : { L: [nestedLists(count - 1)] };
 
 beforeAll(async () => {
   endpoint = await startedEndpoint();
@@ -60,7 +61,7 @@ afterAll(async () => {
   expect(endpoint.warnings).toEqual([]);
 });
 
-function usesOf(value: object, id: string): readonly Step[] {
+function requestsUsingValue(value: object, id: string): readonly Step[] {
   const Item = { ...Key, k: S('values'), value };
   const operands = { TableName, ExpressionAttributeValues: { ':v': value } };
   return [
@@ -77,17 +78,19 @@ function usesOf(value: object, id: string): readonly Step[] {
 }
 
 it.each([
-  ['Nesting Levels', lists(31), lists(32)],
+  ['Nesting Levels', nestedLists(31), nestedLists(32)],
   ['Number overflow', N('0e125'), N('0e126')],
   ['Number underflow', { NS: ['-0E-130', '1E-130'] }, { NS: ['1E-131'] }],
   ['Number underflow', N('0e-130'), N('0e-131')],
 ])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
-  for (const step of usesOf(valid, JSON.stringify(valid).slice(0, 20)))
+  for (const step of requestsUsingValue(valid, JSON.stringify(valid).slice(0, 20)))
     expect(await verdict(step), step[0]).toBe('ok');
-  for (const step of usesOf(invalid, message)) {
+  for (const step of requestsUsingValue(invalid, message)) {
     const text = String(await verdict(step));
     expect(text, step[0]).toContain(message);
-    expect(text.startsWith(prefix), step[0]).toBe(/^(Put|Update|Delete)Item$/.test(step[0]));
+    expect(text.startsWith(validationErrorPrefix), step[0]).toBe(
+      /^(Put|Update|Delete)Item$/.test(step[0]),
+    );
   }
 });
 
@@ -141,58 +144,72 @@ it('neither offers nor accepts a start key for a query of a table without a sort
   );
 });
 
-const nested = (depth: number): string => `${'NOT ('.repeat(depth)}k <> s${')'.repeat(depth)}`;
+const nestedCondition = (depth: number): string =>
+  `${'NOT ('.repeat(depth)}k <> s${')'.repeat(depth)}`;
 const conditional = (ConditionExpression: string): object => ({
   TableName,
   Key,
   ConditionExpression,
 });
-const empty = 'Invalid ConditionExpression: The expression can not be empty;';
-const tooMany = 'The expression contains too many operators; operator count: 301';
-const tooLarge = 'Item size to update has exceeded the maximum allowed size';
-const misused =
+const emptyExpressionMessage = 'Invalid ConditionExpression: The expression can not be empty;';
+const tooManyOperatorsMessage = 'The expression contains too many operators; operator count: 301';
+const itemTooLargeMessage = 'Item size to update has exceeded the maximum allowed size';
+const misusedFunctionMessage =
   'The function is not allowed to be used this way in an expression; function: list_append';
-const needsIndex = 'ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName';
-const half = S('x'.repeat(210_000));
+const needsIndexMessage =
+  'ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName';
+const overHalfItemLimit = S('x'.repeat(210_000));
 const equalTo = (text: string): object => legacyCondition('EQ', S(text));
 const query = (more: object): Step => [
   'Query',
   { TableName, KeyConditions: { k: equalTo('a') }, ...more },
 ];
 const StreamArn = 'arn:aws:dynamodb:local:000000000000:table/rules/stream/label';
-const atMost = (limit: number): string =>
-  `${prefix}Value '${limit + 1}' at 'limit' failed to satisfy constraint: Member must have value less than or equal to ${limit}`;
+const limitExceededMessage = (limit: number): string =>
+  `${validationErrorPrefix}Value '${limit + 1}' at 'limit' failed to satisfy constraint: Member must have value less than or equal to ${limit}`;
 
 it.each<readonly [string, Step]>([
-  [prefix + empty, ['PutItem', { ...conditional(''), Item: Key }]],
-  [prefix + empty, ['UpdateItem', conditional('')]],
-  [prefix + empty, ['DeleteItem', conditional('')]],
-  [empty, transact({ Delete: conditional('') })],
-  [prefix + needsIndex, query({ Select: 'ALL_PROJECTED_ATTRIBUTES' })],
-  [needsIndex, ['Scan', { TableName, Select: 'ALL_PROJECTED_ATTRIBUTES' }]],
+  [validationErrorPrefix + emptyExpressionMessage, ['PutItem', { ...conditional(''), Item: Key }]],
+  [validationErrorPrefix + emptyExpressionMessage, ['UpdateItem', conditional('')]],
+  [validationErrorPrefix + emptyExpressionMessage, ['DeleteItem', conditional('')]],
+  [emptyExpressionMessage, transact({ Delete: conditional('') })],
+  [validationErrorPrefix + needsIndexMessage, query({ Select: 'ALL_PROJECTED_ATTRIBUTES' })],
+  [needsIndexMessage, ['Scan', { TableName, Select: 'ALL_PROJECTED_ATTRIBUTES' }]],
   [
     'Item size has exceeded the maximum allowed size',
-    ['PutItem', { TableName, Item: { ...Key, a: half, b: half } }],
+    ['PutItem', { TableName, Item: { ...Key, a: overHalfItemLimit, b: overHalfItemLimit } }],
   ],
   [
     'Supplied AttributeValue is empty, must contain exactly one of the supported datatypes',
     ['PutItem', { TableName, Item: { a: {} } }],
   ],
-  ['ok', ['UpdateItem', conditional(nested(298))]],
-  ['ok', sql(`UPDATE rules SET n = 1 ${byKey} AND ${nested(294)}`)],
-  [`${prefix}Invalid ConditionExpression: ${tooMany}`, ['UpdateItem', conditional(nested(600))]],
-  [tooMany, sql(`SELECT * FROM rules WHERE ${nested(300)}`)],
+  ['ok', ['UpdateItem', conditional(nestedCondition(298))]],
+  ['ok', sql(`UPDATE rules SET n = 1 ${byKey} AND ${nestedCondition(294)}`)],
   [
-    `${prefix}Invalid UpdateExpression: ${misused}`,
-    update('SET a = list_append(:v, list_append(:v, :v))', lists(1)),
+    `${validationErrorPrefix}Invalid ConditionExpression: ${tooManyOperatorsMessage}`,
+    ['UpdateItem', conditional(nestedCondition(600))],
   ],
-  [misused, sql(`UPDATE rules SET a = list_append(list_append(a, [1]), [2]) ${byKey}`)],
-  [tooLarge, update('SET n = if_not_exists(n, :v), m = if_not_exists(m, :v)', half)],
-  [tooLarge, sql(`UPDATE rules SET a = ?, b = ? ${byKey} AND n = 0`, [half, half])],
-  ['ok', update('SET m.a = :v', lists(30))],
+  [tooManyOperatorsMessage, sql(`SELECT * FROM rules WHERE ${nestedCondition(300)}`)],
+  [
+    `${validationErrorPrefix}Invalid UpdateExpression: ${misusedFunctionMessage}`,
+    update('SET a = list_append(:v, list_append(:v, :v))', nestedLists(1)),
+  ],
+  [
+    misusedFunctionMessage,
+    sql(`UPDATE rules SET a = list_append(list_append(a, [1]), [2]) ${byKey}`),
+  ],
+  [
+    itemTooLargeMessage,
+    update('SET n = if_not_exists(n, :v), m = if_not_exists(m, :v)', overHalfItemLimit),
+  ],
+  [
+    itemTooLargeMessage,
+    sql(`UPDATE rules SET a = ?, b = ? ${byKey} AND n = 0`, [overHalfItemLimit, overHalfItemLimit]),
+  ],
+  ['ok', update('SET m.a = :v', nestedLists(30))],
   [
     'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit',
-    update('SET m.a = :v', lists(31)),
+    update('SET m.a = :v', nestedLists(31)),
   ],
   [
     'ok',
@@ -206,14 +223,14 @@ it.each<readonly [string, Step]>([
     query({ ExclusiveStartKey: { ...Key, s: one } }),
   ],
   [
-    `${prefix}Value at 'Limit' failed to satisfy constraint: Member must have value greater than or equal to 1`,
+    `${validationErrorPrefix}Value at 'Limit' failed to satisfy constraint: Member must have value greater than or equal to 1`,
     query({ Limit: 0 }),
   ],
-  [atMost(100), ['ListStreams', { Limit: 101 }]],
-  [atMost(100), ['DescribeStream', { StreamArn, Limit: 101 }]],
-  [atMost(1_000), ['GetRecords', { ShardIterator: 'x', Limit: 1_001 }]],
+  [limitExceededMessage(100), ['ListStreams', { Limit: 101 }]],
+  [limitExceededMessage(100), ['DescribeStream', { StreamArn, Limit: 101 }]],
+  [limitExceededMessage(1_000), ['GetRecords', { ShardIterator: 'x', Limit: 1_001 }]],
   [
-    `${prefix}Value null at 'shardFilter.shardId' failed to satisfy constraint: Member must not be null`,
+    `${validationErrorPrefix}Value null at 'shardFilter.shardId' failed to satisfy constraint: Member must not be null`,
     ['DescribeStream', { StreamArn, ShardFilter: { Type: 'CHILD_SHARDS' } }],
   ],
   [
@@ -269,10 +286,10 @@ describe('PartiQL', () => {
 
   it.each([
     ['SELECT m."level" FROM rules', 'ok'],
-    ['SELECT m.level FROM rules', `${malformed}Invalid path dot component`],
-    ['SELECT * FROM rules WHERE m.order = 1', `${malformed}Invalid path dot component`],
-    ['SELECT * FROM rules WHERE n IS ODD', `${malformed}Expected type name`],
-    [`FROM rules ${byKey}`, `${malformed}Expected data manipulation`],
+    ['SELECT m.level FROM rules', `${malformedPrefix}Invalid path dot component`],
+    ['SELECT * FROM rules WHERE m.order = 1', `${malformedPrefix}Invalid path dot component`],
+    ['SELECT * FROM rules WHERE n IS ODD', `${malformedPrefix}Expected type name`],
+    [`FROM rules ${byKey}`, `${malformedPrefix}Expected data manipulation`],
     ['SELECT k AS x FROM rules', 'Aliasing is not supported'],
     [`DELETE FROM rules r ${byKey}`, 'Aliasing is not supported'],
     ['SELECT max(n) FROM rules', 'Unexpected path component at 1:8:3'],

@@ -44,7 +44,8 @@ it('restores a table that has split, and lets it split again', async () => {
     }
     await region.waitForIncrements(workload, 200);
     const all = (await workload.stop()).counts;
-    // This child receives no writes, so the archive has only its initial snapshot.
+    // The group that this split creates receives no writes, so the archive has only its initial
+    // snapshot.
     await region.split('music');
     await region.waitUntilArchived();
     return all;
@@ -66,8 +67,10 @@ it('restores a table that has split, and lets it split again', async () => {
     const workload = region.startCounters('music', 20);
     await region.split('music', 'w');
     await region.waitForIncrements(workload, 200);
-    const { counts: more } = await workload.stop();
-    const sum = Object.fromEntries(Object.keys(counts).map((k) => [k, counts[k]! + more[k]!]));
+    const { counts: laterCounts } = await workload.stop();
+    const sum = Object.fromEntries(
+      Object.keys(counts).map((k) => [k, counts[k]! + laterCounts[k]!]),
+    );
     expect(await region.scan('music')).toEqual(sum);
   });
 }, 120_000);

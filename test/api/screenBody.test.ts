@@ -1,4 +1,7 @@
-/** Large bodies are rejected before they are parsed, and only if they have to be. */
+/**
+ * Tests `screenBody`, a cheap scan that rejects an oversized request body before it is parsed. It
+ * must reject only bodies that the full validation would also reject.
+ */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
@@ -29,24 +32,29 @@ function verdict(check: () => unknown): string {
 const screen = (operation: string, body: string): string =>
   verdict(() => screenBody(operation, Buffer.from(body)));
 
-const times = (count: number, text: string): string => `${text},`.repeat(count - 1) + text;
-const numbers = (count: number): string => `{"L":[${times(count, '{"N":"123456"}')}]}`;
+const repeatWithCommas = (count: number, text: string): string =>
+  `${text},`.repeat(count - 1) + text;
+const numbers = (count: number): string => `{"L":[${repeatWithCommas(count, '{"N":"123456"}')}]}`;
 const text = (bytes: number): string => `{"S":"${'x'.repeat(bytes)}"}`;
 const put = (value: string): string => `{"Item":{"v":${value}}}`;
 const batch = (count: number, value: string): string =>
-  `[${times(count, `{"PutRequest":${put(value)}}`)}]`;
+  `[${repeatWithCommas(count, `{"PutRequest":${put(value)}}`)}]`;
 
 it.each<[string, () => string, RegExp]>([
   ['PutItem', () => put(numbers(100_000)), /Item size has exceeded/],
   ['PutItem', () => put(text(1 << 20)), /Item size has exceeded/],
-  ['PutItem', () => put(`{"SS":[${times(500_000, '""')}]}`), /Item size has exceeded/],
+  ['PutItem', () => put(`{"SS":[${repeatWithCommas(500_000, '""')}]}`), /Item size has exceeded/],
   ['PutItem', () => put('{"L":['.repeat(100)), /Nesting Levels/],
   ['PutItem', () => put('{"L":[{"N":"one"}]}'), /cannot be converted to a numeric value: one/],
   ['PutItem', () => put('{"L":[{}]}'), /AttributeValue is empty/],
   ['PutItem', () => put('{"S":"\\ud800"}'), /^Serialization: .*unpaired surrogate/],
   ['PutItem', () => `{"Item":${'['.repeat(1_000)}`, /^Serialization: Start of list/],
   ['GetItem', () => `{"Key":{"k":${numbers(300)}}}`, /does not match the schema/],
-  ['GetItem', () => `{"AttributesToGet":[${times(70_000, '"a"')}]}`, /too many parameters/],
+  [
+    'GetItem',
+    () => `{"AttributesToGet":[${repeatWithCommas(70_000, '"a"')}]}`,
+    /too many parameters/,
+  ],
   ['Scan', () => `{"FilterExpression":"${'('.repeat(5 << 20)}"}`, /parameters have exceeded/],
   ['Query', () => `{"ExpressionAttributeValues":{":v":${text(3 << 20)}}}`, /Values have exceeded/],
   ['ExecuteStatement', () => `{"Parameters":[${numbers(500_000)}]}`, /Item size has exceeded/],
@@ -58,7 +66,7 @@ it.each<[string, () => string, RegExp]>([
   ],
   [
     'TransactWriteItems',
-    () => `{"TransactItems":[${times(11, `{"Put":${put(text(400_000))}}`)}]}`,
+    () => `{"TransactItems":[${repeatWithCommas(11, `{"Put":${put(text(400_000))}}`)}]}`,
     /4 MB/,
   ],
 ])('rejects an oversize %s (%#)', (operation, body, message) => {
@@ -68,7 +76,7 @@ it.each<[string, () => string, RegExp]>([
 it('bounds the unknown members of every operation', () => {
   for (const operation of operations.keys())
     expect(screen(operation, `{"x":${'['.repeat(1_000)}`)).toMatch(/Nesting Levels/);
-  expect(screen('DescribeLimits', `{"x":[${times(70_000, '[]')}]}`)).toMatch(/too many/);
+  expect(screen('DescribeLimits', `{"x":[${repeatWithCommas(70_000, '[]')}]}`)).toMatch(/too many/);
 });
 
 describe('on generated items', () => {
@@ -112,14 +120,14 @@ describe('on generated items', () => {
     const property = fc.property(value, fc.boolean(), edit, (v, isEscaped, [at, cut, inserted]) => {
       const letters = [...bodyOf({ v }, isEscaped)];
       const body = letters.toSpliced(at % letters.length, cut, inserted).join('');
-      const full = verdict(() => {
+      const fullValidationResult = verdict(() => {
         const json = parseBody(body);
         checkInput('PutItem', json);
         parseAttributeMap(json['Item']);
       });
-      const isPassed = screen('PutItem', body) === 'ok';
-      if (full === 'ok') expect(isPassed).toBe(true);
-      if (verdict(() => parseBody(body)) !== 'ok') expect(isPassed).toBe(false);
+      const passesScreening = screen('PutItem', body) === 'ok';
+      if (fullValidationResult === 'ok') expect(passesScreening).toBe(true);
+      if (verdict(() => parseBody(body)) !== 'ok') expect(passesScreening).toBe(false);
     });
     fc.assert(property, { seed: 1, numRuns: 5 * numRuns });
   });

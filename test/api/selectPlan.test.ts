@@ -1,4 +1,8 @@
-/** PartiQL reads by key ranges: what they return, how they paginate and what they cost. */
+/**
+ * Tests PartiQL SELECT statements that read key ranges: what they return, how they paginate and
+ * what they cost. An item's label has two digits, its partition key `p` and its sort key `s`. An
+ * expected page is written as `labels:capacity units`.
+ */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Json } from '../../src/api/errors.ts';
@@ -109,7 +113,7 @@ it.each([
   ['an alternative of another type', "p = 1 AND s IN [1, 'a']", '11'],
   ['a sort key or a filter', 'p = 1 AND (s = 1 OR x = 0)', '11,12,15'],
   ['two filters on one partition', 'p = 1 AND x = 0 OR p = 1 AND x = 1', '12,13,15'],
-])('accepts %s, as released versions do', async (_, where, expected) => {
+])('accepts %s, as earlier releases do', async (_, where, expected) => {
   expect(await labelsOf(where)).toBe(expected);
 });
 
@@ -128,9 +132,12 @@ it.each([
     '{"p":{"N":"1"},"s":{"N":"1"}}',
     '21',
   ],
-])('resumes from a token that a released version issued %s', async (_, where, token, expected) => {
-  expect(await labelsOf(where, Buffer.from(token).toString('base64url'))).toBe(expected);
-});
+])(
+  'resumes from a token of an earlier release that points %s',
+  async (_, where, token, expected) => {
+    expect(await labelsOf(where, Buffer.from(token).toString('base64url'))).toBe(expected);
+  },
+);
 
 it.each([
   ['p = 1 AND (s >= 2 OR s <= 2)', 'Overlapping conditions'],

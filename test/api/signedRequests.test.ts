@@ -60,8 +60,9 @@ describe('Signature Version 4', () => {
     expect(await outcome(signed, '/', { tag: ['c d', 'a, b'] })).toBe('InvalidSignatureException');
   });
 
-  // The SDK's signer always uses X-Amz-Date, so the canonical request is written out here.
-  const basic = (date: Date): string => date.toISOString().replace(/[-:]|\.\d+/g, '');
+  // Formats a date as X-Amz-Date does, in the basic format of ISO 8601.
+  const formatIsoBasic = (date: Date): string => date.toISOString().replace(/[-:]|\.\d+/g, '');
+  /** The SDK's signer always uses X-Amz-Date, so this builds the canonical request by hand. */
   async function signedWithDate(signingDate: Date, date: string): Promise<Unsigned> {
     const headers = Object.entries({ ...unsigned().headers, date }).sort(([a], [b]) =>
       a.localeCompare(b),
@@ -69,8 +70,13 @@ describe('Signature Version 4', () => {
     const names = headers.map(([name]) => name).join(';');
     const lines = headers.map((header) => header.join(':'));
     const canonical = ['POST', '/', '', ...lines, '', names, hash('sha256', '{}')].join('\n');
-    const scope = `${basic(signingDate).slice(0, 8)}/local/dynamodb/aws4_request`;
-    const toSign = ['AWS4-HMAC-SHA256', basic(signingDate), scope, hash('sha256', canonical)];
+    const scope = `${formatIsoBasic(signingDate).slice(0, 8)}/local/dynamodb/aws4_request`;
+    const toSign = [
+      'AWS4-HMAC-SHA256',
+      formatIsoBasic(signingDate),
+      scope,
+      hash('sha256', canonical),
+    ];
     const signature = await signer.sign(toSign.join('\n'), { signingDate });
     const authorization = `AWS4-HMAC-SHA256 Credential=app/${scope}, SignedHeaders=${names}, Signature=${signature}`;
     return unsigned({ headers: { date, authorization } });
@@ -79,7 +85,7 @@ describe('Signature Version 4', () => {
   it.each([
     ['HTTP', (date: Date): string => date.toUTCString()],
     ['RFC 2822', (date: Date): string => date.toUTCString().replace('GMT', '-0000')],
-    ['ISO 8601', basic],
+    ['ISO 8601', formatIsoBasic],
   ])('takes the time from a Date header in %s format', async (_, format) => {
     const [now, earlier] = [new Date(), new Date(Date.now() - 3_600_000)];
     expect(await outcome(await signedWithDate(now, format(now)))).toBe('ok');

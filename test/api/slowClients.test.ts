@@ -7,16 +7,17 @@ import { plainTable } from './officialClient.ts';
 import { sendRequest, sendSigned, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
-const opened: (Socket | StartedEndpoint)[] = [];
+const resourcesToClose: (Socket | StartedEndpoint)[] = [];
 afterEach(async () => {
-  for (const each of opened.splice(0)) await ('url' in each ? each.close() : each.destroy());
+  for (const each of resourcesToClose.splice(0))
+    await ('url' in each ? each.close() : each.destroy());
 });
 
 async function startWithLimits(
   limits: NonNullable<NonNullable<Parameters<typeof startedEndpoint>[0]>['limits']>,
 ): Promise<StartedEndpoint> {
   const endpoint = await startedEndpoint({ limits });
-  opened.push(endpoint);
+  resourcesToClose.push(endpoint);
   return endpoint;
 }
 
@@ -26,7 +27,7 @@ function open({ url }: StartedEndpoint, text = ''): Promise<Socket> {
     const socket = connect(Number(port), hostname, () => done(socket));
     socket.on('error', () => undefined);
     socket.write(text);
-    opened.unshift(socket);
+    resourcesToClose.unshift(socket);
   });
 }
 
@@ -68,7 +69,7 @@ const target = 'X-Amz-Target: DynamoDB_20120810.ListTables\r\n';
 const incomplete = `${head}${target}Content-Length: ${size}\r\n\r\n${large.slice(0, -1)}`;
 
 it('rejects large requests beyond its memory limit, but still serves small ones', async () => {
-  const endpoint = await startWithLimits({ bodiesBytesMax: 1 << 20, bodyMs: 60_000 });
+  const endpoint = await startWithLimits({ bodiesBytesMax: 1 << 20, bodyGracePeriodMs: 60_000 });
   const first = await open(endpoint, incomplete);
   const second = (): ReturnType<typeof sendRequest> =>
     sendRequest(endpoint.url, 'ListTables', large);
@@ -85,7 +86,7 @@ it('rejects large requests beyond its memory limit, but still serves small ones'
 
 it.each([
   ['after a timeout', { stallTimeoutMs: 100 }],
-  ['when they exceed the memory limit', { answersBytesMax: 1 << 20, unreadMs: 0 }],
+  ['when they exceed the memory limit', { responsesBytesMax: 1 << 20, responseGracePeriodMs: 0 }],
 ])('closes a connection that does not read its responses, %s', async (_, limits) => {
   const endpoint = await startWithLimits(limits);
   const Key = { k: { S: 'a' } };
@@ -104,7 +105,7 @@ it.each([
 
 it('authenticates a large body before parsing it, but parses a small body first', async () => {
   const endpoint = await startedEndpoint({ secrets: new Map([['local', 'local']]) });
-  opened.push(endpoint);
+  resourcesToClose.push(endpoint);
   const errorOf = async (response: ReturnType<typeof sendRequest>) =>
     (await response).json['__type'];
   const { url } = endpoint;
@@ -123,13 +124,13 @@ it('finishes running requests on shutdown, and rejects new ones', async () => {
   const answerSpy = vi.spyOn(TableService.prototype, 'handleRequest');
   onTestFinished(() => answerSpy.mockRestore());
   answerSpy.mockImplementationOnce(() => new Promise((done) => (finishRequest = done)));
-  const late = await open(endpoint, `${head}${target}Content-Length: 2\r\n\r\n{`);
+  const lateSocket = await open(endpoint, `${head}${target}Content-Length: 2\r\n\r\n{`);
   const running = sendRequest(endpoint.url, 'ListTables', '{}');
   await vi.waitUntil(() => finishRequest, { timeout: 60_000 });
   answerSpy.mockRestore();
 
   const closed = endpoint.close();
-  const lateResponse = new Promise((done) => late.once('data', done).write('}'));
+  const lateResponse = new Promise((done) => lateSocket.once('data', done).write('}'));
   expect(String(await lateResponse)).toMatch(/^HTTP\/1.1 503 /);
   finishRequest!({ TableNames: [] });
   expect((await running).status).toBe(200);

@@ -88,7 +88,7 @@ export class SplitRegion {
     const wake = () => void fetchPage(region.region.control, '/placing').catch(() => undefined);
     const endpoint = await startEndpoint({
       ...{ host, port, client, groups, nowMs: wallMs, warn: (error) => console.log(error) },
-      ownGroups: { onDemand: 1, wake },
+      ownGroups: { onDemandGroupCount: 1, wake },
     });
     return new SplitRegion(region, client, endpoint, { port, folder: layout.folder });
   }
@@ -122,7 +122,8 @@ export class SplitRegion {
   }
 
   /**
-   * Advances the generation, as abandoning a split does. Returns false if it had already advanced.
+   * Advances the group's generation, as abandoning a split does, so that the group ignores split
+   * requests that carry the old number. Returns false if it had already advanced.
    */
   async endGeneration(group: number, generation: number): Promise<boolean> {
     const items = new ItemClient(this.#client, groups);

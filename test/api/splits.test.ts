@@ -133,7 +133,8 @@ it(
     await region.split('late').catch((error: Error) => error.name);
     region.interceptor = undefined;
     const before = await region.dedicatedGroups();
-    // A child created now would be in no record, and would be dropped together with its items.
+    // A child group created now would be missing from the table's placement record, so it would be
+    // deleted together with its items.
     for (const send of delayedRequests) await send();
     expect(delayedRequests).toHaveLength(1);
     expect(await region.dedicatedGroups()).toEqual(before);
@@ -198,16 +199,16 @@ it('fails at once if a split requires a node that is down', { timeout: timeoutMs
 });
 
 it(
-  'records a child in its table although the splitter stopped early',
+  'adds a child group to the table record even if the splitter stopped before recording it',
   { timeout: timeoutMs },
   async () => {
     await region.send('CreateTable', { ...table, TableName: 'early' });
     await region.send('PutItem', { TableName: 'early', Item: { k: { S: 'a' } } });
-    const learn = vi
+    const recordRangeSpy = vi
       .spyOn(TableRecords.prototype, 'recordRange')
       .mockRejectedValueOnce(new Error('ends'));
     await expect(region.split('early', 'F')).rejects.toThrow('ends');
-    learn.mockRestore();
+    recordRangeSpy.mockRestore();
     await region.split('early', '5');
     expect(await region.rangeStarts('early')).toEqual(['', '5', 'F']);
   },
@@ -222,19 +223,19 @@ it('shows a split in the metrics while it is in progress', { timeout: timeoutMs 
   };
   await region.send('CreateTable', { ...table, TableName: 'watched' });
   await region.send('PutItem', { TableName: 'watched', Item: { k: { S: 'a' } } });
-  const seen = new Set<string | undefined>();
+  const gaugeValues = new Set<string | undefined>();
   region.interceptor = async (op, send) => {
     const { length } = await region.dedicatedGroups();
     // The control plane may finish the split first. In that case, the test tries another split.
     while (
       op.kind === 'split' &&
-      !seen.has('1') &&
+      !gaugeValues.has('1') &&
       (await region.dedicatedGroups()).length === length
     )
-      seen.add(await splitsInProgress());
+      gaugeValues.add(await splitsInProgress());
     return send();
   };
-  while (!seen.has('1')) await region.split('watched');
+  while (!gaugeValues.has('1')) await region.split('watched');
   region.interceptor = undefined;
   await expect.poll(splitsInProgress, { timeout: 60_000 }).toBe('0');
 });

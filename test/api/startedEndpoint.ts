@@ -68,12 +68,12 @@ export async function startedEndpoint(options: Options = {}): Promise<StartedEnd
         postPage(region.region.control, reportsPage, report, { timeoutMs: 60_000 }),
       archive,
       ownGroups: {
-        onDemand: 2,
+        onDemandGroupCount: 2,
         wake: () => void fetchPage(region.region.control, '/placing').catch(() => undefined),
       },
       ...{ host, port: listenPort, client, groups, warn: (error) => warnings.push(error) },
       acceptsSse: true,
-      ...{ nowMs: wallMs, admission: { isHeld: false }, ...options },
+      ...{ nowMs: wallMs, admission: { isEnforced: false }, ...options },
     });
     endpoints.push(endpoint);
     return `${certificate === undefined ? 'http' : 'https'}://${host}:${listenPort}/`;

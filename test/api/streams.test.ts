@@ -37,7 +37,7 @@ const withStream = (StreamViewType: StreamViewType = 'NEW_IMAGE') => ({
 });
 
 /** Creates a table with one group, and therefore one shard. Returns the ARN of its stream. */
-async function create(name: string, more: object): Promise<string> {
+async function createSingleShardTable(name: string, more: object): Promise<string> {
   const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 };
   const created = await db.createTable({
     ...plainTable(name),
@@ -48,7 +48,7 @@ async function create(name: string, more: object): Promise<string> {
   return created.TableDescription!.LatestStreamArn!;
 }
 
-async function iterator(
+async function getShardIterator(
   StreamArn: string,
   ShardIteratorType: ShardIteratorType = 'TRIM_HORIZON',
   SequenceNumber?: string,
@@ -73,10 +73,10 @@ it.each([
 ] as const)(
   'a %s stream records changes, and omits writes that change nothing',
   async (TableName, before, after) => {
-    const arn = await create(TableName, withStream(TableName));
+    const arn = await createSingleShardTable(TableName, withStream(TableName));
     for (const n of [1, 1, 2]) await db.putItem({ TableName, Item: item(n) });
     for (let i = 0; i < 2; i += 1) await db.deleteItem({ TableName, Key });
-    const { Records = [] } = await streams.getRecords(await iterator(arn));
+    const { Records = [] } = await streams.getRecords(await getShardIterator(arn));
     expect(Records.map(({ eventName }) => eventName)).toEqual(['INSERT', 'MODIFY', 'REMOVE']);
     const { Keys, OldImage, NewImage, StreamViewType } = Records[1]!.dynamodb!;
     expect([Keys, OldImage, NewImage, StreamViewType]).toEqual([Key, before, after, TableName]);
@@ -85,16 +85,16 @@ it.each([
 
 it('a stream can be read from any record, page by page', async () => {
   const TableName = 'pages';
-  const arn = await create(TableName, withStream());
+  const arn = await createSingleShardTable(TableName, withStream());
   for (const n of [1, 2, 3]) await db.putItem({ TableName, Item: item(n) });
-  const latest = await iterator(arn, 'LATEST');
+  const latest = await getShardIterator(arn, 'LATEST');
   await db.putItem({ TableName, Item: item(4) });
-  const page = await streams.getRecords({ ...(await iterator(arn)), Limit: 2 });
+  const page = await streams.getRecords({ ...(await getShardIterator(arn)), Limit: 2 });
   const second = page.Records![1]!.dynamodb!.SequenceNumber;
   const others = [
     { ShardIterator: page.NextShardIterator },
-    await iterator(arn, 'AT_SEQUENCE_NUMBER', second),
-    await iterator(arn, 'AFTER_SEQUENCE_NUMBER', second),
+    await getShardIterator(arn, 'AT_SEQUENCE_NUMBER', second),
+    await getShardIterator(arn, 'AFTER_SEQUENCE_NUMBER', second),
     latest,
   ];
   const pages = await Promise.all(others.map((each) => streams.getRecords(each)));
@@ -103,28 +103,30 @@ it('a stream can be read from any record, page by page', async () => {
 
 it('a stream can be read from a timestamp', async () => {
   const TableName = 'timed';
-  const arn = await create(TableName, withStream());
+  const arn = await createSingleShardTable(TableName, withStream());
   for (const n of [1, 2, 3]) {
     await db.putItem({ TableName, Item: item(n) });
     aheadMs += 2_000;
   }
-  const { Records = [] } = await streams.getRecords(await iterator(arn));
+  const { Records = [] } = await streams.getRecords(await getShardIterator(arn));
   const [, second = 0, third = 0] = Records.map(({ dynamodb }) =>
     Number(dynamodb!.ApproximateCreationDateTime),
   );
   const readFrom = async (atMs: number): Promise<number[]> =>
     numbersIn(
-      await streams.getRecords(await iterator(arn, 'AT_TIMESTAMP', undefined, new Date(atMs))),
+      await streams.getRecords(
+        await getShardIterator(arn, 'AT_TIMESTAMP', undefined, new Date(atMs)),
+      ),
     );
   const pages = await Promise.all([0, second, second + 1, third + 1].map(readFrom));
   expect(pages).toEqual([[1, 2, 3], [2, 3], [3], []]);
   await expect(readFrom(third + 86_400_000)).rejects.toThrow('future');
-  await expect(iterator(arn, 'AT_TIMESTAMP')).rejects.toThrow('Must specify a Timestamp');
+  await expect(getShardIterator(arn, 'AT_TIMESTAMP')).rejects.toThrow('Must specify a Timestamp');
 });
 
 it('a stream has every write of a committed transaction, and none of a cancelled one', async () => {
   const TableName = 'transacted';
-  const arn = await create(TableName, withStream());
+  const arn = await createSingleShardTable(TableName, withStream());
   const put = (S: string, n: number) => ({
     Put: {
       TableName,
@@ -136,7 +138,7 @@ it('a stream has every write of a committed transaction, and none of a cancelled
   await expect(
     db.transactWriteItems({ TransactItems: [put('c', 3), put('b', 4)] }),
   ).rejects.toThrow('cancelled');
-  expect(numbersIn(await streams.getRecords(await iterator(arn))).sort()).toEqual([1, 2]);
+  expect(numbersIn(await streams.getRecords(await getShardIterator(arn))).sort()).toEqual([1, 2]);
 });
 
 it('a stream can be enabled, disabled and replaced while another endpoint writes to the table', async () => {
@@ -147,16 +149,16 @@ it('a stream can be enabled, disabled and replaced while another endpoint writes
     await other.putItem({ TableName, Item: item(n) });
     return TableDescription!.LatestStreamArn!;
   };
-  await create(TableName, {});
+  await createSingleShardTable(TableName, {});
   await other.putItem({ TableName, Item: item(1) });
   const first = await change(withStream(), 2);
   await expect(change(withStream(), 0)).rejects.toThrow('already has an enabled stream');
   await change({ StreamSpecification: { StreamEnabled: false } }, 3);
   const second = await change(withStream(), 4);
   other.destroy();
-  const disabledStream = await streams.getRecords(await iterator(first));
+  const disabledStream = await streams.getRecords(await getShardIterator(first));
   expect([numbersIn(disabledStream), disabledStream.NextShardIterator]).toEqual([[2], undefined]);
-  expect(numbersIn(await streams.getRecords(await iterator(second)))).toEqual([4]);
+  expect(numbersIn(await streams.getRecords(await getShardIterator(second)))).toEqual([4]);
   expect(await streams.listStreams({ TableName, Limit: 1 })).toMatchObject({
     LastEvaluatedStreamArn: first,
   });
@@ -166,17 +168,19 @@ it('a stream can be enabled, disabled and replaced while another endpoint writes
 });
 
 it('rejects an invalid stream, shard, sequence number or iterator', async () => {
-  const StreamArn = await create('refusing', withStream());
+  const StreamArn = await createSingleShardTable('refusing', withStream());
   await expect(streams.describeStream({ StreamArn: `${StreamArn}0` })).rejects.toThrow('not found');
   await expect(
     streams.getShardIterator({ StreamArn, ShardId: 'x'.repeat(30), ShardIteratorType: 'LATEST' }),
   ).rejects.toThrow('Shard does not exist');
-  await expect(iterator(StreamArn, 'AT_SEQUENCE_NUMBER')).rejects.toThrow('Must either specify');
-  await expect(iterator(StreamArn, 'AT_SEQUENCE_NUMBER', 'x'.repeat(21))).rejects.toThrow(
+  await expect(getShardIterator(StreamArn, 'AT_SEQUENCE_NUMBER')).rejects.toThrow(
+    'Must either specify',
+  );
+  await expect(getShardIterator(StreamArn, 'AT_SEQUENCE_NUMBER', 'x'.repeat(21))).rejects.toThrow(
     'Invalid SequenceNumber',
   );
   await expect(streams.getRecords({ ShardIterator: 'x' })).rejects.toThrow('Invalid ShardIterator');
-  await expect(create('blind', { StreamSpecification: { StreamEnabled: true } })).rejects.toThrow(
-    'StreamViewType',
-  );
+  await expect(
+    createSingleShardTable('blind', { StreamSpecification: { StreamEnabled: true } }),
+  ).rejects.toThrow('StreamViewType');
 });

@@ -15,7 +15,7 @@ async function runRounds(
   seconds: number,
 ): Promise<readonly [readonly string[], number]> {
   const events = new EventQueue();
-  const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
+  const clocks = { rate: 1, monotonicLagUs: 0, wallOffsetUs: 0 };
   const { clock } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
   const [visited, failures]: [string[], unknown[]] = [[], []];
   const context = stubContext({
@@ -39,7 +39,7 @@ it('visits every table even if one task fails and another never finishes', async
 });
 
 it('starts four stuck tasks per second, then reaches the other tables in every round', async () => {
-  const endless = Array.from({ length: 9 }, (_, i) => `endless ${i}`);
-  expect(await runRounds([...endless, 'a'], 1.5)).toEqual([endless.slice(0, 8), 0]);
-  expect(await runRounds([...endless, 'a'], 3.5)).toEqual([[...endless, 'a', 'a'], 0]);
+  const stuckTables = Array.from({ length: 9 }, (_, i) => `endless ${i}`);
+  expect(await runRounds([...stuckTables, 'a'], 1.5)).toEqual([stuckTables.slice(0, 8), 0]);
+  expect(await runRounds([...stuckTables, 'a'], 3.5)).toEqual([[...stuckTables, 'a', 'a'], 0]);
 });

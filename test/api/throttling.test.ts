@@ -9,7 +9,7 @@ import type { ApiResponse, StartedEndpoint } from './startedEndpoint.ts';
 
 let endpoint: StartedEndpoint;
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
+  endpoint = await startedEndpoint({ admission: { isEnforced: true, serverTimeoutMs: 60_000 } });
 });
 afterAll(() => endpoint.close());
 
@@ -21,7 +21,7 @@ const keys = {
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 };
 
-async function create(TableName: string, units: number): Promise<void> {
+async function createProvisionedTable(TableName: string, units: number): Promise<void> {
   const ProvisionedThroughput = { ReadCapacityUnits: units, WriteCapacityUnits: units };
   await send('CreateTable', { TableName, ...keys, ProvisionedThroughput });
 }
@@ -29,25 +29,27 @@ async function create(TableName: string, units: number): Promise<void> {
 const itemOf = (k: string, bytes = 1) => ({ k: { S: k }, text: { S: 'x'.repeat(bytes) } });
 
 /** Writes items one at a time until the table throttles a write. */
-async function exhaust(TableName: string): Promise<{ served: number; refused: ApiResponse }> {
+async function exhaustWriteCapacity(
+  TableName: string,
+): Promise<{ served: number; throttledResponse: ApiResponse }> {
   // Each write costs 30 units.
   const Item = itemOf('large', 30_000);
   for (let served = 0; ; served += 1) {
     const response = await send('PutItem', { TableName, Item });
-    if (response.status !== 200) return { served, refused: response };
+    if (response.status !== 200) return { served, throttledResponse: response };
   }
 }
 
 it('gives a new table 300 seconds of burst capacity, then throttles it as AWS does', async () => {
   const startMs = performance.now();
-  await create('small', 1);
-  const { served, refused } = await exhaust('small');
+  await createProvisionedTable('small', 1);
+  const { served, throttledResponse } = await exhaustWriteCapacity('small');
   // The table gains one unit per second, and the last write may overdraw its capacity.
   const units = 300 + (performance.now() - startMs) / 1_000;
   expect(served).toBeGreaterThanOrEqual(10);
   expect(served).toBeLessThanOrEqual(units / 30 + 2);
-  expect(refused.status).toBe(400);
-  expect(refused.json).toEqual({
+  expect(throttledResponse.status).toBe(400);
+  expect(throttledResponse.json).toEqual({
     __type: 'com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException',
     message:
       'The level of configured provisioned throughput for the table was exceeded. Consider increasing ' +
@@ -62,9 +64,9 @@ it('gives a new table 300 seconds of burst capacity, then throttles it as AWS do
 });
 
 it('returns the throttled items of a batch as unprocessed, and fails a batch that is throttled entirely', async () => {
-  await create('first', 1);
-  await create('second', 1);
-  await exhaust('first');
+  await createProvisionedTable('first', 1);
+  await createProvisionedTable('second', 1);
+  await exhaustWriteCapacity('first');
   const writesOf = (k: string) => [{ PutRequest: { Item: itemOf(k) } }];
   const mixedBatch = { RequestItems: { first: writesOf('a'), second: writesOf('a') } };
   const written = await send('BatchWriteItem', mixedBatch);
@@ -77,7 +79,7 @@ it('returns the throttled items of a batch as unprocessed, and fails a batch tha
 });
 
 it('charges a read for the data that it actually reads', async () => {
-  await create('read', 1);
+  await createProvisionedTable('read', 1);
   for (let i = 0; i < 5; i += 1)
     await send('PutItem', { TableName: 'read', Item: itemOf(`${i}`, 30_000) });
   let served = 0;
@@ -89,7 +91,7 @@ it('charges a read for the data that it actually reads', async () => {
 });
 
 it('charges an update for the whole item, even if the response does not include it', async () => {
-  await create('changed', 1);
+  await createProvisionedTable('changed', 1);
   await send('PutItem', { TableName: 'changed', Item: itemOf('a', 30_000) });
   const change = {
     ...{ TableName: 'changed', Key: { k: { S: 'a' } }, ReturnValues: 'UPDATED_NEW' },
@@ -122,9 +124,9 @@ it('treats a maximum throughput of -1 as unlimited', async () => {
 });
 
 it('cancels a transaction if one of its tables has no capacity left', async () => {
-  await create('rich', 1);
-  await create('poor', 1);
-  await exhaust('poor');
+  await createProvisionedTable('rich', 1);
+  await createProvisionedTable('poor', 1);
+  await exhaustWriteCapacity('poor');
   const TransactItems = ['rich', 'poor'].map((TableName) => ({
     Put: { TableName, Item: itemOf('a', 30_000) },
   }));
@@ -137,21 +139,21 @@ it('cancels a transaction if one of its tables has no capacity left', async () =
 });
 
 it('acknowledges a transaction retried with its token, even if the write capacity is exhausted', async () => {
-  await create('spent', 1);
+  await createProvisionedTable('spent', 1);
   const request = {
     TransactItems: [{ Put: { TableName: 'spent', Item: itemOf('a', 30_000) } }],
     ClientRequestToken: 'spent',
     ReturnConsumedCapacity: 'TOTAL',
   };
   expect((await send('TransactWriteItems', request)).status).toBe(200);
-  await exhaust('spent');
+  await exhaustWriteCapacity('spent');
   expect((await send('TransactWriteItems', request)).json).toEqual({
     ConsumedCapacity: [{ TableName: 'spent', CapacityUnits: 16, ReadCapacityUnits: 16 }],
   });
 });
 
 it('requests read capacity once per table for a retried transaction, however many items it has', async () => {
-  await create('again', 1_000);
+  await createProvisionedTable('again', 1_000);
   const TransactItems = ['a', 'b', 'c'].map((k) => ({
     Put: { TableName: 'again', Item: itemOf(k) },
   }));
@@ -190,7 +192,7 @@ it('cancels a transaction with the AWS error message when an on-demand index is 
 
 it('deletes expired items even if the table has no capacity left', async () => {
   const TableName = 'expiring';
-  await create(TableName, 1);
+  await createProvisionedTable(TableName, 1);
   await send('PutItem', {
     TableName,
     Item: { ...itemOf('a'), ends: { N: `${Math.floor(Date.now() / 1_000) - 10}` } },

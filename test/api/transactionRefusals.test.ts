@@ -24,7 +24,7 @@ let db: DynamoDB;
 beforeAll(async () => {
   // On a slow machine, the recovery sweep would abort the transactions that these tests pause.
   vi.spyOn(TransactionSweeper.prototype, 'pass').mockResolvedValue();
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
+  endpoint = await startedEndpoint({ admission: { isEnforced: true, serverTimeoutMs: 60_000 } });
   db = officialClient(endpoint.url);
   await db.createTable(plainTable(TableName));
 });
@@ -68,8 +68,9 @@ async function pauseAt(
   let stamp: string | undefined;
   const spy = vi.spyOn(StepClient.prototype, 'ask');
   spy.mockImplementation(async function (this: StepClient, step, ...rest) {
-    const isOwn = step.is === kind && 'stamp' in step && step.stamp === (stamp ??= step.stamp);
-    if (isOwn) await new Promise<void>((resume) => paused.push(resume));
+    const isStepToPause =
+      step.is === kind && 'stamp' in step && step.stamp === (stamp ??= step.stamp);
+    if (isStepToPause) await new Promise<void>((resume) => paused.push(resume));
     return ask.call(this, step, ...rest);
   });
   const response = send();
@@ -97,10 +98,10 @@ describe('during a running transaction', () => {
     'single writes to its items are rejected before its %s step, and succeed afterwards',
     async (kind) => {
       const keys = ['new', 'replaced', 'deleted', 'checked'].map((k) => `${kind} ${k}`);
-      const [fresh = '', replaced = '', deleted = '', checked = ''] = keys;
+      const [newKey = '', replaced = '', deleted = '', checked = ''] = keys;
       for (const k of [replaced, deleted, checked]) await db.putItem(put(k, 'earlier'));
       const TransactItems = [
-        { Put: put(fresh, 'transaction') },
+        { Put: put(newKey, 'transaction') },
         { Put: put(replaced, 'transaction') },
         { Delete: itemKey(deleted) },
         { ConditionCheck: { ...itemKey(checked), ConditionExpression: 'attribute_exists(k)' } },
@@ -114,7 +115,7 @@ describe('during a running transaction', () => {
       expect(await writers()).toEqual([undefined, 'earlier', 'earlier', 'earlier']);
       await resume();
       expect(await writers()).toEqual(['transaction', 'transaction', undefined, 'earlier']);
-      for (const k of [fresh, deleted]) await db.putItem(put(k, 'single'));
+      for (const k of [newKey, deleted]) await db.putItem(put(k, 'single'));
       for (const k of [replaced, checked]) await db.deleteItem(itemKey(k));
       expect(await writers()).toEqual(['single', undefined, 'single', undefined]);
     },

@@ -1,4 +1,7 @@
-/** Tests how index feeders track groups that do not respond. */
+/**
+ * Tests how index feeders, the background workers that copy a table's changes to its global
+ * indexes, track groups that do not respond.
+ */
 import { expect, it, vi } from 'vitest';
 import { UnavailableGroups } from '../../src/api/indexes/unavailableGroups.ts';
 import { Unavailable } from '../../src/services/requests/client.ts';

@@ -1,4 +1,7 @@
-/** An SDK treats a 4xx error as "not applied", so a write that may be applied must return 500. */
+/**
+ * Tests the responses to writes whose outcome is unknown. An SDK treats a 4xx error as "not
+ * applied", so a write that may have been applied must return 500.
+ */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
 import { ValidationError } from '../../src/item/validationError.ts';
@@ -29,7 +32,7 @@ function replaceWrites(results: Readonly<Record<string, () => Promise<ChangeResu
 }
 
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
+  endpoint = await startedEndpoint({ admission: { isEnforced: true, serverTimeoutMs: 60_000 } });
   await errorOf('CreateTable', {
     TableName,
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
@@ -67,14 +70,14 @@ it('acknowledges a repeated transaction whose items cannot be read', async () =>
   expect(await errorOf('TransactWriteItems', request)).toBeUndefined();
   const { key } = write.mock.calls[0]![0].parts[0]!;
   const get = Reflect.get(ItemClient.prototype, 'get');
-  let refusals = 0;
+  let failedReads = 0;
   vi.spyOn(ItemClient.prototype, 'get').mockImplementation(function (this: ItemClient, ...args) {
     if (args[0] !== key) return get.apply(this, args);
-    refusals += 1;
+    failedReads += 1;
     return Promise.reject(new Unavailable('no leader'));
   });
   expect(await errorOf('TransactWriteItems', request)).toBeUndefined();
-  expect(refusals).toBe(1);
+  expect(failedReads).toBe(1);
 });
 
 it('does not acknowledge a write that no group accepted', async () => {

@@ -11,9 +11,9 @@ import { realClock } from '../../src/platform/clock.ts';
 const megabyte = 1 << 20;
 
 function setUp() {
-  const time = { nowMs: 0, look: (): void => undefined };
-  const every = (_: number, look: () => void) => {
-    time.look = look;
+  const time = { nowMs: 0, runStallCheck: (): void => undefined };
+  const every = (_: number, callback: () => void) => {
+    time.runStallCheck = callback;
     return { cancel: () => undefined };
   };
   const clock = { ...realClock, nowMs: () => time.nowMs, every };
@@ -25,25 +25,25 @@ function setUp() {
     unread.watch(socket as unknown as Socket);
     return socket as unknown as Socket;
   });
-  return { time, unread, sockets, ended: () => sockets.map(({ destroyed }) => destroyed) };
+  return { time, unread, sockets, closedStates: () => sockets.map(({ destroyed }) => destroyed) };
 }
 
 it('closes a stalled connection, but not one that is idle or making progress', () => {
-  const { time, sockets, ended } = setUp();
+  const { time, sockets, closedStates } = setUp();
   for (const socket of sockets.slice(1)) socket.write('a');
-  time.look();
+  time.runStallCheck();
   Object.assign(sockets[1]!, { bytesWritten: 2 });
-  time.look();
-  expect(ended()).toEqual([false, false, true]);
+  time.runStallCheck();
+  expect(closedStates()).toEqual([false, false, true]);
 });
 
 it('evicts the oldest unread response after its grace period, and ignores responses that were read', () => {
-  const { time, unread, sockets, ended } = setUp();
+  const { time, unread, sockets, closedStates } = setUp();
   unread.track(sockets[0]!, megabyte)!();
   unread.track(sockets[1]!, 2 * megabyte);
   unread.track(sockets[2]!, megabyte);
-  expect(ended()).toEqual([false, false, false]);
+  expect(closedStates()).toEqual([false, false, false]);
   time.nowMs += 1_000;
   unread.track(sockets[0]!, megabyte);
-  expect(ended()).toEqual([false, true, false]);
+  expect(closedStates()).toEqual([false, true, false]);
 });

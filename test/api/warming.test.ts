@@ -10,17 +10,17 @@ import { AdmissionClient } from '../../src/services/admission/admissionClient.ts
 import type { AdmissionClientOptions } from '../../src/services/admission/admissionClient.ts';
 import { stubContext } from './stubContext.ts';
 
-function endpointWith(isThrottled: boolean, settings: Partial<Table> = {}) {
+function simulateTable(isThrottled: boolean, settings: Partial<Table> = {}) {
   const clock = new SimulatedClock();
   const server = new TableBuckets({ run: 'first', nowMs: clock.nowMs });
-  const ask: AdmissionClientOptions['requestFromServer'] = (_, request) =>
+  const requestFromServer: AdmissionClientOptions['requestFromServer'] = (_, request) =>
     Promise.resolve(server.answer(request));
   let table = { id: 't', name: 't', status: 'ACTIVE', global: [{ id: 'i' }], ...settings } as Table;
   const context = stubContext({
     clock,
     admission: new AdmissionClient({
       clock,
-      requestFromServer: ask,
+      requestFromServer,
       router: 'r',
       isEnforced: isThrottled,
       servers: ['n1'],
@@ -53,8 +53,8 @@ function endpointWith(isThrottled: boolean, settings: Partial<Table> = {}) {
   return { write, warm };
 }
 
-it('rises to the rate that an unthrottled table and its index sustain, and stays there', async () => {
-  const { write, warm } = endpointWith(false);
+it('warm throughput rises to the rate that an unthrottled table and its index sustain, and stays there', async () => {
+  const { write, warm } = simulateTable(false);
   await write(2_000, 30);
   expect(warm()).toEqual({ read: 12_000, write: 4_000, index: 4_000 });
   await write(5_400, 30);
@@ -63,8 +63,8 @@ it('rises to the rate that an unthrottled table and its index sustain, and stays
   expect(warm()).toEqual({ read: 12_000, write: 5_400, index: 8_100 });
 });
 
-it('rises to twice the peak of a throttled table, but only after the scaling delay', async () => {
-  const { write, warm } = endpointWith(true);
+it('warm throughput rises to twice the peak of a throttled table, but only after the scaling delay', async () => {
+  const { write, warm } = simulateTable(true);
   await write(3_500, 29 * 60);
   expect(warm().write).toBe(4_000);
   await write(3_500, 2 * 60);
@@ -72,8 +72,8 @@ it('rises to twice the peak of a throttled table, but only after the scaling del
   expect(warm().write).toBeGreaterThanOrEqual(7_000);
 });
 
-it('ignores what a provisioned table consumes', async () => {
-  const { write, warm } = endpointWith(false, { throughput: { read: 5, write: 5 } });
+it('warm throughput ignores what a provisioned table consumes', async () => {
+  const { write, warm } = simulateTable(false, { throughput: { read: 5, write: 5 } });
   await write(5_400, 30);
   expect(warm().write).toBe(5);
 });

@@ -40,8 +40,8 @@ async function replay(
   if (exitCode !== 0 && exitCode !== 1) return `exit code ${exitCode} ${where}\n${stdout}${stderr}`;
   const { verdict, failures } = replayReportSchema.parse(JSON.parse(stdout));
   const symptoms = failures.map(symptomOf);
-  const holds = symptom ? symptoms.some((each) => symptom.test(each)) : verdict === 'ok';
-  return holds ? undefined : [`${verdict} ${where}`, ...symptoms].join('\n');
+  const isAsExpected = symptom ? symptoms.some((each) => symptom.test(each)) : verdict === 'ok';
+  return isAsExpected ? undefined : [`${verdict} ${where}`, ...symptoms].join('\n');
 }
 
 function replayCheck(study: Study, symptom?: RegExp): Check {
@@ -64,8 +64,8 @@ function scriptCheck(study: Study, script: string, isBuggy: boolean): Check {
       const options = { cwd: npmFolder, reject: false, timeout: 60_000 };
       const { exitCode, stderr } = await execa(process.execPath, args, options);
       // A script that crashes also exits with 1, so only a failed assertion demonstrates the bug.
-      const holds = isBuggy ? stderr.includes('ERR_ASSERTION') : exitCode === 0;
-      return holds ? undefined : `exit code ${exitCode}: node ${args.join(' ')}\n${stderr}`;
+      const isAsExpected = isBuggy ? stderr.includes('ERR_ASSERTION') : exitCode === 0;
+      return isAsExpected ? undefined : `exit code ${exitCode}: node ${args.join(' ')}\n${stderr}`;
     },
   };
 }

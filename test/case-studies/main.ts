@@ -37,15 +37,15 @@ function parse(): { seeds: number; selected: readonly Check[] } {
 
 /** The root build cannot type-check the bindings, because it does not have their libraries. */
 async function prepare(): Promise<void> {
-  const modified = (file: string): number =>
+  const modifiedMs = (file: string): number =>
     statSync(join(npmFolder, file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const run = execa({ cwd: npmFolder, stdio: 'inherit' });
-  if (modified('node_modules/.package-lock.json') < modified('package-lock.json'))
+  if (modifiedMs('node_modules/.package-lock.json') < modifiedMs('package-lock.json'))
     await run('npm', ['ci', '--no-audit', '--no-fund']);
   await run(process.execPath, ['../../../node_modules/typescript7/bin/tsc']);
 }
 
-async function report(check: Check, seeds: number): Promise<'passed' | 'failed' | 'skipped'> {
+async function runAndReport(check: Check, seeds: number): Promise<'passed' | 'failed' | 'skipped'> {
   const skipped = check.skipped?.();
   if (skipped !== undefined) {
     console.log(`skip  ${check.name}: ${skipped}`);
@@ -75,6 +75,6 @@ await prepare().catch((error: Error) => {
   process.exit(1);
 });
 const totals = { passed: 0, failed: 0, skipped: 0 };
-for (const check of request.selected) totals[await report(check, request.seeds)] += 1;
+for (const check of request.selected) totals[await runAndReport(check, request.seeds)] += 1;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed === 0 ? 0 : 1;

@@ -1,5 +1,8 @@
 /**
- * Binds src/protocol/birth.ts to specs/split/Birth.tla. The view covers every variable of the spec.
+ * Binds src/protocol/birth.ts to specs/split/Birth.tla, which covers the first start of the child
+ * group of a split. The view covers every variable of the spec. `leads` says whether the initial
+ * leader uses the initial ballot: 'no' (not started), 'may' (awaiting its fsync), 'does', or
+ * 'never' (not any more).
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { begin, crash, init, lead, persist, propose, slot } from './birth/environment.ts';

@@ -1,6 +1,9 @@
 /**
  * Binds specs/placement/ChildPlacement.tla to the functions with which the splitter and the control
  * plane update a table's record, a leader splits its group, and a disk creates or drops a replica.
+ *
+ * A group's phase is 'making' (reserved), 'made' (serving), 'ending' (being deleted) or 'ended'.
+ * `Strike` removes the record of a deleted table.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as placement from '../../src/protocol/placement.ts';
@@ -55,7 +58,7 @@ function outcomeFor({ range, working }: World, s: string): children.SplitOutcome
 }
 
 const endGroup = (world: World, number: number): State | undefined =>
-  placement.end(world.record, { number, without: disksThatDropped(world, number) });
+  placement.end(world.record, { number, goneMembers: disksThatDropped(world, number) });
 
 /** The control plane drops a replica only once the record marks its group as ending or ended. */
 function drop(world: World, d: string, number: number): World | undefined {
@@ -115,7 +118,7 @@ export const childPlacementBinding = defineBinding<World>({
       return { ...world, working: { ...world.working, [s]: generation } };
     },
     Ask: (world, { s }: SplitterArgs) =>
-      outcomeFor(world, s) === 'open'
+      outcomeFor(world, s) === 'pending'
         ? { ...world, asked: new Set([...world.asked, world.working[s]!]) }
         : undefined,
     EndGeneration: (world) => {
@@ -124,7 +127,7 @@ export const childPlacementBinding = defineBinding<World>({
       return { ...world, range: { ...range, generation: range.generation + 1 } };
     },
     GiveUp: (world, { s }: SplitterArgs) =>
-      outcomeFor(world, s) === 'over'
+      outcomeFor(world, s) === 'abandoned'
         ? { ...world, givenUp: new Set([...world.givenUp, s]) }
         : undefined,
     RefuseChild: (world, { s }: SplitterArgs) =>
@@ -132,7 +135,7 @@ export const childPlacementBinding = defineBinding<World>({
         ? withRecord(world, children.refuseChild(world.record, child))
         : undefined,
     Confirm: (world, { s }: SplitterArgs) =>
-      outcomeFor(world, s) === 'born'
+      outcomeFor(world, s) === 'created'
         ? withRecord(world, children.confirmChild(world.record, child))
         : undefined,
     Split: (world) => {

@@ -1,4 +1,13 @@
-/** Binds src/protocol/deployment.ts to specs/deployment/Deployment.tla. */
+/**
+ * Binds src/protocol/deployment.ts to specs/deployment/Deployment.tla, which covers rolling
+ * upgrades of the data format. The variables are format versions:
+ * - `reads` is the newest format that a node's current release can read.
+ * - `pinned` is the format that a release must be able to read to start on that node.
+ * - `inUse` is the newest format that the node knows all nodes to have pinned.
+ * - `heard` holds the latest report from each other node.
+ * - `ran` is the newest format that the node has ever been able to read.
+ * - `written` is the newest format that any node has written.
+ */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { hear, init, pin, start, stop, write } from '../../src/protocol/deployment.ts';
 import type { State } from '../../src/protocol/deployment.ts';

@@ -1,6 +1,8 @@
 /**
- * Binds src/protocol/doubt.ts to specs/repair/Doubt.tla. The world contains the members of one
- * group and the promises that they have sent. The view covers every variable of the spec.
+ * Binds src/protocol/doubt.ts to specs/repair/Doubt.tla. A member is "in doubt" if a power failure
+ * may have cost it durable state, so that its promises cannot be trusted. The world contains the
+ * members of one group and the promises that they have sent. The view covers every variable of the
+ * spec, and doubt/environment.ts explains them.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -38,11 +40,11 @@ const boundsOf = (constants: Constants): World['bounds'] => ({
 const remainingMembers = ({ members, lost }: World): string[] =>
   Object.keys(members).filter((r) => !lost.includes(r));
 
-function stand(world: World, { r, b }: BallotArgs): World | undefined {
+function campaign(world: World, { r, b }: BallotArgs): World | undefined {
   const { own } = world.members[r]!;
   if (r !== ownerOf(world, b) || world.asking.includes(b)) return undefined;
   const peers = remainingMembers(world).filter((other) => other !== r);
-  const step = doubt.stand(own, { ballot: ballotOf(b), fellows: peers });
+  const step = doubt.stand(own, { ballot: ballotOf(b), requiredPeers: peers });
   const afterPromise = step && promise(world, r, b, step.state);
   return afterPromise && { ...afterPromise, asking: [...world.asking, b] };
 }
@@ -86,7 +88,7 @@ function join(world: World, { r, b }: BallotArgs): World | undefined {
   return { ...withMember(world, r, { own: step.state, promised, accepted: b }), joined };
 }
 
-function tell(world: World, q: string, r: string): World | undefined {
+function reportPromise(world: World, q: string, r: string): World | undefined {
   const member = world.members[r]!;
   const promised = ballotOf(world.members[q]!.promised);
   if (q === r || world.lost.includes(q) || world.lost.includes(r)) return undefined;
@@ -94,7 +96,7 @@ function tell(world: World, q: string, r: string): World | undefined {
   return step && withMember(world, r, { ...member, own: step.state });
 }
 
-function giveUp(world: World, r: string): World | undefined {
+function declareLost(world: World, r: string): World | undefined {
   if (!world.bounds.mortal.includes(r) || world.lost.includes(r)) return undefined;
   const lost = [...world.lost, r];
   if (!doubt.mayGiveUp(Object.keys(world.members), lost)) return undefined;
@@ -161,13 +163,14 @@ export const doubtBinding = defineBinding<World>({
     };
   },
   actions: {
-    Stand: stand,
+    Stand: campaign,
     Answer: answer,
     Lead: (world, { b, some: voters }: { readonly b: number; readonly some: TlaValue }) =>
       lead(world, b, sortedNames(voters)),
     Join: join,
-    Tell: (world, { q, r }: { readonly q: string; readonly r: string }) => tell(world, q, r),
+    Tell: (world, { q, r }: { readonly q: string; readonly r: string }) =>
+      reportPromise(world, q, r),
     Tear: (world, { r }: { readonly r: string }) => tear(world, r),
-    GiveUp: (world, { r }: { readonly r: string }) => giveUp(world, r),
+    GiveUp: (world, { r }: { readonly r: string }) => declareLost(world, r),
   },
 });

@@ -1,6 +1,9 @@
 /**
  * The environment of a replication group, as pure actions of specs/replication/Replication.tla:
  * client calls, retries and timeouts, crashes and restarts, and the passage of time.
+ *
+ * A call is 'taken' once a leader has received it, and `late` if an earlier attempt may still take
+ * effect. `lin` lists all committed commands in order.
  */
 import type { ReplicaId } from '../../src/protocol/replication/ballot.ts';
 import { durable, keepable } from '../../src/protocol/replication/operators.ts';
@@ -16,7 +19,7 @@ import { callOf, mapByName, none, nowOf, replicaOf } from './replication/world.t
 
 export function invoke(world: World, c: string): World | undefined {
   if (callOf(world, c).status !== 'idle') return undefined;
-  const recordsStart = world.model.ops[c]?.kind === 'cas' || world.model.again.has(c);
+  const recordsStart = world.model.ops[c]?.kind === 'cas' || world.model.retriedCalls.has(c);
   const since = recordsStart ? world.lin.length : 0;
   const call: CallState = { status: 'invoked', since, value: none, late: false };
   return pruneMessages({ ...world, calls: { ...world.calls, [c]: call } });
@@ -39,15 +42,15 @@ function withCall(world: World, c: string, call: CallState): World {
   return { ...world, calls: { ...world.calls, [c]: call } };
 }
 
-/** The production client's rule decides whether the failed attempt leaves the write in doubt. */
+/** The production client's rule decides whether the failed attempt may still take effect. */
 function retry(world: World, c: string, result: 'unknown' | 'unanswered'): World {
   const call = callOf(world, c);
-  const late = told(result, call.late) === 'unknown';
-  return pruneMessages(withCall(world, c, { ...call, status: 'invoked', late }));
+  const mayTakeEffect = told(result, call.late) === 'unknown';
+  return pruneMessages(withCall(world, c, { ...call, status: 'invoked', late: mayTakeEffect }));
 }
 
 export function askAgain(world: World, c: string): World | undefined {
-  if (!world.model.again.has(c) || !isAbandoned(world, c)) return undefined;
+  if (!world.model.retriedCalls.has(c) || !isAbandoned(world, c)) return undefined;
   return retry(world, c, 'unknown');
 }
 
@@ -57,14 +60,14 @@ export function askAgain(world: World, c: string): World | undefined {
  */
 export function overdue(world: World, c: string): World | undefined {
   const call = callOf(world, c);
-  if (!world.model.again.has(c) || call.late) return undefined;
+  if (!world.model.retriedCalls.has(c) || call.late) return undefined;
   if (call.status !== 'invoked' && call.status !== 'taken') return undefined;
   return retry(world, c, 'unanswered');
 }
 
 /** The commit indexes that replica `r` may have persisted, one of which survives a crash. */
 export function persistableCommits(world: World, r: ReplicaId): readonly number[] {
-  const highest = world.model.keeping.has(r) ? keepable(replicaOf(world, r)) : 0;
+  const highest = world.model.persistingCommit.has(r) ? keepable(replicaOf(world, r)) : 0;
   return Array.from({ length: highest + 1 }, (_, persistedCommit) => persistedCommit);
 }
 

@@ -1,7 +1,14 @@
 /**
  * Binds src/protocol/failureDetector.ts to specs/detection/FailureDetector.tla. The world contains
  * a leader, its followers, and a network whose links can be cut (failureDetector/group.ts). The
- * view covers every variable of the spec.
+ * view covers every variable of the spec:
+ * - `due` is the time until the leader's next heartbeat.
+ * - `left` is the time until a follower suspects the leader and asks its peers whether they still
+ *   hear it. A heartbeat or a peer's positive answer resets it.
+ * - `heard` is the same timer, but only a heartbeat resets it.
+ * - `question` numbers the follower's latest question, and `silent` lists the peers that answered
+ *   that they do not hear the leader either.
+ * - `steady` lists the peers that have heard the leader continuously since that question.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -65,8 +72,8 @@ function sendHeartbeat(world: World): World | undefined {
 function question(world: World, r: string): World | undefined {
   const next = applyStep(world, r, ask(lookUp(world.followers, r), lookUp(world.bounds.setups, r)));
   const hearsLeader = (p: string): boolean => lookUp(world.followers, p).heard > 0;
-  const steady = world.bounds.followers.filter((p) => p !== r && hearsLeader(p));
-  return next && { ...next, steady: { ...world.steady, [r]: steady } };
+  const peersHearingLeader = world.bounds.followers.filter((p) => p !== r && hearsLeader(p));
+  return next && { ...next, steady: { ...world.steady, [r]: peersHearingLeader } };
 }
 
 /**
@@ -79,13 +86,15 @@ function passTime(world: World): World | undefined {
   const mustDeliverFirst = ({ type, to }: Message): boolean =>
     type === 'Heartbeat' && lookUp(followers, to).phase !== 'electing';
   if (messages.some(mustDeliverFirst)) return undefined;
-  const later = mapOf(bounds.followers, (r) => advance(lookUp(followers, r), { elapsed: 1 }));
+  const advancedFollowers = mapOf(bounds.followers, (r) =>
+    advance(lookUp(followers, r), { elapsed: 1 }),
+  );
   return {
     ...world,
     leader: advance(leader, { elapsed: 1 }),
-    followers: later,
+    followers: advancedFollowers,
     steady: mapOf(bounds.followers, (r) =>
-      lookUp(steady, r).filter((p) => lookUp(later, p).heard > 0),
+      lookUp(steady, r).filter((p) => lookUp(advancedFollowers, p).heard > 0),
     ),
   };
 }

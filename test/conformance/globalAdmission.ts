@@ -1,7 +1,8 @@
 /**
  * Binds src/protocol/globalAdmission.ts to specs/admission/GlobalAdmission.tla. The system contains
  * one server, the routers, a network in which messages expire, and a meter of the tokens that the
- * routers spend. The view covers every variable of the spec.
+ * routers spend. The view covers every variable of the spec. A router's `life` is the time until
+ * its tokens expire, and `asked` is the time until its latest request expires.
  *
  * Invariants:
  * - The network and the meter are updated only from the code's outputs.

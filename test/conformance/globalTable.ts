@@ -1,6 +1,8 @@
 /**
  * Binds src/protocol/globalTable.ts to specs/global/GlobalTable.tla. The spec numbers the regions,
- * and the binding uses each number as the region's name.
+ * and the binding uses each number as the region's name. A region's `marks` are the other regions
+ * that may lack its latest write, and `taken` holds the messages that have been received and
+ * acknowledged.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { expire, init, merge, unmark, write } from '../../src/protocol/globalTable.ts';

@@ -2,6 +2,11 @@
  * Binds specs/indexes/IndexBackfill.tla to `workOnIndexes`, which builds and drops an index,
  * together with the fences and the `Feed` that it uses. Each phase starts on a new endpoint, which
  * resumes from the table's record.
+ *
+ * A mark records that an item's index entries need updating, and a feeder applies marks to the
+ * index. A fence makes a group reject writes that are based on an outdated table record. An index
+ * is 'made' (backfilling), 'filled' (active), 'gone' (dropped) or 'emptied' (its entries are
+ * deleted).
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { newIndexWork } from '../../src/api/indexes/indexWork.ts';
@@ -19,13 +24,13 @@ const tableWith = (phase: IndexWork['phase']): Table => ({
   global: [{ ...index, since: 1, work: newIndexWork(phase, 0) }],
 });
 const backfillingTable = tableWith('made');
-const entry = entryKeyOf('any');
+const anyEntryKey = entryKeyOf('any');
 
 const isFenced = ({ groups }: IndexFeedSystem): boolean => groups.fence(itemKey) > 0;
 
 function indexLifecycle({ table, groups }: IndexFeedSystem): string {
   if (table.global === undefined) return 'emptied';
-  if (groups.fence(entry) === Infinity) return 'gone';
+  if (groups.fence(anyEntryKey) === Infinity) return 'gone';
   return table.global[0]!.work === undefined ? 'filled' : 'made';
 }
 

@@ -1,6 +1,7 @@
 /**
- * Binds specs/indexes/IndexFeed.tla to the endpoints' `Feed`, and to the code with which a leader
- * evaluates writes of items and of index entries.
+ * Binds specs/indexes/IndexFeed.tla to the endpoints' `Feed`, which updates a global index
+ * asynchronously, and to the code with which a leader evaluates writes of items and of index
+ * entries. indexes/feedSystem.ts describes the steps.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { IndexFeedSystem } from './indexes/feedSystem.ts';

@@ -1,7 +1,8 @@
 /**
  * Binds specs/indexes/IndexSplit.tla to `Feed` and the routing cache, while the groups that hold
- * the item and its index entries split. A feeder learns of splits when it locates the index, or in
- * `NoticeSplit`.
+ * the item and its index entries split. A write leaves a mark, which records that the item's index
+ * entries need updating, and a feeder applies marks to the index. A feeder learns of splits when it
+ * locates the index, or in `NoticeSplit`.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { IndexFeedSystem } from './indexes/feedSystem.ts';
@@ -13,9 +14,9 @@ const parent = new Groups().ownerOf(itemKey);
 class SplittingFeedSystem extends IndexFeedSystem {
   /** The item's last write whose mark is stored in the parent group. */
   cut = this.writesMax;
-  /** The counter's value when the index group split, or 0 if it has not split. */
+  /** The index's write counter at the time the index group split, or 0 if it has not split. */
   apart = 0;
-  child: number | undefined;
+  childGroup: number | undefined;
 }
 
 export const indexSplitBinding = defineRunningBinding<SplittingFeedSystem>({
@@ -29,7 +30,7 @@ export const indexSplitBinding = defineRunningBinding<SplittingFeedSystem>({
   actions: {
     WriteItem: (world, { k }: KeyArgs) => world.write(k),
     TakeMine: (world, { f }: FeederArgs, _, { Late }) => {
-      const group = (Late as ReadonlySet<string>).has(f) ? world.child : parent;
+      const group = (Late as ReadonlySet<string>).has(f) ? world.childGroup : parent;
       return group !== undefined && world.take(f, ~0, group);
     },
     Follow: async (world, { f }: FeederArgs, choice) => {
@@ -44,8 +45,8 @@ export const indexSplitBinding = defineRunningBinding<SplittingFeedSystem>({
     },
     DeliverWrite: (world, _, nth: number) => world.deliver(nth),
     SplitTable: (world) => {
-      if (world.child !== undefined || world.item.write === world.writesMax) return false;
-      [world.cut, world.child] = [world.item.write, world.groups.splitAt(itemKey)];
+      if (world.childGroup !== undefined || world.item.write === world.writesMax) return false;
+      [world.cut, world.childGroup] = [world.item.write, world.groups.splitAt(itemKey)];
       return true;
     },
     SplitIndex: (world) => {

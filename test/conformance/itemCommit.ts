@@ -5,13 +5,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { decodeGroupMetadata, groupKey, itemKey } from '../../src/storage/items/itemCodec.ts';
-import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
 import { StoreStopped } from '../../src/storage/items/storeFailure.ts';
 
 /** A blocked call that the store is waiting for. */
-interface HeldCall {
+interface BlockedCall {
   readonly phase: 'log' | 'disk';
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -19,7 +19,7 @@ interface HeldCall {
 
 /** The volatile state, which a restart loses. */
 interface Memory {
-  held?: HeldCall | undefined;
+  blockedCall?: BlockedCall | undefined;
   batch?: ReadonlyMap<number, number>;
   isStopped?: boolean;
 }
@@ -33,19 +33,19 @@ interface World {
   memory: Memory;
 }
 
-const hold = (memory: Memory, phase: HeldCall['phase']): Promise<void> =>
-  new Promise((resolve, reject) => (memory.held = { phase, resolve, reject }));
+const block = (memory: Memory, phase: BlockedCall['phase']): Promise<void> =>
+  new Promise((resolve, reject) => (memory.blockedCall = { phase, resolve, reject }));
 
 /** The engine represents the disk after a power failure, so an unsynced batch never reaches it. */
-function withHeldWrites(engine: Engine, memory: Memory): Engine {
+function withBlockingWrites(engine: Engine, memory: Memory): Engine {
   const batch = () => {
     const chained = engine.batch();
     const write = chained.write.bind(chained);
-    const heldWrite = async (options?: { readonly sync?: boolean }): Promise<void> => {
-      await hold(memory, 'disk');
+    const blockingWrite = async (options?: { readonly sync?: boolean }): Promise<void> => {
+      await block(memory, 'disk');
       if (options?.sync === true) await write();
     };
-    return Object.assign(chained, { write: heldWrite });
+    return Object.assign(chained, { write: blockingWrite });
   };
   return new Proxy(engine, {
     get(target, name): unknown {
@@ -57,12 +57,12 @@ function withHeldWrites(engine: Engine, memory: Memory): Engine {
 
 async function open(engine: Engine): Promise<Pick<World, 'store' | 'memory'>> {
   const memory: Memory = {};
-  const store = await ItemStore.open(withHeldWrites(engine, memory), {
+  const store = await ItemStore.open(withBlockingWrites(engine, memory), {
     pendingBytesMax: Infinity,
     failed: () => (memory.isStopped = true),
     waitForLog: (slots) => {
       memory.batch = slots;
-      return hold(memory, 'log');
+      return block(memory, 'log');
     },
   });
   return { store, memory };
@@ -74,14 +74,14 @@ async function open(engine: Engine): Promise<Pick<World, 'store' | 'memory'>> {
  */
 async function release(
   { memory }: World,
-  phase: HeldCall['phase'],
+  phase: BlockedCall['phase'],
   error?: Error,
 ): Promise<boolean> {
-  const { held } = memory;
-  if (held?.phase !== phase) return false;
-  memory.held = undefined;
-  if (error === undefined) held.resolve();
-  else held.reject(error);
+  const { blockedCall } = memory;
+  if (blockedCall?.phase !== phase) return false;
+  memory.blockedCall = undefined;
+  if (error === undefined) blockedCall.resolve();
+  else blockedCall.reject(error);
   await setImmediate();
   return true;
 }
@@ -104,14 +104,14 @@ function observe({ groups, slots, engine, logged, store, memory }: World) {
   const slotsPresent = (get: (group: number, key: string) => unknown) =>
     byGroup((group) => new Set(slots.filter((slot) => get(group, `${slot}`) !== undefined)));
   return {
-    phase: memory.held?.phase ?? (memory.isStopped ? 'stopped' : 'idle'),
+    phase: memory.blockedCall?.phase ?? (memory.isStopped ? 'stopped' : 'idle'),
     applied: byGroup((group) => store.applied(group)),
     visible: slotsPresent((group, key) => store.value(group, key)),
-    batch: byGroup((group) => (memory.held && memory.batch?.get(group)) ?? 0),
+    batch: byGroup((group) => (memory.blockedCall && memory.batch?.get(group)) ?? 0),
     logged: byGroup((group) => logged.get(group) ?? 0),
     stored: byGroup((group) => {
-      const facts = engine.getSync(groupKey(group));
-      return facts === undefined ? 0 : decodeGroupMetadata(groupKey(group), facts).applied;
+      const metadata = engine.getSync(groupKey(group));
+      return metadata === undefined ? 0 : decodeGroupMetadata(groupKey(group), metadata).applied;
     }),
     items: slotsPresent((group, key) => engine.getSync(itemKey(group, key))),
     snapshot: byGroup((group) => store.durable(group)),
@@ -134,10 +134,10 @@ export const itemCommit = defineRunningBinding<World>({
     Begin: async ({ store, memory }) => {
       // A second call would wait for the commit in progress, and then start outside the model's
       // control.
-      if (memory.held !== undefined) return false;
+      if (memory.blockedCall !== undefined) return false;
       store.commit().catch(() => undefined);
       await setImmediate();
-      return memory.held !== undefined;
+      return memory.blockedCall !== undefined;
     },
     LogSynced: async (world) => {
       const { logged, memory } = world;

@@ -1,7 +1,9 @@
 /**
  * Binds src/protocol/logRepair.ts to specs/repair/LogRepair.tla. The code decides which copies of a
  * record are accepted and when they are written, and the binding simulates disks and restarts. The
- * view covers every variable of the spec.
+ * view covers every variable of the spec. For each log position, `written` is the value that the
+ * replica originally wrote, `stored` is what its disk holds now, and `found` is a valid copy from a
+ * peer.
  */
 import { crc32 } from 'node:zlib';
 import { defineBinding } from '../../conformance/binding/binding.ts';

@@ -1,6 +1,7 @@
 /**
  * Binds src/protocol/membership to specs/membership/Membership.tla. Each action of the spec calls
- * the corresponding code, in a simulated environment.
+ * the corresponding code, in a simulated environment. membership/world.ts explains the fields of
+ * the world.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -14,7 +15,7 @@ import * as environment from './membership/environment.ts';
 import { deliverable } from './membership/network.ts';
 import { view } from './membership/view.ts';
 import type { World } from './membership/world.ts';
-import { at, ballotOf, keptOf, modelOf, storageOf } from './membership/world.ts';
+import { at, ballotOf, durableCommitOf, modelOf, storageOf } from './membership/world.ts';
 
 type Args = Readonly<Record<string, TlaValue>>;
 
@@ -89,12 +90,12 @@ function withStored(world: World, r: string, slot: number): World {
  * In production, the replica service tracks each member's durable commit index, and the item store
  * covers the slots that are dropped. The binding models both.
  */
-function truncateLog(world: World, args: Args, through: unknown): World | undefined {
+function truncateLog(world: World, args: Args, lastSlot: unknown): World | undefined {
   const r = replica(args);
-  const n = through as number;
+  const n = lastSlot as number;
   const { members } = at(world.replicas, r).group;
-  const isDurableEverywhere = [r, ...members].every((q) => keptOf(world, q) >= n);
-  if (!world.model.keeping.has(r) || !isDurableEverywhere) return undefined;
+  const isDurableEverywhere = [r, ...members].every((q) => durableCommitOf(world, q) >= n);
+  if (!world.model.persistingCommit.has(r) || !isDurableEverywhere) return undefined;
   const next = actions.perform(world, r, (state) => truncate(state, { through: n }));
   return next && withStored(next, r, Math.max(n, at(world.stored, r)));
 }
@@ -105,7 +106,7 @@ function truncateLog(world: World, args: Args, through: unknown): World | undefi
  */
 function copyReplica(world: World, args: Args, last: unknown): World | undefined {
   const [r, q, n] = [replica(args), args['q'] as string, last as number];
-  if (world.alive[q] !== true || !world.model.keeping.has(q)) return undefined;
+  if (world.alive[q] !== true || !world.model.persistingCommit.has(q)) return undefined;
   const { log, epoch: number, opened, group } = at(world.replicas, q);
   const { members, storage } = group;
   const next = actions.perform(world, r, (state) =>

@@ -1,7 +1,8 @@
 /**
  * Binds src/protocol/partitionAdmission.ts to specs/admission/PartitionAdmission.tla. The system
  * contains the code's state for each node, a network that holds the latest charge in flight to each
- * follower, and meters of the admitted load. The view covers every variable of the spec.
+ * follower, and meters of the admitted load. A charge tells a follower the total cost of the writes
+ * that the leader has admitted. The view covers every variable of the spec.
  *
  * Invariant: The network and the meters are updated only from the code's outputs, never from its
  * state.

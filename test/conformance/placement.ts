@@ -2,6 +2,10 @@
  * Binds src/protocol/placement.ts to specs/placement/Placement.tla. The world contains the record
  * of a table with one key range, and the disks on which its groups can be placed. The view covers
  * every variable of the spec.
+ *
+ * A group's phase is 'making' (reserved), 'made' (serving), 'ending' (being deleted) or 'ended'.
+ * `Bear` creates a replica on a disk, and `Strike` removes the record of a deleted table. A disk's
+ * `known` lists the groups whose replica it has ever created or dropped.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -14,7 +18,7 @@ type Constants = Readonly<Record<string, TlaValue>>;
 type GroupArgs = { readonly n: number };
 type DiskArgs = GroupArgs & { readonly d: string };
 
-const part = '';
+const rangeStart = '';
 const sortedNames = (set: TlaValue | undefined): string[] =>
   [...(set as ReadonlySet<string>)].sort();
 
@@ -47,11 +51,11 @@ function withRecord(world: World, record: State | undefined): World | undefined 
 function reserve(world: World, n: number, members: readonly string[]): World | undefined {
   // Group numbers come from one counter that all tables share.
   if (n !== world.record.groups.length + 1) return undefined;
-  const group = { from: part, number: n, members };
+  const group = { from: rangeStart, number: n, members };
   return withRecord(world, placement.reserve(world.record, group));
 }
 
-function bear(world: World, { d, n }: DiskArgs): World | undefined {
+function createReplica(world: World, { d, n }: DiskArgs): World | undefined {
   const { members = [] } = groupOf(world, n) ?? {};
   const disk = placement.bear(world.disks[d]!, { number: n, members });
   if (disk === undefined || world.lost.includes(d)) return undefined;
@@ -70,12 +74,12 @@ function drop(world: World, { d, n }: DiskArgs): World | undefined {
   return { ...world, disks: { ...world.disks, [d]: disk }, replicas };
 }
 
-function end(world: World, n: number): World | undefined {
-  const without = (groupOf(world, n)?.members ?? []).filter((d) => {
+function endGroup(world: World, n: number): World | undefined {
+  const goneMembers = (groupOf(world, n)?.members ?? []).filter((d) => {
     const { known, held } = world.disks[d]!;
     return world.lost.includes(d) || (known.has(n) && !held.has(n));
   });
-  return withRecord(world, placement.end(world.record, { number: n, without }));
+  return withRecord(world, placement.end(world.record, { number: n, goneMembers }));
 }
 
 const boundsOf = (constants: Constants): Pick<World, 'numbersMax' | 'lossMax'> => ({
@@ -90,7 +94,7 @@ export const placementBinding = defineBinding<World>({
     const known = Object.fromEntries(
       sortedNames(constants.Disks).map((id) => [id, new Set<number>()]),
     );
-    const record = placement.init([part]);
+    const record = placement.init([rangeStart]);
     const emptyLists = { replicas: [], lost: [], acked: [] };
     return { record, disks: disksOf(known, []), ...emptyLists, ...boundsOf(constants) };
   },
@@ -101,11 +105,13 @@ export const placementBinding = defineBinding<World>({
     });
     const groups = (values.groups as unknown as readonly GroupValue[]).flatMap(
       ({ phase, members }, i) =>
-        phase === 'free' ? [] : { number: i + 1, from: part, phase, members: sortedNames(members) },
+        phase === 'free'
+          ? []
+          : { number: i + 1, from: rangeStart, phase, members: sortedNames(members) },
     );
     const known = values.known as unknown as Readonly<Record<string, ReadonlySet<number>>>;
     return {
-      record: { table: values.table as State['table'], parts: [part], groups },
+      record: { table: values.table as State['table'], parts: [rangeStart], groups },
       ...{ disks: disksOf(known, replicas), replicas, lost: sortedNames(values.lost) },
       acked: [...(values.acked as ReadonlySet<number>)],
       ...boundsOf(constants),
@@ -140,11 +146,11 @@ export const placementBinding = defineBinding<World>({
     Confirm: (world, { n }: GroupArgs) =>
       withRecord(
         world,
-        placement.confirm(world.record, { number: n, standing: disksWithReplica(world, n) }),
+        placement.confirm(world.record, { number: n, startedMembers: disksWithReplica(world, n) }),
       ),
-    Bear: bear,
+    Bear: createReplica,
     Drop: drop,
-    End: (world, { n }: GroupArgs) => end(world, n),
+    End: (world, { n }: GroupArgs) => endGroup(world, n),
     DeleteTable: (world) => withRecord(world, placement.deleteTable(world.record)),
     Strike: (world) => withRecord(world, placement.strike(world.record)),
     Write: (world, { n, some }: GroupArgs & { readonly some: TlaValue }) =>

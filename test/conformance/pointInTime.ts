@@ -5,7 +5,7 @@
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
 import { isArchiveLoss, TableHistory } from '../../src/services/backup/tableHistory.ts';
 import type { TableRestorePoint } from '../../src/services/backup/tableHistory.ts';
-import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../src/storage/items/memoryEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
 import { buildArchive, keyHashOf, tableId, timeMs, writesAt } from './pointInTime/archivedTable.ts';
 import type { Entry, Upload } from './pointInTime/archivedTable.ts';
@@ -18,8 +18,8 @@ interface RestoreRequest {
 }
 
 interface World {
-  /** The key hashes, which the spec calls places. */
-  readonly places: readonly number[];
+  /** The key hashes. The spec calls a key hash a "place". */
+  readonly keyHashes: readonly number[];
   readonly writesMax: number;
   readonly latest: number;
   now: number;
@@ -32,23 +32,23 @@ interface World {
   restored: readonly ReadonlySet<{ readonly group: number; readonly item: number }>[];
 }
 
-const ownerOf = ({ logs }: World, place: number): number =>
-  Math.max(...[...logs.keys()].filter((group) => group <= place));
+const ownerOf = ({ logs }: World, keyHash: number): number =>
+  Math.max(...[...logs.keys()].filter((group) => group <= keyHash));
 
-function append(world: World, kind: Entry['kind'], place: number): readonly Entry[] {
-  const owner = ownerOf(world, place);
-  const log = [...world.logs.get(owner)!, { kind, place, at: world.now }];
+function append(world: World, kind: Entry['kind'], keyHash: number): readonly Entry[] {
+  const owner = ownerOf(world, keyHash);
+  const log = [...world.logs.get(owner)!, { kind, place: keyHash, at: world.now }];
   world.logs.set(owner, log);
   return log;
 }
 
 function archivedOf({ uploads }: World, g: number): { first: number; last: number; at: number } {
   const groupUploads = uploads.filter(({ group }) => group === g);
-  const birth = g > 1 ? groupUploads[0] : undefined;
+  const firstSnapshot = g > 1 ? groupUploads[0] : undefined;
   return {
-    first: birth?.log.length ?? 0,
+    first: firstSnapshot?.log.length ?? 0,
     last: groupUploads.at(-1)?.log.length ?? 0,
-    at: birth?.now ?? 0,
+    at: firstSnapshot?.now ?? 0,
   };
 }
 
@@ -58,7 +58,7 @@ async function createScratch(): Promise<Scratch> {
 }
 
 async function restore(world: World): Promise<boolean> {
-  const { point: request, places } = world;
+  const { point: request, keyHashes: places } = world;
   if (request?.status !== 'asked' || request.slots.size < request.groups.size) return false;
   const history = new TableHistory({
     store: await buildArchive(world.uploads, places),
@@ -94,7 +94,7 @@ export const pointInTimeBinding = defineRunningBinding<World>({
   // Only Restore runs real code, and it reads a private copy of the archive.
   overlap: false,
   start: ({ PlacesMax, WritesMax, TimeMax }) => ({
-    places: Array.from({ length: PlacesMax as number }, (_, i) => i + 1),
+    keyHashes: Array.from({ length: PlacesMax as number }, (_, i) => i + 1),
     writesMax: WritesMax as number,
     latest: (TimeMax as number) + 1,
     now: 1,
@@ -106,7 +106,7 @@ export const pointInTimeBinding = defineRunningBinding<World>({
   actions: {
     Advance: (world) => world.now < world.latest && (world.now += 1),
     Write: (world, { p }: { readonly p: number }) => {
-      const counts = world.places.map((at) => writesAt(world.logs.get(ownerOf(world, at))!, at));
+      const counts = world.keyHashes.map((at) => writesAt(world.logs.get(ownerOf(world, at))!, at));
       return counts.reduce((a, b) => a + b) < world.writesMax && append(world, 'write', p);
     },
     Split: (world, { p }: { readonly p: number }) =>

@@ -1,4 +1,8 @@
-/** Binds src/protocol/regionRestore.ts to specs/backup/RegionRestore.tla. */
+/**
+ * Binds src/protocol/regionRestore.ts to specs/backup/RegionRestore.tla. A pass reads the commit
+ * slot of every group, one group at a time. Two consecutive passes form a mark, which brackets a
+ * consistent point that the region can be restored to.
+ */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import { observe, publish } from '../../src/protocol/regionRestore.ts';
 import type { Slots } from '../../src/protocol/regionRestore.ts';

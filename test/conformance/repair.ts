@@ -1,7 +1,8 @@
 /**
  * Binds src/protocol/repair.ts to specs/repair/Repair.tla. The world contains one group as the
  * control plane sees it, and the actual condition of its replicas. The view covers every variable
- * of the spec.
+ * of the spec: `holding` lists the replicas that hold a copy, `accused` those that have reported
+ * damage and stopped, and `damaged` those that really are damaged. `mistakes` counts false reports.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';

@@ -64,7 +64,7 @@ function isInFlight(world: World, c: string, kinds: readonly string[]): boolean 
 function canReceiveWrite(world: World, args: Args): boolean {
   const c = call(args);
   if (!isInFlight(world, c, ['put', 'cas', 'delete'])) return false;
-  if (!world.model.again.has(c)) return true;
+  if (!world.model.retriedCalls.has(c)) return true;
   return !replicaOf(world, replica(args)).waiting.some((waiting) => waiting.call === c);
 }
 
@@ -74,7 +74,7 @@ function recognize(world: World, args: Args): World | undefined {
   const next = actions.perform(world, replica(args), (state) =>
     callsOf.recognize(state, { call: c, known: actions.knownCallsOf(state, world.model) }),
   );
-  return actions.markTaken(next, c);
+  return actions.markReceived(next, c);
 }
 
 function put(world: World, args: Args): World | undefined {
@@ -91,10 +91,10 @@ function put(world: World, args: Args): World | undefined {
       ...(kind === 'cas' && { condition }),
       applied: actions.storeReaderOf(state),
       known: actions.knownCallsOf(state, world.model),
-      ...(world.model.again.has(c) && { since: callOf(world, c).since }),
+      ...(world.model.retriedCalls.has(c) && { since: callOf(world, c).since }),
     }),
   );
-  return actions.markTaken(next, c);
+  return actions.markReceived(next, c);
 }
 
 function strongRead(world: World, args: Args): World | undefined {

@@ -1,8 +1,9 @@
 /**
  * Binds src/protocol/routing.ts to specs/routing/Routing.tla. The world contains the groups of one
- * table, the instances of the metadata service, and the routers. The view covers every variable of
- * the spec, and shows a routing table as the group and generation of each key hash (a "place" in
- * the spec).
+ * table, the instances of the metadata service (`memds`), and the routers. The view covers every
+ * variable of the spec, and shows a routing table as the group and generation of each key hash (a
+ * "place" in the spec). `news` holds the range updates in flight to the instances, and `asks` the
+ * unanswered metadata queries. A router's `called` and `asked` count its writes and its queries.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -39,14 +40,14 @@ const namesIn = (value: TlaValue | undefined): string[] =>
 function boundsOf(constants: Constants): World['bounds'] {
   const count = constants.PlacesMax as number;
   return {
-    places: Array.from({ length: count }, (_, i) => keyHashOf(i + 1)),
+    keyHashes: Array.from({ length: count }, (_, i) => keyHashOf(i + 1)),
     groupsMax: constants.GroupsMax as number,
     callsMax: constants.CallsMax as number,
     readers: new Set(namesIn(constants.Readers)),
   };
 }
 
-const endOf = ({ places }: World['bounds']): number => places.length + 1;
+const endOf = ({ keyHashes: places }: World['bounds']): number => places.length + 1;
 
 function decodeOwner({ from, until, ...route }: OwnerValue, bounds: World['bounds']): Owner {
   return {
@@ -73,7 +74,7 @@ function decodeOwners(routes: readonly RouteValue[], bounds: World['bounds']): O
   return owners.map((owner) => decodeOwner(owner, bounds));
 }
 
-const routesOf = (owners: Owners, { places }: World['bounds']): RouteValue[] =>
+const routesOf = (owners: Owners, { keyHashes: places }: World['bounds']): RouteValue[] =>
   places.map((place) => {
     const { group, generation } = ownerOf(owners, place) ?? noRoute;
     return { group, generation };
@@ -183,7 +184,7 @@ export const routingBinding = defineBinding<World>({
       news: instances.map((to) => ({ to, owner: toOwner(first) })),
       memds: Object.fromEntries(instances.map((m) => [m, []])),
       routers: Object.fromEntries(namesIn(constants.Routers).map((r) => [r, router])),
-      ...{ asks: [], acked: Object.fromEntries(bounds.places.map((p) => [p, 0])), bounds },
+      ...{ asks: [], acked: Object.fromEntries(bounds.keyHashes.map((p) => [p, 0])), bounds },
     };
   },
   decode: (values, constants) => {
@@ -230,7 +231,7 @@ export const routingBinding = defineBinding<World>({
       called: mapRouters(({ state }) => state.called),
       asked: mapRouters(({ state }) => state.asked),
       asks: new Set(asks.map(({ router, place }) => ({ router, place: Number(place) }))),
-      acked: bounds.places.map((place) => acked[place]!),
+      acked: bounds.keyHashes.map((place) => acked[place]!),
       reads: mapRouters(({ read: { from, group }, seen }) => {
         const next = from === null ? endOf(bounds) : Number(from);
         return { from: next, group, seen: new Set(seen.map(Number)) };

@@ -1,7 +1,9 @@
 /**
  * Binds src/protocol/scrub.ts to specs/scrub/Scrub.tla. The code runs one scrubber and each
- * replica's part of a scrub, and scrub/group.ts simulates the log and the replicas' data. The view
- * covers every variable of the spec.
+ * replica's part of a scrub, and scrub/group.ts simulates the log and the replicas' data. The
+ * scrubber picks a log position (the marker), each replica reports the checksum of its `copy` at
+ * that position, and the scrubber compares those with a `reference` rebuilt from the archive. The
+ * view covers every variable of the spec.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';

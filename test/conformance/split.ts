@@ -1,7 +1,7 @@
 /**
  * Binds src/protocol/split.ts to specs/split/Split.tla. The code maintains the key range that a
  * group records in its log, and what routers learn from it. The view covers every variable of the
- * spec.
+ * spec, and split/environment.ts explains them.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
@@ -27,8 +27,8 @@ const sortedNames = (set: TlaValue | undefined): string[] =>
  * The spec numbers key hashes ("places") from 1, whereas the code uses strings. The first is the
  * empty string, which sorts before all others.
  */
-const placeOf = (place: number): string => (place === 1 ? '' : String(place));
-const numberOf = (place: string): number => (place === '' ? 1 : Number(place));
+const keyHashOf = (keyHash: number): string => (keyHash === 1 ? '' : String(keyHash));
+const numberOf = (keyHash: string): number => (keyHash === '' ? 1 : Number(keyHash));
 
 /** The spec names the children with letters, whereas the code numbers them. The parent is 0. */
 const groupOf = (name: string): number =>
@@ -37,15 +37,17 @@ const nameOf = (group: number): string =>
   group === 0 ? parent : String.fromCharCode('a'.charCodeAt(0) + group - 1);
 
 function worldOf(constants: Constants): World {
-  const places = Array.from({ length: constants.LastPlace as number }, (_, i) => placeOf(i + 1));
+  const keyHashes = Array.from({ length: constants.LastPlace as number }, (_, i) =>
+    keyHashOf(i + 1),
+  );
   const replicas = sortedNames(constants.Replicas);
   const children = sortedNames(constants.Children).map(groupOf);
   const whole = init({ table: 't', group: 0, from: '', until: null });
   const written = constants.PlaceOf as Readonly<Record<string, number>>;
-  const initialChild = { serves: false, slot: 0, tokens: [], items: emptyItems({ places }) };
+  const initialChild = { serves: false, slot: 0, tokens: [], items: emptyItems({ keyHashes }) };
   return {
-    ...{ whole, places, leaders: constants.Leaders as readonly string[] },
-    placeOf: Object.fromEntries(Object.entries(written).map(([w, p]) => [w, placeOf(p)])),
+    ...{ whole, keyHashes, leaders: constants.Leaders as readonly string[] },
+    keyHashOf: Object.fromEntries(Object.entries(written).map(([w, p]) => [w, keyHashOf(p)])),
     telling: sortedNames(constants.Telling),
     ...{
       log: [],
@@ -58,7 +60,7 @@ function worldOf(constants: Constants): World {
     applied: Object.fromEntries(replicas.map((replica) => [replica, 0])),
     forked: Object.fromEntries(children.map((child) => [child, []])),
     child: Object.fromEntries(children.map((child) => [child, initialChild])),
-    ...{ known: learn([], whole), shown: emptyItems({ places }) },
+    ...{ known: learn([], whole), shown: emptyItems({ keyHashes }) },
   };
 }
 
@@ -77,16 +79,16 @@ function rangeView(range: Range, last: number): TlaValue {
 }
 
 const itemsView = (world: World, items: Items): TlaValue =>
-  world.places.map((place) => items[place]!.map((written) => ({ ...written })));
+  world.keyHashes.map((keyHash) => items[keyHash]!.map((written) => ({ ...written })));
 
 function childView(world: World, { items, tokens, ...state }: ChildState): TlaValue {
   return { ...state, tokens: new Set(tokens), items: itemsView(world, items) };
 }
 
-function logView({ log, places }: World): TlaValue {
+function logView({ log, keyHashes }: World): TlaValue {
   return log.map((entry: Entry): TlaValue => {
     if (entry.type === 'put') return { ...entry };
-    return { type: 'split', range: rangeView(entry.range, places.length) };
+    return { type: 'split', range: rangeView(entry.range, keyHashes.length) };
   });
 }
 
@@ -104,7 +106,7 @@ function appendSplit(
   constants: Constants,
 ): World | undefined {
   const { log, members } = world;
-  const at = placeOf((constants.SplitAt as Readonly<Record<string, number>>)[c]!);
+  const at = keyHashOf((constants.SplitAt as Readonly<Record<string, number>>)[c]!);
   const generation = (constants.AskedFor as Readonly<Record<string, number>>)[c]!;
   const request = { generation, at, group: groupOf(c), members: requestedMembers };
   const halves = split(rangeAtLeader(world), request, { members, storage: members });
@@ -118,8 +120,8 @@ export const splitBinding = defineBinding<World>({
   init: worldOf,
   view: (world) => {
     const { commit, term, leased, limit, members, applied, forked, child, known, shown } = world;
-    const owners = world.places.map((place) => {
-      const { group, generation } = ownerOf(known, place)!;
+    const owners = world.keyHashes.map((keyHash) => {
+      const { group, generation } = ownerOf(known, keyHash)!;
       return { group: nameOf(group), generation };
     });
     return {
@@ -139,14 +141,14 @@ export const splitBinding = defineBinding<World>({
     Apply: (world, { r }: ReplicaArgs) => environment.apply(world, r),
     Elect: (world, { n }: { readonly n: number }) => environment.elect(world, n),
     EndLease: (world) => environment.endLease(world),
-    Read: (world, { r, p }: ReplicaArgs & KeyHashArgs) => environment.read(world, r, placeOf(p)),
+    Read: (world, { r, p }: ReplicaArgs & KeyHashArgs) => environment.read(world, r, keyHashOf(p)),
     Swap: (world, args: { readonly old: string; readonly new: string }) =>
       environment.swap(world, args.old, args.new),
     Serve: (world, { c }: ChildArgs) => environment.serve(world, groupOf(c)),
     PutThere: (world, { c, w }: ChildArgs & WriteArgs) =>
       environment.putThere(world, groupOf(c), w),
     ReadThere: (world, { c, p }: ChildArgs & KeyHashArgs) =>
-      environment.readThere(world, groupOf(c), placeOf(p)),
+      environment.readThere(world, groupOf(c), keyHashOf(p)),
     Tell: (world, { r }: ReplicaArgs) => environment.tell(world, r),
   },
 });

@@ -1,6 +1,8 @@
 /**
  * Binds src/protocol/transaction.ts to specs/transaction/Transaction.tla. All coordinators read the
- * same time from their clocks, so their timestamps are ordered by name alone.
+ * same time from their clocks, so their timestamps are ordered by name alone. `t` numbers a
+ * transaction, `k` a key and `g` a group. transaction/environment.ts explains the fields of the
+ * world.
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as transaction from '../../src/protocol/transaction.ts';

@@ -19,9 +19,9 @@ it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 200 })(
   (steps) => {
     const writers = Array.from({ length: 4 }, () => new ByteWriter());
     const pending: string[][] = writers.map(() => []);
-    const taken: { readonly bytes: Buffer; readonly texts: readonly string[] }[] = [];
+    const finishedBuffers: { readonly bytes: Buffer; readonly texts: readonly string[] }[] = [];
     const take = (writer: number): void => {
-      taken.push({ bytes: writers[writer]!.take(), texts: pending[writer]! });
+      finishedBuffers.push({ bytes: writers[writer]!.take(), texts: pending[writer]! });
       pending[writer] = [];
     };
     for (const each of steps) {
@@ -30,7 +30,7 @@ it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 200 })(
       if (each.isTaken) take(each.writer);
     }
     for (const writer of writers.keys()) take(writer);
-    for (const { bytes, texts } of taken) {
+    for (const { bytes, texts } of finishedBuffers) {
       const reader = new ByteReader(bytes);
       expect(texts.map(() => reader.text())).toEqual(texts);
       reader.end();

@@ -14,12 +14,12 @@ it('runs timers that are due at about the same time in one batch, each at its ow
     }
     batch.push(name);
   };
-  const often = realClock.every(50, recordCall('often'));
-  const rarely = realClock.every(150, recordCall('rarely'));
+  const frequentTimer = realClock.every(50, recordCall('often'));
+  const rareTimer = realClock.every(150, recordCall('rarely'));
   await expect.poll(() => batches.flat().filter((name) => name === 'rarely').length).toBe(3);
   await expect.poll(() => batches.some((names) => names.length === 1)).toBe(true);
-  often.cancel();
-  rarely.cancel();
+  frequentTimer.cancel();
+  rareTimer.cancel();
   const before = batches.length;
   const batchesWithRare = batches.filter((names) => names.includes('rarely'));
   expect(batchesWithRare).toEqual(batchesWithRare.map(() => ['often', 'rarely']));

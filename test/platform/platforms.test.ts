@@ -26,13 +26,16 @@ interface TestPlatform {
 function simulatedPlatform(): TestPlatform {
   const events = new EventQueue();
   const random = new SeededRandom(1);
-  const clocks = { rate: 1.01, stoodStillUs: 0, setUs: 0 };
+  const clocks = { rate: 1.01, monotonicLagUs: 0, wallOffsetUs: 0 };
   const host = '127.0.0.1';
-  const lives = [host, host].map(() => new SimulatedProcess(host, events, random, clocks));
+  const processes = [host, host].map(() => new SimulatedProcess(host, events, random, clocks));
   const network = new Network(events, random, { delayUs: 100, jitterUs: 5_000, lost: 0.1 });
-  const [one, two] = lives.map((life) => network.wireOf(life)) as [Wire, Wire];
+  const [one, two] = processes.map((simulatedProcess) => network.wireOf(simulatedProcess)) as [
+    Wire,
+    Wire,
+  ];
   return {
-    clock: lives[0]!.clock,
+    clock: processes[0]!.clock,
     wires: [one, two],
     port: 7,
     async runUntilSettled(work) {

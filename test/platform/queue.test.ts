@@ -26,7 +26,7 @@ describe('a queue', () => {
           array.push(step.add);
         } else {
           const isKept = (value: number): boolean => value !== step.without;
-          queue.keep(isKept);
+          queue.retainIf(isKept);
           array = array.filter(isKept);
         }
         expect([queue.length, queue.first, [...queue]]).toEqual([array.length, array[0], array]);

@@ -100,13 +100,13 @@ const testGroup = (name: string, changed: Series, checks: readonly object[]): ob
   promql_expr_test: checks,
 });
 
-function testGroupsOf([alert, { minutes, faulty: trouble, harmless }]: [
+function testGroupsOf([alert, { minutes, faulty, harmless }]: [
   string,
   AlertCase,
 ]): readonly object[] {
   const before = minutes > 0 ? [expectFiring(minutes - 1)] : [];
   return [
-    testGroup(`${alert} fires`, trouble, [...before, expectFiring(minutes, alert)]),
+    testGroup(`${alert} fires`, faulty, [...before, expectFiring(minutes, alert)]),
     testGroup(`${alert} does not fire`, harmless, [expectFiring(Math.max(minutes, 1))]),
   ];
 }

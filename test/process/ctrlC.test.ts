@@ -42,6 +42,6 @@ it('Ctrl-C requests a shutdown, even if delivered twice at once, and a later one
   expect(await interruptUntilExit(await startProcess({}))).toBe('asked\n');
 });
 
-it('a role of a local region leaves Ctrl-C to its supervisor, but a later one kills it', async () => {
+it('a child process of a local region leaves Ctrl-C to its supervisor, but a later one kills it', async () => {
   expect(await interruptUntilExit(await startProcess({ [roleVariable]: 'n1' }))).toBe('');
 });

@@ -1,6 +1,6 @@
 /**
- * Tests the order in which a local region stops its roles, using fake processes that exit on
- * command and fake timers.
+ * Tests the order in which a local region stops its roles (the processes of its nodes, control
+ * plane and endpoint), using fake processes that exit on command and fake timers.
  */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';

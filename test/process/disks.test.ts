@@ -144,13 +144,16 @@ async function expectFullDiskReported(statusOutput: string): Promise<void> {
   // On a busy machine, the node may report a slow disk as well.
   const full = expect.stringContaining('its disk is full') as string;
   const reasons: unknown = expect.arrayContaining([full]);
-  const [alive, health] = await pageOf('/health');
-  expect([alive, JSON.parse(health)]).toEqual([
+  const [livenessCode, health] = await pageOf('/health');
+  expect([livenessCode, JSON.parse(health)]).toEqual([
     200,
     { healthy: false, reasons, node: 'n1', run: expect.any(String) as string, program },
   ]);
-  const [ready, readiness] = await pageOf('/ready');
-  expect([ready, JSON.parse(readiness)]).toEqual([503, { ready: false, reasons, node: 'n1' }]);
+  const [readinessCode, readiness] = await pageOf('/ready');
+  expect([readinessCode, JSON.parse(readiness)]).toEqual([
+    503,
+    { ready: false, reasons, node: 'n1' },
+  ]);
   const [, metrics] = await pageOf('/metrics');
   expect(metrics).toMatch(/^triad_replicas_read_only [1-9]/m);
   expect(statusOutput).toMatch(/^ {2}n1: its disk is full/m);
@@ -162,7 +165,8 @@ async function expectFullDiskReported(statusOutput: string): Promise<void> {
 }
 
 describe.skipIf(!canTrace)('a node whose fsync fails (skipped without strace)', () => {
-  // Each slice records its own history, which is checked when the slice ends.
+  // The run is divided into slices, each with its own history, which is checked when the slice
+  // ends.
   const fsyncsPerSlice = isLong ? 10 : 1;
   const slices = isLong ? Array.from({ length: 20 }, (_, i) => 1 + i * fsyncsPerSlice) : [3];
   it.each(slices)(
@@ -250,13 +254,13 @@ describe('corruption of acknowledged log entries', () => {
         region.dev.resume(node);
         // The node keeps its replica of the intact group, but must not reuse the damaged replica's
         // name.
-        let seen = await statusOf(node);
-        while (seen.groups.length === 0) {
+        let nodeStatus = await statusOf(node);
+        while (nodeStatus.groups.length === 0) {
           await setTimeout(pollMs);
-          seen = await statusOf(node);
+          nodeStatus = await statusOf(node);
         }
         const nameOf = (number: number): string | undefined =>
-          seen.groups.find((each) => each.group === number)?.replica;
+          nodeStatus.groups.find((each) => each.group === number)?.replica;
         expect(nameOf(other)).toBe(before[other - 1]);
         expect(nameOf(group)).not.toBe(before[group - 1]);
         await waitForAllGroups(

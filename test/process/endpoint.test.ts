@@ -114,10 +114,10 @@ it('creates a table, writes and queries its items, and deletes it', async () => 
   await Promise.all(Array.from({ length: 10 }, () => client.send(update)));
   const { Item } = await client.send(new GetItemCommand({ TableName, Key, ConsistentRead: true }));
   expect(Item).toEqual({ ...Key, cover: { B: cover }, plays: { N: '10' } });
-  const again = new PutItemCommand({
+  const conditionalPut = new PutItemCommand({
     ...{ TableName, Item: Key, ConditionExpression: 'attribute_not_exists(artist)' },
   });
-  await expect(client.send(again)).rejects.toThrow(ConditionalCheckFailedException);
+  await expect(client.send(conditionalPut)).rejects.toThrow(ConditionalCheckFailedException);
   const found: string[] = [];
   const pages = paginateQuery(
     { client, pageSize: 4 },
@@ -204,13 +204,14 @@ it('refuses a port that is in use, and starts nothing', async () => {
   expect(stderr).toContain('choose another with --port');
 });
 
-const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+const readProcFile = (pid: number, file: string): string =>
+  readFileSync(`/proc/${pid}/${file}`, 'utf8');
 
 // devRegion.test.ts checks the order in which the roles stop.
-it('stops its roles on Ctrl-C, which the terminal sends to them too and which they ignore', async () => {
+it('stops its child processes on Ctrl-C, although they ignore the signal that they also receive', async () => {
   const pid = region.pid!;
-  const roles = proc(pid, `task/${pid}/children`).trim().split(' ').map(Number);
-  for (const role of roles) expect(proc(role, 'environ')).toContain(`${roleVariable}=`);
+  const roles = readProcFile(pid, `task/${pid}/children`).trim().split(' ').map(Number);
+  for (const role of roles) expect(readProcFile(role, 'environ')).toContain(`${roleVariable}=`);
   for (const each of [...roles, pid]) process.kill(each, 'SIGINT');
   expect(await exited).toEqual([0, null]);
   expect(roles.filter((role) => existsSync(`/proc/${role}`))).toEqual([]);

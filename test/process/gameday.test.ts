@@ -1,5 +1,8 @@
 /**
- * Runs `triad gameday` as a user would, then injects faults into the data that it leaves behind.
+ * Runs `triad gameday`, the built-in fault injection exercise, as a user would. Then corrupts the
+ * data that it leaves behind, to test its verification. In a report, `looked` counts what a check
+ * examined, and the check 'places' verifies that each item is under the right key and in the right
+ * group.
  *
  * The long tier (BISIM_LONG=1) runs 500 rounds (hours).
  */
@@ -226,8 +229,8 @@ describe.runIf(isLong)('a long game day', () => {
     async ({ skip }) => {
       skip(noDisksReason !== undefined, noDisksReason);
       const find = 'this.hasSyncWrites = hasSyncWrites;';
-      const lazy = `${find} if (hasSyncWrites) this.sync = async () => {};`;
-      const bug = buildMutant({ file: 'platform/disk.js', find, replace: lazy });
+      const withoutSync = `${find} if (hasSyncWrites) this.sync = async () => {};`;
+      const bug = buildMutant({ file: 'platform/disk.js', find, replace: withoutSync });
       onTestFinished(() => bug.remove());
       const path = join(bug.program, '../platform/disk.js');
       writeFileSync(

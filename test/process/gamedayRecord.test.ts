@@ -37,8 +37,8 @@ it.skipIf(!hasJava)(
       /linearizable\n +checked: \d+ calls on 5 keys.*not checked: range reads/s,
     );
 
-    const again = await gameday('--record --data day');
-    expect([again.exitCode, again.stderr]).toEqual([
+    const secondRun = await gameday('--record --data day');
+    expect([secondRun.exitCode, secondRun.stderr]).toEqual([
       2,
       expect.stringContaining('from its first start'),
     ]);

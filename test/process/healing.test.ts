@@ -12,7 +12,9 @@ import { startWorkload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const rounds = isLong ? 20 : 2;
-/** Each slice records its own history, which is checked when the slice ends. */
+/**
+ * The run is divided into slices, each with its own history, which is checked when the slice ends.
+ */
 const slices = Array.from({ length: isLong ? 10 : 1 }, (_, i) => i + 1);
 const limitMs = 900_000;
 

@@ -70,7 +70,7 @@ it("shows the canaries' results and their table", async () => {
 it.each([
   ['z9', 'http://127.0.0.1:1', 'The region has no zone z9: choose one of z1, z2, z3, z4.'],
   ['z1', 'localhost:8000', 'localhost:8000 is not an endpoint URL'],
-])('refuses a canary in %s for %s', async (zone, endpoint, message) => {
+])('refuses to start a canary with zone %s and endpoint %s', async (zone, endpoint, message) => {
   const result = await triad('canary', '--config', config, '--zone', zone, '--endpoint', endpoint);
   expect([result.exitCode, result.stderr]).toEqual([2, expect.stringContaining(message)]);
 });

@@ -16,7 +16,9 @@ import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-/** Each slice records its own history, which is checked when the slice ends. */
+/**
+ * The run is divided into slices, each with its own history, which is checked when the slice ends.
+ */
 const [slices, rounds] = isLong ? [[1, 2, 3, 4], 50] : [[1], 1];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;

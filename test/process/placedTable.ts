@@ -29,7 +29,7 @@ export async function createPlacedTable(
 ): Promise<PlacedTable> {
   const items = new ItemClient(client, region.groups.length);
   const wake = (): void => void fetchPage(region.control, '/placing').catch(() => undefined);
-  const groups = new TableGroups(items, { onDemand: 1, wake });
+  const groups = new TableGroups(items, { onDemandGroupCount: 1, wake });
   const tables = new Tables({ items, clock: realClock, nowMs: wallMs, groups });
   const partition = { name: 'k', type: 'S' } as const;
   const metadata = { status: 'ACTIVE', createdMs: 0, isProtected: false } as const;

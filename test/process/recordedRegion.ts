@@ -99,12 +99,12 @@ export class RecordedCalls {
 }
 
 export interface RecordedRegionOptions extends Omit<ProcessRegionOptions, 'record' | 'groups'> {
-  /** The control plane replaces unavailable replicas. Otherwise it is paused. */
-  readonly changing?: boolean;
+  /** If true, the control plane replaces unavailable replicas. Otherwise it is paused. */
+  readonly replacesMembers?: boolean;
 }
 
 export async function startRecordedRegion({
-  changing = false,
+  replacesMembers: changing = false,
   ...options
 }: RecordedRegionOptions): Promise<RecordedRegion> {
   const folder = mkdtempSync(join(tmpdir(), 'triad-recorded-'));

@@ -18,37 +18,40 @@ interface LogLine {
   readonly judged?: number;
 }
 
-it.skipIf(!hasJava)('has checked steps by the time of SIGTERM, and rejected none', async () => {
-  const logLines: LogLine[] = [];
-  let stderrClosed: Promise<unknown> | undefined;
-  const launch = (role: string, args: readonly string[]): ChildProcess => {
-    // Check only one node, because each would load the specs in two threads.
-    const isChecked = role === 'n1';
-    const roleArgs = args.filter((arg) => isChecked || arg !== '--held');
-    const child = spawn(process.execPath, [main, ...roleArgs], {
-      stdio: ['ignore', 'ignore', isChecked ? 'pipe' : 'ignore', 'ipc'],
-      env: { ...process.env, TRIAD_LOG: 'info' },
-    });
-    if (!isChecked) return child;
-    const lines = createInterface(child.stderr!);
-    lines.on(
-      'line',
-      (line) => line.includes(' spec') && logLines.push(JSON.parse(line) as LogLine),
-    );
-    stderrClosed = once(lines, 'close');
-    return child;
-  };
-  const region = await startProcessRegion({ groups: 1, held: true, launch });
-  onTestFinished(() => region.close());
-  for (let i = 0; logLines.length === 0; i += 1) {
-    await region.client.put(`k${i % 5}`, `${i}`);
-    await setTimeout(pollMs);
-  }
-  await region.dev.halt('n1', 'SIGTERM');
-  await stderrClosed;
-  expect(logLines).toMatchObject([
-    { msg: 'runtime spec checking started' },
-    { msg: 'runtime spec checking finished', refused: 0 },
-  ]);
-  expect(logLines[1]!.judged).toBeGreaterThan(0);
-});
+it.skipIf(!hasJava)(
+  'a node with runtime spec checking reports on SIGTERM that it checked steps and rejected none',
+  async () => {
+    const logLines: LogLine[] = [];
+    let stderrClosed: Promise<unknown> | undefined;
+    const launch = (role: string, args: readonly string[]): ChildProcess => {
+      // Check only one node, because each would load the specs in two threads.
+      const isChecked = role === 'n1';
+      const roleArgs = args.filter((arg) => isChecked || arg !== '--held');
+      const child = spawn(process.execPath, [main, ...roleArgs], {
+        stdio: ['ignore', 'ignore', isChecked ? 'pipe' : 'ignore', 'ipc'],
+        env: { ...process.env, TRIAD_LOG: 'info' },
+      });
+      if (!isChecked) return child;
+      const lines = createInterface(child.stderr!);
+      lines.on(
+        'line',
+        (line) => line.includes(' spec') && logLines.push(JSON.parse(line) as LogLine),
+      );
+      stderrClosed = once(lines, 'close');
+      return child;
+    };
+    const region = await startProcessRegion({ groups: 1, held: true, launch });
+    onTestFinished(() => region.close());
+    for (let i = 0; logLines.length === 0; i += 1) {
+      await region.client.put(`k${i % 5}`, `${i}`);
+      await setTimeout(pollMs);
+    }
+    await region.dev.halt('n1', 'SIGTERM');
+    await stderrClosed;
+    expect(logLines).toMatchObject([
+      { msg: 'runtime spec checking started' },
+      { msg: 'runtime spec checking finished', refused: 0 },
+    ]);
+    expect(logLines[1]!.judged).toBeGreaterThan(0);
+  },
+);

@@ -172,7 +172,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     expect(tempFolders()).not.toContain(newFolder);
   }
 
-  it('as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
+  it('run as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
     const s3 = await startS3Server();
     const mutantBuild = buildMutant({
       file: 'services/replica/items.js',
@@ -193,9 +193,9 @@ describe('a scrub', { timeout: limitMs }, () => {
       });
     try {
       await put(region, 1, 30);
-      const equal = await run('--json');
-      expect([equal.exitCode, equal.stdout]).toEqual([0, expect.stringContaining('"equal"')]);
-      const [group] = (JSON.parse(equal.stdout) as ScrubReport).groups;
+      const equalRun = await run('--json');
+      expect([equalRun.exitCode, equalRun.stdout]).toEqual([0, expect.stringContaining('"equal"')]);
+      const [group] = (JSON.parse(equalRun.stdout) as ScrubReport).groups;
       expect(group).toMatchObject({ verdict: 'equal', rebuilt: { items: 30 } });
       // Stop the control plane, so that it does not replace the unavailable node.
       await region.dev.halt('control');
@@ -205,11 +205,11 @@ describe('a scrub', { timeout: limitMs }, () => {
       await expectCleanInterrupt(region, run);
       await region.dev.halt(follower);
       await put(region, 31, 32);
-      const wrong = await run();
-      expect(wrong.exitCode, wrong.stdout).toBe(1);
-      expect(wrong.stdout.match(/DIFFERS/g), wrong.stdout).toHaveLength(2);
-      expect(wrong.stdout).toContain('not read (its node does not answer)');
-      expect(wrong.stdout).toContain('all live replicas differ from the rebuilt copy');
+      const differingRun = await run();
+      expect(differingRun.exitCode, differingRun.stdout).toBe(1);
+      expect(differingRun.stdout.match(/DIFFERS/g), differingRun.stdout).toHaveLength(2);
+      expect(differingRun.stdout).toContain('not read (its node does not answer)');
+      expect(differingRun.stdout).toContain('all live replicas differ from the rebuilt copy');
     } finally {
       await region.close();
       mutantBuild.remove();

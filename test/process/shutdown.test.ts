@@ -36,7 +36,7 @@ function countHandovers(node: string): number {
 }
 
 it(
-  'hands over leadership on SIGTERM: every call is answered, and the next leader need not wait for a lease',
+  'a leader hands over on SIGTERM: every call is answered, and the next leader need not wait for a lease',
   { timeout: isLong ? 900_000 : 180_000 },
   async () => {
     const workload = startWorkload({ client: region.client, name: 'ended', clients: 4, restMs: 5 });
@@ -65,7 +65,7 @@ it(
 );
 
 it(
-  'exits if its parent process disconnects before it has started',
+  'an endpoint exits if its parent process disconnects before it has started',
   { timeout: 60_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'triad-ending-'));
@@ -81,7 +81,7 @@ it(
   },
 );
 
-it('stops every process gracefully when the region is closed, and kills none', async () => {
+it('closing a region stops every process gracefully, and kills none', async () => {
   const roles = [...region.dev.region.nodes.map(({ id }) => id), 'control'];
   // A process that is still starting has no signal handler yet, so wait for all of them.
   for (const { http } of region.dev.region.nodes) {

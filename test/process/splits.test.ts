@@ -67,7 +67,7 @@ async function splitUnderLoad(
     const fromMs = performance.now();
     const { child } = await table.splitter.split('music', at);
     await workload.nextWrite();
-    // Do not count a delay that a crash caused against the split.
+    // Measure only the splits whose duration no injected crash has affected.
     if (isUndisturbed) times.push([fromMs, performance.now()]);
     isUndisturbed = await afterSplit(region, { i, child });
     await workload.nextWrite();
@@ -83,7 +83,7 @@ async function splitUnderLoad(
   );
 }
 
-it('neither loses nor repeats a write while its groups split', { timeout: limitMs }, () =>
+it('a table neither loses nor repeats a write while its groups split', { timeout: limitMs }, () =>
   splitUnderLoad({}, async (region, { i, child }) => {
     if (i % 4 !== 3) return i % 4 !== 2;
     if (isLong) await wipeAndRebuild(region, nodes[i % nodes.length]!, child);
@@ -94,7 +94,7 @@ it('neither loses nor repeats a write while its groups split', { timeout: limitM
 );
 
 it.runIf(isLong)(
-  'neither loses nor repeats a write while groups split and replicas move to another node',
+  'a table neither loses nor repeats a write while groups split and replicas move to another node',
   { timeout: limitMs },
   async () => {
     const zones = { n1: 'z1', n2: 'z2', n3: 'z3', n4: 'z3' };
@@ -115,9 +115,9 @@ it.runIf(isLong)(
           if ((nodeOf.get(group) ?? node) !== node) moves += 1;
           nodeOf.set(group, node);
         }
-        const onThird = [...nodeOf.values()].filter((node) => node === 'n3').length;
+        const groupsOnN3 = [...nodeOf.values()].filter((node) => node === 'n3').length;
         const allHaveLeaders = groups.every(({ leader }) => leader !== '');
-        return allHaveLeaders && nodeOf.has(child) && Math.abs(nodeOf.size - 2 * onThird) < 2;
+        return allHaveLeaders && nodeOf.has(child) && Math.abs(nodeOf.size - 2 * groupsOnN3) < 2;
       };
       await expect.poll(isBalanced, { timeout: 60_000, interval: 250 }).toBe(true);
       return true;

@@ -1,6 +1,6 @@
 /**
  * Static stability: client requests keep succeeding while the metadata service or the control plane
- * is down.
+ * is down. In the metadata service's status, `asked` counts the queries that it has received.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -82,7 +82,7 @@ async function waitForMetadataRecovery(digest: MetadataStatus['digest']): Promis
   }, pollOptions);
 }
 
-it('keeps serving without the metadata service, and queries and updates it again once it is back', async () => {
+it('a region keeps serving without the metadata service, and queries and updates it once it is back', async () => {
   const { digest } = await status();
   await region.halt('m1');
   await writeAndRead(20);
@@ -90,7 +90,7 @@ it('keeps serving without the metadata service, and queries and updates it again
   await waitForMetadataRecovery(digest);
 });
 
-it('keeps serving without the control plane, and keeps querying the metadata service', async () => {
+it('a region keeps serving without the control plane, and keeps querying the metadata service', async () => {
   await region.halt('control');
   const { asked } = await status();
   await writeAndRead(20);
@@ -100,7 +100,7 @@ it('keeps serving without the control plane, and keeps querying the metadata ser
   );
 });
 
-it('keeps serving without both, and refills the metadata service without the control plane', async () => {
+it('a region keeps serving without either service, and refills the metadata service without the control plane', async () => {
   const { digest } = await status();
   for (const role of ['m1', 'control']) await region.halt(role);
   await writeAndRead(5);

@@ -9,7 +9,7 @@ import { officialClient } from '../api/officialClient.ts';
 const repository = join(import.meta.dirname, '../..');
 const main = join(repository, 'dist/src/main.js');
 
-it('serves on the port that it prints, until Ctrl-C', async () => {
+it('a test region serves on the port that it prints, until Ctrl-C', async () => {
   const child = spawn(process.execPath, [main, 'dev', '--stale', '0', '--port', '0']);
   onTestFinished(() => void child.kill());
   const greeting = String(await once(child.stdout, 'data'));

@@ -53,12 +53,12 @@ async function sendTo(
 /** Returns the transactions that are still unfinished in the ledger. */
 function unfinishedTransactions(): Promise<readonly LedgerEntry[]> {
   const items = new ItemClient(region.client, 1);
-  const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
+  const groups = new TableGroups(items, { onDemandGroupCount: 1, wake: () => undefined });
   const dependencies = { items, groups, clock: realClock, nowMs: wallMs };
   return createTransactionServices(
     { ...dependencies, tables: new Tables(dependencies) },
     () => undefined,
-  ).sweep.running();
+  ).sweep.listAllRunning();
 }
 
 async function recoveredBy({ url }: EndpointProcess): Promise<number> {
@@ -77,7 +77,7 @@ afterAll(async () => {
 });
 
 it.each(runs)(
-  'conserves money, stays serializable and leaves no lock, with seed %i',
+  'a bank conserves money, stays serializable and leaves no lock when a coordinator is killed (seed %i)',
   async (seed) => {
     await startCoordinator();
     const random = new SeededRandom(seed);
@@ -112,7 +112,7 @@ it.each(runs)(
 );
 
 // A single kill may well fall between two transactions.
-it.runIf(isLong)('has killed some coordinators in the middle of a transaction', () => {
+it.runIf(isLong)('at least one kill interrupted a transaction', () => {
   const hits = recoveries.filter((count) => count > 0).length;
   console.log(`${hits} of ${recoveries.length} kills left transactions to recover`);
   expect(hits).toBeGreaterThan(0);

@@ -65,7 +65,7 @@ describe.skipIf(!hasJava)(
       expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
     });
 
-    it('accepts a recording of release 8e5fea97, and counts the values that it does not determine', () => {
+    it('accepts a recording of release 8e5fea97, and counts the read values that its format cannot verify', () => {
       const report = reportOn(unpackRecording(savedRecordings.version1));
       expect([report.exitCode, ...verdicts(report)]).toEqual([
         0,

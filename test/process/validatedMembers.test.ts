@@ -89,7 +89,7 @@ async function reconfigurePartitionedLeader(seededBug: SeededBug): Promise<Recor
   const network = await createRelayNetwork(folder);
   const { configOf } = network;
   const { program } = mutantBuild;
-  const recorded = await startRecordedRegion({ configOf, program, changing: true });
+  const recorded = await startRecordedRegion({ configOf, program, replacesMembers: true });
   const { region, calls } = recorded;
   try {
     region.kill('control', 'SIGSTOP');
@@ -133,7 +133,7 @@ async function reconfigurePartitionedLeader(seededBug: SeededBug): Promise<Recor
 async function truncateWithSuspendedMember(seededBug: SeededBug): Promise<RecordingResults> {
   const mutantBuild = buildMutant(seededBug);
   const { program } = mutantBuild;
-  const recorded = await startRecordedRegion({ program, changing: true });
+  const recorded = await startRecordedRegion({ program, replacesMembers: true });
   const { region, calls } = recorded;
   try {
     region.kill('control', 'SIGSTOP');
@@ -156,7 +156,7 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     { timeout: limitMs },
     async () => {
       for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
-        const recorded = await startRecordedRegion({ changing: true });
+        const recorded = await startRecordedRegion({ replacesMembers: true });
         try {
           for (let round = 0; round < (isLong ? 4 : 1); round += 1)
             await runMembershipChanges(recorded, round);

@@ -13,7 +13,7 @@ const put = (
 });
 
 it.each(['info', 'fail'] as const)(
-  'counts a write with status %s as waiting until its key is written again',
+  'longestWriteMs counts a write with status %s as waiting until its key is written again',
   (status) => {
     const history = [put('a', status, 10, 11), put('b', 'ok', 20, 25), put('a', 'ok', 300, 310)];
     expect(longestWriteMs(history, [0, 50])).toBe(300);

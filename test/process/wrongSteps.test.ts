@@ -23,47 +23,55 @@ interface Fault {
   readonly action: string;
   readonly find: RegExp;
   readonly replace: string;
-  /** The action of the spec that must be rejected. */
-  readonly at: string;
+  /** The spec action at which validation must reject the falsified recording. */
+  readonly rejectedAt: string;
   readonly part?: 'changed';
 }
 
 /** Replaces a value that a transaction wrote with the one that it overwrote. */
-const stale = { find: /-txn-/g, replace: '-put-' };
+const staleValueEdit = { find: /-txn-/g, replace: '-put-' };
 
 const tableFaults: Readonly<Record<string, Fault>> = {
-  'a stale consistent read': { action: 'StrongRead', ...stale, at: 'StrongReadReturns' },
+  'a stale consistent read': {
+    action: 'StrongRead',
+    ...staleValueEdit,
+    rejectedAt: 'StrongReadReturns',
+  },
   'a condition decided on a stale item': {
     action: 'Put',
     find: /(?<="reads".*)-txn-/g,
     replace: '-put-',
-    at: 'Sees',
+    rejectedAt: 'Sees',
   },
   'a failed condition reported as a success': {
     action: 'Reply',
     find: /"failed"/g,
     replace: '"ok"',
-    at: 'Reply',
+    rejectedAt: 'Reply',
   },
-  'a failed condition that returns a stale item': { action: 'Reply', ...stale, at: 'Reply' },
+  'a failed condition that returns a stale item': {
+    action: 'Reply',
+    ...staleValueEdit,
+    rejectedAt: 'Reply',
+  },
   'a follower that logs another value': {
     action: 'Accept',
     find: /-put-/g,
     replace: '-other-',
     part: 'changed',
-    at: 'Accept',
+    rejectedAt: 'Accept',
   },
   'a follower that logs another transaction': {
     action: 'Accept',
-    ...stale,
+    ...staleValueEdit,
     part: 'changed',
-    at: 'Accept',
+    rejectedAt: 'Accept',
   },
   'an eventual read of an unwritten value': {
     action: 'EventualRead',
     find: /-(put|txn)-/g,
     replace: '-other-',
-    at: 'EventualReadReturns',
+    rejectedAt: 'EventualReadReturns',
   },
 };
 
@@ -72,13 +80,13 @@ const keyFaults: Readonly<Record<string, Fault>> = {
     action: 'StrongRead',
     find: /-2"/g,
     replace: '-1"',
-    at: 'StrongReadReturns',
+    rejectedAt: 'StrongReadReturns',
   },
   'a false condition that holds': {
     action: 'Put',
     find: /("expected":\[\["\w+)-1"/g,
     replace: '$1-0"',
-    at: 'Compares',
+    rejectedAt: 'Compares',
   },
 };
 
@@ -110,23 +118,29 @@ it.skipIf(!hasJava)(
     const cases = subjects.flatMap((subject) =>
       Object.entries(subject.faults).flatMap(([description, fault], nth) =>
         phases.flatMap((phase) => {
-          // The child only reads what it inherited from the first phase.
+          // The child group did not exist in the first phase. It only reads values inherited from
+          // that phase, so the faults in its log and eventual reads are skipped.
           const isInherited = subject.origin !== undefined && phase === 'before';
           if (isInherited && nth > 3) return [];
           return isLong || nth === 0 || phase === 'after'
-            ? { ...subject, what: description, fault, phase }
+            ? { ...subject, description, fault, phase }
             : [];
         }),
       ),
     );
-    const runs = cases.map(({ name, steps, origin: from, what: description, fault, phase }, i) => {
+    const runs = cases.map(({ name, steps, origin: from, description, fault, phase }, i) => {
       const title = `${name}, ${phase}: ${description}`;
       const index = steps.findIndex((step) => falsify(step, phase, fault) !== undefined);
       expect(index, title).toBeGreaterThan(0);
       const run = lower([...steps.slice(0, index), falsify(steps[index]!, phase, fault)!], from);
       const file = join(folder, `case-${i}.ndjson`);
       writeRun(file, run);
-      return { title, file, run, expected: `${title}: ${fault.at} at ${steps[index]!.source}` };
+      return {
+        title,
+        file,
+        run,
+        expected: `${title}: ${fault.rejectedAt} at ${steps[index]!.source}`,
+      };
     });
 
     const bound = await boundModel(recorded, { path: import.meta.filename, from: folder });

@@ -1,4 +1,7 @@
-/** Unit tests of src/protocol/birth.ts, which starts the members of a split's child group. */
+/**
+ * Unit tests of src/protocol/birth.ts, which starts the members of the child group that a split
+ * creates. The first member becomes leader without an election.
+ */
 import { describe, expect, it } from 'vitest';
 import { begin, invariants, lead, waitsForDisk } from '../../src/protocol/birth.ts';
 import { restart } from '../../src/protocol/membership/recovery.ts';
@@ -15,7 +18,7 @@ function startMember(id: string): State {
 }
 
 describe('Begin', () => {
-  it('makes only the first member wait for its disk', () => {
+  it('makes only the first member wait until its initial state is on disk', () => {
     expect(members.map((id) => waitsForDisk(begin(id, members, 7)))).toEqual([true, false, false]);
   });
 });
@@ -31,7 +34,7 @@ describe('Lead', () => {
     expect(lead(startMember('a'), { isNew: true })).toMatchObject(follower);
   });
 
-  it('does not make a process leader if it finds the child on its disk', () => {
+  it('does not make a restarted process leader of a child that already exists on its disk', () => {
     expect(lead(startMember('b'), { isNew: false }).phase).toBe('follower');
   });
 });

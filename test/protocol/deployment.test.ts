@@ -1,4 +1,8 @@
-/** Unit tests of src/protocol/deployment.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/deployment.ts, one describe per action. Versions are data formats.
+ * `reads` is the newest one that a node's program can read. A node "pins" a version by refusing to
+ * start any program that cannot read it, and `inUse` is the newest one that all nodes have pinned.
+ */
 import { describe, expect, it } from 'vitest';
 import { hear, init, invariants, pin, start, stop, write } from '../../src/protocol/deployment.ts';
 

@@ -1,4 +1,9 @@
-/** Unit tests of src/protocol/doubt.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/doubt.ts, one describe per action. A member is "in doubt" if it may
+ * have lost the tail of its log, and so may have forgotten promises and accepted entries. The
+ * spec's `Stand` starts a campaign, `Answer` promises a ballot, and `Tell` records the ballot that
+ * a peer reports having promised.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   answer,
@@ -15,34 +20,36 @@ import type { State } from '../../src/protocol/doubt.ts';
 
 const ballot = (round: number, replica = 'b') => ({ epoch: 1, round, replica });
 const notInDoubt = init(false);
-/** A member in doubt. Since then, b has reported that it promised round 3, and c round 5. */
+/**
+ * A member in doubt. Since its doubt began, b has reported that it promised round 3, and c round 5.
+ */
 const inDoubt: State = { ...init(true), told: { b: ballot(3), c: ballot(5) } };
 const peers = ['b', 'c'];
 
 describe('Stand', () => {
   it('lets a member in doubt campaign only above every ballot that its peers have promised', () => {
-    const step = stand(inDoubt, { ballot: ballot(6, 'a'), fellows: peers });
+    const step = stand(inDoubt, { ballot: ballot(6, 'a'), requiredPeers: peers });
     expect(step?.state.joining).toEqual([ballot(6, 'a')]);
-    expect(stand(inDoubt, { ballot: ballot(4, 'a'), fellows: peers })).toBeUndefined();
+    expect(stand(inDoubt, { ballot: ballot(4, 'a'), requiredPeers: peers })).toBeUndefined();
     expect(
-      stand({ ...inDoubt, told: { b: ballot(3) } }, { ballot: ballot(6), fellows: peers }),
+      stand({ ...inDoubt, told: { b: ballot(3) } }, { ballot: ballot(6), requiredPeers: peers }),
     ).toBe(undefined);
   });
 
   it('does not restrict a member that is not in doubt', () => {
-    expect(stand(notInDoubt, { ballot: ballot(1), fellows: peers })?.state).toBe(notInDoubt);
+    expect(stand(notInDoubt, { ballot: ballot(1), requiredPeers: peers })?.state).toBe(notInDoubt);
   });
 });
 
 describe('Answer', () => {
-  it('in doubt, promises only a ballot above the promise that its candidate reported', () => {
+  it('lets a member in doubt promise only a ballot above the promise that the candidate reported', () => {
     expect(answer(inDoubt, { ballot: ballot(4), by: 'b' })?.state.joining).toEqual([ballot(4)]);
     expect(answer(inDoubt, { ballot: ballot(4), by: 'c' })).toBeUndefined();
     expect(answer(init(true), { ballot: ballot(9), by: 'b' })).toBeUndefined();
     expect(isNew(inDoubt, ballot(3), 'b')).toBe(false);
   });
 
-  it('repeats a promise that it made during the same doubt', () => {
+  it('repeats a promise that the member made while in doubt', () => {
     const step = answer(inDoubt, { ballot: ballot(4), by: 'b' })!;
     expect(answer(step.state, { ballot: ballot(4), by: 'b' })?.state).toBe(step.state);
   });
@@ -80,7 +87,7 @@ describe('Lead', () => {
 });
 
 describe('Join', () => {
-  it('ends the doubt only with a ballot that was promised during it', () => {
+  it('ends the doubt only with a ballot that the member promised while in doubt', () => {
     const { state } = answer(inDoubt, { ballot: ballot(4), by: 'b' })!;
     expect(join(state, { ballot: ballot(4) })?.state).toEqual(notInDoubt);
     expect(join(state, { ballot: ballot(3) })).toBeUndefined();
@@ -97,7 +104,7 @@ describe('Tell', () => {
   });
 });
 
-it('retains no state from a doubt that has ended', () => {
+it('DoubtInv requires that a member retains no peer reports once it is no longer in doubt', () => {
   expect(invariants.DoubtInv(notInDoubt) && invariants.DoubtInv(inDoubt)).toBe(true);
   expect(invariants.DoubtInv({ ...inDoubt, doubt: false })).toBe(false);
 });

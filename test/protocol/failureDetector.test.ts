@@ -1,6 +1,9 @@
 /**
  * Unit tests of src/protocol/failureDetector.ts, one describe per action, and random schedules of
  * five members beyond the models' bounds. fast-check prints the failing seed.
+ * In a follower's state, `left` is the time until it suspects the leader. `heard` is the same
+ * countdown, but only heartbeats reset it, and peers' answers do not. `silent` lists the peers that
+ * answered that they do not hear the leader.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -160,8 +163,8 @@ describe('schedules beyond the bounds of the models', () => {
     fc.assert(
       fc.property(schedules, (schedule) => {
         let world = failureDetector.init(constants) as World;
-        for (const taken of schedule) {
-          world = applyStep(world, taken);
+        for (const scheduledStep of schedule) {
+          world = applyStep(world, scheduledStep);
           for (const [self, state] of Object.entries(world.followers)) {
             expect(invariants.HeardInv(state)).toBe(true);
             expect(invariants.SilentInv(state, { ...setup, self })).toBe(true);

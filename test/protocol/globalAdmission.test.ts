@@ -1,6 +1,8 @@
 /**
  * Unit tests of src/protocol/globalAdmission.ts, one describe per action, and random schedules of
  * many routers beyond the models' bounds. fast-check prints the failing seed.
+ * In a router's state, `life` is the time until its tokens expire, and `asked` the time until its
+ * latest request for tokens expires.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -82,12 +84,12 @@ describe('Ask', () => {
   it('is disabled with enough tokens, while a request is pending, and within askInterval', () => {
     expect(ask(funded(), { router: 'r' }, setup)).toBeUndefined();
     expect(ask(waitingRouter(), { router: 'r' }, setup)).toBeUndefined();
-    const low: Router = { ...funded(), tokens: 3 };
-    expect(ask(low, { router: 'r' }, setup)).toBeUndefined();
-    const one = advance(low, { elapsed: 1 }, setup).state;
-    expect(ask(one, { router: 'r' }, setup)).toBeUndefined();
-    const two = advance(one, { elapsed: 1 }, setup).state;
-    expect(ask(two, { router: 'r' }, setup)?.state.number).toBe(102);
+    const lowOnTokens: Router = { ...funded(), tokens: 3 };
+    expect(ask(lowOnTokens, { router: 'r' }, setup)).toBeUndefined();
+    const afterOneTick = advance(lowOnTokens, { elapsed: 1 }, setup).state;
+    expect(ask(afterOneTick, { router: 'r' }, setup)).toBeUndefined();
+    const afterTwoTicks = advance(afterOneTick, { elapsed: 1 }, setup).state;
+    expect(ask(afterTwoTicks, { router: 'r' }, setup)?.state.number).toBe(102);
   });
 
   it('is enabled again once the pending request has expired', () => {
@@ -117,15 +119,15 @@ describe('Grant', () => {
 
 describe('ReceiveGrant', () => {
   it('gives the router the tokens for the rest of the lifetime', () => {
-    const late = advance(waitingRouter(), { elapsed: 4 }, setup).state;
-    const step = receiveGrant(late, { message: grantMessage });
+    const afterWaiting = advance(waitingRouter(), { elapsed: 4 }, setup).state;
+    const step = receiveGrant(afterWaiting, { message: grantMessage });
     expect(step?.state).toMatchObject({ tokens: 12, life: 5, waiting: false });
     if (step) expectInvariants(step.state);
   });
 
   it('replaces the remainder of the previous grant', () => {
-    const low: Router = { ...waitingRouter(), tokens: 3, life: 1 };
-    expect(receiveGrant(low, { message: grantMessage })?.state).toMatchObject({
+    const lowOnTokens: Router = { ...waitingRouter(), tokens: 3, life: 1 };
+    expect(receiveGrant(lowOnTokens, { message: grantMessage })?.state).toMatchObject({
       tokens: 12,
       life: 9,
     });
@@ -188,15 +190,15 @@ describe('Restart', () => {
 
 describe('Advance', () => {
   it('fills the bucket up to its cap', () => {
-    const low: Server = { ...server, bucket: 10 };
-    expect(advance(low, { elapsed: 3 }, setup).state.bucket).toBe(25);
-    expect(advance(low, { elapsed: 300 }, setup).state.bucket).toBe(40);
+    const lowOnTokens: Server = { ...server, bucket: 10 };
+    expect(advance(lowOnTokens, { elapsed: 3 }, setup).state.bucket).toBe(25);
+    expect(advance(lowOnTokens, { elapsed: 300 }, setup).state.bucket).toBe(40);
   });
 
   it("expires a router's tokens exactly when their lifetime ends", () => {
-    const old = advance(funded(), { elapsed: 8 }, setup).state;
-    expect(old).toMatchObject({ tokens: 12, life: 1 });
-    const expired = advance(old, { elapsed: 1 }, setup).state;
+    const almostExpired = advance(funded(), { elapsed: 8 }, setup).state;
+    expect(almostExpired).toMatchObject({ tokens: 12, life: 1 });
+    const expired = advance(almostExpired, { elapsed: 1 }, setup).state;
     expect(expired).toMatchObject({ tokens: 0, life: 0 });
     expectInvariants(expired);
   });
@@ -206,8 +208,11 @@ describe('Advance', () => {
   });
 });
 
-/** Small limits, so that twelve routers come close to the bound. */
-const tight: Setup = {
+/**
+ * Small limits, so that twelve routers come close to the bound on outstanding tokens
+ * (OutstandingInv).
+ */
+const tightSetup: Setup = {
   ...setup,
   rate: 1,
   bucketCap: 6,
@@ -233,15 +238,15 @@ class Channel<T> {
 
 /** A table with many routers. Any message that was sent may arrive late, repeatedly, or never. */
 class Table {
-  server = init('server', tight);
+  server = init('server', tightSetup);
   readonly routers: Router[];
   readonly requests = new Channel<RequestMessage>();
   readonly grants = new Channel<GrantMessage>();
-  spent = 0;
-  total = 0;
+  spentAboveRate = 0;
+  totalSpent = 0;
 
   constructor(size: number) {
-    this.routers = Array.from({ length: size }, () => init('router', tight));
+    this.routers = Array.from({ length: size }, () => init('router', tightSetup));
   }
 
   move(kind: number, r: number, cost: number, pick: number): void {
@@ -249,13 +254,13 @@ class Table {
     if (kind < 3) this.ask(r, state);
     else if (kind < 7) this.grant(pick);
     else if (kind < 11) this.receive(pick);
-    else if (kind < 17) this.spend(this.spender(r, pick), cost);
+    else if (kind < 17) this.spend(this.pickSpender(r, pick), cost);
     else if (kind < 19) this.advance(1 + (pick % 3));
-    else if (pick % 3 === 0) this.server = restart(this.server, tight).state;
+    else if (pick % 3 === 0) this.server = restart(this.server, tightSetup).state;
   }
 
   private ask(r: number, state: Router): void {
-    const step = ask(state, { router: String(r) }, tight);
+    const step = ask(state, { router: String(r) }, tightSetup);
     if (!step) return;
     this.routers[r] = step.state;
     for (const output of step.outputs) {
@@ -267,7 +272,7 @@ class Table {
 
   private grant(pick: number): void {
     const message = this.requests.receive(pick);
-    const step = message && grant(this.server, { message }, tight);
+    const step = message && grant(this.server, { message }, tightSetup);
     if (!step) return;
     this.server = step.state;
     for (const output of step.outputs) {
@@ -284,15 +289,15 @@ class Table {
   }
 
   /** Usually picks a router that has tokens, because the others throttle every request. */
-  private spender(r: number, pick: number): number {
+  private pickSpender(r: number, pick: number): number {
     const funded = [...this.routers.keys()].filter((name) => this.routers[name]?.tokens);
     return (pick % 4 === 0 ? undefined : funded[pick % Math.max(1, funded.length)]) ?? r;
   }
 
   private spend(r: number, cost: number): void {
     const state = this.routers[r] as Router;
-    const steps = [spend(state, { cost }, tight), throttle(state, { cost }, tight)];
-    const mayAsk = ask(state, { router: String(r) }, tight) !== undefined;
+    const steps = [spend(state, { cost }, tightSetup), throttle(state, { cost }, tightSetup)];
+    const mayAsk = ask(state, { router: String(r) }, tightSetup) !== undefined;
     const enabledSteps = steps.filter((step) => step !== undefined);
     expect(enabledSteps.length, 'at most one outcome; none only if the router should ask').toBe(
       enabledSteps.length === 0 && mayAsk ? 0 : 1,
@@ -301,34 +306,35 @@ class Table {
     if (!step) return;
     this.routers[r] = step.state;
     if (step.outputs.some((output) => output.kind === 'reply' && output.outcome === 'admitted')) {
-      this.spent += cost;
-      this.total += cost;
+      this.spentAboveRate += cost;
+      this.totalSpent += cost;
     }
   }
 
   private advance(elapsed: number): void {
-    this.server = advance(this.server, { elapsed }, tight).state;
+    this.server = advance(this.server, { elapsed }, tightSetup).state;
     for (const [r, state] of this.routers.entries()) {
-      this.routers[r] = advance(state, { elapsed }, tight).state;
+      this.routers[r] = advance(state, { elapsed }, tightSetup).state;
     }
-    this.spent = Math.max(0, this.spent - tight.rate * elapsed);
+    this.spentAboveRate = Math.max(0, this.spentAboveRate - tightSetup.rate * elapsed);
   }
 
   check(): void {
-    const fullRestarts = tight.restartBudget - this.server.restartsLeft;
-    const bound = tight.bucketCap * (1 + fullRestarts) + tight.rate * (tight.lifetime - 1);
+    const fullRestarts = tightSetup.restartBudget - this.server.restartsLeft;
+    const bound =
+      tightSetup.bucketCap * (1 + fullRestarts) + tightSetup.rate * (tightSetup.lifetime - 1);
     const routerTokens = this.routers.reduce((sum, { tokens }) => sum + tokens, 0);
-    if (this.spent + routerTokens > bound) throw new Error('OutstandingInv');
+    if (this.spentAboveRate + routerTokens > bound) throw new Error('OutstandingInv');
     for (const state of [this.server, ...this.routers]) {
       for (const [name, invariant] of Object.entries(invariants)) {
-        if (!invariant(state, tight)) throw new Error(name);
+        if (!invariant(state, tightSetup)) throw new Error(name);
       }
     }
   }
 }
 
 describe('Random schedules beyond the models', () => {
-  it('respect the bound on a window with 12 routers and duplicated requests and grants', () => {
+  it('respect the bound on outstanding tokens with 12 routers and duplicated requests and grants', () => {
     let total = 0;
     const move = fc.tuple(fc.nat(19), fc.nat(11), fc.integer({ min: 1, max: 2 }), fc.nat(1000));
     fc.assert(
@@ -338,7 +344,7 @@ describe('Random schedules beyond the models', () => {
           table.move(kind, r, cost, pick);
           table.check();
         }
-        total += table.total;
+        total += table.totalSpent;
       }),
       { numRuns: 3000 },
     );

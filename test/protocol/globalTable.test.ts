@@ -11,7 +11,7 @@ describe('Write', () => {
 });
 
 describe('Expire', () => {
-  it('wins over the copy that it deletes, but loses to a renewal from a clock that is behind', () => {
+  it('wins over the version that it deletes, but loses to a later write, even one from a clock that is behind', () => {
     const renewed = write(east, { region: 'a', now: 1, value: 'b' });
     expect(merge(east, expire(east)).value).toBeNull();
     expect(merge(expire(east), renewed)).toBe(renewed);
@@ -28,7 +28,7 @@ describe('Merge', () => {
 });
 
 describe('Unmark', () => {
-  it('keeps the mark of an item that was written since it was sent', () => {
+  it('keeps an item marked for replication if it was written again after it was sent', () => {
     expect(unmark(east, east)).toBe(true);
     expect(unmark(write(east, { region: 'east', now: 5, value: 'b' }), east)).toBe(false);
   });

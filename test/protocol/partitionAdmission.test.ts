@@ -1,6 +1,8 @@
 /**
  * Unit tests of src/protocol/partitionAdmission.ts, one describe per action. Random schedules are
- * in partitionAdmission.schedules.test.ts.
+ * in partitionAdmission.schedules.test.ts. `led` lists the partitions that the node leads,
+ * `reported` the tokens that each follower last reported for its node, and `unrefilled` is the time
+ * since the last refill.
  */
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,4 +1,10 @@
-/** Unit tests of src/protocol/placement.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/placement.ts, one describe per action. The spec's `Bear` starts a
+ * replica on a disk, and `Strike` removes the table's record.
+ * The phases are stored strings: `making` means being created, `ending` being deleted, and `ended`
+ * deleted. A disk's `known` lists the groups that it has ever started or dropped, and `held` those
+ * of which it has a replica now.
+ */
 import { describe, expect, it } from 'vitest';
 import * as placement from '../../src/protocol/placement.ts';
 import type { Disk, State } from '../../src/protocol/placement.ts';
@@ -8,7 +14,7 @@ const empty = placement.init(['', 'M']);
 const reserved = placement.reserve(empty, { from: '', number: 7, members })!;
 const bothReserved = placement.reserve(reserved, { from: 'M', number: 8, members })!;
 const confirmed = (state: State, number: number): State =>
-  placement.confirm(state, { number, standing: ['a', 'c'] })!;
+  placement.confirm(state, { number, startedMembers: ['a', 'c'] })!;
 const active = confirmed(confirmed(bothReserved, 7), 8);
 const disk: Disk = { id: 'a', known: new Set(), held: new Set() };
 
@@ -36,7 +42,7 @@ describe('GiveUp', () => {
 
 describe('Confirm', () => {
   it('requires a majority of members, and activates the table once all groups are confirmed', () => {
-    expect(placement.confirm(bothReserved, { number: 7, standing: ['a'] })).toBeUndefined();
+    expect(placement.confirm(bothReserved, { number: 7, startedMembers: ['a'] })).toBeUndefined();
     expect(confirmed(bothReserved, 7).table).toBe('making');
     expect(active.table).toBe('active');
   });
@@ -72,21 +78,21 @@ describe('DeleteTable', () => {
 describe('End', () => {
   it('requires a majority of members to have dropped the group', () => {
     const deleted = placement.deleteTable(active)!;
-    expect(placement.end(deleted, { number: 7, without: ['b'] })).toBeUndefined();
-    expect(placement.end(active, { number: 7, without: members })).toBeUndefined();
-    const ended = placement.end(deleted, { number: 7, without: ['b', 'c'] })!;
+    expect(placement.end(deleted, { number: 7, goneMembers: ['b'] })).toBeUndefined();
+    expect(placement.end(active, { number: 7, goneMembers: members })).toBeUndefined();
+    const ended = placement.end(deleted, { number: 7, goneMembers: ['b', 'c'] })!;
     expect(ended.groups[0]!.phase).toBe('ended');
   });
 });
 
 describe('Strike', () => {
-  it("deletes the table's record only after all its groups have ended", () => {
+  it("removes the table's record only after all its groups have been deleted", () => {
     const firstEnded = placement.end(placement.deleteTable(active)!, {
       number: 7,
-      without: members,
+      goneMembers: members,
     })!;
     expect(placement.strike(firstEnded)).toBeUndefined();
-    const allEnded = placement.end(firstEnded, { number: 8, without: members })!;
+    const allEnded = placement.end(firstEnded, { number: 8, goneMembers: members })!;
     expect(placement.strike(allEnded)?.table).toBe('deleted');
   });
 });

@@ -1,6 +1,8 @@
 /**
- * Cases that the models of RegionRestore are too small for: more groups, more transactions, and
- * groups that are deleted.
+ * Unit tests of src/protocol/regionRestore.ts for cases that its models are too small for: more
+ * groups, more transactions, and groups that are deleted.
+ * A "mark" is a checkpoint across all groups, made of two consecutive passes over their commit
+ * slots: `slots`, and then `reach`. A "cut" is the slot through which each group is restored.
  */
 import { describe, expect, it } from 'vitest';
 import { closed, init, observe, precedes, publish } from '../../src/protocol/regionRestore.ts';
@@ -17,9 +19,9 @@ describe('Observe', () => {
   it('ends a pass once each group has been seen with a leader, even if never all at once', () => {
     const groups = [1, 2];
     const first = observe(init, { serving: slotsOf(3, 4), groups });
-    const half = observe(first.state, { serving: new Map([[2, 5]]), groups });
-    expect([first.mark, half.mark]).toEqual([undefined, undefined]);
-    const { mark } = observe(half.state, { serving: slotsOf(6), groups });
+    const partialSecondPass = observe(first.state, { serving: new Map([[2, 5]]), groups });
+    expect([first.mark, partialSecondPass.mark]).toEqual([undefined, undefined]);
+    const { mark } = observe(partialSecondPass.state, { serving: slotsOf(6), groups });
     expect(mark).toEqual({ slots: slotsOf(3, 4), reach: slotsOf(6, 5) });
   });
 });

@@ -1,4 +1,8 @@
-/** Unit tests of src/protocol/repair.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/repair.ts, one describe per action. `holding` lists the members that
+ * have a copy of the data, and `accused` those that found their own copy damaged. `GiveUp` discards
+ * a copy so that it can be rebuilt.
+ */
 import { describe, expect, it } from 'vitest';
 import { giveUp, init, invariants, whole } from '../../src/protocol/repair.ts';
 
@@ -12,10 +16,10 @@ describe('GiveUp', () => {
   });
 
   it.each([
-    ['two are accused', { accused: ['a', 'b'] }],
-    ['all are accused at once', { accused: ['a', 'b', 'c'] }],
+    ['two copies report damage', { accused: ['a', 'b'] }],
+    ['all copies report damage at once', { accused: ['a', 'b', 'c'] }],
     ['another one is waiting to be rebuilt', { holding: ['a', 'b'], accused: ['a'] }],
-    ['it is not accused', { accused: ['b'] }],
+    ['it reports no damage', { accused: ['b'] }],
   ])('keeps the copy if %s', (_, overrides) => {
     expect(giveUp({ ...healthyGroup, ...overrides }, { replica: 'a' })).toBeUndefined();
   });
@@ -26,7 +30,7 @@ describe('GiveUp', () => {
 });
 
 describe('HeldInv and whole', () => {
-  it('require a majority of copies, and count only unaccused copies as intact', () => {
+  it('require a majority of copies, and count only copies with no reported damage as intact', () => {
     expect(invariants.HeldInv(healthyGroup)).toBe(true);
     expect(invariants.HeldInv({ ...healthyGroup, holding: ['b'] })).toBe(false);
     expect(whole({ ...healthyGroup, holding: ['a', 'b'], accused: ['b'] })).toEqual(['a']);

@@ -1,4 +1,7 @@
-/** Unit tests of src/protocol/routing.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/routing.ts, one describe per action. A `place` is a key hash. `Hear`
+ * applies a group's report of its range, and `Call` routes a client request.
+ */
 import { describe, expect, it } from 'vitest';
 import * as routing from '../../src/protocol/routing.ts';
 import { split } from '../../src/protocol/split.ts';

@@ -1,4 +1,8 @@
-/** Unit tests of src/protocol/scrub.ts, one describe per action. */
+/**
+ * Unit tests of src/protocol/scrub.ts, one describe per action. The `marker` is the log position at
+ * which all replicas are compared. `copy` is the checksum of a replica's data, and `reference` that
+ * of a copy rebuilt from the archive.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   apply,

@@ -21,10 +21,10 @@ describe('Promise', () => {
 });
 
 describe('Propose', () => {
-  it('completes an open version before it starts the next', () => {
-    const again = propose(latest([initial.vote, first]), 4, 'b');
-    expect(again).toEqual({ version: 1, write: 'a', ballot: 4 });
-    expect(invariants.AgreementInv([first, again])).toBe(true);
+  it('proposes the accepted value again until its version is chosen, and only then starts the next version', () => {
+    const reproposed = propose(latest([initial.vote, first]), 4, 'b');
+    expect(reproposed).toEqual({ version: 1, write: 'a', ballot: 4 });
+    expect(invariants.AgreementInv([first, reproposed])).toBe(true);
     expect(propose(latest([first, first]), 4, 'b')).toEqual({ version: 2, write: 'b', ballot: 4 });
   });
 });
@@ -37,7 +37,7 @@ describe('Accept', () => {
 });
 
 describe('Learn', () => {
-  it('closes the learned version, and leaves a later one open', () => {
+  it('marks the learned version as chosen, and is disabled once a later version was accepted', () => {
     expect(learn(accepted, first)?.vote.ballot).toBe(learned);
     expect(learn(accept(accepted, { version: 2, write: 'b', ballot: 4 })!, first)).toBeUndefined();
   });

@@ -1,6 +1,9 @@
 /**
  * Unit tests of src/protocol/wal.ts, one describe per action, and random schedules on a simulated
  * disk beyond the models' bounds. fast-check prints the failing seed.
+ * In a record, `sum` is the checksum, and `through` the position up to which the log was durable
+ * when the record was written. A record that is read back is `valid` if its checksum matches, and
+ * `whole` if the file does not end inside it. The log's `known` is the position of its last record.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

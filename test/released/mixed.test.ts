@@ -26,7 +26,14 @@ import { connect } from '../../src/services/requests/client.ts';
 import { realClock } from '../../src/platform/clock.ts';
 import { startWorkload } from '../process/workload.ts';
 import { ids, threeNodes } from '../services/region/threeNodes.ts';
-import { isAvailable, programOf, released, currentBuild, unpinned, versions } from './programs.ts';
+import {
+  isAvailable,
+  programOf,
+  firstRelease,
+  currentBuild,
+  lastWithoutPins,
+  versions,
+} from './programs.ts';
 import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
 import type { RollingRestartOptions } from './rolling.ts';
 
@@ -52,7 +59,7 @@ it('has a restart sequence that covers every single-node step', () => {
   expect(new Set(steps).size).toBe(8 * 3);
 });
 
-it.for(isLong ? everyPair : [[released, currentBuild] as const])(
+it.for(isLong ? everyPair : [[firstRelease, currentBuild] as const])(
   '%s and %s serve keys together without errors or lost writes',
   { timeout },
   async ([earlier, later], { skip }) => {
@@ -91,7 +98,7 @@ it.for(isLong ? everyPair : [[released, currentBuild] as const])(
           expect((await running.get(node)!).exitCode).toBe(0);
           running.set(node, start(node, programs[isLater ? 1 : 0]));
         },
-        async served() {
+        async waitUntilServed() {
           const key = `step ${written.length}`;
           await Promise.all([
             ...workloads.map((workload) => workload.nextWrite()),
@@ -122,9 +129,9 @@ interface RegionUnderLoad {
   readonly machines: Machines;
   readonly tally: Tally;
   readonly restart: RollingRestartOptions['restart'];
-  readonly served: RollingRestartOptions['served'];
+  readonly waitUntilServed: RollingRestartOptions['waitUntilServed'];
   /** Resolves once the client of every interrupted transaction has learned its outcome. */
-  readonly settled: () => Promise<void>;
+  readonly waitForOpenTransactions: () => Promise<void>;
 }
 
 /**
@@ -136,7 +143,7 @@ const trackOpenTransactions =
     const answer = await call(operation, input);
     const { ClientRequestToken: token } = input as { readonly ClientRequestToken?: string };
     if (token === undefined) return answer;
-    if (answer.is === 'unknown') open.add(token);
+    if (answer.outcome === 'unknown') open.add(token);
     else open.delete(token);
     return answer;
   };
@@ -150,7 +157,7 @@ async function withTables(
   work: (loaded: RegionUnderLoad) => Promise<void>,
 ): Promise<void> {
   const { tableRules } = await import('../../src/api/verifyStoredTables.ts');
-  const earlier = [process.execPath, withoutNewFlags, await programOf(unpinned)] as const;
+  const earlier = [process.execPath, withoutNewFlags, await programOf(lastWithoutPins)] as const;
   const later = [process.execPath, await programOf(currentBuild)] as const;
   const runsLater = new Map<string, boolean>();
   const [folder, findings, controller] = [temporaryFolder(), new Findings(), new AbortController()];
@@ -176,11 +183,12 @@ async function withTables(
         runsLater.set(role, isLater);
         machines.powerOn([role]);
       },
-      served() {
+      waitUntilServed() {
         const before = tally.writes;
         return waiter.until(() => (tally.writes > before ? undefined : 'nothing is written'));
       },
-      settled: () => waiter.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
+      waitForOpenTransactions: () =>
+        waiter.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
     });
     await traffic.stop();
     const parts = {
@@ -203,26 +211,26 @@ async function withTables(
   }
 }
 
-it.runIf(isLong && isAvailable(unpinned))(
-  `${unpinned} and ${currentBuild} serve tables together without errors or lost writes`,
+it.runIf(isLong && isAvailable(lastWithoutPins))(
+  `${lastWithoutPins} and ${currentBuild} serve tables together without errors or lost writes`,
   { timeout },
   () =>
     withTables(
       (role) => ids.some((id) => id === role),
-      async ({ machines: { region }, tally, restart, served }) => {
-        await rollingRestart({ region, steps: allSteps, restart, served });
+      async ({ machines: { region }, tally, restart, waitUntilServed }) => {
+        await rollingRestart({ region, steps: allSteps, restart, waitUntilServed });
         expect(tally.errors).toEqual({});
       },
     ),
 );
 
-it.runIf(isLong && isAvailable(unpinned))(
-  `a whole region upgrades from ${unpinned} to ${currentBuild} in the documented order, and rolls back`,
+it.runIf(isLong && isAvailable(lastWithoutPins))(
+  `a whole region upgrades from ${lastWithoutPins} to ${currentBuild} in the documented order, and rolls back`,
   { timeout },
   () =>
     withTables(
       () => true,
-      async ({ machines, tally, restart, served, settled }) => {
+      async ({ machines, tally, restart, waitUntilServed, waitForOpenTransactions }) => {
         const { region, endpoint } = machines;
         const order = [
           ...ids,
@@ -243,11 +251,11 @@ it.runIf(isLong && isAvailable(unpinned))(
           for (const role of isLater ? order : order.toReversed()) {
             await restart(role, isLater);
             await expect.poll(areAllReady, { timeout: 120_000, interval: 250 }).toBe(true);
-            await served();
+            await waitUntilServed();
             // There is only one endpoint, so transactions that its restart interrupts stay in
             // progress until the sweeper finishes them.
-            if (role === 'endpoint') await settled();
-            const { errors } = tally.take();
+            if (role === 'endpoint') await waitForOpenTransactions();
+            const { errors } = tally.takeInterval();
             const step = `${role} goes ${isLater ? 'up' : 'down'}; so far ${JSON.stringify(tally.errors)}`;
             if (role !== 'endpoint') expect(errors, step).toBe(0);
           }

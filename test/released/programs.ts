@@ -7,26 +7,29 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../..');
-export const released = '8fc4b4c';
+export const firstRelease = '8fc4b4c';
 export const currentBuild = 'today';
-/** The last version without format pins. */
-export const unpinned = 'bf46e92';
-/** Oldest first. The two versions between `released` and `unpinned` write formats 1 and 3. */
-export const versions = [released, '2426dc2', '1b712dc', unpinned, currentBuild];
+/**
+ * The last version whose nodes do not record (pin) the data format that a program must be able to
+ * read.
+ */
+export const lastWithoutPins = 'bf46e92';
+/** Oldest first. The two versions between `firstRelease` and `lastWithoutPins` write formats 1 and 3. */
+export const versions = [firstRelease, '2426dc2', '1b712dc', lastWithoutPins, currentBuild];
 
 /** False for a version that must be built from Git history, in a shallow clone or a source archive. */
 export function isAvailable(version: string): boolean {
-  if (version === released || version === currentBuild) return true;
+  if (version === firstRelease || version === currentBuild) return true;
   return spawnSync('git', ['cat-file', '-e', `${version}:src`], { cwd: repository }).status === 0;
 }
 
 /**
  * Builds a version from Git history. The first release is committed as `program/triad.mjs` instead, so
  * that the default tests also run in a shallow clone. To regenerate it, run the steps below for
- * `released` with the output options `{ file, minify: true, codeSplitting: false }`.
+ * `firstRelease` with the output options `{ file, minify: true, codeSplitting: false }`.
  */
 export async function programOf(version: string): Promise<string> {
-  if (version === released) return join(import.meta.dirname, 'program/triad.mjs');
+  if (version === firstRelease) return join(import.meta.dirname, 'program/triad.mjs');
   if (version === currentBuild) return join(repository, 'dist/src/main.js');
   // The build must be inside the repository, so that it finds `node_modules`.
   const folder = join(repository, 'dist/versions', version);

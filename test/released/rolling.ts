@@ -24,7 +24,7 @@ export interface RollingRestartOptions {
   /** Stops a node with SIGTERM, and restarts it in the later or the earlier version. */
   readonly restart: (node: string, isLater: boolean) => Promise<void>;
   /** Resolves once clients have been served again. */
-  readonly served: () => Promise<unknown>;
+  readonly waitUntilServed: () => Promise<unknown>;
 }
 
 /**
@@ -35,7 +35,7 @@ export async function rollingRestart({
   region,
   steps,
   restart,
-  served,
+  waitUntilServed,
 }: RollingRestartOptions): Promise<readonly string[]> {
   const upgraded = new Set<string>();
   const visited = [''];
@@ -55,12 +55,12 @@ export async function rollingRestart({
   };
   for (const node of steps) {
     await waitUntilSafeToRestart(node);
-    await served();
+    await waitUntilServed();
     if (!upgraded.delete(node)) upgraded.add(node);
     await restart(node, upgraded.has(node));
     visited.push([...upgraded].sort().join());
   }
   await waitUntilSafeToRestart('n1');
-  await served();
+  await waitUntilServed();
   return visited;
 }

@@ -37,7 +37,7 @@ const order = (id: string, state: string): Item => ({
 const states = (items: readonly Item[] = []): string[] =>
   items.map((item) => `${item['id']?.S} ${item['state']?.S}`).sort();
 
-it('restores the archive from its snapshots, and proves it complete from its marks', async () => {
+it('restores the archive from its snapshots, and proves from its completeness marks that nothing is missing', async () => {
   const [from, data] = ['from', 'data'].map((name) =>
     mkdtempSync(join(tmpdir(), `triad-${name}-`)),
   ) as [string, string];

@@ -1,6 +1,6 @@
 /**
- * Tests `triad upgrade --check` on a stopped region, and a program that is two formats behind its
- * folder.
+ * Tests `triad upgrade --check` on a stopped region, and on a folder whose data format is two
+ * versions newer than the program can read.
  */
 import { execa } from 'execa';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -42,12 +42,12 @@ type Items = readonly (BankItem | undefined)[];
 type Kind = 'accounts' | 'names';
 type Outcome = Pick<Operation, 'status' | 'result'>;
 
-const inDoubtErrors = ['gone', 'InternalServerError', 'TransactionInProgress'];
+const unknownOutcomeErrors = ['gone', 'InternalServerError', 'TransactionInProgress'];
 const noEffectErrors = ['ServiceUnavailable', 'TransactionCanceled', 'TransactionConflict'];
 const expectedCancellationReasons = ['None', 'ConditionalCheckFailed', 'TransactionConflict'];
 const attemptsMax = 4;
 const retryUs = 300_000;
-const impatienceUs = 30_000;
+const earlyRetryDelayUs = 30_000;
 /**
  * Even without faults, an endpoint whose clock is behind may have all of its transactions
  * cancelled, so the final checks retry this many times.
@@ -57,7 +57,8 @@ const finalAttemptsMax = 40;
 export class Bank {
   /**
    * Accounts are append-only lists and names are registers. The checker cannot mix the two in one
-   * history, and no transaction touches both.
+   * history, and no transaction touches both. As in Jepsen, the status `info` marks an operation
+   * whose outcome is unknown.
    */
   readonly #histories: Readonly<Record<Kind, Operation[]>> = { accounts: [], names: [] };
   readonly #options: BankOptions;
@@ -138,11 +139,11 @@ export class Bank {
       readonly Code: string;
     }[];
     if (
-      ![...inDoubtErrors, ...noEffectErrors].includes(error) ||
+      ![...unknownOutcomeErrors, ...noEffectErrors].includes(error) ||
       cancellations.some(({ Code }) => !expectedCancellationReasons.includes(Code))
     )
-      this.#options.fail(`${operation} is answered by ${JSON.stringify(json)}`);
-    return { json, status: inDoubtErrors.includes(error) ? 'info' : 'fail' };
+      this.#options.fail(`${operation} returned the unexpected error ${JSON.stringify(json)}`);
+    return { json, status: unknownOutcomeErrors.includes(error) ? 'info' : 'fail' };
   }
 
   async #record(
@@ -196,7 +197,7 @@ export class Bank {
     const appends = [from, to].map((account) => ['append', account, id]);
     const request = { TransactItems, ClientRequestToken: `${name}-${id}` };
     if (this.#options.isImpatient === true && random.chance(0.4))
-      return this.#transferImpatiently(request, appends, to);
+      return this.#transferWithEarlyRetry(request, appends, to);
     return this.#record('accounts', appends, async () =>
       random.chance(0.7)
         ? this.#writeIdempotently(request)
@@ -208,7 +209,7 @@ export class Bank {
    * Retries a transfer while its first request is still running. The read that follows shows
    * whether the retry was acknowledged too early.
    */
-  async #transferImpatiently(
+  async #transferWithEarlyRetry(
     request: object,
     appends: readonly unknown[],
     to: string,
@@ -217,7 +218,7 @@ export class Bank {
     let first: Promise<unknown> | undefined;
     const isDone = await this.#record('accounts', appends, async () => {
       first = this.#request('TransactWriteItems', request);
-      await wait(random.exponential(impatienceUs));
+      await wait(random.exponential(earlyRetryDelayUs));
       return this.#writeIdempotently(request, 'info');
     });
     await this.#get(to);
@@ -289,8 +290,9 @@ export class Bank {
   }
 
   /**
-   * Reads only two accounts. An audit of all accounts usually hits a lock, so it rarely reaches its
-   * second round while other clients write.
+   * Reads only two accounts. A read transaction reads its items and then confirms them in a second
+   * round. An audit of all accounts usually hits a lock, so it rarely reaches that round while
+   * other clients write.
    */
   async #readPair(): Promise<void> {
     const pair = this.#randomPair();

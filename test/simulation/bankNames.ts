@@ -32,14 +32,14 @@ export class Renames {
     const matching = this.#outcomes.filter((each) => each.user === user && each.name === name);
     const count = (isClaim: boolean, status: Status): number =>
       matching.filter((each) => each.isClaim === isClaim && each.status === status).length;
-    const [claims, claimsInDoubt] = [count(true, 'ok'), count(true, 'info')];
-    const [releases, releasesInDoubt] = [count(false, 'ok'), count(false, 'info')];
-    const isHeld = partners.get(user) === name;
-    const missingClaims = Number(isHeld) - (claims - releases);
-    if (missingClaims <= claimsInDoubt && -missingClaims <= releasesInDoubt) return undefined;
+    const [claims, unknownClaims] = [count(true, 'ok'), count(true, 'info')];
+    const [releases, unknownReleases] = [count(false, 'ok'), count(false, 'info')];
+    const userHasName = partners.get(user) === name;
+    const missingClaims = Number(userHasName) - (claims - releases);
+    if (missingClaims <= unknownClaims && -missingClaims <= unknownReleases) return undefined;
     return (
-      `${user} ${isHeld ? 'has' : 'does not have'} ${name}, which was claimed ${claims} times and released ` +
-      `${releases} times; ${claimsInDoubt} more claims and ${releasesInDoubt} more releases are in doubt`
+      `${user} ${userHasName ? 'has' : 'does not have'} ${name}, which was claimed ${claims} times and released ` +
+      `${releases} times; ${unknownClaims} more claims and ${unknownReleases} more releases have an unknown outcome`
     );
   }
 }

@@ -26,8 +26,9 @@ const clientCount = 4;
  */
 const stepDelay = { share: 0.15, meanUs: 150_000 };
 /**
- * A whole write transaction must fit between the two rounds of a read, so a brief run delays the
- * second round more often.
+ * A read transaction reads its items and then confirms them. It can see an anomaly only if a whole
+ * write transaction fits between the two rounds, so a brief run (see `SimulationOptions`) delays
+ * this fraction of the `confirm` steps.
  */
 const delayedConfirmShare = 0.5;
 /**
@@ -36,10 +37,17 @@ const delayedConfirmShare = 0.5;
  */
 const recoveredShare = 0.4;
 /**
- * A phase of heavy load and splits before the faults. `restUs` is the mean pause between calls, and
- * `splitUs` that between splits.
+ * A phase of heavy load and splits before the faults. It lasts `forUs` in a run with splits, and
+ * otherwise `briefUs`. `thinkTimeUs` is the mean pause between calls, and `splitUs` that between
+ * splits.
  */
-const burst = { forUs: 3_000_000, briefUs: 2_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
+const burst = {
+  forUs: 3_000_000,
+  briefUs: 2_000_000,
+  thinkTimeUs: 20_000,
+  splits: 4,
+  splitUs: 300_000,
+};
 const hourMs = 3_600_000;
 /** After the faults end, the sweepers must finish all abandoned transactions within this time. */
 const recoveryLimitUs = 15_000_000;
@@ -108,7 +116,7 @@ export class BankWorkload {
    */
   async #recover(stamp: string): Promise<void> {
     const { sweep, coordinator } = this.#random.pick(this.endpoints.all).context.transactions;
-    const entry = (await sweep.running()).find((each) => each.stamp === stamp);
+    const entry = (await sweep.listAllRunning()).find((each) => each.stamp === stamp);
     if (entry !== undefined) await coordinator.recover(entry);
   }
 
@@ -116,7 +124,7 @@ export class BankWorkload {
   async prepare(): Promise<void> {
     const { endpoints } = this;
     endpoints.start();
-    await endpoints.askUntilDone('CreateTable', createBank, { already: 'ResourceInUse' });
+    await endpoints.askUntilDone('CreateTable', createBank, { alreadyDoneError: 'ResourceInUse' });
     const arn = streamArnOf(
       await endpoints.askUntilDone('DescribeTable', { TableName: bankTable }),
     );
@@ -131,7 +139,7 @@ export class BankWorkload {
     await endpoints.askUntilDone(
       'TransactWriteItems',
       { TransactItems: [{ Delete }] },
-      { already: 'TransactionCanceled' },
+      { alreadyDoneError: 'TransactionCanceled' },
     );
     if (this.#options.splits || this.#options.isImpatient === true) await this.#runBurst();
   }
@@ -145,7 +153,7 @@ export class BankWorkload {
     const endUs = region.events.nowUs + (this.#options.splits ? burst.forUs : burst.briefUs);
     const isOver = (): boolean => region.events.nowUs >= endUs;
     const clients = Array.from({ length: clientCount }, () =>
-      this.#runClient(burst.restUs, isOver),
+      this.#runClient(burst.thinkTimeUs, isOver),
     );
     for (let i = 0; this.#options.splits && i < burst.splits && !isOver(); i += 1) {
       await this.endpoints.wait(this.#random.exponential(burst.splitUs));
@@ -158,18 +166,19 @@ export class BankWorkload {
     const { endpoints } = this;
     endpoints.killRepeatedly(this.#random.pick([1_000_000, 5_000_000]));
     if (this.#random.chance(0.5)) endpoints.run(() => this.#pauseEndpointsRepeatedly());
-    const restUs = this.#random.pick([20_000, 100_000]);
+    const thinkTimeUs = this.#random.pick([20_000, 100_000]);
     const isOver = (): boolean => endpoints.areClientsStopped;
-    for (let i = 0; i < clientCount; i += 1) endpoints.run(() => this.#runClient(restUs, isOver));
+    for (let i = 0; i < clientCount; i += 1)
+      endpoints.run(() => this.#runClient(thinkTimeUs, isOver));
     endpoints.run(() => this.#followStream());
     if (this.#options.splits)
       endpoints.run(() => splitRepeatedly({ ...this.#options, table: bankTable, isOver }));
   }
 
-  async #runClient(restUs: number, isOver: () => boolean): Promise<void> {
+  async #runClient(thinkTimeUs: number, isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       await this.#bank.call();
-      await this.endpoints.wait(1 + this.#random.exponential(restUs));
+      await this.endpoints.wait(1 + this.#random.exponential(thinkTimeUs));
     }
   }
 
@@ -215,7 +224,7 @@ export class BankWorkload {
   }
 
   #checkLedger(): Promise<Problem> {
-    return this.endpoints.all[0]!.context.transactions.sweep.running().then(
+    return this.endpoints.all[0]!.context.transactions.sweep.listAllRunning().then(
       ([first]) => first && `the ledger has not finished ${JSON.stringify(first)}`,
       (error: unknown) => `the ledger cannot be read: ${String(error)}`,
     );

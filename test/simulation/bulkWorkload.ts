@@ -53,13 +53,13 @@ export class BulkWorkload {
     this.#random = new SeededRandom(options.seed, 7);
     this.endpoints = new Endpoints({ ...options, random: this.#random, hasDedicatedGroups: false });
     for (const endpoint of this.endpoints.all)
-      endpoint.extraOptions = () => ({ admission: { isHeld: true } });
+      endpoint.extraOptions = () => ({ admission: { isEnforced: true } });
   }
 
   /** Fills the table before the faults, so that replicas have a lot of data to copy. */
   async prepare(): Promise<void> {
     this.endpoints.start();
-    await this.endpoints.askUntilDone('CreateTable', table, { already: 'ResourceInUse' });
+    await this.endpoints.askUntilDone('CreateTable', table, { alreadyDoneError: 'ResourceInUse' });
     for (let index = 0; index < clientCount; index += 1) this.#outcomes.set(`b${index}`, []);
     const fill = async ([key, outcomes]: [string, Outcomes]): Promise<void> => {
       while (outcomes.filter((each) => each === 'written').length < itemsPerClient) {

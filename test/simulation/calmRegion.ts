@@ -10,10 +10,10 @@ import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
 import { hosts, SimulatedRegion } from './simulatedRegion.ts';
 import type { RegionTimes } from './simulatedRegion.ts';
 
-export const calmTimes: RegionTimes = {
-  network: { delayUs: 500, jitterUs: 200, lost: 0, farUs: 0 },
+export const faultFreeTimes: RegionTimes = {
+  network: { delayUs: 500, jitterUs: 200, lost: 0, controlPlaneDelayUs: 0 },
   disk: { cachedUs: 20, syncUs: 1_000 },
-  objects: { answerUs: 5_000, failing: 0 },
+  objects: { responseDelayUs: 5_000, failing: 0 },
   groups: 1,
   limits: defaultLimits,
   healers: [{ failedMs: undefined }],
@@ -23,7 +23,7 @@ export const calmTimes: RegionTimes = {
 };
 const defaultLimitUs = 7_200_000_000;
 
-export interface CalmRegion {
+export interface RegionFixture {
   readonly region: SimulatedRegion;
   readonly endpoints: Endpoints;
   readonly first: SimulatedEndpoint;
@@ -32,13 +32,13 @@ export interface CalmRegion {
 }
 
 /** Runs `work` in a new region, and advances simulated time until it completes. */
-export async function inCalmRegion<T>(
-  work: (calm: CalmRegion) => Promise<T>,
+export async function withRegionFixture<T>(
+  work: (fixture: RegionFixture) => Promise<T>,
   limitUs = defaultLimitUs,
   seed = 1,
-  times: RegionTimes & { readonly isWide?: boolean } = calmTimes,
+  times: RegionTimes & { readonly hasSpareNode?: boolean } = faultFreeTimes,
 ): Promise<T> {
-  const region = new SimulatedRegion(seed, times, times.isWide);
+  const region = new SimulatedRegion(seed, times, times.hasSpareNode);
   const endpoints = new Endpoints({
     region,
     random: new SeededRandom(seed),

@@ -16,7 +16,7 @@ import {
   decodeTokenResponse,
 } from '../../src/services/admission/tokenCodec.ts';
 import type { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
-import { calmTimes } from './calmRegion.ts';
+import { faultFreeTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
 import { SeededRandom } from './seededRandom.ts';
@@ -100,7 +100,7 @@ export interface CapacityResult {
   readonly serverChanges: number;
 }
 
-const ofTable = (byTable: unknown): readonly unknown[] =>
+const entriesForTable = (byTable: unknown): readonly unknown[] =>
   (byTable as Record<string, unknown[]> | undefined)?.[TableName] ?? [];
 
 /** An item's key determines its size, so an overwrite costs the same as the first write. */
@@ -134,7 +134,8 @@ function randomRequest(random: SeededRandom, { sizes }: Load): Request {
       const puts = indexes.map((index) => ({ PutRequest: { Item: itemOf(index) } }));
       return {
         ...write('BatchWriteItem', { RequestItems: { [TableName]: puts } }, kb),
-        cost: ({ UnprocessedItems }) => kb * (puts.length - ofTable(UnprocessedItems).length),
+        cost: ({ UnprocessedItems }) =>
+          kb * (puts.length - entriesForTable(UnprocessedItems).length),
       };
     },
     () => ({
@@ -143,7 +144,7 @@ function randomRequest(random: SeededRandom, { sizes }: Load): Request {
       cost: ({ Responses, UnprocessedKeys }) => {
         const left =
           (UnprocessedKeys as Record<string, { Keys: unknown[] }>)[TableName]?.Keys ?? [];
-        const found = ofTable(Responses).length;
+        const found = entriesForTable(Responses).length;
         return found * Math.ceil(kb / 4) + (indexes.length - left.length - found);
       },
     }),
@@ -184,8 +185,8 @@ function randomRequest(random: SeededRandom, { sizes }: Load): Request {
 function watchPayments(admission: AdmissionClient): () => number {
   let paid = 0;
   const take = admission.take.bind(admission);
-  const owe = admission.addDebt.bind(admission);
-  const refused = admission.refund.bind(admission);
+  const addDebt = admission.addDebt.bind(admission);
+  const refund = admission.refund.bind(admission);
   admission.take = async (payer, units) => {
     const charge = await take(payer, units);
     paid += units;
@@ -193,11 +194,11 @@ function watchPayments(admission: AdmissionClient): () => number {
   };
   admission.addDebt = (payer, group, units) => {
     paid += Math.max(0, units);
-    owe(payer, group, units);
+    addDebt(payer, group, units);
   };
   admission.refund = (payer, sent) => {
     paid -= sent.units;
-    refused(payer, sent);
+    refund(payer, sent);
   };
   return () => paid;
 }
@@ -294,11 +295,14 @@ function violatedBound(
   return undefined;
 }
 
-/** With `isEnforced: false` the endpoints throttle nothing, which the bounds must detect. */
+/**
+ * If `isEnforced` is false, the endpoints throttle nothing,
+ * which the bounds must detect.
+ */
 export async function overloadTable(seed: number, isEnforced = true): Promise<CapacityResult> {
   const random = new SeededRandom(seed);
   const load = loads[seed % loads.length]!;
-  const region = new SimulatedRegion(seed, calmTimes);
+  const region = new SimulatedRegion(seed, faultFreeTimes);
   const { events } = region;
   const grants = new GrantWatch(region, load);
   const granted = grants.units;
@@ -322,7 +326,7 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       else if (error !== 'TransactionConflict') endpoints.expectTransient(operation, error, json);
       const payment = paid() - paidBefore;
       // A write that reached a partition and conflicted with a transaction is also charged.
-      const isExact = error === undefined && ofTable(json['UnprocessedItems']).length === 0;
+      const isExact = error === undefined && entriesForTable(json['UnprocessedItems']).length === 0;
       if (isEnforced && (payment < units || (isExact && payment > units)))
         endpoints.fail(
           `${operation} (${error ?? 'served'}) costs ${units} units, but the table paid ${payment}`,
@@ -350,10 +354,12 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
     region.startAll();
     region.startControlPlanes();
     for (const endpoint of endpoints.all)
-      endpoint.extraOptions = () => ({ admission: { isHeld: isEnforced } });
+      endpoint.extraOptions = () => ({ admission: { isEnforced } });
     endpoints.start();
     endpoints.run(async () => {
-      await endpoints.askUntilDone('CreateTable', tableOf(load), { already: 'ResourceInUse' });
+      await endpoints.askUntilDone('CreateTable', tableOf(load), {
+        alreadyDoneError: 'ResourceInUse',
+      });
       const { tables, items } = endpoints.all[0]!.context;
       partitions = items.groupsOf((await tables.findWhenCreated(TableName))!.id).length;
       const endUs = events.nowUs + load.durationUs;

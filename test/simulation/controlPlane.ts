@@ -38,7 +38,7 @@ export class ControlPlane {
   splits = 0;
   /** Set by `startSplitting`. */
   splitting: AutoSplitter | undefined;
-  #placing: GroupPlacer | undefined;
+  #placer: GroupPlacer | undefined;
   #items: ItemClient | undefined;
   #splitter: Splitter | undefined;
 
@@ -60,7 +60,7 @@ export class ControlPlane {
 
   /** The dedicated groups of tables. */
   get placedGroups(): readonly GroupConfig[] {
-    return this.#placing?.groups ?? noGroups;
+    return this.#placer?.groups ?? noGroups;
   }
 
   /** Available after `startPlacement` has been called. */
@@ -69,7 +69,7 @@ export class ControlPlane {
   }
 
   get isPlacing(): boolean {
-    return this.#placing !== undefined;
+    return this.#placer !== undefined;
   }
 
   /** Starts the placement service, so that tables get dedicated groups. */
@@ -82,10 +82,10 @@ export class ControlPlane {
     });
     const statuses = (): ReturnType<typeof fetchNodeStatuses> =>
       fetchNodeStatuses(region, undefined, fetchJson);
-    const placing = new GroupPlacer({
+    const placer = new GroupPlacer({
       ...{ region, wire, clock, client, logger: this.#logger, statuses },
     });
-    this.#placing = placing;
+    this.#placer = placer;
     this.#items = new ItemClient(client, region.groups.length);
     this.#splitter = new Splitter({
       ...{ items: this.#items, clock, statuses },
@@ -93,13 +93,16 @@ export class ControlPlane {
     });
     pages.open(this.proc, region.control, {
       '/placing': () => {
-        placing.wake();
+        placer.wake();
         return jsonPage({});
       },
     });
   }
 
-  /** Starts publishing the archive's completeness marks. */
+  /**
+   * Starts publishing the archive's completeness marks, which are the region-wide checkpoints that
+   * a restore needs.
+   */
   startMarking(store: ObjectStore): ArchiveMarker {
     const { region, wire, pages } = this.#options;
     const { clock, wallMs } = this.proc;
@@ -108,7 +111,7 @@ export class ControlPlane {
       ...{ store, clock, wallMs, logger: this.#logger },
       nodes: new NodeControlClient({ region, wire, clock }),
       groups: () =>
-        this.#placing?.hasReadRecords === false
+        this.#placer?.hasReadRecords === false
           ? undefined
           : [...region.groups, ...this.placedGroups].map(({ number }) => number),
       statuses: () => fetchNodeStatuses(region, undefined, fetchJson),

@@ -16,13 +16,13 @@ export interface FrameTransit {
 
 export interface LogLine {
   readonly atUs: number;
-  readonly what: string;
+  readonly message: string;
 }
 
 export interface DiagramOptions {
   readonly title: string;
   readonly command: string;
-  readonly flights: readonly FrameTransit[];
+  readonly transits: readonly FrameTransit[];
   readonly logLines: readonly LogLine[];
   /** The time of the failure. The diagram shows the frames that led up to it. */
   readonly failedUs: number;
@@ -66,11 +66,11 @@ export function describeFrame(frame: Buffer): string {
 }
 
 export function diagramHtml(options: DiagramOptions): string {
-  const flights = options.flights
+  const transits = options.transits
     .filter(({ sentUs }) => sentUs <= options.failedUs)
     .slice(-framesMax);
-  const lanes = [...new Set(flights.flatMap(({ from, to }) => [from, to]))].sort();
-  const fromUs = flights[0]?.sentUs ?? 0;
+  const lanes = [...new Set(transits.flatMap(({ from, to }) => [from, to]))].sort();
+  const fromUs = transits[0]?.sentUs ?? 0;
   const untilUs = Math.max(options.failedUs, fromUs + 1);
   const x = (host: string): number => left + (lanes.indexOf(host) + 0.5) * laneWidth;
   const y = (us: number): number =>
@@ -80,7 +80,7 @@ export function diagramHtml(options: DiagramOptions): string {
       `<line x1="${x(host)}" x2="${x(host)}" y1="${top}" y2="${top + height}" stroke="#bbb"/>` +
       `<text x="${x(host)}" y="${top - 20}" text-anchor="middle" font-weight="bold">${host}</text>`,
   );
-  const arrows = flights.map(({ from, to, sentUs, arrivedUs, frame }) => {
+  const arrows = transits.map(({ from, to, sentUs, arrivedUs, frame }) => {
     const coordinates = `x1="${x(from)}" y1="${y(sentUs)}" x2="${x(to)}" y2="${y(arrivedUs)}"`;
     const tooltip = `${from} to ${to}, ${sentUs} to ${arrivedUs} µs\n${describeFrame(frame)}`;
     return `<line ${coordinates} class="f" marker-end="url(#a)"><title>${escapeHtml(tooltip)}</title></line>`;
@@ -88,11 +88,11 @@ export function diagramHtml(options: DiagramOptions): string {
   let lowest = 0;
   const logLabels = options.logLines
     .filter(({ atUs }) => atUs >= fromUs && atUs <= untilUs)
-    .map(({ atUs, what }) => {
+    .map(({ atUs, message }) => {
       // Log lines that are close in time are stacked so that they do not overlap.
       lowest = Math.max(lowest + textHeight, y(atUs));
       const position = `x="${left + lanes.length * laneWidth}" y="${lowest}"`;
-      return `<text ${position}>${(atUs / 1e6).toFixed(4)} ${escapeHtml(what)}</text>`;
+      return `<text ${position}>${(atUs / 1e6).toFixed(4)} ${escapeHtml(message)}</text>`;
     });
   const [heading = '', ...details] = options.title.split('\n');
   const width = left + lanes.length * laneWidth + 900;

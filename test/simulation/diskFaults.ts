@@ -1,6 +1,7 @@
 /**
  * Disk faults for a simulated region. Faults that lose synced data hit one machine at a time, and
- * only when an operator could safely have wiped that machine: see `SimulatedRegion.tryAllowDiskDamage`.
+ * only when an operator could safely have wiped that machine: see
+ * `SimulatedRegion.tryAllowDiskDamage`.
  */
 import { segmentHeaderBytes } from '../../src/storage/log/segment.ts';
 import type { FaultInjector } from './faults.ts';
@@ -30,7 +31,7 @@ function damageWhileDown(
  */
 export function fillDisk(region: SimulatedRegion, node: string, level: 'low' | 'full'): () => void {
   const { state } = region.machine(node);
-  const field = level === 'low' ? 'isLow' : 'full';
+  const field = level === 'low' ? 'isLow' : 'isFull';
   state[field] = true;
   return () => {
     state[field] = false;
@@ -109,8 +110,8 @@ export const diskFaults = {
     };
   },
   slowDisk: (region, random, node) => {
-    const { state, isRunning: runs } = region.machine(node);
-    if (!runs) return undefined;
+    const { state, isRunning } = region.machine(node);
+    if (!isRunning) return undefined;
     state.times = { ...state.baseTimes, syncUs: random.pick([100_000, 1_000_000]) };
     return () => {
       state.times = state.baseTimes;
@@ -120,8 +121,8 @@ export const diskFaults = {
     return region.machine(node).isRunning ? fillDisk(region, node, 'full') : undefined;
   },
   failingDisk: (region, random, node) => {
-    const { state, isRunning: runs } = region.machine(node);
-    if (!runs) return undefined;
+    const { state, isRunning } = region.machine(node);
+    if (!isRunning) return undefined;
     state.failureRate = random.pick([0.01, 0.2, 1]);
     return () => {
       state.failureRate = 0;
@@ -129,8 +130,8 @@ export const diskFaults = {
   },
   /** One sync fails, the node restarts, and later its power fails. */
   failedSync: (region, _, node) => {
-    const { state, isRunning: runs } = region.machine(node);
-    if (!runs || state.failsSync !== undefined) return undefined;
+    const { state, isRunning } = region.machine(node);
+    if (!isRunning || state.failsSync !== undefined) return undefined;
     state.failsSync = 'next';
     return () => {
       const failed = state.failsSync === 'failed';
@@ -143,8 +144,8 @@ export const diskFaults = {
   /** A bit flips in a log entry that is waiting in memory. No part of that entry may be written. */
   flipMemory: (region, random, node) => {
     const machine = region.machine(node);
-    const { log, isRunning: runs } = machine;
-    if (!runs || log === undefined) return undefined;
+    const { log, isRunning } = machine;
+    if (!isRunning || log === undefined) return undefined;
     const append = log.append.bind(log);
     let hasFlipped = false;
     log.append = (entry) => {
@@ -162,8 +163,8 @@ export const diskFaults = {
     };
   },
   shortWrites: (region, random, node) => {
-    const { disk, isRunning: runs } = region.machine(node);
-    if (!runs) return undefined;
+    const { disk, isRunning } = region.machine(node);
+    if (!isRunning) return undefined;
     disk.bytesAccepted = (length) => random.between(1, length);
     return () => {
       disk.bytesAccepted = (length) => length;
@@ -179,7 +180,7 @@ export const diskFaults = {
       corruptFile(machine, random, flipRandomBits(random)),
     ),
   rotItems: (region, random, node) =>
-    damageWhileDown(region, node, ({ itemEngine: tables }) => tables.corruptValue(random)),
+    damageWhileDown(region, node, ({ itemEngine }) => itemEngine.corruptValue(random)),
   /** The last records of the log are overwritten, including the headers that name their groups. */
   garbleTail: (region, random, node) =>
     damageWhileDown(region, node, ({ disk }) => {

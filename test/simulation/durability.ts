@@ -45,8 +45,8 @@ function survivingImage(before: State, after: State): Image | undefined {
 export type RestartCheck = (crashedState: State, after: State) => string | undefined;
 
 /**
- * Reconstructs the state after the spec's `Crash`. The spec's variable `kept` cannot be observed,
- * but it is at least `minCommit`.
+ * Reconstructs the state after the spec's `Crash`. The spec's variable `kept`, the durable commit
+ * index, cannot be observed, but it is at least `minCommit`.
  */
 function stateAfterCrash(before: State, after: State, minCommit: number): State {
   const surviving = survivingImage(before, after);
@@ -69,16 +69,16 @@ export class DurabilityChecker {
   /** The last observed state of each replica, by name, including replicas that are not running. */
   readonly #replicas = new Map<string, State>();
   /** The last states of replicas whose disks have since been damaged or wiped. */
-  readonly #lost: State[] = [];
+  readonly #statesBeforeDamage: State[] = [];
   readonly #chosenTokens = new Set<string>();
   /** The members that decide the next slot. */
   #members: readonly string[];
   readonly #zoneOf: ZoneOf;
-  #wasSpread = false;
+  #hasSpannedZones = false;
 
-  constructor(first: readonly string[], zoneOf: ZoneOf) {
+  constructor(initialMembers: readonly string[], zoneOf: ZoneOf) {
     this.#zoneOf = zoneOf;
-    this.#members = first;
+    this.#members = initialMembers;
   }
 
   recordState(state: State): void {
@@ -94,7 +94,7 @@ export class DurabilityChecker {
     this.#replicas.set(id, state);
     if (before === undefined) return undefined;
     if (isDamaged) {
-      this.#lost.push(before);
+      this.#statesBeforeDamage.push(before);
       return undefined;
     }
     // The data that a replica has copied while waiting to join is not part of its state.
@@ -108,11 +108,11 @@ export class DurabilityChecker {
     // A restarted replica has forgotten its grants, so it must assume that it has just granted a
     // lease to an unknown ballot.
     const assumesGrant = state.grants.some(({ ballot }) => ballot.replica === '');
-    if (!assumesGrant) return `${id} comes back as if it had granted no lease`;
+    if (!assumesGrant) return `${id} restarted without assuming that it had granted a lease`;
     if (isJoining) return undefined;
     if (!survivingImage(before, state)) return `${id} does not come back with what was durable`;
     if (state.commit < Math.max(minCommit, state.opened)) {
-      return `${id} comes back with ${state.commit} chosen slots, and others have dropped ${minCommit}`;
+      return `${id} restarted with commit index ${state.commit}, but its peers have truncated ${minCommit} slots`;
     }
     return undefined;
   }
@@ -134,13 +134,13 @@ export class DurabilityChecker {
       this.#chosenTokens.add(command.call);
     }
     const holders = new Set<string>();
-    for (const state of [...this.#replicas.values(), ...this.#lost]) {
+    for (const state of [...this.#replicas.values(), ...this.#statesBeforeDamage]) {
       const { log } = durable(state);
       const holds = slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
       if (holds && members.includes(state.group.id)) holders.add(state.group.id);
     }
-    this.#wasSpread ||= spread(members, this.#zoneOf);
-    const isInOneZone = this.#wasSpread && new Set([...holders].map(this.#zoneOf)).size < 2;
+    this.#hasSpannedZones ||= spread(members, this.#zoneOf);
+    const isInOneZone = this.#hasSpannedZones && new Set([...holders].map(this.#zoneOf)).size < 2;
     if (isQuorum(holders.size, members.length) && !isInOneZone) return undefined;
     return `slot ${slot} is chosen, but is durable only on ${[...holders].join(', ') || 'no replica'}`;
   }

@@ -85,17 +85,20 @@ export class Endpoints {
   }
 
   /**
-   * Retries a request until it succeeds, or fails with the error `already`, which means that an
+   * Retries a request until it succeeds, or fails with the error `alreadyDoneError`, which means that an
    * earlier attempt succeeded. It is sent to the endpoint `at`, or else to random ones.
    */
   async askUntilDone(
     operation: string,
     request: object,
-    { already, at }: { readonly already?: string; readonly at?: SimulatedEndpoint } = {},
+    {
+      alreadyDoneError,
+      at,
+    }: { readonly alreadyDoneError?: string; readonly at?: SimulatedEndpoint } = {},
   ): Promise<EndpointResponse['json']> {
     for (;;) {
       const { error, json } = await (at ?? this).ask(operation, request);
-      if (error === undefined || error === already) return json;
+      if (error === undefined || error === alreadyDoneError) return json;
       this.expectTransient(operation, error, json);
       await this.wait(retryUs);
     }
@@ -104,6 +107,6 @@ export class Endpoints {
   /** Records a failure unless the error is one that faults are expected to cause. */
   expectTransient(operation: string, error: string, json: EndpointResponse['json']): void {
     if (['gone', 'InternalServerError', 'ServiceUnavailable'].includes(error)) return;
-    this.fail(`${operation} is answered by ${error}: ${String(json['message'])}`);
+    this.fail(`${operation} returned the unexpected error ${error}: ${String(json['message'])}`);
   }
 }

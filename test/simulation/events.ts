@@ -86,11 +86,11 @@ export class EventQueue {
 
   /** Runs events until `endUs`, or until `isOver` returns true. */
   async until(endUs: number, isOver: () => boolean = () => false): Promise<void> {
-    let over = false;
-    while (!over) {
+    let isFinished = false;
+    while (!isFinished) {
       // Microtasks can be drained only from outside a microtask, so each batch runs in
       // `setImmediate`.
-      over = await new Promise<boolean>((resolve, reject) => {
+      isFinished = await new Promise<boolean>((resolve, reject) => {
         setImmediate(() => {
           try {
             EventQueue.running = this;

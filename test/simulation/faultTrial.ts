@@ -4,7 +4,7 @@
  * Invariants: The specs' invariants hold after every event, and the clients' history is
  * linearizable.
  */
-import { calmTimes } from './calmRegion.ts';
+import { faultFreeTimes } from './calmRegion.ts';
 import { DrillContext, usPerSecond } from './drills/drillContext.ts';
 import type { Until } from './events.ts';
 import { InvariantWatch } from './invariantWatch.ts';
@@ -29,7 +29,7 @@ export class FaultTrial {
   #calls = 0;
 
   constructor(seed: number, times: Partial<RegionTimes>) {
-    this.region = new SimulatedRegion(seed, { ...calmTimes, leaseMs: 1_000, ...times });
+    this.region = new SimulatedRegion(seed, { ...faultFreeTimes, leaseMs: 1_000, ...times });
     this.random = new SeededRandom(seed);
     const { region, random } = this;
     const { events } = region;
@@ -37,12 +37,12 @@ export class FaultTrial {
       events,
       random,
       keys,
-      restUs: meanPauseUs,
+      thinkTimeUs: meanPauseUs,
       repeats: false,
       valueBytes: 0,
     });
     const watch = new InvariantWatch(region, {
-      taken: ({ value }) => workload.onAccepted(value),
+      onAccepted: ({ value }) => workload.onAccepted(value),
       restarted: () => undefined,
     });
     events.afterEach = () =>
@@ -104,14 +104,14 @@ export class FaultTrial {
   async requestOnlyFrom(node: string): Promise<readonly string[]> {
     const { region } = this;
     const others = region.hosts.filter((host) => host !== node);
-    const heals = others.map((other) => region.network.cut('c9', other));
+    const healFunctions = others.map((other) => region.network.cut('c9', other));
     const { client, proc } = region.clientOn('c9', 500);
     const outcomes = await Promise.all([
       this.#workload.get(this.#nextCallerName, client, keys[0]!),
       this.#workload.put(this.#nextCallerName, client, keys[1]!),
     ]);
     proc.exit(true);
-    for (const heal of heals) heal();
+    for (const heal of healFunctions) heal();
     return outcomes.map(({ status }) => status);
   }
 
@@ -126,8 +126,8 @@ export class FaultTrial {
     const reads = keys.map((key) =>
       workload.get(this.#nextCallerName, this.#probeClient.client, key),
     );
-    const last = await this.context.runToCompletion(Promise.all(reads), 'a read');
-    if (last.some(({ status }) => status !== 'ok'))
+    const finalReads = await this.context.runToCompletion(Promise.all(reads), 'a read');
+    if (finalReads.some(({ status }) => status !== 'ok'))
       throw new Error('the final read of a key failed');
     const violation = workload.judge();
     if (violation !== undefined) throw new Error(violation.why);

@@ -37,7 +37,7 @@ function cutAll(
   return () => heals.forEach((heal) => heal());
 }
 
-/** Cuts the links between `node` and each of `all`, in both directions. */
+/** Cuts the links between `node` and each of `remotes`, in both directions. */
 function cutBoth(region: SimulatedRegion, node: string, remotes: readonly string[]): () => void {
   const directions = remotes.flatMap((other): [string, string][] => [
     [node, other],
@@ -136,7 +136,7 @@ const networkFaults = {
     const heals: (() => void)[] = [];
     const endsLease = random.chance(0.5);
     let hasTriggered = false;
-    const spring = (node: string): void => {
+    const onTriggered = (node: string): void => {
       hasTriggered = true;
       const healDelay = network.cut('control', node);
       const healIsolation = endsLease
@@ -154,7 +154,7 @@ const networkFaults = {
       type: 'reconfigure',
       sends: true,
       node: 'control',
-      fire: spring,
+      fire: onTriggered,
     });
     return () => {
       disarm();
@@ -214,7 +214,7 @@ const timeFaults = {
       const clockCheckUs = (region.config.leaseMs / 2) * perMs;
       region.events.schedule(clockCheckUs, () => (region.machine(node).isTrusted = true));
       if (proc.hasExited) return;
-      clocks.stoodStillUs += (region.events.nowUs - fromUs) * clocks.rate;
+      clocks.monotonicLagUs += (region.events.nowUs - fromUs) * clocks.rate;
       proc.resume();
     };
   },
@@ -222,9 +222,9 @@ const timeFaults = {
   setClock: (region, random, node) => {
     const { clocks } = region.machine(node);
     const jumpUs = (random.chance(0.5) ? 1 : -1) * random.between(1, 3_600_000) * 1_000;
-    clocks.setUs += jumpUs;
+    clocks.wallOffsetUs += jumpUs;
     return () => {
-      clocks.setUs -= jumpUs;
+      clocks.wallOffsetUs -= jumpUs;
     };
   },
 } as const satisfies Record<string, FaultInjector>;
@@ -352,8 +352,9 @@ const faultsPerSeed = 10;
 /** Occasionally a fault lasts this many times longer than usual, so that members are replaced. */
 const longFaultFactor = 30;
 /**
- * Minimum durations, below which a fault has no effect. For example, an unseen node is replaced
- * only after this time, and a node with a failing disk must have attempted another write.
+ * Minimum durations, below which a fault has no effect. For example, a node that is cut off from
+ * the control plane (`unseen`) is replaced only after this time, and a node with a failing disk
+ * must have attempted another write.
  */
 const minDurationsUs: Partial<Record<FaultKind, number>> = {
   dropReplies: perSecond,
@@ -477,14 +478,14 @@ const triggeredFaultIntervalUs = 120_000;
 const triggeredFaultDurationUs = 100_000;
 
 /**
- * Puts many short faults before the schedule `later`. Each strikes the next node that sends or
+ * Puts many short faults before the schedule `laterSchedule`. Each strikes the next node that sends or
  * receives one of the given message types. The region recovers from each quickly, so that rare
  * operations keep happening. Meanwhile every node loses some of its responses.
  */
 export function prependTriggeredFaults(
   random: SeededRandom,
   triggered: TriggeredFaults,
-  later: FaultSchedule,
+  laterSchedule: FaultSchedule,
 ): FaultSchedule {
   const { forUs: untilUs, types, kinds } = triggered;
   const all: Fault[] = [
@@ -496,7 +497,7 @@ export function prependTriggeredFaults(
     const trigger = { type: random.pick(types), sends: random.chance(0.7) };
     all.push({ index: all.length, atUs, forUs, kind, node: anyNode, seed: random.next(), trigger });
   }
-  for (const fault of later.all)
+  for (const fault of laterSchedule.all)
     all.push({ ...fault, index: all.length, atUs: untilUs + fault.atUs });
-  return { all, untilUs: untilUs + later.untilUs };
+  return { all, untilUs: untilUs + laterSchedule.untilUs };
 }

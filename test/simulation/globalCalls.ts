@@ -29,21 +29,23 @@ export async function describeSharedTable({ endpoints }: Site): Promise<Json | u
   const json = await endpoints.askUntilDone(
     'DescribeTable',
     { TableName },
-    { already: 'ResourceNotFound' },
+    { alreadyDoneError: 'ResourceNotFound' },
   );
   return json['Table'] as Json | undefined;
 }
 
 export async function untilActive(
-  world: MultiRegionSimulation,
+  simulation: MultiRegionSimulation,
   sites: readonly Site[],
 ): Promise<void> {
   for (const site of sites)
-    await world.until(async () => (await describeSharedTable(site))?.['TableStatus'] === 'ACTIVE');
+    await simulation.until(
+      async () => (await describeSharedTable(site))?.['TableStatus'] === 'ACTIVE',
+    );
 }
 
 export async function replicate(
-  world: MultiRegionSimulation,
+  simulation: MultiRegionSimulation,
   from: Site,
   to: readonly Site[],
   overrides: object = {},
@@ -53,7 +55,7 @@ export async function replicate(
     ReplicaUpdates: updatesOf('Create', ...to),
     ...overrides,
   });
-  await untilActive(world, [from, ...to]);
+  await untilActive(simulation, [from, ...to]);
 }
 
 /** Scans the table, and returns the value of each item by its key. */
@@ -82,20 +84,22 @@ export async function itemsOf(
  * the items.
  */
 export async function untilEqual(
-  world: MultiRegionSimulation,
+  simulation: MultiRegionSimulation,
   sites: readonly Site[],
 ): Promise<Readonly<Record<string, string>>> {
   const isEqual = ({ context }: Site['endpoints']['all'][number], sinceMs: number): boolean => {
     const links = [...context.regions.links.values()];
-    const equal = links.filter(({ lastComparison: compared }) => {
-      return compared && compared.atMs > sinceMs && compared.checksum === compared.otherChecksum;
+    const equal = links.filter(({ lastComparison: comparison }) => {
+      return (
+        comparison && comparison.atMs > sinceMs && comparison.checksum === comparison.otherChecksum
+      );
     });
     return equal.length >= sites.length - 1;
   };
   const since = sites
     .flatMap(({ endpoints }) => endpoints.all)
     .map((each) => [each, each.context.nowMs()] as const);
-  await world.until(() => since.every(([endpoint, sinceMs]) => isEqual(endpoint, sinceMs)));
+  await simulation.until(() => since.every(([endpoint, sinceMs]) => isEqual(endpoint, sinceMs)));
   const [first, ...others] = await Promise.all(sites.map((site) => itemsOf(site)));
   for (const other of others) expect(other).toEqual(first);
   return first!;
@@ -113,13 +117,13 @@ export async function requestError(
 
 /** Repeats `work` in the background until the returned function is called. */
 export function repeatInBackground(
-  world: MultiRegionSimulation,
+  simulation: MultiRegionSimulation,
   pauseSeconds: number,
   work: (i: number) => Promise<unknown>,
 ): () => Promise<void> {
   let isStopped = false;
   const run = async (): Promise<void> => {
-    for (let i = 0; !isStopped; i += 1) await work(i).then(() => world.seconds(pauseSeconds));
+    for (let i = 0; !isStopped; i += 1) await work(i).then(() => simulation.seconds(pauseSeconds));
   };
   const done = run();
   return () => {
@@ -133,13 +137,13 @@ export function repeatInBackground(
  * the last of them is lost.
  */
 export function cutOffAfterCalls(
-  world: MultiRegionSimulation,
+  simulation: MultiRegionSimulation,
   site: Site,
   kind: Call['is'],
   count = 1,
 ): void {
   let remaining = count;
-  world.beforeResponse = (text) => {
-    if ((JSON.parse(text) as Call).is === kind && (remaining -= 1) === 0) world.cutOff(site);
+  simulation.beforeResponse = (text) => {
+    if ((JSON.parse(text) as Call).is === kind && (remaining -= 1) === 0) simulation.cutOff(site);
   };
 }

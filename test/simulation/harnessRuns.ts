@@ -1,6 +1,7 @@
 /**
  * The simulator runs that `bisim verify` performs. Every step of every replica is checked against
- * the specs.
+ * the specs, which the option `held` turns on. simulationOptions.ts describes the other options,
+ * and faults.ts the kinds of fault.
  */
 import type { HarnessRun, ModelBehaviour } from 'bisim';
 import { actions } from '../../src/services/replica/actions.ts';
@@ -57,7 +58,7 @@ const variants: readonly Variant[] = [
   {
     briefUs: 2_000_000,
     clients: 8,
-    restUs: 40_000,
+    thinkTimeUs: 40_000,
     splits: true,
     triggeredFaults: {
       forUs: 3_000_000,
@@ -65,7 +66,8 @@ const variants: readonly Variant[] = [
       kinds: interruptions,
     },
   },
-  // Long faults, then damage to the items and, for one seed in three, a drill.
+  // Long faults, then damage to the items and, for one seed in three, a drill (a scripted
+  // operational scenario).
   { clients: 3 },
 ];
 
@@ -76,7 +78,7 @@ const variants: readonly Variant[] = [
 const uncheckedShareMax = 0.02;
 
 async function run(options: SimulationOptions): Promise<HarnessRun> {
-  const { failure, deviation, held, history, happened, leaders, changes, traffic, checks } =
+  const { failure, deviation, held, history, injectedKinds, leaders, changes, traffic, checks } =
     await runSimulation({
       ...options,
       held: true,
@@ -88,7 +90,7 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
     'steps judged': sum(held.map(({ judged }) => judged)),
     'steps not judged': sum(held.map(({ skipped }) => skipped)),
     ...traffic,
-    faults: happened.length,
+    faults: injectedKinds.length,
     elections: leaders,
     'membership changes': changes,
     restarts: countOf('Restart'),
@@ -100,12 +102,15 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
   const hasTooManyUnchecked =
     counts['steps not judged'] > uncheckedShareMax * counts['steps judged'];
   const coverageFailure = hasTooManyUnchecked
-    ? 'too many steps exceed the names that the specs have'
+    ? 'too many steps involve more members or ballots than the constants of the specs allow'
     : undefined;
   return { failure: failure ?? coverageFailure, deviation, counts };
 }
 
-/** Follows the behaviour, and continues from its last state with faults and more clients. */
+/**
+ * Makes the region follow a behaviour of the spec, and continues from its last state with faults
+ * and more clients.
+ */
 export function followThenFaults(behaviour: ModelBehaviour, seed: number): Promise<HarnessRun> {
   return run({ seed, behaviour, briefUs: 1_500_000, clients: 3 });
 }

@@ -88,13 +88,13 @@ function checkLeases(replicas: ReadonlyMap<Machine, Observation>): string | unde
       const { group, epoch, grants } = grantor.state;
       const countedMs = ((state.held[group.id] ?? 0) - nowMs) / machine.clocks.rate;
       // After a restart, a replica assumes that it has granted a lease to every ballot.
-      const ends = grants
+      const remainingMs = grants
         .filter(({ ballot }) => ballot.replica === '' || sameBallot(ballot, state.ballot))
         .map(({ untilMs }) => untilMs - grantor.nowMs);
-      const honouredMs = Math.max(0, ...ends) / other.clocks.rate;
+      const honouredMs = Math.max(0, ...remainingMs) / other.clocks.rate;
       if (epoch !== state.epoch || countedMs <= honouredMs + roundingMs) continue;
-      const [counted, kept] = [Math.round(countedMs), Math.round(honouredMs)];
-      return `${state.group.id} counts on a lease of ${group.id} for ${counted} ms, which ends in ${kept} ms`;
+      const [counted, honoured] = [Math.round(countedMs), Math.round(honouredMs)];
+      return `${state.group.id} counts on a lease of ${group.id} for ${counted} ms, which ends in ${honoured} ms`;
     }
   }
   return undefined;
@@ -112,7 +112,7 @@ function checkGroupTokens(
 
 interface WatchCallbacks {
   /** Called for every write that a leader accepts. */
-  readonly taken: (write: Write) => void;
+  readonly onAccepted: (write: Write) => void;
   readonly chosen?: (write: Write) => void;
   readonly restarted: RestartCheck;
 }
@@ -175,7 +175,7 @@ export class InvariantWatch {
     if (!this.#hasAnyNodeRun() && !isFullCheck) return undefined;
     this.#discoverGroups();
     for (const group of this.#groups) {
-      const running = group.last.size;
+      const runningBefore = group.last.size;
       const changed = this.#collectChanges(group, isFullCheck);
       if (changed.length === 0 && !isFullCheck) continue;
       const all = this.#observe(group);
@@ -184,11 +184,11 @@ export class InvariantWatch {
         return `group ${group.number}: ${this.#durabilityFailure}`;
       // Tokens are also checked when a replica has just started, because it may soon evict those
       // that it was given.
-      const isDue = isFullCheck || group.last.size > running;
-      const latent =
+      const isDue = isFullCheck || group.last.size > runningBefore;
+      const latentViolation =
         (isFullCheck ? checkLeases(group.last) : undefined) ??
         (isDue ? checkGroupTokens(group, this.#inherited.get(group.number)) : undefined);
-      if (latent !== undefined) return `group ${group.number}: ${latent}`;
+      if (latentViolation !== undefined) return `group ${group.number}: ${latentViolation}`;
       const violated =
         replicaInvariants.find((name) => !invariants[name]!(changedOnly)) ??
         (isFullCheck ? allGroupInvariants : cheapGroupInvariants).find(
@@ -238,8 +238,8 @@ export class InvariantWatch {
         last.delete(machine);
         // The replica may have acknowledged data that became durable in the event in which its
         // process ended.
-        const ended = machine.replica(number)?.state;
-        if (ended !== undefined) durability.recordState(ended);
+        const finalState = machine.replica(number)?.state;
+        if (finalState !== undefined) durability.recordState(finalState);
         continue;
       }
       if (before !== undefined) this.#reportProposals(group, before.state, state);
@@ -268,7 +268,7 @@ export class InvariantWatch {
       const command = log.at(slot);
       if (command.kind !== 'write') continue;
       proposed.push(command.call);
-      this.#callbacks.taken(command);
+      this.#callbacks.onAccepted(command);
     }
   }
 

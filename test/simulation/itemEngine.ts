@@ -7,7 +7,7 @@
 import { MemoryLevel } from 'memory-level';
 import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
-import { hasKeyHash, itemMark } from '../../src/storage/placement.ts';
+import { hasKeyHash, itemKeyPrefix } from '../../src/storage/placement.ts';
 import type { DiskState } from './processDisk.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
@@ -55,7 +55,8 @@ export class SimulatedItemEngine {
   ): number | undefined {
     const keys = [...this.#durable.keys()]
       .map((key) => Buffer.from(key, 'latin1'))
-      // Receipts have no value and belong to no group.
+      // Receipts are bookkeeping keys of the item store, which have no value and belong to no
+      // group.
       .filter((key) => key.compare(receiptRange.gte) < 0 && isEligible(key));
     if (keys.length === 0) return undefined;
     const key = random.pick(keys);
@@ -91,7 +92,7 @@ export class SimulatedItemEngine {
     // corruption.
     const isRecord = (key: Buffer): boolean => {
       const itemKeyText = textOf(keyOf(key));
-      return itemKeyText.startsWith(itemMark) && !hasKeyHash(itemKeyText);
+      return itemKeyText.startsWith(itemKeyPrefix) && !hasKeyHash(itemKeyText);
     };
     return this.corruptValue(
       random,

@@ -18,14 +18,14 @@ const raceWritePauseUs = 50_000;
  */
 export async function changeLaterIndex(
   endpoints: Endpoints,
-  change: 'make' | 'delete',
+  change: 'create' | 'delete',
   endpoint: Pick<SimulatedEndpoint, 'ask'> = endpoints,
 ): Promise<void> {
-  const [request, already] =
+  const [request, alreadyDoneError] =
     change === 'delete' ? [deleteLaterIndex, 'ResourceNotFound'] : [createLaterIndex, 'Validation'];
   for (;;) {
     const { error, json } = await endpoint.ask('UpdateTable', request);
-    if (error === undefined || error === already) return;
+    if (error === undefined || error === alreadyDoneError) return;
     if (error !== 'LimitExceeded' && error !== 'ResourceInUse')
       endpoints.expectTransient('UpdateTable', error, json);
     await endpoints.wait(retryUs);
@@ -63,7 +63,7 @@ export async function raceWithIndexCreation({
   const others = endpoints.all.filter((each) => each !== creator);
   // This makes the other endpoints cache the table's old definition.
   for (const other of others) await put(other, name);
-  await changeLaterIndex(endpoints, 'make', creator);
+  await changeLaterIndex(endpoints, 'create', creator);
   if (isInterrupted) {
     creator.kill();
     creator.start();

@@ -19,15 +19,23 @@ import type { Machine } from './machine.ts';
  * positions of such damage are remembered for later starts.
  */
 export function checkDurableRecords(
-  { id, isDiskDamaged: harmed, damagedPositions: scars }: Machine,
+  { id, isDiskDamaged, damagedPositions }: Machine,
   { damage }: Log,
 ): string | undefined {
-  if (harmed) for (const { position } of damage) scars.add(position);
-  const lost = damage.find(({ reason, position }) => reason === 'corrupt' && !scars.has(position));
-  return lost && `the log of ${id} has lost what was durable: ${JSON.stringify(lost)}`;
+  if (isDiskDamaged) for (const { position } of damage) damagedPositions.add(position);
+  const unexplainedDamage = damage.find(
+    ({ reason, position }) => reason === 'corrupt' && !damagedPositions.has(position),
+  );
+  return (
+    unexplainedDamage &&
+    `the log of ${id} has lost what was durable: ${JSON.stringify(unexplainedDamage)}`
+  );
 }
 
-/** Wal.tla quarantines a damaged log. A torn tail that names no group may belong to any of them. */
+/**
+ * The spec (Wal.tla) requires the groups of a damaged log to be quarantined. A torn tail that names
+ * no group may belong to any group, so this checks that all of them are quarantined.
+ */
 export function checkQuarantine(
   { id, tornTails }: Machine,
   log: Log,
@@ -46,8 +54,8 @@ export function checkQuarantine(
 }
 
 /**
- * Returns the last position that the segment's records claim is durable, if any byte up to it is
- * not.
+ * Each record states the position up to which the log was durable when it was written. Returns the
+ * last such position in the segment if the claim is false, and otherwise undefined.
  */
 function findFalseDurabilityClaim(
   name: string,
@@ -58,23 +66,19 @@ function findFalseDurabilityClaim(
   if (header === undefined) return undefined;
   const start = { position: header.first, previous: undefined };
   const records = [...scanSegment({ bytes: cached, salt: header.salt }, start)];
-  const through = records.findLast(({ valid }) => valid)?.header?.through;
-  const end = records.find(({ position }) => position === through)?.end;
+  const claimedPosition = records.findLast(({ valid }) => valid)?.header?.durableThrough;
+  const end = records.find(({ position }) => position === claimedPosition)?.end;
   if (end === undefined) return undefined;
   const claimedBytes = (bytes: Buffer): Buffer => bytes.subarray(segmentHeaderBytes, end);
-  return claimedBytes(cached).equals(claimedBytes(durable)) ? undefined : through;
+  return claimedBytes(cached).equals(claimedBytes(durable)) ? undefined : claimedPosition;
 }
 
 /**
  * Call when the power fails. Only a few crash outcomes would expose a false durability claim, so
  * this checks the claim directly.
  */
-export function checkDurabilityClaims({
-  id,
-  isDiskDamaged: harmed,
-  disk,
-}: Machine): string | undefined {
-  if (harmed) return undefined;
+export function checkDurabilityClaims({ id, isDiskDamaged, disk }: Machine): string | undefined {
+  if (isDiskDamaged) return undefined;
   for (const [name, { cached, durable, pending }] of disk.files) {
     if (pending.length === 0 || parseFirstPosition(name) === undefined) continue;
     const position = findFalseDurabilityClaim(name, cached, durable);

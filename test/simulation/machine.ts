@@ -13,7 +13,7 @@ import { SimulatedItemEngine } from './itemEngine.ts';
 /** A node's persistent data: its log files and its item store. */
 export interface NodeData {
   readonly disk: SimulatedDisk;
-  readonly tables: SimulatedItemEngine;
+  readonly itemEngine: SimulatedItemEngine;
 }
 
 export class Machine {
@@ -31,7 +31,7 @@ export class Machine {
   /** The log that the current process has open. */
   log: Log | undefined;
   /** What the health check needs to know about the rest of the region. */
-  around: HealthContext | undefined;
+  healthContext: HealthContext | undefined;
   /** The disk has lost durable data or is going to, so the node may refuse to start. */
   isDiskDamaged = false;
   /**
@@ -58,7 +58,7 @@ export class Machine {
   /** While this is set, attempts to start the node are ignored. */
   isKeptDown = false;
   /** The process is shutting down gracefully. */
-  closing = false;
+  isClosing = false;
   /**
    * False during and just after a suspension, when the node's view of its leases cannot be trusted.
    */
@@ -68,7 +68,7 @@ export class Machine {
 
   constructor(id: string, rate: number, state: DiskState) {
     this.id = id;
-    this.clocks = { rate, stoodStillUs: 0, setUs: 0 };
+    this.clocks = { rate, monotonicLagUs: 0, wallOffsetUs: 0 };
     this.state = state;
   }
 
@@ -76,34 +76,34 @@ export class Machine {
     return this.proc !== undefined && !this.proc.hasExited;
   }
 
-  /** Includes a replica that is in doubt, which has its durable state like any other. */
+  /** Includes a replica that is in doubt (it may have lost durable state, and so does not vote). */
   replica(group: number): Replica | undefined {
     return this.node?.replicas.get(group) ?? this.node?.hosting?.doubts.replicaOf(group);
   }
 
   /** Whether the health check tells an operator that it is safe to stop or wipe the next node. */
   get ready(): boolean {
-    const { node, around } = this;
-    if (!this.isRunning || this.proc!.isPaused || node === undefined || around === undefined)
+    const { node, healthContext } = this;
+    if (!this.isRunning || this.proc!.isPaused || node === undefined || healthContext === undefined)
       return false;
-    const { ready, notes } = nodeHealth(node, around);
+    const { ready, notes } = nodeHealth(node, healthContext);
     return ready && notes.length === 0;
   }
 
   /** Changes the rates of both clocks without making them jump. */
   setClockRates(nowUs: number, rates: { readonly rate: number; readonly wallRate: number }): void {
     const { clocks } = this;
-    clocks.stoodStillUs += nowUs * (rates.rate - clocks.rate);
-    clocks.setUs -= nowUs * (rates.wallRate - (clocks.wallRate ?? clocks.rate));
+    clocks.monotonicLagUs += nowUs * (rates.rate - clocks.rate);
+    clocks.wallOffsetUs -= nowUs * (rates.wallRate - (clocks.wallRate ?? clocks.rate));
     Object.assign(clocks, rates);
   }
 
   /** Copies the node's data as the file system currently shows it. */
   copy(): NodeData {
-    return { disk: this.disk.copy(), tables: this.itemEngine.copy() };
+    return { disk: this.disk.copy(), itemEngine: this.itemEngine.copy() };
   }
 
-  restoreData({ disk, tables: itemEngine }: NodeData): void {
+  restoreData({ disk, itemEngine }: NodeData): void {
     this.disk = disk;
     this.itemEngine = itemEngine;
     this.hasStarted = true;

@@ -110,7 +110,7 @@ const total = {
   judged: 0,
   skipped: 0,
 };
-/** The totals of new leaders, replaced members and splits. */
+/** The totals of new leaders, replaced members (`changes`) and splits. */
 const regionCounts = { leaders: 0, changes: 0, splits: 0 };
 const counts: Record<string, number> = {};
 /**
@@ -136,7 +136,8 @@ function printProgress(): void {
   process.stderr.write(`${done} of ${seeds} seeds, ${faults} faults, ${failed.length} failed\n`);
 }
 
-const formatLogLine = ({ atUs, what }: LogLine): string => `${(atUs / 1e6).toFixed(4)} ${what}`;
+const formatLogLine = ({ atUs, message: what }: LogLine): string =>
+  `${(atUs / 1e6).toFixed(4)} ${what}`;
 
 function quantiles(all: number[]): {
   readonly p50: number;
@@ -149,21 +150,21 @@ function quantiles(all: number[]): {
 }
 
 function addToTotals(result: SimulationResult): void {
-  const { happened, history, simulatedMs, logLines } = result;
+  const { injectedKinds, history, simulatedMs, logLines } = result;
   regionCounts.leaders += result.leaders;
   regionCounts.changes += result.changes;
   regionCounts.splits += result.splits;
   servedMs.push(result.servedMs);
   readyMs.push(result.readyMs);
   total.seeds += 1;
-  total.faults += happened.length;
+  total.faults += injectedKinds.length;
   total.operations += history.length;
   for (const { judged, skipped } of result.held) {
     total.judged += judged;
     total.skipped += skipped;
   }
   total.simulatedSeconds += simulatedMs / 1_000;
-  for (const kind of happened) counts[kind] = (counts[kind] ?? 0) + 1;
+  for (const kind of injectedKinds) counts[kind] = (counts[kind] ?? 0) + 1;
   if (values.verbose && !values.json) print(logLines.map(formatLogLine).join('\n'));
 }
 
@@ -191,7 +192,7 @@ async function reportFailure(failed: SimulationResult): Promise<void> {
   mkdirSync(reportDirectory, { recursive: true });
   const path = `${reportDirectory}/storm-${seed}.html`;
   const title = `seed ${seed}: ${failure}`;
-  writeFileSync(path, diagramHtml({ title, command, flights, logLines, failedUs }));
+  writeFileSync(path, diagramHtml({ title, command, transits: flights, logLines, failedUs }));
   printFailure(`  again: ${command}\n  diagram: ${path}`);
 }
 

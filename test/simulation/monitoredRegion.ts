@@ -11,7 +11,7 @@ import { clientReportMs } from '../../src/services/availability/reportAvailabili
 import { Reporter } from '../../src/services/availability/reporter.ts';
 import { subjectOf } from '../../src/services/availability/subject.ts';
 import { zonesOf } from '../../src/services/region/configValidation.ts';
-import type { CalmRegion } from './calmRegion.ts';
+import type { RegionFixture } from './calmRegion.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { EndpointResponse, SimulatedEndpoint } from './simulatedEndpoint.ts';
@@ -33,18 +33,18 @@ export class MonitoredRegion {
    */
   dropsResponseTo: (from: string) => boolean = () => false;
   /** The endpoints to which the load balancer sends requests. */
-  healthy: readonly SimulatedEndpoint[];
-  readonly #calm: CalmRegion;
+  healthyEndpoints: readonly SimulatedEndpoint[];
+  readonly #fixture: RegionFixture;
   readonly #control: SimulatedProcess;
   readonly #reporter: Reporter;
 
-  constructor(calm: CalmRegion, seed = 1) {
-    const { region, endpoints } = calm;
+  constructor(fixture: RegionFixture, seed = 1) {
+    const { region, endpoints } = fixture;
     const zones = zonesOf(region.config);
     this.random = new SeededRandom(41 + seed);
-    this.#calm = calm;
+    this.#fixture = fixture;
     this.#control = region.spawnProcess('control');
-    this.healthy = endpoints.all;
+    this.healthyEndpoints = endpoints.all;
     this.availability = new Availability({
       clock: this.#control.clock,
       nowMs: this.#control.wallMs,
@@ -54,7 +54,7 @@ export class MonitoredRegion {
     });
     for (const endpoint of endpoints.all) {
       endpoint.extraOptions = (proc) => ({
-        admission: { isHeld: true },
+        admission: { isEnforced: true },
         report: this.#senderOf(proc),
       });
       endpoint.kill();
@@ -65,7 +65,7 @@ export class MonitoredRegion {
       clock: region.spawnProcess(customer).clock,
       everyMs: clientReportMs,
       send: async (report) => {
-        await this.random.pick(this.healthy).forwardReport(report);
+        await this.random.pick(this.healthyEndpoints).forwardReport(report);
         if (this.dropsResponseTo(customer)) throw new Error('the answer is lost');
       },
     });
@@ -76,7 +76,7 @@ export class MonitoredRegion {
   }
 
   startCanary(zone: string): void {
-    const proc = this.#calm.region.spawnProcess(zone);
+    const proc = this.#fixture.region.spawnProcess(zone);
     this.canaries.set(zone, proc);
     new Canary({
       zone,
@@ -99,7 +99,7 @@ export class MonitoredRegion {
     operation: string,
     request: object,
   ): Promise<EndpointResponse> {
-    const response = await this.random.pick(this.healthy).ask(operation, request);
+    const response = await this.random.pick(this.healthyEndpoints).ask(operation, request);
     return this.dropsResponseTo(from) ? noResponse : response;
   }
 

@@ -2,7 +2,7 @@
  * Several regions in one simulation, each with two endpoints, and the wide-area links between them.
  */
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
-import { calmTimes } from './calmRegion.ts';
+import { faultFreeTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
 import { EventQueue } from './events.ts';
 import { clientHosts } from './faults.ts';
@@ -33,7 +33,7 @@ export class MultiRegionSimulation {
     this.random = new SeededRandom(seed);
     this.configuredNames = names;
     this.sites = names.map((name, i) => {
-      const region = new SimulatedRegion(10 * seed + i, calmTimes, false, this.events);
+      const region = new SimulatedRegion(10 * seed + i, faultFreeTimes, false, this.events);
       const hosts = clientHosts.slice(-2);
       const endpoints = new Endpoints({
         region,
@@ -71,7 +71,7 @@ export class MultiRegionSimulation {
       this.cuts.add(`${name} ${other}`).add(`${other} ${name}`);
   }
 
-  #travel(from: string, to: string): Promise<void> {
+  #crossLink(from: string, to: string): Promise<void> {
     return new Promise((resolve) => {
       if (from === to) resolve();
       else if (!this.cuts.has(`${from} ${to}`))
@@ -81,11 +81,11 @@ export class MultiRegionSimulation {
 
   #wireOf(own: string): RegionWire {
     const call = async (to: string, text: string): Promise<string> => {
-      await this.#travel(own, to);
+      await this.#crossLink(own, to);
       const { endpoints } = this.sites.find(({ name }) => name === to)!;
       const reply = await this.random.pick(endpoints.all).reply(text);
       this.beforeResponse(text);
-      await this.#travel(to, own);
+      await this.#crossLink(to, own);
       return reply;
     };
     return { own, names: () => this.configuredNames, call };

@@ -187,11 +187,11 @@ async function passesUnmutated(name: string, seed: number): Promise<boolean> {
 function formatSummary(verdicts: readonly (Verdict | undefined)[]): string {
   const found = verdicts.filter((each) => each !== undefined);
   const seconds = found.map((each) => each.seconds).sort((a, b) => a - b);
-  const named = found.filter(({ failure = '' }) => failure.includes('The nearest is'));
+  const explainedBySpec = found.filter(({ failure = '' }) => failure.includes('The nearest is'));
   const count = `${found.length} of ${verdicts.length} found`;
   if (found.length === 0) return count;
   const times = `median ${seconds[Math.floor(found.length / 2)]} s, at most ${seconds.at(-1)} s`;
-  return `${count}, ${times}; ${named.length} named by action and guard`;
+  return `${count}, ${times}; ${explainedBySpec.length} named by action and guard`;
 }
 
 async function testMutant(name: string, mutant: Mutant): Promise<string> {

@@ -21,7 +21,7 @@ export interface NetworkTimes {
   /** The probability that a transmission is lost and must be repeated. */
   readonly lost: number;
   /** Extra latency to and from the control plane. */
-  readonly farUs?: number;
+  readonly controlPlaneDelayUs?: number;
 }
 
 /** A frame that has crossed the network and has not been read yet. */
@@ -61,8 +61,8 @@ interface ListeningSocket {
 const formatAddress = ({ host, port }: Address): string => `${host}:${port}`;
 const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 /** These errors are created once, because nodes dial an unreachable peer ten times a second. */
-const refused = systemError('ECONNREFUSED');
-const timedOut = systemError('ETIMEDOUT');
+const connectionRefusedError = systemError('ECONNREFUSED');
+const timeoutError = systemError('ETIMEDOUT');
 
 /** One direction of a connection. */
 class Channel {
@@ -74,7 +74,7 @@ class Channel {
   #lastUs = 0;
   #retransmitUs = retransmitUs;
   /** `due` means that the channel is held and a frame is waiting to be delivered. */
-  #held: 'no' | 'yes' | 'due' = 'no';
+  #holdState: 'no' | 'yes' | 'due' = 'no';
 
   constructor(network: Network, from: string, to: string) {
     this.#network = network;
@@ -98,17 +98,17 @@ class Channel {
 
   /** Holds back all frames until the returned function is called. */
   hold(): () => void {
-    this.#held = 'yes';
+    this.#holdState = 'yes';
     return () => {
-      if (this.#held === 'due') this.#network.events.schedule(0, this.#onFrameDue);
-      this.#held = 'no';
+      if (this.#holdState === 'due') this.#network.events.schedule(0, this.#onFrameDue);
+      this.#holdState = 'no';
     };
   }
 
   #deliverNext(): void {
     const { events } = this.#network;
-    if (this.#held !== 'no') {
-      this.#held = 'due';
+    if (this.#holdState !== 'no') {
+      this.#holdState = 'due';
       return;
     }
     if (this.#network.isCut(this.#from, this.#to)) {
@@ -247,11 +247,11 @@ export class Network {
   readonly #listeners = new Map<string, ListeningSocket>();
   readonly #ends = new Map<SimulatedProcess, Set<ConnectionEnd>>();
   /** The ends that initiated their connections. */
-  readonly #dialled = new WeakSet<ConnectionEnd>();
+  readonly #dialledEnds = new WeakSet<ConnectionEnd>();
   /** The number of active cuts in each direction, keyed by `from to`. */
   readonly #cuts = new Map<string, number>();
   /** Machines that are powered off. They send no response at all, not even a refusal. */
-  readonly off = new Set<string>();
+  readonly poweredOffHosts = new Set<string>();
   readonly traps = new Traps();
   /** Called for every frame when it arrives. */
   onFrameArrived: ((flight: Omit<FrameTransit, 'arrivedUs'>) => void) | undefined;
@@ -270,16 +270,19 @@ export class Network {
 
   /** Returns the random delay of one frame, including retransmissions. */
   delayUs(from: string, to: string): number {
-    const { delayUs, jitterUs, lost, farUs = 0 } = this.times;
+    const { delayUs, jitterUs, lost, controlPlaneDelayUs = 0 } = this.times;
     const involvesControlPlane = from === 'control' || to === 'control';
-    let delay = delayUs + this.#random.exponential(jitterUs) + (involvesControlPlane ? farUs : 0);
+    let delay =
+      delayUs +
+      this.#random.exponential(jitterUs) +
+      (involvesControlPlane ? controlPlaneDelayUs : 0);
     for (let backoffUs = retransmitUs; this.#random.chance(lost); backoffUs *= 2)
       delay += backoffUs;
     return delay;
   }
 
   isCut(from: string, to: string): boolean {
-    return this.off.has(to) || (this.#cuts.get(`${from} ${to}`) ?? 0) > 0;
+    return this.poweredOffHosts.has(to) || (this.#cuts.get(`${from} ${to}`) ?? 0) > 0;
   }
 
   /** Cuts one direction between two hosts, and returns a function that heals the cut. */
@@ -301,9 +304,11 @@ export class Network {
    * flight. Returns a function that releases them.
    */
   strand(from: string, to: string): () => void {
-    const ends = this.#endsOn(from).filter((end) => end.remote === to && this.#dialled.has(end));
-    const held = ends.map((end) => end.closeAndHold());
-    return () => held.forEach((release) => release());
+    const ends = this.#endsOn(from).filter(
+      (end) => end.remote === to && this.#dialledEnds.has(end),
+    );
+    const releases = ends.map((end) => end.closeAndHold());
+    return () => releases.forEach((release) => release());
   }
 
   #endsOn(host: string): readonly ConnectionEnd[] {
@@ -344,7 +349,7 @@ export class Network {
           let hasTimedOut = false;
           const timeout = proc.schedule(connectTimeoutUs, () => {
             hasTimedOut = true;
-            reject(timedOut);
+            reject(timeoutError);
           });
           this.#dial(proc, address, events, (answer) => {
             timeout.cancel();
@@ -383,12 +388,12 @@ export class Network {
       const socket = this.#listeners.get(formatAddress(address));
       const isRefused = this.interceptor?.refusesConnection(proc.host, address.host) === true;
       if (socket === undefined || socket.proc.hasExited || isRefused) {
-        inbound.send(() => proc.runNow(() => callback(refused)));
+        inbound.send(() => proc.runNow(() => callback(connectionRefusedError)));
         return;
       }
       const serverEnd = this.#createEnd(socket.proc, socket.events, proc.host);
       const clientEnd = this.#createEnd(proc, events, address.host);
-      this.#dialled.add(clientEnd);
+      this.#dialledEnds.add(clientEnd);
       [clientEnd.tap, serverEnd.tap] = this.tap?.(proc, address.host) ?? [];
       clientEnd.setPeer(serverEnd);
       serverEnd.setPeer(clientEnd);

@@ -4,7 +4,7 @@ import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
 export interface ObjectTimes {
-  readonly answerUs: number;
+  readonly responseDelayUs: number;
   /** The fraction of requests that fail. Half of these take effect anyway. */
   readonly failing: number;
 }
@@ -29,11 +29,11 @@ export class SimulatedObjectStore {
     const random = this.#random;
     const simulateRequest = async <T>(operation: () => T): Promise<T> => {
       if (this.isSilent) return new Promise(() => undefined);
-      await proc.wait(1 + random.exponential(this.times.answerUs));
+      await proc.wait(1 + random.exponential(this.times.responseDelayUs));
       const fails = random.chance(this.times.failing);
       if (fails && random.chance(0.5)) throw new Error('503 Slow Down');
       const answer = operation();
-      await proc.wait(1 + random.exponential(this.times.answerUs));
+      await proc.wait(1 + random.exponential(this.times.responseDelayUs));
       if (fails) throw new Error('socket hang up');
       return answer;
     };

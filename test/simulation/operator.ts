@@ -13,15 +13,16 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 const healthy = { ready: true, reasons: [], notes: [] };
 
 /**
- * Unblocks groups that are in doubt and wait for a member whose disk is lost. They keep a majority,
+ * Unblocks the groups that wait for a member whose disk is lost, because another of their replicas
+ * is in doubt (it may have lost durable state, and so does not vote). These groups keep a majority,
  * so no write may be lost. Returns whether any group was waiting for such a node.
  */
 export function proceedWithout(
   region: SimulatedRegion,
   isLost: (node: string) => boolean,
 ): boolean {
-  const statuses = [...region.machines.values()].map(({ isRunning: runs, node }) => {
-    return runs && node !== undefined ? nodeStatus(node, healthy) : undefined;
+  const statuses = [...region.machines.values()].map(({ isRunning, node }) => {
+    return isRunning && node !== undefined ? nodeStatus(node, healthy) : undefined;
   });
   const plans = findLostMembers(withRuntimeGroups(region.config, statuses), statuses).filter(
     ({ lost }) => lost.every(isLost),

@@ -6,8 +6,8 @@ import { vi } from 'vitest';
 import type { Step } from '../../src/services/transactions/steps.ts';
 import { bookingIdsOf, booking, createBank, itemAt } from './bankRequests.ts';
 import type { BankItem } from './bankRequests.ts';
-import { inCalmRegion } from './calmRegion.ts';
-import type { CalmRegion } from './calmRegion.ts';
+import { withRegionFixture } from './calmRegion.ts';
+import type { RegionFixture } from './calmRegion.ts';
 import type { EndpointResponse, SimulatedEndpoint } from './simulatedEndpoint.ts';
 import { checkTransactions } from './transactionStep/checkTransactions.ts';
 
@@ -24,25 +24,25 @@ export const auditOf = (...accounts: readonly string[]): object => ({
 export const transfer = transferOf('a', 'b');
 export const audit = auditOf('a', 'b');
 
-type Work = (calm: CalmRegion) => Promise<void>;
+type Work = (fixture: RegionFixture) => Promise<void>;
 
 /**
- * Runs a test without checking its steps. Use it for what specs/transaction/Transaction.tla omits:
- * deleted and restored tables.
+ * Runs a test without checking its steps. Use it for features that
+ * specs/transaction/Transaction.tla does not model: deleted and restored tables.
  */
-export const inBankBeyondSpec = (work: Work) => (): Promise<void> =>
-  inCalmRegion(async (calm) => {
-    await calm.endpoints.askUntilDone('CreateTable', createBank);
-    await work(calm);
+export const withBankTableNoSpecCheck = (work: Work) => (): Promise<void> =>
+  withRegionFixture(async (fixture) => {
+    await fixture.endpoints.askUntilDone('CreateTable', createBank);
+    await work(fixture);
   });
 
 /** Runs a test, and fails it if the spec does not allow one of its transaction steps. */
-export const inBank = (work: Work) => async (): Promise<void> => {
+export const withBankTable = (work: Work) => async (): Promise<void> => {
   const checker = await checkTransactions();
-  const [outcome] = await Promise.allSettled([inBankBeyondSpec(work)()]);
+  const [outcome] = await Promise.allSettled([withBankTableNoSpecCheck(work)()]);
   checker.end();
   // A rejected step is reported first, because it is the cause of any other failure.
-  if (checker.wrong !== undefined) throw new Error(checker.wrong);
+  if (checker.failure !== undefined) throw new Error(checker.failure);
   if (outcome.status === 'rejected') throw outcome.reason;
 };
 
@@ -61,7 +61,7 @@ export const readBookings = async (
  */
 export async function pauseAtStep(
   kind: Step['is'],
-  { first, seconds }: CalmRegion,
+  { first, seconds }: RegionFixture,
   request: object = transfer,
 ): Promise<Resume> {
   const { steps, sweep } = first.context.transactions;
@@ -84,7 +84,7 @@ export async function pauseAtStep(
 
 /** Starts a transaction, and pauses it before it has looked up its table. */
 export async function pauseAtTableLookup(
-  { first, seconds }: CalmRegion,
+  { first, seconds }: RegionFixture,
   request: object,
 ): Promise<Resume> {
   const { tables } = first.context;

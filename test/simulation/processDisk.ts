@@ -29,7 +29,7 @@ export class DiskState {
   readonly baseTimes: DiskTimes;
   times: DiskTimes;
   /** Every write fails with ENOSPC. */
-  full = false;
+  isFull = false;
   /** So little space is left that only the reserve remains; writes still succeed. */
   isLow = false;
   /** No sync completes while this is set. */
@@ -80,7 +80,7 @@ export class DiskState {
       }
     }
     if (isWrite) this.onWrite();
-    if (isWrite && this.full) throw systemError('ENOSPC', 'No space left on device');
+    if (isWrite && this.isFull) throw systemError('ENOSPC', 'No space left on device');
     if (this.#random.chance(this.failureRate)) throw systemError('EIO', 'i/o error');
   }
 }
@@ -150,7 +150,7 @@ export function createProcessDisk(
     },
     space: async () => {
       const freeBytes = state.isLow ? 0.75 * reserveOf(sizeBytes) : sizeBytes;
-      return { sizeBytes, freeBytes: state.full ? 0 : freeBytes };
+      return { sizeBytes, freeBytes: state.isFull ? 0 : freeBytes };
     },
     async list() {
       await simulateOperation();

@@ -16,18 +16,19 @@ export const truncateSlotsMax = 64;
  */
 export function randomSmallLimits(random: SeededRandom): Limits {
   return {
-    cutSlots: random.pick([1, 8, truncateSlotsMax]),
-    cutBytes: defaultLimits.cutBytes,
-    // A call that is older than the remembered tokens must start over. That has to be rare, or no
-    // call would ever be accepted.
+    truncateAfterSlots: random.pick([1, 8, truncateSlotsMax]),
+    truncateAfterBytes: defaultLimits.truncateAfterBytes,
+    // A call that is older than the remembered idempotency tokens is rejected, and the client must
+    // start it again. The table must be large enough to keep that rare, or no call would ever be
+    // accepted.
     tokens: random.pick([100, 300, defaultLimits.tokens]),
-    noteMs: 20,
+    commitSampleMs: 20,
     segmentBytes: random.pick([4_096, 65_536]),
     archiveBytes: random.pick([1, 1_024]),
     floorMs: random.pick([100, 300, 1_000]),
     commitMs: random.pick([50, 300, 1_000]),
     truncateMs: random.pick([200, 2_000]),
-    logRestMs: defaultLimits.logRestMs,
+    logScrubPauseMs: defaultLimits.logScrubPauseMs,
   };
 }
 
@@ -35,7 +36,7 @@ export function randomRegionTimes(random: SeededRandom, fixedLeaseMs?: number): 
   const driftShare = random.pick([0.01, 0.1, 0.3]);
   // Short leases cause more leader changes.
   const leaseMs = fixedLeaseMs ?? random.pick([300, 300, 1_000, 2_000]);
-  const farUs = random.pick([0, 0, 0, 200_000]);
+  const controlPlaneDelayUs = random.pick([0, 0, 0, 200_000]);
   // Most clocks run at an extreme of the allowed drift, where a miscounted lease shows. Half of the
   // drift is reserved for a clock pause that is too short for its node to detect.
   const randomClockRate = (): number =>
@@ -44,19 +45,22 @@ export function randomRegionTimes(random: SeededRandom, fixedLeaseMs?: number): 
     delayUs: random.between(50, 2_000),
     jitterUs: random.pick([100, 1_000, 10_000, 40_000]),
     lost: random.pick([0, 0, 0.001, 0.02]),
-    farUs,
+    controlPlaneDelayUs,
   };
   // With a distant control plane or high jitter, a short failure timeout would make every node look
   // dead, and members would be replaced forever. Such regions use the default timeout.
   const isJittery = network.jitterUs > (network.lost > 0.01 ? 1_000 : 10_000);
-  const isSlowNetwork = farUs > 0 || (leaseMs < 1_000 && isJittery);
+  const isSlowNetwork = controlPlaneDelayUs > 0 || (leaseMs < 1_000 && isJittery);
   return {
     network,
     disk: {
       cachedUs: 20,
       syncUs: random.pick([200, 1_000, 5_000, 40_000, 100_000]),
     },
-    objects: { answerUs: random.between(1, 100) * 1_000, failing: random.pick([0, 0.05, 0.5]) },
+    objects: {
+      responseDelayUs: random.between(1, 100) * 1_000,
+      failing: random.pick([0, 0.05, 0.5]),
+    },
     groups: random.between(1, 2),
     limits: random.chance(0.4) ? defaultLimits : randomSmallLimits(random),
     // Two control planes may run at once.
@@ -77,8 +81,13 @@ export function randomRegionTimes(random: SeededRandom, fixedLeaseMs?: number): 
 export function randomFastRegionTimes(random: SeededRandom): RegionTimes {
   return {
     ...randomRegionTimes(random, 500),
-    network: { delayUs: random.between(500, 2_000), jitterUs: 1_000, lost: 0, farUs: 0 },
+    network: {
+      delayUs: random.between(500, 2_000),
+      jitterUs: 1_000,
+      lost: 0,
+      controlPlaneDelayUs: 0,
+    },
     disk: { cachedUs: 20, syncUs: random.between(5_000, 20_000) },
-    objects: { answerUs: 10_000, failing: 0.05 },
+    objects: { responseDelayUs: 10_000, failing: 0.05 },
   };
 }

@@ -10,7 +10,7 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
 export const readyLimitUs = 30_000_000;
 /** Readiness is polled, because no event announces it. */
 const pollUs = 250_000;
-const notRunning = { reasons: ['it does not run'], notes: [] };
+const notRunning = { reasons: ['the process is not running'], notes: [] };
 
 /** Waits for all nodes to become ready. Returns the reason if one does not. */
 export async function checkAllReady(
@@ -23,8 +23,8 @@ export async function checkAllReady(
       await until(pollUs);
   };
   await wait();
-  for (const { id, isDiskDamaged: harmed, node } of unready()) {
-    if (!harmed || (node?.damagedGroups.length ?? 0) > 0) continue;
+  for (const { id, isDiskDamaged, node } of unready()) {
+    if (!isDiskDamaged || (node?.damagedGroups.length ?? 0) > 0) continue;
     // A node cannot repair data loss that it has not detected, so an operator must wipe its disk.
     region.replaceDisk(id);
     await wait();
@@ -32,8 +32,8 @@ export async function checkAllReady(
   const [firstUnready] = unready();
   if (firstUnready === undefined) return undefined;
   const { reasons, notes } =
-    firstUnready.node && firstUnready.around
-      ? nodeHealth(firstUnready.node, firstUnready.around)
+    firstUnready.node && firstUnready.healthContext
+      ? nodeHealth(firstUnready.node, firstUnready.healthContext)
       : notRunning;
   return `not ready in ${readyLimitUs / 1e6} s: ${firstUnready.id}: ${[...reasons, ...notes].join('; ')}`;
 }

@@ -3,9 +3,9 @@
  * that use it.
  */
 import { bankTable as TableName, booking, createBank } from './bankRequests.ts';
-import type { CalmRegion } from './calmRegion.ts';
+import type { RegionFixture } from './calmRegion.ts';
 
-export async function recoverableBank({ endpoints, seconds }: CalmRegion) {
+export async function recoverableBank({ endpoints, seconds }: RegionFixture) {
   const ask = endpoints.askUntilDone.bind(endpoints);
   await ask('CreateTable', createBank);
   await ask('UpdateContinuousBackups', {

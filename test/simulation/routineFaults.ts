@@ -4,8 +4,8 @@
  */
 import type { Alarm } from '../../src/services/availability/alarms.ts';
 import { sumKinds } from '../../src/services/availability/counts.ts';
-import { inCalmRegion } from './calmRegion.ts';
-import type { CalmRegion } from './calmRegion.ts';
+import { withRegionFixture } from './calmRegion.ts';
+import type { RegionFixture } from './calmRegion.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { storageNodes } from './simulatedRegion.ts';
 import { customer, MonitoredRegion } from './monitoredRegion.ts';
@@ -61,19 +61,22 @@ const requests: readonly ((k: number) => readonly [string, object])[] = [
  * Starts monitoring a region. From then on, the customer sends two requests a second, whether or
  * not they are answered.
  */
-export async function startMonitoring(calm: CalmRegion, seed?: number): Promise<MonitoredRegion> {
-  const watch = new MonitoredRegion(calm, seed);
+export async function startMonitoring(
+  fixture: RegionFixture,
+  seed?: number,
+): Promise<MonitoredRegion> {
+  const monitored = new MonitoredRegion(fixture, seed);
   const small = {
     ...plainTable('small'),
     BillingMode: 'PROVISIONED',
     ProvisionedThroughput: oneUnit,
   };
   for (const table of [plainTable('orders'), small])
-    await calm.endpoints.askUntilDone('CreateTable', table);
-  calm.region.spawnProcess(customer).clock.every(500, () => {
-    void watch.ask(...watch.random.pick(requests)(watch.random.below(20)));
+    await fixture.endpoints.askUntilDone('CreateTable', table);
+  fixture.region.spawnProcess(customer).clock.every(500, () => {
+    void monitored.ask(...monitored.random.pick(requests)(monitored.random.below(20)));
   });
-  return watch;
+  return monitored;
 }
 
 /** Runs in a new simulation, and stops early if an alarm is raised. */
@@ -82,38 +85,38 @@ export function runRoutineFaults({
   minutes,
   restSeconds,
 }: RoutineFaultOptions): Promise<Outcome> {
-  const work = async (calm: CalmRegion): Promise<Outcome> => {
-    const watch = await startMonitoring(calm, seed);
-    const startedMs = watch.nowMs;
+  const work = async (fixture: RegionFixture): Promise<Outcome> => {
+    const monitored = await startMonitoring(fixture, seed);
+    const startedMs = monitored.nowMs;
     let failovers = 0;
-    while (watch.nowMs < startedMs + minutes * 60_000 && watch.raised.length === 0) {
-      await failOver(calm, watch, failovers);
-      await calm.seconds(restSeconds(watch.random));
+    while (monitored.nowMs < startedMs + minutes * 60_000 && monitored.raised.length === 0) {
+      await failOver(fixture, monitored, failovers);
+      await fixture.seconds(restSeconds(monitored.random));
       failovers += 1;
     }
-    const { service, canaries } = watch.availability.status();
+    const { service, canaries } = monitored.availability.status();
     const all = [service.served!, service.clients!, ...canaries];
     return {
       seed,
-      seconds: Math.floor((watch.nowMs - startedMs) / 1_000),
+      seconds: Math.floor((monitored.nowMs - startedMs) / 1_000),
       failovers,
-      raised: watch.raised,
-      answers: Object.fromEntries(watch.answers),
+      raised: monitored.raised,
+      answers: Object.fromEntries(monitored.answers),
       fewestCounted: Math.min(...all.map(({ lately }) => sumKinds(lately).requests)),
     };
   };
-  return inCalmRegion(work, (minutes + 60) * 60_000_000, seed);
+  return withRegionFixture(work, (minutes + 60) * 60_000_000, seed);
 }
 
 /**
  * A node is killed, loses power or shuts down, and then an endpoint is killed. Both are restarted.
  */
 async function failOver(
-  { region, endpoints, seconds }: CalmRegion,
-  watch: MonitoredRegion,
+  { region, endpoints, seconds }: RegionFixture,
+  monitored: MonitoredRegion,
   round: number,
 ): Promise<void> {
-  const { random } = watch;
+  const { random } = monitored;
   const node = round < 3 ? region.leader : random.pick(storageNodes);
   await seconds(5 + random.below(1_000) / 1_000);
   region[(['powerOff', 'kill', 'close'] as const)[round % 3]!](node);
@@ -121,8 +124,8 @@ async function failOver(
   region.start(node);
   const endpoint = random.pick(endpoints.all);
   endpoint.kill();
-  watch.healthy = endpoints.all.filter((each) => each !== endpoint);
+  monitored.healthyEndpoints = endpoints.all.filter((each) => each !== endpoint);
   await seconds(5);
   endpoint.start();
-  watch.healthy = endpoints.all;
+  monitored.healthyEndpoints = endpoints.all;
 }

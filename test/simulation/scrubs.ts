@@ -1,9 +1,8 @@
 /**
  * Runs on-demand and periodic scrubs in a simulated region, and checks their results.
- *
  * Invariants:
  * - A scrub reports no damage in the archive or in a replica whose disk is intact.
- * - A replica that the scrub waits for is read exactly at the marked slot.
+ * - A replica that the scrub waits for computes its checksum at exactly the requested slot.
  */
 import type { ChecksumResult } from '../../src/services/replica/checksumMarker.ts';
 import { NodeLink } from '../../src/services/requests/nodeLink.ts';
@@ -14,7 +13,7 @@ import { ScrubScheduler } from '../../src/services/scrub/scrubScheduler.ts';
 import { GroupScrubber } from '../../src/services/scrub/scrubGroup.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
-import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../src/storage/items/memoryEngine.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
@@ -89,7 +88,7 @@ export class ScrubRunner {
 
   #checkResult(result: GroupScrub): void {
     const { machines } = this.#region;
-    const isAnyDiskDamaged = [...machines.values()].some(({ isDiskDamaged: harmed }) => harmed);
+    const isAnyDiskDamaged = [...machines.values()].some(({ isDiskDamaged }) => isDiskDamaged);
     const hasFalsePositive = result.copies.some(({ state, node }) => {
       if (state === 'unjudged') return !isAnyDiskDamaged;
       return state === 'differs' && machines.get(node)?.isDiskDamaged !== true;

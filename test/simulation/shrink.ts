@@ -35,7 +35,7 @@ export async function shrink(
   for (const clients of [1, 2, 3, 5]) {
     if (performance.now() < endMs && (await failsTheSameWay({ ...original, clients }))) break;
   }
-  let only = failed.faults.map(({ index: place }) => place);
+  let only = failed.faults.map(({ index }) => index);
   for (let size = Math.ceil(only.length / 2); only.length > 0; size = Math.ceil(size / 2)) {
     for (let at = 0; at < only.length && performance.now() < endMs;) {
       const fewer = [...only.slice(0, at), ...only.slice(at + size)];

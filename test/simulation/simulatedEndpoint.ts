@@ -11,7 +11,7 @@ import type { TableServiceOptions } from '../../src/api/tableService.ts';
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
 import type { StepClient } from '../../src/services/transactions/stepClient.ts';
 import type { ItemStep } from '../../src/services/transactions/steps.ts';
-import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../src/storage/items/memoryEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
 import { bucketsIn } from './buckets.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
@@ -39,8 +39,8 @@ function delaySteps(
   proc: SimulatedProcess,
   stepDelayUs: (step: ItemStep) => number,
 ): void {
-  const ofItem = steps.ofItem.bind(steps);
-  steps.ofItem = async (step) => {
+  const ofItem = steps.sendItemStep.bind(steps);
+  steps.sendItemStep = async (step) => {
     const us = stepDelayUs(step);
     if (us > 0) await proc.wait(us);
     return ofItem(step);
@@ -90,7 +90,7 @@ export class SimulatedEndpoint {
     this.#proc = proc;
     const wake = (): void => this.#region.wakePlacing(proc);
     const placement = this.#hasDedicatedGroups && {
-      ownGroups: { onDemand: partitionsPerTable, wake },
+      ownGroups: { onDemandGroupCount: partitionsPerTable, wake },
     };
     const store = this.#region.objects.storeOf(proc);
     this.#service = new TableService({

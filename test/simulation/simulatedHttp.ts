@@ -53,7 +53,7 @@ export class SimulatedHttp {
           server.proc.runNow(() => {
             Promise.resolve(server.handlers[path]!(cached?.tag ?? '')).then(
               (response) => {
-                if ('known' in response) return respond(() => resolve(cached?.page));
+                if ('matchedEtag' in response) return respond(() => resolve(cached?.page));
                 const page: unknown = JSON.parse(response.body);
                 if (response.tag !== undefined) cache.set(url, { tag: response.tag, page });
                 respond(() => resolve(page));

@@ -17,9 +17,9 @@ export interface MachineClocks {
   /** The rate of the wall clock, if it differs from `rate`. */
   wallRate?: number;
   /** The time that the monotonic clock has missed. */
-  stoodStillUs: number;
+  monotonicLagUs: number;
   /** The offset by which the wall clock has been adjusted. */
-  setUs: number;
+  wallOffsetUs: number;
   /** While set, periodic timers and long timeouts that come due are collected here instead of firing. */
   postponed?: (() => void)[] | undefined;
 }
@@ -66,12 +66,12 @@ export class SimulatedProcess {
   }
 
   get #monotonicUs(): number {
-    return this.#events.nowUs * this.#clocks.rate - this.#clocks.stoodStillUs;
+    return this.#events.nowUs * this.#clocks.rate - this.#clocks.monotonicLagUs;
   }
 
   readonly wallMs = (): number => {
-    const { rate, wallRate = rate, setUs } = this.#clocks;
-    return initialWallMs + Math.floor((this.#events.nowUs * wallRate + setUs) / 1_000);
+    const { rate, wallRate = rate, wallOffsetUs } = this.#clocks;
+    return initialWallMs + Math.floor((this.#events.nowUs * wallRate + wallOffsetUs) / 1_000);
   };
 
   /** The number of callbacks that have run in this process. */
@@ -149,15 +149,15 @@ export class SimulatedProcess {
     this.pause();
     return () => {
       const missedUs = this.#events.nowUs - fromUs;
-      clocks.stoodStillUs += missedUs * clocks.rate;
-      clocks.setUs -= missedUs * (clocks.wallRate ?? clocks.rate);
+      clocks.monotonicLagUs += missedUs * clocks.rate;
+      clocks.wallOffsetUs -= missedUs * (clocks.wallRate ?? clocks.rate);
       this.resume();
     };
   }
 
   /** Corrects the wall clock, as a time server would. */
   synchronizeWallClock(): void {
-    this.#clocks.setUs = 0;
+    this.#clocks.wallOffsetUs = 0;
   }
 
   resume(): void {

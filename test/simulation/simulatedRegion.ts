@@ -49,7 +49,10 @@ export interface RegionTimes {
   readonly healers: readonly { readonly failedMs: number | undefined }[];
   /** The clock rate of each node. */
   readonly rates: readonly number[];
-  /** Decommissioned nodes, which are listed in the config but have no machine. */
+  /**
+   * Decommissioned nodes, which have left the region. They are listed in the config but have no
+   * machine.
+   */
   readonly left?: readonly string[];
   /** The zone of the log host. By default it has its own. */
   readonly logZone?: string;
@@ -148,7 +151,7 @@ export class SimulatedRegion {
    * no leader.
    */
   get leader(): string {
-    const running = [...this.machines.values()].filter(({ isRunning: runs }) => runs);
+    const running = [...this.machines.values()].filter(({ isRunning }) => isRunning);
     const states = running.flatMap(({ id, node }) => {
       const state = node?.replicas.get(1)?.state;
       return state?.phase === 'leader' ? [{ id, round: state.ballot.round }] : [];
@@ -159,7 +162,7 @@ export class SimulatedRegion {
 
   spawnProcess(
     host: string,
-    clocks: MachineClocks = { rate: 1, stoodStillUs: 0, setUs: 0 },
+    clocks: MachineClocks = { rate: 1, monotonicLagUs: 0, wallOffsetUs: 0 },
   ): SimulatedProcess {
     const proc = new SimulatedProcess(host, this.events, this.#random, clocks);
     this.#processes.push(proc);
@@ -169,9 +172,10 @@ export class SimulatedRegion {
   /** Starts the node's process, without waiting for it to become ready. */
   start(id: string): void {
     const machine = this.machine(id);
-    if (machine.closing) machine.proc!.onExit(() => this.events.schedule(1, () => this.start(id)));
+    if (machine.isClosing)
+      machine.proc!.onExit(() => this.events.schedule(1, () => this.start(id)));
     if (machine.isRunning || machine.isKeptDown) return;
-    this.network.off.delete(id);
+    this.network.poweredOffHosts.delete(id);
     const proc = this.spawnProcess(id, machine.clocks);
     machine.proc = proc;
     machine.node = undefined;
@@ -204,23 +208,23 @@ export class SimulatedRegion {
     const rejoinOptions = { region, node: machine.id, replicas: node.replicas, wire, clock };
     const connected = () => node.responsivePeers;
     const fetchJson = this.pages.fetcherOf(proc);
-    const placed = async () =>
+    const fetchRuntimeGroups = async () =>
       this.controls.some(({ isPlacing }) => isPlacing)
         ? runtimeGroupsOf(region, await fetchNodeStatuses(region, undefined, fetchJson))
         : [];
-    const rejoining = new RejoinMonitor({
+    const rejoinMonitor = new RejoinMonitor({
       ...rejoinOptions,
       connected,
-      fetchRuntimeGroups: placed,
+      fetchRuntimeGroups,
     });
     machine.node = node;
-    machine.around = {
-      others: region.nodes.length - 1,
+    machine.healthContext = {
+      peerCount: region.nodes.length - 1,
       get lacking() {
-        return rejoining.lacking;
+        return rejoinMonitor.lacking;
       },
     };
-    this.pages.open(proc, node.entry.http, statePages(node, machine.around));
+    this.pages.open(proc, node.entry.http, statePages(node, machine.healthContext));
   }
 
   #open(
@@ -229,7 +233,7 @@ export class SimulatedRegion {
     fresh: boolean,
     state = machine.state,
   ): Promise<StorageNode> {
-    const { id, disk, itemEngine: tables } = machine;
+    const { id, disk, itemEngine } = machine;
     const wire = this.network.wireOf(proc);
     const { clock, wallMs } = proc;
     const region = machine.config ?? this.config;
@@ -247,19 +251,23 @@ export class SimulatedRegion {
       disk: processDisk,
       itemsFolder: undefined,
       limits: this.times.limits,
-      engine: () => tables.open(proc, state, random),
-      stopped: (error) => this.#handleFatalError(machine, proc, error),
+      engine: () => itemEngine.open(proc, state, random),
+      onFatalError: (error) => this.#handleFatalError(machine, proc, error),
       restart: (why) => {
         if (machine.proc !== proc) return;
         this.log(`${id} restarts: ${why}`);
         if (this.close(id)) this.start(id);
       },
-      refused: (why) => this.log(`${id} rejects another node: ${why}`),
-      damaged: (group, error) => {
+      onPeerRejected: (why) => this.log(`${id} rejects another node: ${why}`),
+      onDamaged: (group, error) => {
         this.log(`${id}: group ${group} is damaged: ${error.message}`);
         machine.damagedGroups.add(group);
       },
-      archive: { to: new Archive(store), failing: () => undefined, stalled: () => store.stalled },
+      archive: {
+        destination: new Archive(store),
+        onHealthChange: () => undefined,
+        stalled: () => store.stalled,
+      },
     });
   }
 
@@ -290,7 +298,7 @@ export class SimulatedRegion {
   }
 
   log(message: string): void {
-    this.logLines.push({ atUs: this.events.nowUs, what: message });
+    this.logLines.push({ atUs: this.events.nowUs, message });
   }
 
   /** Handles a fatal error: the process exits and is restarted, as an init system would do. */
@@ -301,9 +309,9 @@ export class SimulatedRegion {
     const hadDuplicate =
       machine.duplicateProcesses.size > 0 || machine.lastDuplicateExitUs >= proc.startedUs;
     const isLockedByDuplicate = error instanceof LogInUse && hadDuplicate;
-    const { failureRate: failing, full, failsSync } = machine.state;
+    const { failureRate, isFull: full, failsSync } = machine.state;
     const isTransient =
-      failing > 0 ||
+      failureRate > 0 ||
       full ||
       failsSync !== undefined ||
       isLockedByDuplicate ||
@@ -335,7 +343,7 @@ export class SimulatedRegion {
    */
   tryAllowDiskDamage(id: string): boolean {
     const all = [...this.machines.values()];
-    if (!all.every(({ ready, isSilentlyLosingWrites: harmsLater }) => ready && !harmsLater))
+    if (!all.every(({ ready, isSilentlyLosingWrites }) => ready && !isSilentlyLosingWrites))
       return false;
     for (const machine of all) machine.isDiskDamaged = machine.id === id;
     return true;
@@ -348,8 +356,9 @@ export class SimulatedRegion {
   close(id: string): boolean {
     const machine = this.machine(id);
     const { node, proc } = machine;
-    if (node === undefined || proc === undefined || proc.hasExited || machine.closing) return false;
-    machine.closing = true;
+    if (node === undefined || proc === undefined || proc.hasExited || machine.isClosing)
+      return false;
+    machine.isClosing = true;
     let leftUs = shutdownLimitUs;
     const checkDeadline = (): void => {
       if (proc.hasExited) return;
@@ -362,7 +371,7 @@ export class SimulatedRegion {
     const onClosed = (): void => {
       if (machine.proc === proc) this.kill(id);
     };
-    proc.onExit(() => (machine.closing = false));
+    proc.onExit(() => (machine.isClosing = false));
     // An error during shutdown repeats one that has already been reported.
     node.close().then(onClosed, onClosed);
     return true;
@@ -378,7 +387,7 @@ export class SimulatedRegion {
   powerOff(id: string, survives = (): boolean => this.#random.chance(0.5)): void {
     const machine = this.machine(id);
     for (const proc of [machine.proc, ...machine.duplicateProcesses]) proc?.exit(false);
-    this.network.off.add(id);
+    this.network.poweredOffHosts.add(id);
     this.failure ??= checkDurabilityClaims(machine);
     machine.disk = machine.disk.afterCrash(survives);
     machine.itemEngine.losePower(this.#random);

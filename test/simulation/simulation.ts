@@ -85,7 +85,8 @@ function chooseTimes(
     ? randomFastRegionTimes(random)
     : randomRegionTimes(random, layout && directedLeaseMs);
   if (runOptions.briefUs === undefined && layout === undefined) return times;
-  // Every join of more than one or a few entries is then logged in parts.
+  // With such small log records, a `join` message with more than one or a few entries is logged in
+  // several records.
   const recordBytes = runOptions.seed % 2 === 0 ? 1 : 500;
   const limits = {
     ...randomSmallLimits(random),
@@ -93,8 +94,9 @@ function chooseTimes(
     ...(runOptions.triggeredFaults && { tokens: triggeredFaultTokens }),
   };
   if (layout === undefined) return { ...times, limits };
-  // The models truncate single slots, and do so at once.
-  const eager = { cutSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
+  // The TLA+ models truncate one slot at a time and without delay, so a run that follows a model's
+  // behaviour must do the same.
+  const eager = { truncateAfterSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
   return { ...times, ...layout.times, limits: { ...limits, ...eager } };
 }
 
@@ -108,13 +110,13 @@ class Simulation {
   readonly #tableKeys: TableBackedKeys | undefined;
   readonly #tableWorkload: TableWorkload | BankWorkload | BulkWorkload | undefined;
   /** The length of the fault phase. */
-  readonly #faultsUs: number;
+  readonly #faultPhaseUs: number;
   readonly faults: readonly Fault[];
   readonly traffic: TrafficWatch | undefined;
 
   readonly #director: Director | undefined;
   readonly #isBrief: boolean;
-  readonly #storage: StorageWatch | undefined;
+  readonly #storageWatch: StorageWatch | undefined;
 
   constructor(
     runOptions: SimulationOptions,
@@ -127,12 +129,12 @@ class Simulation {
       clients = defaultClientCount,
       splits = false,
       aimed = false,
-      onFrameArrived: flew,
+      onFrameArrived,
     } = runOptions;
     const TableWorkloadClass = tableWorkloadClass(runOptions);
     this.#stepCheckers = stepCheckers;
     this.#seed = seed;
-    this.#isAimed = aimed;
+    this.#hasTargetedFaults = aimed;
     const random = new SeededRandom(seed);
     const hasKeysInTable = splits && TableWorkloadClass === undefined;
     const hasSpareNode = hasKeysInTable || [...(layout?.nodes.values() ?? [])].includes(spareNode);
@@ -140,7 +142,7 @@ class Simulation {
     this.#region = region;
     this.#isBrief = runOptions.briefUs !== undefined;
     if (runOptions.held === true) this.traffic = new TrafficWatch(region);
-    if (runOptions.held === true) this.#storage = new StorageWatch(region, seed);
+    if (runOptions.held === true) this.#storageWatch = new StorageWatch(region, seed);
     if (this.#isBrief && layout === undefined) stallItemStores(region);
     runOptions.prepare?.(region);
     const { behaviour } = runOptions;
@@ -153,8 +155,8 @@ class Simulation {
         this.#isBrief ? new SeededRandom(seed, 20) : undefined,
       );
     const { events, network } = this.#region;
-    if (flew !== undefined) {
-      network.onFrameArrived = (flight) => flew({ ...flight, arrivedUs: events.nowUs });
+    if (onFrameArrived !== undefined) {
+      network.onFrameArrived = (flight) => onFrameArrived({ ...flight, arrivedUs: events.nowUs });
     }
     this.#keys = Array.from(
       { length: random.between(2, 12) * (hasKeysInTable ? 4 : 1) },
@@ -168,12 +170,13 @@ class Simulation {
     const { all, untilUs } = runOptions.triggeredFaults
       ? prependTriggeredFaults(new SeededRandom(seed, 21), runOptions.triggeredFaults, schedule)
       : schedule;
-    this.#faultsUs = untilUs;
+    this.#faultPhaseUs = untilUs;
     // A longer run has longer pauses between calls, so that its history stays small.
     const pausesUs = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
     const normalPauseUs = Math.max(random.pick(pausesUs), untilUs / callsPerClient);
-    const restUs =
-      runOptions.restUs ?? (hasKeysInTable && !this.#isBrief ? splitRunPauseUs : normalPauseUs);
+    const thinkTimeUs =
+      runOptions.thinkTimeUs ??
+      (hasKeysInTable && !this.#isBrief ? splitRunPauseUs : normalPauseUs);
     const workloadRandom = new SeededRandom(seed, 5);
     this.#random = workloadRandom;
     const repeats = random.chance(0.25);
@@ -181,7 +184,7 @@ class Simulation {
     const valueBytes = runOptions.valueBytes ?? random.pick([0, 0, 200, 700, 2_000]);
     const values = { repeats, valueBytes, deletes: this.#isBrief ? 0.15 : 0 };
     const environment = { events, random: workloadRandom, rates: this.#region.times.rates };
-    this.#workload = new Workload({ ...environment, keys: this.#keys, restUs, ...values });
+    this.#workload = new Workload({ ...environment, keys: this.#keys, thinkTimeUs, ...values });
     this.#clients = Array.from({ length: clients }, (_, i) =>
       this.#region.clientOn(`c${i}`, random.pick([1_000, 5_000, 10_000])),
     );
@@ -204,7 +207,7 @@ class Simulation {
         traffic: this.traffic,
         isImpatient: this.#isBrief,
       });
-    this.faults = all.filter(({ index: place }) => only?.includes(place) !== false);
+    this.faults = all.filter(({ index }) => only?.includes(index) !== false);
   }
 
   async run(): Promise<Omit<SimulationResult, 'seed' | 'faults' | 'held'>> {
@@ -215,7 +218,7 @@ class Simulation {
     };
     process.on('unhandledRejection', failOnException);
     const watch = new InvariantWatch(region, {
-      taken: ({ value }) => this.#workload.onAccepted(value),
+      onAccepted: ({ value }) => this.#workload.onAccepted(value),
       chosen: ({ value }) => this.#workload.onChosen(value),
       restarted: (crashed, after) => this.#stepCheckers[0]?.restarted?.(crashed, after),
     });
@@ -226,9 +229,9 @@ class Simulation {
           this.#workload.failure ??
           this.#director?.clients.failure ??
           this.#tableWorkload?.endpoints.failure ??
-          this.#stepCheckers.find(({ wrong: problem }) => problem !== undefined)?.wrong ??
+          this.#stepCheckers.find(({ failure }) => failure !== undefined)?.failure ??
           watch.check() ??
-          this.#storage?.check() ??
+          this.#storageWatch?.check() ??
           this.traffic?.failure,
       );
     try {
@@ -238,7 +241,7 @@ class Simulation {
     } finally {
       region.dispose();
       // Both wrap the same method, so they are removed in the reverse order of their creation.
-      this.#storage?.stop();
+      this.#storageWatch?.stop();
       this.traffic?.stop();
       process.off('unhandledRejection', failOnException);
     }
@@ -246,11 +249,11 @@ class Simulation {
     const history = workloads.flatMap((each) => each?.history ?? []);
     const simulatedMs = Math.round(events.nowUs / 1_000);
     const { digest, count } = events;
-    const [failure, failedUs, happened] = [this.#failure, this.#failedUs, this.#injectedKinds];
+    const [failure, failedUs, injectedKinds] = [this.#failure, this.#failedUs, this.#injectedKinds];
     const { logLines } = region;
-    const checks = this.#storage?.counts;
+    const checks = this.#storageWatch?.counts;
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
-    const observations = { digest, simulatedMs, events: count, happened, history, checks };
+    const observations = { digest, simulatedMs, events: count, injectedKinds, history, checks };
     const results = {
       ...observations,
       splits,
@@ -295,11 +298,12 @@ class Simulation {
       if (this.#tableWorkload !== undefined && 'prepare' in this.#tableWorkload)
         await this.#runUntilDone(this.#tableWorkload.prepare());
       await this.#until(completionLimitUs, () => this.#tableKeys?.isCreated !== false);
-      // After a behaviour the faults start at once, so that they hit the state in which it ended.
+      // If the region has followed a behaviour of a spec, the faults start at once, so that they
+      // hit the state in which the behaviour ended.
       return this.#director ? undefined : this.#checkServed('the region does not start serving');
     },
     async () =>
-      this.#isAimed
+      this.#hasTargetedFaults
         ? runTargetedFaults(this.#region, this.#seed, this.#until.bind(this))
         : undefined,
     async () => {
@@ -318,7 +322,7 @@ class Simulation {
           isRapid: this.#isBrief,
         });
       for (const fault of this.faults) this.#scheduleFault(fault);
-      await this.#until(this.#faultsUs);
+      await this.#until(this.#faultPhaseUs);
       this.#endAllFaults();
       const problem = await this.#checkServed('not served after the faults');
       this.#servedMs = this.#msSinceFaultsEnded;
@@ -360,7 +364,7 @@ class Simulation {
 
   readonly #stepCheckers: readonly StepChecker[];
   readonly #seed: number;
-  readonly #isAimed: boolean;
+  readonly #hasTargetedFaults: boolean;
   readonly #random: SeededRandom;
   readonly #scrubs: ScrubRunner;
   readonly #scrubPeriodMs: number;
@@ -389,9 +393,9 @@ class Simulation {
       };
       // A fault must not interrupt a process in the middle of a callback, so one triggered by a
       // send is deferred.
-      const spring = (_: string, host: string): void =>
+      const onTriggered = (_: string, host: string): void =>
         trigger.sends ? void events.schedule(0, () => inject(host)) : inject(host);
-      const disarm = network.traps.arm({ ...trigger, node, fire: spring });
+      const disarm = network.traps.arm({ ...trigger, node, fire: onTriggered });
       this.#faultEnders.push(disarm);
     });
   }
@@ -441,8 +445,8 @@ class Simulation {
     };
     for (const key of this.#keys) void serve(key);
     await this.#until(withinUs, () => unserved.size === 0);
-    // If one disk is lost and another's log is in doubt, the nodes cannot know that no data is
-    // missing, so an operator must step in.
+    // If one disk is lost and another replica is in doubt (it may have lost durable state), the
+    // nodes cannot know that no data is missing, so an operator must step in.
     const isLost = (node: string): boolean => this.#region.machine(node).isDiskDamaged;
     if (unserved.size > 0 && proceedWithout(this.#region, isLost))
       await this.#until(withinUs, () => unserved.size === 0);
@@ -511,8 +515,8 @@ class Simulation {
     const group = this.#region.machine(node).itemEngine.corruptItem(this.#random);
     if (group === undefined) return undefined;
     this.#region.log(`${node}: an item of group ${group} is corrupted on its disk`);
-    const { damagedGroups: damaged } = this.#region.machine(node);
-    damaged.clear();
+    const { damagedGroups } = this.#region.machine(node);
+    damagedGroups.clear();
     const scrubResults = await this.#scrub();
     // Any damage report from the node counts, and not the scrub's result, for these reasons:
     // - The node may drop the replica before the scrub has read all copies at one slot.
@@ -520,7 +524,7 @@ class Simulation {
     // - Just after a split, the corrupt item may have been rewritten or moved away with its
     //   replica.
     // The scrub runner checks that no intact replica is blamed.
-    if (damaged.size > 0 || this.#tableKeys !== undefined) return this.#checkReady();
+    if (damagedGroups.size > 0 || this.#tableKeys !== undefined) return this.#checkReady();
     // The records of tables that are being created or deleted may be rewritten at any time, which
     // removes the corruption.
     await this.#until(2 * defaultLimits.commitMs * 1_000);
@@ -546,7 +550,10 @@ class Simulation {
     return busyGroup === undefined ? busyGroup : `group ${busyGroup} does not become quiescent`;
   }
 
-  /** Drills know only the groups in the config, so runs with tables skip them. */
+  /**
+   * A drill is a scripted operational scenario. Drills know only the groups in the config, so runs
+   * with tables skip them.
+   */
   async #runDrill(): Promise<string | undefined> {
     if (this.#tableWorkload !== undefined || this.#tableKeys !== undefined) return undefined;
     return runDrill(this.#region, this.#seed, this.#until.bind(this));
@@ -574,14 +581,14 @@ export async function runSimulation(runOptions: SimulationOptions): Promise<Simu
     if (runOptions.held === true) stepCheckers.push(await checkReplicaSteps());
     if (runOptions.transactions === true) stepCheckers.push(await checkTransactions());
     const layout = runOptions.behaviour && layoutOf(constantsOf(runOptions.behaviour));
-    const fits = typeof layout !== 'string';
-    const simulation = new Simulation(runOptions, stepCheckers, fits ? layout : undefined);
+    const isLayoutValid = typeof layout !== 'string';
+    const simulation = new Simulation(runOptions, stepCheckers, isLayoutValid ? layout : undefined);
     const results = await simulation.run();
     return {
       seed: runOptions.seed,
       faults: simulation.faults,
       ...results,
-      ...(!fits && { deviation: { step: 0, reason: layout } }),
+      ...(!isLayoutValid && { deviation: { step: 0, reason: layout } }),
       held: stepCheckers.flatMap(({ counts }) => counts),
       traffic: simulation.traffic?.counts,
     };

@@ -25,18 +25,24 @@ export interface SimulationOptions {
   readonly transactions?: boolean;
   /** Gives the workload's table dedicated groups, which split. */
   readonly splits?: boolean;
-  /** Each step of a replica is checked against the specs, and all traffic against the chosen logs. */
+  /**
+   * The flag `--held`: each step of a replica is checked against the specs, and all traffic against
+   * the chosen logs.
+   */
   readonly held?: boolean;
   /**
-   * Before the random faults, provokes specific races: see drills/targetedFaults.ts, and laterIndex.ts
-   * for tables.
+   * The flag `--aimed`: before the random faults, provokes specific races. See
+   * drills/targetedFaults.ts, and laterIndex.ts for tables.
    */
   readonly aimed?: boolean;
   /** Runs disasters/disasters.ts instead, which takes no other option. */
   readonly disasters?: boolean;
   /** The region starts by following this behaviour of Replication or Membership. */
   readonly behaviour?: ModelBehaviour;
-  /** A short run with lowered thresholds: faults last this long, and there are no drills. */
+  /**
+   * Makes this a "brief" run: its faults last this long, its size and time thresholds are lowered,
+   * and it runs no drill (a scripted operational scenario).
+   */
   readonly briefUs?: number;
   /** Clients write batches of large items, and read them back in pages. */
   readonly bulk?: boolean;
@@ -45,7 +51,7 @@ export interface SimulationOptions {
   /** Precedes the seed's faults with short ones that are triggered by certain messages. */
   readonly triggeredFaults?: TriggeredFaults;
   /** The mean pause between two calls of a native client. Default: chosen by the seed. */
-  readonly restUs?: number;
+  readonly thinkTimeUs?: number;
   /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
   readonly valueBytes?: number;
   /** Called before the nodes start. Negative controls use it to inject a fault. */
@@ -66,7 +72,7 @@ export interface SimulationResult {
   readonly events: number;
   readonly faults: readonly Fault[];
   /** The kinds of the faults that took effect. */
-  readonly happened: readonly (FaultKind | DisasterKind)[];
+  readonly injectedKinds: readonly (FaultKind | DisasterKind)[];
   readonly leaders: number;
   /** The number of membership changes. */
   readonly changes: number;

@@ -33,7 +33,7 @@ export interface StepCounts {
 export interface StepChecker {
   readonly counts: readonly Readonly<StepCounts>[];
   /** Describes the first step that the spec rejects. */
-  readonly wrong: string | undefined;
+  readonly failure: string | undefined;
   /** Checks a restart, which is the only step that a replica does not take by itself. */
   readonly restarted?: RestartCheck;
   end(): void;
@@ -59,7 +59,7 @@ function loadOracles(): Promise<readonly StepOracle<View>[]> {
 }
 
 export async function checkReplicaSteps(): Promise<StepChecker> {
-  const all = await loadOracles();
+  const oracles = await loadOracles();
   const counts = validationTargets.map(({ name }): StepCounts => ({
     spec: name,
     judged: 0,
@@ -68,13 +68,13 @@ export async function checkReplicaSteps(): Promise<StepChecker> {
   }));
   const status = { failure: undefined as string | undefined };
   const checkAgainst = (
-    { name, isCoveredBySpec: isOfSpec, statesOf }: ValidationTarget,
+    { name, isCoveredBySpec, statesOf }: ValidationTarget,
     takenStep: ReplicaStep,
     i: number,
   ): void => {
-    if (status.failure !== undefined || !isOfSpec(takenStep)) return;
+    if (status.failure !== undefined || !isCoveredBySpec(takenStep)) return;
     try {
-      all[i]!.step(...statesOf(takenStep));
+      oracles[i]!.step(...statesOf(takenStep));
       const { actions } = counts[i]!;
       counts[i]!.judged += 1;
       for (const name of [takenStep.action, ...(isLargeBatch(takenStep) ? [largeBatch] : [])])
@@ -110,7 +110,7 @@ export async function checkReplicaSteps(): Promise<StepChecker> {
   } as typeof act;
   return {
     counts,
-    get wrong() {
+    get failure() {
       return status.failure;
     },
     restarted: (before, after) => {

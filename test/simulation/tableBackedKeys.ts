@@ -17,7 +17,7 @@ import type { KeyClient } from './workload.ts';
 
 export const keysTable = 'keys';
 const retryUs = 200_000;
-const forgetShare = 0.7;
+const routeCacheDropProbability = 0.7;
 /** For clients that forget their routes, the fractions of reads that use a Query and a Scan. */
 const [queryShare, scanShare] = [0.15, 0.1];
 const rangeEndSuffix = '\u007f';
@@ -106,7 +106,8 @@ export class TableBackedKeys {
   clientOf(client: Client): KeyClient {
     let items: ItemClient | undefined;
     const routedClient = (): ItemClient => {
-      if (items !== undefined && this.#routeLossRandom?.chance(forgetShare) !== true) return items;
+      if (items !== undefined && this.#routeLossRandom?.chance(routeCacheDropProbability) !== true)
+        return items;
       const { id, parts = [], owners } = this.#record!;
       items = new ItemClient(client, this.#region.config.groups.length);
       items.registerTable([id], parts, owners);

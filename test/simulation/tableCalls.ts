@@ -44,7 +44,7 @@ export function requestFor(k: string, call: Call, isConsistent: boolean): Prepar
   switch (call.kind) {
     case 'put': {
       const Item = attributesOf(k, call.item);
-      const request = { TableName, Item, ...conditionOf(call.seen) };
+      const request = { TableName, Item, ...conditionOf(call.expectedValue) };
       return { operation: 'PutItem', request, resultOf: () => succeeded };
     }
     case 'update': {

@@ -17,10 +17,14 @@ export interface Item {
 
 export type Call =
   /**
-   * `seen` is the condition: the item's `v` must equal it, or the item must be absent if it is
+   * `expectedValue` is the condition: the item's `v` must equal it, or the item must be absent if it is
    * null. Undefined means no condition.
    */
-  | { readonly kind: 'put'; readonly item: Item; readonly seen?: string | null | undefined }
+  | {
+      readonly kind: 'put';
+      readonly item: Item;
+      readonly expectedValue?: string | null | undefined;
+    }
   /** Increments `n`, starting from 0, and sets the other attributes. */
   | { readonly kind: 'update'; readonly item: Omit<Item, 'n'> }
   | { readonly kind: 'delete'; readonly s: number }
@@ -52,8 +56,9 @@ export const succeeded = 'done';
 export function applyCall(items: Items, call: Call): CallOutcome {
   switch (call.kind) {
     case 'put': {
-      const { item, seen } = call;
-      const isConditionTrue = seen === undefined || (items[item.s]?.v ?? null) === seen;
+      const { item, expectedValue } = call;
+      const isConditionTrue =
+        expectedValue === undefined || (items[item.s]?.v ?? null) === expectedValue;
       return isConditionTrue
         ? { items: { ...items, [item.s]: item }, response: succeeded }
         : { items, response: conditionFailed };

@@ -47,7 +47,7 @@ export interface TableWorkloadOptions {
   readonly aimed: boolean;
   /** The hosts on which the endpoints run. */
   readonly hosts: readonly string[];
-  /** See `BankOptions`. */
+  /** Clients retry early: see `BankOptions`. */
   readonly isImpatient?: boolean;
   readonly traffic?: Pick<TrafficWatch, 'mayTakeEffect'> | undefined;
 }
@@ -86,7 +86,7 @@ export class TableWorkload {
     endpoints.start();
     endpoints.killRepeatedly(5_000_000);
     endpoints.run(async () => {
-      await endpoints.askUntilDone('CreateTable', table, { already: 'ResourceInUse' });
+      await endpoints.askUntilDone('CreateTable', table, { alreadyDoneError: 'ResourceInUse' });
       for (let i = 0; i < clientCount; i += 1) endpoints.run(() => this.#runClient(`t${i}`));
       const isOver = (): boolean => endpoints.areClientsStopped;
       if (this.#options.splits)
@@ -99,13 +99,13 @@ export class TableWorkload {
   async #changeIndexes(): Promise<void> {
     for (let hasIndex = false; !this.endpoints.areClientsStopped; hasIndex = !hasIndex) {
       await this.endpoints.wait(this.#random.exponential(2_000_000));
-      await changeLaterIndex(this.endpoints, hasIndex ? 'delete' : 'make');
+      await changeLaterIndex(this.endpoints, hasIndex ? 'delete' : 'create');
     }
   }
 
   async #runClient(name: string): Promise<void> {
     const random = this.#random;
-    const seen = new Map<string, string | null>();
+    const lastReadValues = new Map<string, string | null>();
     for (let round = 0; ; round += 1) {
       await this.endpoints.wait(1 + random.exponential(meanPauseUs));
       if (this.endpoints.areClientsStopped) return;
@@ -116,12 +116,12 @@ export class TableWorkload {
         continue;
       }
       const s = random.below(sortKeys);
-      const call = this.#randomCall(s, seen.get(`${k} ${s}`));
+      const call = this.#randomCall(s, lastReadValues.get(`${k} ${s}`));
       const isRead = call.kind === 'get' || call.kind === 'query';
       const isStale = isRead && random.chance(0.3);
       const result = await this.#call(`${name}.${round}`, { partition, call, isStale });
       if (call.kind !== 'get' || result === undefined) continue;
-      seen.set(`${k} ${s}`, result === 'none' ? null : result.split(':')[3]!);
+      lastReadValues.set(`${k} ${s}`, result === 'none' ? null : result.split(':')[3]!);
     }
   }
 
@@ -135,7 +135,7 @@ export class TableWorkload {
     return partition;
   }
 
-  #randomCall(s: number, seen: string | null | undefined): Call {
+  #randomCall(s: number, expectedValue: string | null | undefined): Call {
     const random = this.#random;
     const item = (): Item => {
       this.#written += 1;
@@ -143,7 +143,7 @@ export class TableWorkload {
     };
     const kind = random.below(10);
     if (kind < 2) return { kind: 'put', item: item() };
-    if (kind < 4) return { kind: 'put', item: item(), seen };
+    if (kind < 4) return { kind: 'put', item: item(), expectedValue };
     if (kind < 6) {
       const { n: _, ...rest } = item();
       return { kind: 'update', item: rest };
@@ -194,7 +194,7 @@ export class TableWorkload {
     // v12.
     if (this.#options.traffic?.mayTakeEffect(`s${v.length}:${v}`) === true)
       this.endpoints.fail(
-        `the write of ${v} is answered by ${error}, but an attempt of it was not rejected`,
+        `the write of ${v} failed with ${error}, but one of its attempts may still take effect`,
       );
   }
 

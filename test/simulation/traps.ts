@@ -12,8 +12,8 @@ import { ByteReader } from '../../src/platform/bytes.ts';
 
 export const trapTypes = [
   ...(['prepare', 'promise', 'join', 'accept', 'accepted', 'commit', 'relinquish'] as const),
-  ...(['epoch', 'copyAsk', 'copy', 'takeUp', 'itemsAsk', 'items'] as const),
-  ...(['kept', 'floor', 'holds', 'partly'] as const),
+  ...(['epoch', 'copyRequest', 'copy', 'logTruncated', 'itemsRequest', 'items'] as const),
+  ...(['kept', 'floor', 'logAnnouncement', 'partial'] as const),
 ] satisfies readonly GroupMessage['type'][];
 
 /** A trap with this node id fires for whichever node meets its trigger first. */

@@ -4,7 +4,7 @@
  */
 import { bankTable as TableName, itemAt } from './bankRequests.ts';
 import type { BankItem } from './bankRequests.ts';
-import type { CalmRegion } from './calmRegion.ts';
+import type { RegionFixture } from './calmRegion.ts';
 import { SeededRandom } from './seededRandom.ts';
 
 const writerCount = 6;
@@ -35,13 +35,13 @@ export class VersionHistory {
    * the same balance.
    */
   readonly #versions: Map<string, Version[]>;
-  readonly #calm: CalmRegion;
+  readonly #fixture: RegionFixture;
   readonly #writing: Promise<unknown>;
   #isStopped = false;
 
   /** `first` holds the table's current items. */
-  constructor(calm: CalmRegion, first: readonly string[]) {
-    this.#calm = calm;
+  constructor(fixture: RegionFixture, first: readonly string[]) {
+    this.#fixture = fixture;
     this.#versions = new Map(
       [...balancesIn(first)].map(([k, money]) => [k, initialVersions(money)]),
     );
@@ -49,7 +49,7 @@ export class VersionHistory {
   }
 
   async #write(writer: number): Promise<void> {
-    const { endpoints, first } = this.#calm;
+    const { endpoints, first } = this.#fixture;
     const random = new SeededRandom(writer + 1);
     for (let i = 1; !this.#isStopped; i += 1) {
       const k = `w${writer}-${random.below(accountsPerWriter)}`;

@@ -26,7 +26,7 @@ export interface WorkloadOptions {
   readonly random: SeededRandom;
   readonly keys: readonly string[];
   /** The mean pause between a client's calls. */
-  readonly restUs: number;
+  readonly thinkTimeUs: number;
   /** Whether a few values repeat, instead of each being unique. */
   readonly repeats: boolean;
   /** Values are padded to this size. The history records them without the padding. */
@@ -58,9 +58,9 @@ export class Workload {
   readonly #options: WorkloadOptions;
   /** For each unique value, the time at which its writer times out. */
   readonly #deadlines = new Map<string, number>();
-  readonly #chosen = new Set<string>();
+  readonly #chosenValues = new Set<string>();
   readonly #timeouts = new Map<KeyClient, number>();
-  #written = 0;
+  #valueCount = 0;
   #running = 0;
   #isStopped = false;
 
@@ -86,8 +86,8 @@ export class Workload {
   onChosen(value: string | null): void {
     const text = unpadded(value) ?? '';
     if (!this.#deadlines.has(text)) return;
-    if (this.#chosen.has(text)) this.failure ??= `'${text}' is written twice`;
-    this.#chosen.add(text);
+    if (this.#chosenValues.has(text)) this.failure ??= `'${text}' is written twice`;
+    this.#chosenValues.add(text);
   }
 
   /** Stops the clients from starting new calls. */
@@ -122,21 +122,21 @@ export class Workload {
     { proc, timeoutMs }: Omit<SimulatedClient, 'client'>,
   ): Promise<void> {
     this.#timeouts.set(client, timeoutMs);
-    const { random, keys, restUs } = this.#options;
-    const seen = new Map<string, string | null>();
+    const { random, keys, thinkTimeUs } = this.#options;
+    const lastReadValues = new Map<string, string | null>();
     this.#running += 1;
     for (let round = 0; ; round += 1) {
-      await proc.wait(1 + random.exponential(restUs));
+      await proc.wait(1 + random.exponential(thinkTimeUs));
       if (this.#isStopped) break;
       const caller = `${name}.${round}`;
       const key = random.pick(keys);
       const kind = random.below(10);
       if (kind < 3) await this.put(caller, client, key);
-      else if (kind < 6) await this.putIf(caller, client, key, seen.get(key) ?? null);
+      else if (kind < 6) await this.putIf(caller, client, key, lastReadValues.get(key) ?? null);
       else if (kind < 7) await this.eventualGet(caller, client, key);
       else {
         const { status, result } = await this.get(caller, client, key);
-        if (status === 'ok') seen.set(key, result as string | null);
+        if (status === 'ok') lastReadValues.set(key, result as string | null);
       }
     }
     this.#running -= 1;
@@ -163,11 +163,19 @@ export class Workload {
     );
   }
 
-  putIf(caller: string, client: KeyClient, key: string, seen: string | null): Promise<Outcome> {
+  putIf(
+    caller: string,
+    client: KeyClient,
+    key: string,
+    expectedValue: string | null,
+  ): Promise<Outcome> {
     const value = this.#nextValue();
-    const change = [seen, value];
+    const change = [expectedValue, value];
     this.#recordDeadline(client, value);
-    const [padded, expected] = [value && this.#pad(value), seen && this.#pad(seen)];
+    const [padded, expected] = [
+      value && this.#pad(value),
+      expectedValue && this.#pad(expectedValue),
+    ];
     return this.call(caller, { op: 'cas', key, value: change }, () =>
       client.putIf(key, padded, expected),
     );
@@ -192,13 +200,13 @@ export class Workload {
     if (repeats) return random.pick(repeatedValues);
     if (deletes > 0 && random.chance(deletes)) return null;
     if (random.chance(0.02)) return '';
-    return `v${(this.#written += 1)}`;
+    return `v${(this.#valueCount += 1)}`;
   }
 
   async call(process: string, call: Call, perform: () => Promise<unknown>): Promise<Outcome> {
     const { events } = this.#options;
     const invoke = events.nowUs;
-    const at = this.history.length;
+    const historyIndex = this.history.length;
     // The call is recorded first, so that it is in the history even if it never returns.
     this.history.push({ process, ...call, status: 'info', invoke, return: null });
     const outcome = await perform().then(
@@ -211,7 +219,7 @@ export class Workload {
       },
     );
     const returnedUs = outcome.status === 'info' ? null : events.nowUs;
-    this.history[at] = { process, ...call, ...outcome, invoke, return: returnedUs };
+    this.history[historyIndex] = { process, ...call, ...outcome, invoke, return: returnedUs };
     return outcome;
   }
 }

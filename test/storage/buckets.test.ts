@@ -70,9 +70,11 @@ describe.each(['directory', 's3'] as const)('buckets backed by %s', (kind) => {
     ['one', 'x\0'],
     ['one', 'x'.repeat(201)],
   ])('rejects the bucket %j with the key %j', async (bucket, key) => {
-    const refused = { name: 'PermanentBucketError', code: 'S3InvalidKey' };
-    await expect(backends[kind].put(bucket, key, Buffer.from('x'))).rejects.toMatchObject(refused);
-    await expect(backends[kind].list(bucket, key)).rejects.toMatchObject(refused);
+    const expectedError = { name: 'PermanentBucketError', code: 'S3InvalidKey' };
+    await expect(backends[kind].put(bucket, key, Buffer.from('x'))).rejects.toMatchObject(
+      expectedError,
+    );
+    await expect(backends[kind].list(bucket, key)).rejects.toMatchObject(expectedError);
   });
 });
 

@@ -31,7 +31,7 @@ import { encodeCover, encodeRepair, encodeVerdict } from '../../src/storage/log/
 import { recordBytes, writeRecord } from '../../src/storage/log/record.ts';
 import { encodeSegmentHeader, segmentKind, segmentName } from '../../src/storage/log/segment.ts';
 import { realDisk } from '../../src/platform/disk.ts';
-import { archived, itemWrites, logEntries } from './golden/content.ts';
+import { archivedEntries, itemWrites, logEntries } from './golden/content.ts';
 import { entryOf, groups, options, RecoveredEntries } from './log/logModel.ts';
 
 const golden = join(dirname(fileURLToPath(import.meta.url)), 'golden');
@@ -59,7 +59,7 @@ describe.each(formats)('files of %s', (format) => {
     const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
     expect([log.mode, log.repaired, log.segments.length]).toEqual(['up', [], 3]);
     expect(groups.map((group) => recovered.lastSlotOf(group))).toEqual([4, 3, 8]);
-    expect([recovered.invalidCount, log.known]).toEqual([0, logEntries.length + 4]);
+    expect([recovered.invalidCount, log.lastWrittenPosition]).toEqual([0, logEntries.length + 4]);
     await log.append(entryOf(0, 5, 100));
     await log.close();
   });
@@ -84,18 +84,26 @@ describe.each(formats)('files of %s', (format) => {
     const found = [];
     for await (const entry of archive.entries(5, 1, 4))
       found.push({ ...entry, body: String(entry.body) });
-    expect(found).toEqual(archived.map((entry) => ({ ...entry, body: String(entry.body) })));
+    expect(found).toEqual(archivedEntries.map((entry) => ({ ...entry, body: String(entry.body) })));
   });
 });
 
+// The bytes that this version writes must equal the snapshot. Only a new format may alter them.
 describe('what is written', () => {
   it('changes with its format alone', () => {
     const { body, sum } = entryOf(2, 5, 11);
     const record = Buffer.alloc(recordBytes(body.length), 0xff);
     const before = { group: 3, kind: 2, slot: 2 ** 40 + 1 };
     const fields = {
-      ...{ kind: 1, group: 2, slot: 5, position: 2 ** 33 + 7, through: 2 ** 33, back: 4 },
-      ...{ before, previous: 0x0102_0304, bodySum: sum },
+      ...{
+        kind: 1,
+        group: 2,
+        slot: 5,
+        position: 2 ** 33 + 7,
+        durableThrough: 2 ** 33,
+        groupBackDistance: 4,
+      },
+      ...{ previousOwner: before, previousHeaderSum: 0x0102_0304, bodySum: sum },
     };
     writeRecord(record, 0, { fields, body, salt: 0xdead_beef });
     const log = '000102030405060708090a0b0c0d0e0f';
@@ -113,7 +121,7 @@ describe('what is written', () => {
       cover: encodeCover({ group: 4, position: 6 }),
       item: Buffer.concat([key, sealItem(key, Buffer.from('v'))]),
       facts: encodeGroupMetadata(7, { state: 'live', applied: 12 }),
-      archiveSegment: encodeSegment(5, archived),
+      archiveSegment: encodeSegment(5, archivedEntries),
       archiveManifest: encodeArchiveManifest(5, [{ first: 1, last: 4, digest: 'ab'.repeat(32) }]),
     };
     const hex = Object.entries(written).map(([name, bytes]) => [name, bytes.toString('hex')]);

@@ -46,6 +46,7 @@ describe('the identity of a data directory', () => {
       ...{ region: 'shop', node: 'n1', history: '0123456789abcdef01234567' },
       ...{ groups: ['n1-1 on n1 (storage)'], placement: 'crc32', grantMs: 2_100 },
     };
+    // `bears` records that the directory has hosted a group that was created at runtime.
     const second = { ...first, disk: '0123456789ab', bears: true };
     for (const [bytes, expected] of [
       [goldenFiles[1], first],

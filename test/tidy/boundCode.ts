@@ -7,9 +7,9 @@ import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { isCode, parse } from './fileSet.ts';
 
-const protocol = 'src/protocol/';
+const protocolFolder = 'src/protocol/';
 /** The specs' invariants only observe a state, so production does not have to evaluate them. */
-const observers = 'invariants';
+const invariantsExport = 'invariants';
 
 /** A top-level declaration, as `path#name`. */
 type Id = string;
@@ -32,7 +32,7 @@ function importedNames(source: ts.SourceFile): Map<string, string> {
 }
 
 /** Whether an identifier names a property or declares something, instead of reading a value. */
-function isLabel(node: ts.Identifier): boolean {
+function isPropertyOrDeclarationName(node: ts.Identifier): boolean {
   const { parent } = node;
   if (ts.isShorthandPropertyAssignment(parent)) return false;
   const { name, propertyName } = parent as { name?: ts.Node; propertyName?: ts.Node };
@@ -69,7 +69,8 @@ function usedBy(statement: ts.Statement, imported: ReadonlyMap<string, string>):
     if (ts.isTypeNode(node) || ts.isImportDeclaration(node)) return;
     if (!ts.isIdentifier(node)) return ts.forEachChild(node, visit);
     const origin = imported.get(node.text) ?? `${fileName}#${node.text}`;
-    if (!origin.startsWith(protocol) || isLabel(node) || isShadowed(node)) return;
+    if (!origin.startsWith(protocolFolder) || isPropertyOrDeclarationName(node) || isShadowed(node))
+      return;
     if (origin.includes('#')) used.push(origin);
     else used.push(...membersOf(node).map((name) => `${origin}#${name}`));
   };
@@ -89,7 +90,7 @@ function statementsUnder(
   folder: string,
 ): { path: string; declared: string[]; used: Id[] }[] {
   return [...files].flatMap(([path, text]) => {
-    const mayUseProtocol = path.startsWith(protocol) || text.includes('protocol/');
+    const mayUseProtocol = path.startsWith(protocolFolder) || text.includes('protocol/');
     if (!path.startsWith(folder) || !isCode(path) || !mayUseProtocol) return [];
     const source = parse(path, text);
     const imported = importedNames(source);
@@ -105,15 +106,15 @@ function statementsUnder(
  */
 function usedInProduction(files: FileSet): Set<Id> {
   const callees = new Map<Id, Id[]>();
-  const reached = new Set<Id>();
+  const reachable = new Set<Id>();
   for (const { path, declared, used } of statementsUnder(files, 'src/')) {
-    if (path.startsWith(protocol))
+    if (path.startsWith(protocolFolder))
       for (const name of declared) callees.set(`${path}#${name}`, used);
-    else if (!path.startsWith('src/recorded/')) for (const id of used) reached.add(id);
+    else if (!path.startsWith('src/recorded/')) for (const id of used) reachable.add(id);
   }
   // A set's iterator also visits the elements that are added meanwhile.
-  for (const id of reached) for (const callee of callees.get(id) ?? []) reached.add(callee);
-  return reached;
+  for (const id of reachable) for (const callee of callees.get(id) ?? []) reachable.add(callee);
+  return reachable;
 }
 
 export function boundCodeRunsInProduction(files: FileSet): Violation[] {
@@ -122,7 +123,7 @@ export function boundCodeRunsInProduction(files: FileSet): Violation[] {
   for (const { path, used } of statementsUnder(files, 'test/conformance/')) {
     for (const id of used) {
       const [file, name] = id.split('#');
-      if (inProduction.has(id) || name === observers) continue;
+      if (inProduction.has(id) || name === invariantsExport) continue;
       const message = `uses ${name} of ${file}, which no production code uses`;
       violations.set(`${path} ${id}`, { path, message });
     }

@@ -53,7 +53,7 @@ const clean: Record<string, string> = {
 const repository = (planted: Record<string, string> = {}): FileSet =>
   new Map(Object.entries({ ...clean, ...planted }).sort());
 
-const without = (path: string): FileSet => {
+const repositoryWithout = (path: string): FileSet => {
   const files = new Map(repository());
   files.delete(path);
   return files;
@@ -83,7 +83,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     'boundCodeRunsInProduction',
     boundCodeRunsInProduction,
     {
-      'no caller': without('src/services/locker.ts'),
+      'no caller': repositoryWithout('src/services/locker.ts'),
       'an import for its type alone': withLocker('export type Acquire = typeof acquire;'),
       'a property of the same name': withLocker('export const use = { acquire: 1 }.acquire;'),
       'a parameter of the same name': withLocker('export const use = (acquire) => acquire();'),
@@ -292,8 +292,8 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     'modelsAreComplete',
     specs.modelsAreComplete,
     {
-      'no cfg': without('specs/lock/MCLock.cfg'),
-      'no module': without('specs/lock/MCLock.tla'),
+      'no cfg': repositoryWithout('specs/lock/MCLock.cfg'),
+      'no module': repositoryWithout('specs/lock/MCLock.tla'),
       'a cfg in no row': repository({ 'specs/lock/Other.cfg': 'CHECK_DEADLOCK TRUE\n' }),
       'broken JSON': repository({ 'specs/lock/models.json': '{' }),
     },
@@ -328,7 +328,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'an export that the spec does not define': repository({
         'src/protocol/lock.ts': `${clean['src/protocol/lock.ts'] ?? ''}export const steal = 1;\n`,
       }),
-      'no code': without('src/protocol/lock.ts'),
+      'no code': repositoryWithout('src/protocol/lock.ts'),
       'an extra export that is used outside src/protocol': repository({
         'src/protocol/lock/queue.ts': 'export const shift = 1;\n',
         'src/services/x.ts': "import { shift } from '../protocol/lock/queue.ts';\n",
@@ -344,7 +344,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     'bindingKeysFollowSpec',
     forLockSpec(specNaming.bindingKeysFollowSpec),
     {
-      'no binding': without('test/conformance/lock.ts'),
+      'no binding': repositoryWithout('test/conformance/lock.ts'),
       'a missing key': repository({ 'test/conformance/lock.ts': 'const actions = {};\n' }),
       'an extra key': repository({
         'test/conformance/lock.ts': 'const actions = { Acquire: 1, Steal: 2 } as const;\n',

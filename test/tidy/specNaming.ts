@@ -14,6 +14,7 @@ export interface SpecNames {
   readonly operators: readonly string[];
 }
 
+/** A binding's environment.ts implements the actions that have no protocol code, e.g. faults. */
 const isEnvironment = (path: string): boolean =>
   /^test\/conformance\/(\w+\/)?environment\.ts$/.test(path);
 
@@ -21,7 +22,10 @@ export function lowerFirst(name: string): string {
   return name.slice(0, 1).toLowerCase() + name.slice(1);
 }
 
-/** Returns the files that implement one spec: `src/protocol/x.ts`, a folder `x/`, or both. */
+/**
+ * Returns the unit of one spec, that is, the files that implement it: `src/protocol/x.ts`, a folder
+ * `x/`, or both. `stem` is their path without an extension.
+ */
 export function unitFiles(files: FileSet, stem: string): string[] {
   return [...files.keys()].filter(
     (path) => path === `${stem}.ts` || (path.startsWith(`${stem}/`) && isCode(path)),

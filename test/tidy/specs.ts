@@ -191,12 +191,12 @@ function mutantProblems(
   }
   const isCode = mutant.file.endsWith('.ts');
   if (isCode && mutant.property !== 'replay' && mutant.property !== 'history') {
-    problems.push('a mutant of code is killed by replay or history');
+    problems.push('the property of a code mutant must be "replay" or "history"');
   }
   const text = files.get(mutant.file);
   if (text === undefined) return [...problems, 'the file does not exist'];
   const count = text.split(mutant.find).length - 1;
-  if (count !== 1) problems.push(`its find occurs ${count} times in the file, not once`);
+  if (count !== 1) problems.push(`its \`find\` text occurs ${count} times in the file, not once`);
   if (mutant.find === mutant.replace) problems.push('changes nothing');
   return problems;
 }

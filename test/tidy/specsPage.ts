@@ -24,10 +24,11 @@ interface ProofRow {
   readonly module: string;
   readonly cfg: string;
   readonly properties?: readonly string[];
+  /** The constants for which the proof holds with any value. */
   readonly any: readonly string[];
 }
 
-interface Declared<Row> extends Instance {
+interface LoadedRow<Row> extends Instance {
   readonly row: Row;
   /** The path of the spec: the root module or, for an MC module, the first that it extends. */
   readonly spec: string;
@@ -53,8 +54,8 @@ runs every transition of a model that checks it. Bounds give each constant's lar
 any model, so a given property may be checked within smaller ones. Random walks are not counted.`;
 
 export function specsPage(files: FileSet): string {
-  const models: Declared<ModelRow>[] = [];
-  const proofs: Declared<ProofRow>[] = [];
+  const models: LoadedRow<ModelRow>[] = [];
+  const proofs: LoadedRow<ProofRow>[] = [];
   for (const [path, text] of files) {
     if (!/^specs\/.+\/models\.json$/.test(path)) continue;
     const folder = dirname(path);
@@ -82,7 +83,7 @@ function loadDeclaration<Row extends { readonly cfg: string }>(
   files: FileSet,
   root: string,
   row: Row,
-): Declared<Row> {
+): LoadedRow<Row> {
   const modules = withExtended(files, root);
   return {
     row,
@@ -103,7 +104,7 @@ function pathsOf(files: FileSet, names: readonly string[]): string[] {
   return names.flatMap((name) => specs.filter((path) => path.endsWith(`/${name}.tla`)));
 }
 
-function proofCells({ row, spec, cfg, definitions }: Declared<ProofRow>): string[] {
+function proofCells({ row, spec, cfg, definitions }: LoadedRow<ProofRow>): string[] {
   const fixed = cfg.constants
     .filter(({ name }) => !row.any.includes(name))
     .map((constant) => {
@@ -116,7 +117,7 @@ function proofCells({ row, spec, cfg, definitions }: Declared<ProofRow>): string
 function modelCells(
   files: FileSet,
   spec: string,
-  allModels: readonly Declared<ModelRow>[],
+  allModels: readonly LoadedRow<ModelRow>[],
 ): string[] {
   const models = allModels.filter((model) => model.spec === spec);
   const passing = models.filter(({ row }) => row.expect?.verdict !== 'violation');
@@ -137,7 +138,9 @@ function modelCells(
   ];
 }
 
-/** The replayed code of the specs that have no namesake in src/protocol. */
+/**
+ * The code that is replayed against each spec that has no file of the same name in src/protocol.
+ */
 const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
   ChildPlacement: ['src/services/metadata/childGroups.ts'],
   IndexBackfill: ['src/api/indexes/'],

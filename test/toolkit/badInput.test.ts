@@ -36,14 +36,14 @@ const run = (args: readonly string[], environment: NodeJS.ProcessEnv = {}): Prom
   runInProcess(toy, args, { TLA2TOOLS_JAR: jar, GITHUB_ACTIONS: '', ...environment });
 
 interface ExpectedFailure {
-  readonly codes: readonly number[];
-  readonly says?: RegExp;
+  readonly exitCodes: readonly number[];
+  readonly messagePattern?: RegExp;
 }
 
 /** Runs the command, and checks everything that must hold for any bad input. */
 async function expectRefusal(
   args: readonly string[],
-  { codes, says: messagePattern }: ExpectedFailure,
+  { exitCodes: codes, messagePattern }: ExpectedFailure,
 ): Promise<CliResult> {
   const before = listProjectFiles(toy);
   const result = await run(args);
@@ -97,9 +97,9 @@ const fileArguments: [string, FileKind, (path: string) => string[]][] = [
 
 it('covers every command that takes a file', async () => {
   const withoutFiles = ['completion', 'fetch', 'init', 'schema', 'worker'];
-  const tried = fileArguments.map(([, , args]) => args('x')[0] ?? '');
+  const coveredCommands = fileArguments.map(([, , args]) => args('x')[0] ?? '');
   const commands = Object.keys(await subcommandsFor(undefined));
-  expect([...new Set([...tried, ...withoutFiles])].sort()).toEqual(commands.sort());
+  expect([...new Set([...coveredCommands, ...withoutFiles])].sort()).toEqual(commands.sort());
 });
 
 // An empty ITF trace or recording may exit with 1: checking nothing is a failure, not a usage
@@ -110,18 +110,18 @@ const exitCodesForEmptyFile = (role: FileKind): number[] =>
 describe.each(fileArguments)('%s', (_title, role, args) => {
   const extension = extensions[role];
   it('refuses a missing file', () =>
-    expectRefusal(args(`bad/missing${extension}`), { codes: [2] }));
-  it('refuses a folder', () => expectRefusal(args(`bad/folder${extension}`), { codes: [2] }));
+    expectRefusal(args(`bad/missing${extension}`), { exitCodes: [2] }));
+  it('refuses a folder', () => expectRefusal(args(`bad/folder${extension}`), { exitCodes: [2] }));
   it('refuses an empty file', () => {
-    return expectRefusal(args(`bad/empty${extension}`), { codes: exitCodesForEmptyFile(role) });
+    return expectRefusal(args(`bad/empty${extension}`), { exitCodes: exitCodesForEmptyFile(role) });
   });
   it(
     'refuses random bytes',
-    () => expectRefusal(args(`bad/noise${extension}`), { codes: [2] }),
+    () => expectRefusal(args(`bad/noise${extension}`), { exitCodes: [2] }),
     300_000,
   );
   it('treats -x as a file name', () => {
-    return expectRefusal(args(`-x${extension}`), { codes: [2], says: /-x/ });
+    return expectRefusal(args(`-x${extension}`), { exitCodes: [2], messagePattern: /-x/ });
   });
 });
 
@@ -145,7 +145,7 @@ describe('an invalid command line', () => {
     ['replay', 'test/running.ts', '--mode', 'sideways'],
     ['linearize'],
   ]) {
-    it(`suggests a next step: ${args.join(' ')}`, () => expectRefusal(args, { codes: [2] }));
+    it(`suggests a next step: ${args.join(' ')}`, () => expectRefusal(args, { exitCodes: [2] }));
   }
 });
 
@@ -167,8 +167,8 @@ describe('a path with spaces and quotes', () => {
 
 it('linearize refuses a fault list that is missing or malformed', async () => {
   const command = ['linearize', history, '--html', 'bad/empty.jsonl', '--faults'];
-  await expectRefusal([...command, 'bad/missing.jsonl'], { codes: [2] });
-  await expectRefusal([...command, 'bad/noise.jsonl'], { codes: [2] });
+  await expectRefusal([...command, 'bad/missing.jsonl'], { exitCodes: [2] });
+  await expectRefusal([...command, 'bad/noise.jsonl'], { exitCodes: [2] });
 });
 
 describe('a spec in a form that TLC cannot read', () => {
@@ -180,8 +180,8 @@ describe('a spec in a form that TLC cannot read', () => {
     const text = readFileSync(join(toy.root, 'specs/Register.tla'), 'utf8');
     writeFileSync(join(toy.root, 'bad/Other.tla'), encode(text));
     await expectRefusal(['check', 'bad/Other.tla'], {
-      codes: [2],
-      says: new RegExp(messagePattern),
+      exitCodes: [2],
+      messagePattern: new RegExp(messagePattern),
     });
   });
   it('is reported as a missing module if it is a folder named like one', async () => {
@@ -191,12 +191,15 @@ describe('a spec in a form that TLC cannot read', () => {
       '---- MODULE Lone ----\nEXTENDS Other\n====\n',
     );
     writeFileSync(join(toy.root, 'bad/beside/Lone.cfg'), '');
-    await expectRefusal(['types', 'bad/beside/Lone.tla'], { codes: [2], says: /for module Other/ });
+    await expectRefusal(['types', 'bad/beside/Lone.tla'], {
+      exitCodes: [2],
+      messagePattern: /for module Other/,
+    });
   });
 });
 
 describe('input that belongs to another spec', () => {
-  const other = ['--config', 'specs/Other.cfg'];
+  const otherCfgFlags = ['--config', 'specs/Other.cfg'];
   for (const args of [
     ['check', 'specs/Register.tla'],
     ['simulate', 'specs/Register.tla'],
@@ -207,18 +210,21 @@ describe('input that belongs to another spec', () => {
     ['coverage', 'test/running.ts'],
     ['validate', 'test/running.ts', foreignTrace],
   ]) {
-    it(`${args[0]} refuses the cfg`, () => expectRefusal([...args, ...other], { codes: [2] }));
+    it(`${args[0]} refuses the cfg`, () =>
+      expectRefusal([...args, ...otherCfgFlags], { exitCodes: [2] }));
   }
   it('replay refuses the trace', () => {
-    return expectRefusal(['replay', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
+    return expectRefusal(['replay', 'test/running.ts', '--trace', foreignTrace], {
+      exitCodes: [1, 2],
+    });
   });
   it('coverage refuses the trace', () => {
     return expectRefusal(['coverage', 'test/running.ts', '--trace', foreignTrace], {
-      codes: [1, 2],
+      exitCodes: [1, 2],
     });
   });
   it('validate refuses the trace', () => {
-    return expectRefusal(['validate', 'test/running.ts', foreignTrace], { codes: [1, 2] });
+    return expectRefusal(['validate', 'test/running.ts', foreignTrace], { exitCodes: [1, 2] });
   });
 });
 
@@ -227,8 +233,8 @@ describe('a binding', () => {
     it(`that throws on import is refused by ${command[0]}`, () => {
       const files = command[0] === 'validate' ? [foreignTrace] : [];
       return expectRefusal([...command, 'test/throwsOnLoad.ts', ...files], {
-        codes: [2],
-        says: /on loading/,
+        exitCodes: [2],
+        messagePattern: /on loading/,
       });
     });
   }
@@ -242,10 +248,10 @@ describe('a binding', () => {
   };
   it('whose action throws fails its replay', () =>
     expectViolation('test/throws.ts', /in an action/));
-  it('whose subject never responds fails at the step timeout', () => {
+  it('whose code under test never responds fails at the step timeout', () => {
     return expectViolation('test/silent.ts', /did not answer|no answer|400 ms/i);
   });
-  it('whose subject reports a step before performing it fails', () => {
+  it('whose code under test reports a step before performing it fails', () => {
     return expectViolation('test/outOfOrder.ts', /Apply/);
   });
   it('without a fault passes the same replay', async () => {

@@ -36,7 +36,7 @@ const guideMs = 900_000;
 let folder = '';
 let tarball = '';
 /** A project in which the package is installed without dev dependencies. */
-let production = '';
+let productionProject = '';
 
 /** Keeps npm quiet, and makes it use cached packages instead of fetching them again. */
 const npmEnvironment = {
@@ -66,7 +66,7 @@ function run(command: string, args: readonly string[], cwd: string): ProcessResu
 }
 
 const bisim = (...args: string[]): ProcessResult =>
-  run(join(production, 'node_modules/.bin/bisim'), args, production);
+  run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
 
 function megabytes(path: string): number {
   const bytes = (entryPath: string): number => {
@@ -103,9 +103,10 @@ function isBundleStale(): boolean {
 beforeAll(() => {
   assertBuildIsFresh();
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
-  // `npm test` has bundled already, and concurrent tests run those files.
+  // `npm test` has already built the bundle, and concurrent tests run it, so rebuild only a stale
+  // one.
   if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
-  // Concurrent tests of `bisim init` pack these pages too, so they must not disappear meanwhile.
+  // Keep the existing API pages, because concurrent tests of `bisim init` pack them too.
   execFileSync(bin('typedoc'), ['--cleanOutputDir', 'false'], { cwd: repository });
   const packed = execFileSync(
     'npm',
@@ -114,20 +115,20 @@ beforeAll(() => {
   );
   const [{ filename }] = JSON.parse(packed) as [{ filename: string }];
   tarball = join(folder, filename);
-  production = join(folder, 'production install');
-  mkdirSync(production);
-  writeFileSync(join(production, 'package.json'), '{"name":"stranger","private":true}');
+  productionProject = join(folder, 'production install');
+  mkdirSync(productionProject);
+  writeFileSync(join(productionProject, 'package.json'), '{"name":"stranger","private":true}');
   const script = `${onlineInstall}\nnpm install --omit=dev "$0"`;
-  const installed = run('bash', ['-c', script, tarball], production);
+  const installed = run('bash', ['-c', script, tarball], productionProject);
   expect(installed.exit, installed.err).toBe(0);
-  copyExample('twoPhase', join(production, 'twoPhase'));
+  copyExample('twoPhase', join(productionProject, 'twoPhase'));
 }, installMs);
 
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
 describe('the packed package', () => {
   it('is at most 60 MB, and contains no sources, source maps or build info', () => {
-    expect(megabytes(join(production, 'node_modules'))).toBeLessThanOrEqual(60);
+    expect(megabytes(join(productionProject, 'node_modules'))).toBeLessThanOrEqual(60);
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const allowedPaths = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
@@ -144,7 +145,7 @@ describe('the packed package', () => {
   });
 
   it('has no dead link in its documentation', () => {
-    const links = packedLinks(join(production, 'node_modules/bisim'));
+    const links = packedLinks(join(productionProject, 'node_modules/bisim'));
     expect(links.map(({ page }) => page)).toEqual(
       expect.arrayContaining(['README.md', 'docs/api/bisim.md']),
     );
@@ -152,7 +153,7 @@ describe('the packed package', () => {
   });
 
   it('has every public export in its API reference', () => {
-    const exported = publicExports(join(production, 'node_modules/bisim'));
+    const exported = publicExports(join(productionProject, 'node_modules/bisim'));
     expect(exported.map(({ name }) => name)).toEqual(
       expect.arrayContaining(['defineBinding', 'Model', 'connect']),
     );
@@ -176,7 +177,7 @@ describe('the packed package', () => {
       const [[a, b], [c, d]] = [await both('recorder'), await both('history')];
       const error = new c.HistoryError();
       console.log([a.change() instanceof b.Change, error instanceof d.HistoryError, error instanceof d.HistoryFileError].join());`;
-    const { out } = run(process.execPath, ['--input-type=module', '-e', script], production);
+    const { out } = run(process.execPath, ['--input-type=module', '-e', script], productionProject);
     expect(out.trim()).toBe('true,true,false');
   });
 
@@ -190,39 +191,46 @@ describe('the packed package', () => {
       run(
         process.execPath,
         ['--input-type=module', '-e', importEntriesScript],
-        production,
+        productionProject,
       ).out.trim(),
     ).toBe('true,true,true,true');
     const availabilityScript =
       "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
-    expect(run(process.execPath, ['-e', availabilityScript], production).out).toContain(
+    expect(run(process.execPath, ['-e', availabilityScript], productionProject).out).toContain(
       'reportAvailability',
     );
     // The process must also exit by itself once the server is closed.
     const testServerScript =
       "import('bisim/triad').then((triad) => triad.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
-    expect(run(process.execPath, ['-e', testServerScript], production).out).toContain(
+    expect(run(process.execPath, ['-e', testServerScript], productionProject).out).toContain(
       'http://127.0.0.1:',
     );
-    const triad = join(production, 'node_modules/.bin/triad');
-    expect(run(triad, ['--help'], production).out).toContain('Run a complete region');
+    const triad = join(productionProject, 'node_modules/.bin/triad');
+    expect(run(triad, ['--help'], productionProject).out).toContain('Run a complete region');
   });
 
-  it.skipIf(!hasJava)('includes the specs that triad node --held checks its steps against', () => {
-    const script = `import { createOracle } from 'bisim';
+  it.skipIf(!hasJava)(
+    'includes the specs that `triad node --held` checks its steps against',
+    () => {
+      const script = `import { createOracle } from 'bisim';
       import { validationTargets } from './node_modules/bisim/dist/src/recorded/validationTargets.js';
       for (const { name, spec } of validationTargets) {
         await createOracle({ ...spec, view: (state) => state });
         console.log(name);
       }`;
-    const { out, err } = run(process.execPath, ['--input-type=module', '-e', script], production);
-    expect(out, err).toBe('Membership\nReplication\n');
-  });
+      const { out, err } = run(
+        process.execPath,
+        ['--input-type=module', '-e', script],
+        productionProject,
+      );
+      expect(out, err).toBe('Membership\nReplication\n');
+    },
+  );
 
   it.skipIf(!hasJava)('shares its bundle with a binding', () => {
-    const binding = readFileSync(join(production, 'twoPhase/binding.ts'), 'utf8');
+    const binding = readFileSync(join(productionProject, 'twoPhase/binding.ts'), 'utf8');
     writeFileSync(
-      join(production, 'twoPhase/throws.ts'),
+      join(productionProject, 'twoPhase/throws.ts'),
       binding
         .replace('{ defineBinding }', '{ defineBinding, readItf }')
         .replace("code.decide(s, 'abort')", "readItf('not a trace')"),
@@ -235,18 +243,18 @@ describe('the packed package', () => {
   it('loads at most ten files to check a short history, and still explains a bad one', () => {
     const put = '{"process":1,"op":"put","key":"k","value":1,"invoke":0,"return":1,"status":"ok"}';
     const get = '{"process":1,"op":"get","key":"k","result":2,"invoke":2,"return":3,"status":"ok"}';
-    writeFileSync(join(production, 'good.jsonl'), `${put}\n`);
-    writeFileSync(join(production, 'bad.jsonl'), `${put}\n${get}\n`);
+    writeFileSync(join(productionProject, 'good.jsonl'), `${put}\n`);
+    writeFileSync(join(productionProject, 'bad.jsonl'), `${put}\n${get}\n`);
     const loadLogger = `import { register } from 'node:module';
       const hooks = "import { writeSync } from 'node:fs'; export const load = (url, context, next) =>" +
         "(url.startsWith('file:') && writeSync(2, 'loads ' + url + '\\\\n'), next(url, context));";
       register('data:text/javascript,' + encodeURIComponent(hooks));`;
     const hook = `data:text/javascript,${encodeURIComponent(loadLogger)}`;
-    const cli = join(production, 'node_modules/bisim/dist/conformance/cli.js');
+    const cli = join(productionProject, 'node_modules/bisim/dist/conformance/cli.js');
     const good = run(
       process.execPath,
       ['--import', hook, cli, 'linearize', 'good.jsonl'],
-      production,
+      productionProject,
     );
     expect(good.out).toContain('good.jsonl: ok');
     const loaded = good.err.split('\n').filter((line) => line.startsWith('loads '));
@@ -299,11 +307,11 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
     const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 0, return: 1, status: 'ok' };
     const get = { process: 1, op: 'get', key: 'k', result: 2, invoke: 2, return: 3, status: 'ok' };
     writeFileSync(
-      join(production, 'phantom-read.jsonl'),
+      join(productionProject, 'phantom-read.jsonl'),
       `${JSON.stringify(put)}\n${JSON.stringify(get)}\n`,
     );
     writeFileSync(
-      join(production, 'early-commit.ndjson'),
+      join(productionProject, 'early-commit.ndjson'),
       '{"bisim":"trace","version":1,"process":"tm"}\n{"action":"Commit"}\n',
     );
   });
@@ -316,7 +324,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
     ]);
     const { exit, out, err } = bisim(name, ...args, '--reporter', 'text', ...flags);
     const report = (kind: string): string =>
-      readFileSync(join(production, `${name}.${kind}`), 'utf8');
+      readFileSync(join(productionProject, `${name}.${kind}`), 'utf8');
     expect(exit, out + err).toBe(exitCode);
     expect(out).not.toBe('');
     expect(JSON.parse(report('json'))).toHaveProperty(
@@ -337,7 +345,7 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
 
   it('prove, once the optional solver is installed in the project of the spec', () => {
     const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
-    const project = join(production, 'proof');
+    const project = join(productionProject, 'proof');
     copyExample('twoPhase', project);
     const { exit, err } = bisim('prove', ...args);
     const manifest = readFileSync(join(repository, 'package.json'), 'utf8');
@@ -375,7 +383,7 @@ describe('the tarball that init adds to a project', () => {
 
   it('has the same contents as npm pack, from a clone and from an installed package', () => {
     const expected = unpack(readFileSync(tarball));
-    for (const root of [repository, join(production, 'node_modules/bisim')]) {
+    for (const root of [repository, join(productionProject, 'node_modules/bisim')]) {
       const difference = run('diff', ['-rq', expected, unpack(packTarball(root))], folder);
       expect(difference).toEqual({ exit: 0, out: '', err: '' });
     }

@@ -50,20 +50,20 @@ interface Row {
   /** How the code is attached. Default: a pure binding. */
   readonly code?: 'running' | 'adapter';
   /** A replacement in the spec. */
-  readonly spec?: readonly [string, string];
+  readonly specEdit?: readonly [string, string];
   /** Additional lines for the cfg, starting at its line 3. */
   readonly cfg?: string;
   /** Replaces the expression that implements `Raise`. */
   readonly raise?: string;
   /** The initial level of the code. Default: 0. */
-  readonly start?: number;
+  readonly initialLevel?: number;
   /** The spec's actions that the binding skips. */
   readonly ignored?: readonly string[];
   /** The actions of the recording. */
-  readonly run?: readonly string[];
+  readonly recordedActions?: readonly string[];
   readonly verdict: keyof typeof verdictExits;
   /** The warning or diagnosis, which every entry point must print. */
-  readonly says?: readonly (string | RegExp)[];
+  readonly expectedOutput?: readonly (string | RegExp)[];
   readonly appliesTo: readonly EntryPoint[];
   readonly long?: true;
 }
@@ -90,18 +90,22 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
     row('conforms', { verdict: 'ok' }),
     row('reaches a wrong state', {
       raise: `level === 2 ? 1 : ${raise}`,
-      // A graph shows that the code's step is forbidden, and a trace that the model's is missing.
-      says: ['Raise', /reaches a state that the (code|model)'s does not/],
+      // The wording depends on the input: against a graph, the code's step is reported as
+      // forbidden; against a trace, the model's step is reported as missing.
+      expectedOutput: ['Raise', /reaches a state that the (code|model)'s does not/],
     }),
     row('takes a forbidden step', {
       raise: 'level + 1',
-      says: ['the code can do Raise here, the model cannot', 'level < 3'],
+      expectedOutput: ['the code can do Raise here, the model cannot', 'level < 3'],
       // Vitest gives an adapter a trace, which cannot show which steps the model forbids.
       appliesTo: entries.filter((entry) => code === 'running' || entry !== 'vitest'),
     }),
     row('never answers', {
       raise: `level === 2 ? hang() : ${raise}`,
-      says: ['Raise', `${code === 'running' ? 'timed out after' : 'did not reply within'} 1000 ms`],
+      expectedOutput: [
+        'Raise',
+        `${code === 'running' ? 'timed out after' : 'did not reply within'} 1000 ms`,
+      ],
     }),
   ];
 }
@@ -111,30 +115,30 @@ const rows: readonly Row[] = [
   {
     title: 'code that lacks a guard',
     raise: 'level + 1',
-    run: ['Raise', 'Raise', 'Raise', 'Raise'],
+    recordedActions: ['Raise', 'Raise', 'Raise', 'Raise'],
     verdict: 'violation',
-    says: ['Raise', 'level < 3'],
+    expectedOutput: ['Raise', 'level < 3'],
     appliesTo: [...replayingEntries, 'validate'],
   },
   {
     title: 'code that misses a step',
     raise: 'level < 2 ? level + 1 : undefined',
     verdict: 'violation',
-    says: ['Raise', 'not enabled in the code'],
+    expectedOutput: ['Raise', 'not enabled in the code'],
     appliesTo: [...replayingEntries, 'explore'],
   },
   {
     title: 'code that throws',
     raise: `level === 2 ? jam() : ${raise}`,
     verdict: 'violation',
-    says: ['Raise', 'the dial is jammed'],
+    expectedOutput: ['Raise', 'the dial is jammed'],
     appliesTo: [...replayingEntries, 'explore'],
   },
   {
     title: 'code that never returns',
     raise: `level === 2 ? spin() : ${raise}`,
     verdict: 'inconclusive',
-    says: ['last started: Raise'],
+    expectedOutput: ['last started: Raise'],
     appliesTo: replayingEntries,
   },
   ...statefulRows('running', [...replayingEntries, 'explore']),
@@ -144,23 +148,23 @@ const rows: readonly Row[] = [
     code: 'running',
     raise: `level === 2 ? spin() : ${raise}`,
     verdict: 'inconclusive',
-    says: ['last started: Raise'],
-    // `mutate` gives unchanged running code ten minutes.
+    expectedOutput: ['last started: Raise'],
+    // `mutate` would wait ten minutes for the unmutated code, so it is left out.
     appliesTo: replayingEntries.filter((entry) => entry !== 'mutate'),
     long: true,
   },
   {
     title: 'an action that is never enabled',
-    spec: ['Reset == level = 3', 'Reset == level = 4'],
+    specEdit: ['Reset == level = 3', 'Reset == level = 4'],
     verdict: 'ok',
-    says: ['Reset', /never (enabled|taken)/],
+    expectedOutput: ['Reset', /never (enabled|taken)/],
     appliesTo: ['check', ...replayingEntries],
   },
   {
     title: 'edges that the code cannot reach',
     ignored: ['Raise'],
-    spec: ['Init == level = 0', 'Init == level = 1'],
-    start: 1,
+    specEdit: ['Init == level = 0', 'Init == level = 1'],
+    initialLevel: 1,
     verdict: 'ok',
     appliesTo: ['replay', 'verify', 'vitest', 'library'],
   },
@@ -168,14 +172,17 @@ const rows: readonly Row[] = [
     title: 'a violated invariant',
     cfg: 'INVARIANT Low',
     verdict: 'violation',
-    says: ['Low'],
+    expectedOutput: ['Low'],
     appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
   },
   {
     title: 'a deadlock',
-    spec: ['Raise \\/ Lower \\/ Reset', 'Raise \\/ (level < 3 /\\ Lower) \\/ (FALSE /\\ Reset)'],
+    specEdit: [
+      'Raise \\/ Lower \\/ Reset',
+      'Raise \\/ (level < 3 /\\ Lower) \\/ (FALSE /\\ Reset)',
+    ],
     verdict: 'violation',
-    says: [/deadlock|no successor/i],
+    expectedOutput: [/deadlock|no successor/i],
     appliesTo: [...searchingEntries, 'explore'],
     long: true,
   },
@@ -183,7 +190,7 @@ const rows: readonly Row[] = [
     title: 'a state predicate under PROPERTY',
     cfg: 'PROPERTY AtRest',
     verdict: 'ok',
-    says: ['AtRest', 'initial state'],
+    expectedOutput: ['AtRest', 'initial state'],
     appliesTo: searchingEntries,
   },
   { title: 'POSTCONDITION', cfg: 'POSTCONDITION Post', verdict: 'ok', appliesTo: allEntries },
@@ -191,7 +198,7 @@ const rows: readonly Row[] = [
     title: 'a false POSTCONDITION',
     cfg: 'POSTCONDITION Never',
     verdict: 'violation',
-    says: ['Never'],
+    expectedOutput: ['Never'],
     appliesTo: searchingEntries,
     long: true,
   },
@@ -199,7 +206,10 @@ const rows: readonly Row[] = [
   { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries, long: true },
   {
     title: 'an override within a module',
-    spec: ['Post ==', 'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nPost =='],
+    specEdit: [
+      'Post ==',
+      'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nPost ==',
+    ],
     cfg: 'CONSTANT Top <- [Bounds]Three\nINVARIANT Fits',
     verdict: 'ok',
     appliesTo: allEntries,
@@ -209,12 +219,12 @@ const rows: readonly Row[] = [
     title: 'an override within a module, which leaves the invariant of that name alone',
     cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
     verdict: 'violation',
-    says: ['Low'],
+    expectedOutput: ['Low'],
     appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
   },
   {
     title: 'an override within a module, which applies inside an invariant',
-    spec: ['Post ==', 'Safe == Low\nPost =='],
+    specEdit: ['Post ==', 'Safe == Low\nPost =='],
     cfg: 'CONSTANT Low <- [Dial]Post InRange <- [Dial]Never\nINVARIANT Safe',
     verdict: 'ok',
     appliesTo: allEntries,
@@ -222,7 +232,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a property that only the engine evaluates',
-    spec: ['Post ==', 'Searching == [](level < 9 => [](TLCGet("queue") >= 0))\nPost =='],
+    specEdit: ['Post ==', 'Searching == [](level < 9 => [](TLCGet("queue") >= 0))\nPost =='],
     cfg: 'PROPERTY Searching',
     verdict: 'ok',
     appliesTo: searchingEntries,
@@ -230,16 +240,16 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a syntax error',
-    spec: ['level > 0 /\\', 'level > 0) /\\'],
+    specEdit: ['level > 0 /\\', 'level > 0) /\\'],
     verdict: 'invalid',
-    says: [/Dial\.tla(:|, line )6\b/],
+    expectedOutput: [/Dial\.tla(:|, line )6\b/],
     appliesTo: allEntries,
   },
   {
     title: 'an expression that cannot be evaluated',
-    spec: ['level > 0 /\\', '1 \\div (level - 1) < 9 /\\ level > 0 /\\'],
+    specEdit: ['level > 0 /\\', '1 \\div (level - 1) < 9 /\\ level > 0 /\\'],
     verdict: 'invalid',
-    says: [/Dial\.tla(:|, line )6\b/],
+    expectedOutput: [/Dial\.tla(:|, line )6\b/],
     appliesTo: [...searchingEntries, 'simulate'],
     long: true,
   },
@@ -247,25 +257,26 @@ const rows: readonly Row[] = [
     title: 'an unknown keyword in the cfg',
     cfg: 'CHECK_DEADLOCK TRUE\nINVARAINT Low',
     verdict: 'invalid',
-    says: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
+    expectedOutput: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
     appliesTo: allEntries,
   },
   {
     title: 'an unknown name in the cfg',
     cfg: 'INVARIANT Missing',
     verdict: 'invalid',
-    says: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
+    expectedOutput: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
     appliesTo: allEntries,
   },
 ];
 
 function expectedExit({ title, verdict, raise: isCodeFault }: Row, entry: EntryPoint): number {
-  const isGate = entry === 'verify' || entry === 'vitest';
+  const requiresFullCoverage = entry === 'verify' || entry === 'vitest';
   const untested = ['an action that is never enabled', 'edges that the code cannot reach'];
-  if (isGate && untested.includes(title)) return 1;
+  if (requiresFullCoverage && untested.includes(title)) return 1;
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
-  const needsPass = entry === 'mutate' || (!isCodeFault && ['replay', 'library'].includes(entry));
-  if (needsPass && verdict === 'violation') return 2;
+  const requiresPassingBaseline =
+    entry === 'mutate' || (!isCodeFault && ['replay', 'library'].includes(entry));
+  if (requiresPassingBaseline && verdict === 'violation') return 2;
   return verdictExits[verdict];
 }
 
@@ -282,10 +293,10 @@ for await (const line of createInterface({ input: process.stdin })) {
 
 function filesOf(row: Row, project: Project): Record<string, string> {
   const { timeout, exec } = project;
-  const [find, replacement] = row.spec ?? ['', ''];
-  const events = (row.run ?? ['Raise', 'Raise', 'Lower']).map((action) => ({ action }));
+  const [find, replacement] = row.specEdit ?? ['', ''];
+  const events = (row.recordedActions ?? ['Raise', 'Raise', 'Lower']).map((action) => ({ action }));
   const recording = [{ bisim: 'trace', version: 1, process: 'dial' }, ...events];
-  const pureFields = `init: () => ${row.start ?? 0}, view: (level) => ({ level }), actions: code.steps`;
+  const pureFields = `init: () => ${row.initialLevel ?? 0}, view: (level) => ({ level }), actions: code.steps`;
   const runningFields = '...code, observe: (state) => state';
   const specDirectory = { specs: 'specs', ...(exec ? { exec } : { binding: 'binding.ts' }) };
   return {
@@ -384,7 +395,7 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     it(`${row.title}: ${entry}`, async () => {
       const { exitCode, text } = await observe(row, entry);
       expect(exitCode, text).toBe(expectedExit(row, entry));
-      for (const part of row.says ?? []) expect(text).toMatch(part);
+      for (const part of row.expectedOutput ?? []) expect(text).toMatch(part);
     });
   }
 });

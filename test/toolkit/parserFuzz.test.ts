@@ -19,12 +19,17 @@ describe('a corrupted input', () => {
       `is parsed or rejected quickly by the parser of ${name} (seed ${seed})`,
       { timeout: 14_400_000 },
       () => {
-        const { inputs, refused, slowest, failures: broken } = fuzzParser(target, runs, seed);
+        const {
+          inputCount: inputs,
+          rejectedCount: refused,
+          slowest,
+          failures,
+        } = fuzzParser(target, runs, seed);
         if (isLong) {
           process.stdout.write(`${name}: ${inputs} inputs, ${refused} refused, seed ${seed}, `);
           process.stdout.write(`slowest ${slowest.ms} ms (input ${slowest.seed})\n`);
         }
-        expect(broken).toEqual([]);
+        expect(failures).toEqual([]);
         expect(inputs).toBe(runs);
         // If a target rejects no input or every input, the fuzzer is not exercising it.
         if (name !== 'TLC output') expect(refused).toBeGreaterThan(runs / 10);

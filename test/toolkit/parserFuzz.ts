@@ -22,7 +22,7 @@ import { randomFrom, type Random } from './history/generator.ts';
 import * as inputs from './parserFuzzInputs.ts';
 
 export interface FuzzTarget {
-  readonly valid: (random: Random) => string;
+  readonly generateValid: (random: Random) => string;
   /** Parses the input. `random` may decide how it is split into chunks. */
   readonly read: (bytes: Uint8Array, random: Random) => void;
   readonly isRefusal: (error: unknown) => boolean;
@@ -45,9 +45,9 @@ function inChunks(bytes: Uint8Array, random: Random, push: (chunk: Uint8Array) =
  */
 class SharedTable {
   private table = new ValueTable();
-  private uses = 0;
+  private useCount = 0;
   next(): ValueTable {
-    if (this.uses++ % 200 === 0 || this.table.size > 200_000) this.table = new ValueTable();
+    if (this.useCount++ % 200 === 0 || this.table.size > 200_000) this.table = new ValueTable();
     return this.table;
   }
 }
@@ -116,38 +116,38 @@ function readRecordingLines(bytes: Uint8Array): void {
 
 export const targets: Readonly<Record<string, FuzzTarget>> = {
   'TLA+ values': {
-    valid: (random) => inputs.valueText(random, 4),
+    generateValid: (random) => inputs.valueText(random, 4),
     read: readValue,
     isRefusal: (error) => error instanceof ValueError,
   },
-  'TLC output': { valid: inputs.tlcText, read: readOutput, isRefusal: () => false },
-  'dot dumps': { valid: inputs.dotText, read: readDump, isRefusal: isGraphError },
+  'TLC output': { generateValid: inputs.tlcText, read: readOutput, isRefusal: () => false },
+  'dot dumps': { generateValid: inputs.dotText, read: readDump, isRefusal: isGraphError },
   'simulation files': {
-    valid: inputs.simulationText,
+    generateValid: inputs.simulationText,
     read: (bytes) => void new SimulationReader({ actionVariable: 'act' }).read(bytes),
     isRefusal: isGraphError,
   },
-  'ITF traces': { valid: inputs.itfFile, read: readItfFile, isRefusal: isGraphError },
+  'ITF traces': { generateValid: inputs.itfFile, read: readItfFile, isRefusal: isGraphError },
   'NDJSON traces': {
-    valid: inputs.ndjsonText,
+    generateValid: inputs.ndjsonText,
     read: (bytes) => void readNdjsonTraces(text(bytes), { values: traceTables.next() }),
     isRefusal: isGraphError,
   },
   'NDJSON histories': {
-    valid: inputs.historyText,
+    generateValid: inputs.historyText,
     read: readHistoryLines,
     isRefusal: (error) => error instanceof HistoryFileError,
   },
   'NDJSON recordings': {
-    valid: inputs.recordingText,
+    generateValid: inputs.recordingText,
     read: readRecordingLines,
     isRefusal: (error) => error instanceof UsageError,
   },
 };
 
 export interface FuzzResult {
-  readonly inputs: number;
-  readonly refused: number;
+  readonly inputCount: number;
+  readonly rejectedCount: number;
   /** The slowest input, with its CPU time in milliseconds. */
   readonly slowest: { readonly ms: number; readonly seed: number };
   /** Describes the first few inputs that violated an invariant. */
@@ -176,7 +176,7 @@ export function fuzzParser(target: FuzzTarget, runs: number, seed: number): Fuzz
     if (user / 1_000 > slowest.ms) slowest = { ms: user / 1_000, seed: inputSeed };
     if (user / 1_000 > hangMs) failures.push(`input ${inputSeed} took ${user / 1_000} ms`);
   }
-  return { inputs: runs, refused, slowest, failures };
+  return { inputCount: runs, rejectedCount: refused, slowest, failures };
 }
 
 /** Generates the input for a seed. It is deterministic, so that a finding can be reproduced. */
@@ -185,9 +185,9 @@ export function inputOf(
   seed: number,
 ): { bytes: Uint8Array; random: Random; isDamaged: boolean } {
   const random = randomFrom(seed);
-  const valid = target.valid(random);
+  const valid = target.generateValid(random);
   const isDamaged = random(20) > 0;
-  const input = isDamaged ? inputs.corrupt(random, valid, target.valid(random)) : valid;
+  const input = isDamaged ? inputs.corrupt(random, valid, target.generateValid(random)) : valid;
   const bytes = new Uint8Array(Buffer.from(input, 'utf8'));
   // Sometimes also overwrite a raw byte, which may make the input invalid UTF-8.
   if (isDamaged && random(8) === 0 && bytes.length > 0) bytes[random(bytes.length)] = random(256);

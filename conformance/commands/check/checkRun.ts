@@ -20,7 +20,7 @@ export function toCheckRun(
   settings: RunSettings,
 ): CheckRun {
   const { tlc, jar, verdict, kind } = result;
-  const { named: originalFiles = result.model.files } = options;
+  const { originalFiles = result.model.files } = options;
   const steps = tlc.coverage.filter(({ initial }) => initial === undefined);
   return {
     verdict,

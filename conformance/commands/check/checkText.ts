@@ -100,7 +100,7 @@ function coverageLines({ verdict, actions, neverTaken, mode }: CheckRun): string
   // These counts differ from the graph's edges: a step that two disjuncts generate counts twice, as
   // in TLC's total.
   const head = ['action', 'generated', ...(countsNewStates ? ['new states'] : [])];
-  const table = formatColumns([head, ...rows], { right: [1, 2] });
+  const table = formatColumns([head, ...rows], { rightAligned: [1, 2] });
   const heading = verdict === 'ok' ? 'never taken' : 'not taken before that';
   const missing = neverTaken.length === 0 ? [] : [`${heading}: ${neverTaken.join(', ')}`];
   return ['', ...table, ...missing];
@@ -124,7 +124,7 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
   };
   const neverEvaluated = expressions.filter(({ count }) => count === 0);
   const head = `${formatInteger(expressions.length)} expressions, ${formatInteger(neverEvaluated.length)} never evaluated`;
-  const table = (rows: string[][]): string[] => formatColumns(rows, { right: [1] });
+  const table = (rows: string[][]): string[] => formatColumns(rows, { rightAligned: [1] });
   const shown = expressions.slice(0, expressionsMax);
   const rest = expressions.length - shown.length;
   return [

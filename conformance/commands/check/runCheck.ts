@@ -56,7 +56,7 @@ export async function runCheck(
   const options = copies.files.map((each, at) => ({
     ...toCheckOptions(flags, context, memoryMb),
     files: each,
-    named: files[at]!,
+    originalFiles: files[at]!,
   }));
   const mode = modeName(flags);
   const expressions = flags.coverage === true;

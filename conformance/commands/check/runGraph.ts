@@ -107,7 +107,7 @@ function summaryText(report: GraphReport, summary: GraphSummary): string {
     `  out-degree ${degree(summary.out)}; in-degree ${degree(summary.in)}`,
     `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
     '',
-    ...formatColumns([['action', 'edges'], ...rows], { right: [1] }),
+    ...formatColumns([['action', 'edges'], ...rows], { rightAligned: [1] }),
     ...(report.message === null ? [] : ['', report.message]),
     ...(report.out === null ? [] : ['', `written: ${report.out}`]),
     '',

@@ -53,7 +53,7 @@ export async function runWatch(
       if (!signal.aborted) context.print(formatError(taskError('check', error), false));
     }
     if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
-    await change.seen;
+    await change.settled;
     context.signal.throwIfAborted();
   }
 }
@@ -129,7 +129,7 @@ async function checkWithEngine(
   signal: AbortSignal,
 ): Promise<SafetyResult> {
   const { deadlock, jar, liveness, allowOverrides } = flags;
-  if (allowOverrides) return { left: 'the engine runs no Java code', temporal: [] };
+  if (allowOverrides) return { skipReason: 'the engine runs no Java code', temporal: [] };
   return checkSafety({
     files,
     deadlock,
@@ -143,7 +143,7 @@ async function checkWithEngine(
 
 function formatEngineResult(
   cfg: string,
-  { found, left: skipReason, temporal }: SafetyResult,
+  { found, skipReason, temporal }: SafetyResult,
   elapsedSeconds: number,
 ): string {
   if (found === undefined) return `${cfg}: left to TLC: ${skipReason}\n`;
@@ -159,14 +159,14 @@ function formatEngineResult(
 }
 
 /**
- * A pending change to the content of a model's files, including a change that happens while they
- * are read.
+ * A handle for awaiting the next change to the content of a model's files, including a change that
+ * happens while they are read.
  */
 export interface FileChange {
   /** Aborted when a file changes. */
   readonly signal: AbortSignal;
   /** Resolves when a file changes, or when the caller's signal is aborted. */
-  readonly seen: Promise<void>;
+  readonly settled: Promise<void>;
   readonly folders: ReadonlySet<string>;
 }
 
@@ -247,7 +247,7 @@ export async function watchForChange(
   });
   const baselineHash = hashWatchedFiles(findFiles);
   const { signal } = changed;
-  const seen = new Promise<void>((settle) => {
+  const settled = new Promise<void>((settle) => {
     const stopWatching = (): void => {
       clearTimeout(debounceTimer);
       stopSignal.removeEventListener('abort', stopWatching);
@@ -260,5 +260,5 @@ export async function watchForChange(
   });
   // Take the baseline first, so the caller never reads contents older than it.
   await baselineHash;
-  return { signal, seen, folders };
+  return { signal, settled, folders };
 }

@@ -72,8 +72,8 @@ export interface DoctorOptions {
 
 export async function doctor(options: DoctorOptions): Promise<Outcome> {
   const machine = await machineFindings(options);
-  const tlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
-  const project = await projectFindings({ ...options, tlc });
+  const canRunTlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
+  const project = await projectFindings({ ...options, canRunTlc });
   return buildOutcome([...machine, ...project]);
 }
 
@@ -85,7 +85,7 @@ export function exitCodeForFindings(findings: readonly Finding[]): ExitCode {
   return has('stale') ? exitCodes.violation : exitCodes.ok;
 }
 
-const marks: Record<FindingState, string> = {
+const labelByState: Record<FindingState, string> = {
   ok: 'ok',
   absent: '-',
   missing: 'MISSING',
@@ -100,7 +100,7 @@ function buildOutcome(findings: readonly Finding[]): Outcome {
   const report: DoctorReport = { schema: 'bisim.doctor.1', verdict, findings: [...findings] };
   const nameWidth = Math.max(...findings.map(({ name }) => name.length));
   const lines = findings.flatMap(({ name, state, found, next }) => [
-    `${marks[state].padEnd(8)}${name.padEnd(nameWidth + 2)}${found.replaceAll('\n', `\n${' '.repeat(nameWidth + 10)}`)}`,
+    `${labelByState[state].padEnd(8)}${name.padEnd(nameWidth + 2)}${found.replaceAll('\n', `\n${' '.repeat(nameWidth + 10)}`)}`,
     ...(next === undefined ? [] : [`${' '.repeat(nameWidth + 10)}${next}`]),
   ]);
   const summary = exitCode === exitCodes.ok ? 'nothing is missing' : 'see the lines in capitals';
@@ -149,7 +149,7 @@ export function nodeVersion(version: string): string {
   throw new UsageError('old-node', `Node ${version} is too old`, next);
 }
 
-async function jarFindings(options: DoctorOptions, java: boolean): Promise<Finding[]> {
+async function jarFindings(options: DoctorOptions, hasJava: boolean): Promise<Finding[]> {
   let path: string | undefined;
   const jar = await runProbe('TLC jar', 'missing', async () => {
     const { jar: jarPath, environment, offline, signal } = options;
@@ -163,7 +163,7 @@ async function jarFindings(options: DoctorOptions, java: boolean): Promise<Findi
     return [`${resolved.path} (${resolved.source})`, ...resolved.notes].join('; ');
   });
   if (path === undefined) return [jar];
-  if (!java) return [jar, { name: 'TLC', state: 'absent', found: 'not run: there is no Java' }];
+  if (!hasJava) return [jar, { name: 'TLC', state: 'absent', found: 'not run: there is no Java' }];
   const resolvedPath = path;
   const tlc = await runProbe('TLC', 'missing', async () => {
     const version = await queryJarVersion(resolvedPath, options.environment);
@@ -190,8 +190,8 @@ function requireWritable(folder: string): string {
 }
 
 interface ProjectOptions extends DoctorOptions {
-  /** Specs are parsed only if TLC runs. */
-  readonly tlc: boolean;
+  /** Whether TLC works on this machine. Specs are parsed only if it does. */
+  readonly canRunTlc: boolean;
 }
 
 /** The config and the bindings must load, the specs must parse, and generated types must be current. */
@@ -241,7 +241,7 @@ async function specFindings(project: Project, options: ProjectOptions): Promise<
       [...project.models, ...project.proofs, ...project.combinations].map(({ module }) => module),
     ),
   ];
-  if (!options.tlc) {
+  if (!options.canRunTlc) {
     const found = `${modules.length} not parsed: that needs Java and TLC`;
     return [{ name: 'specs', state: 'absent', found }];
   }

@@ -1,7 +1,7 @@
 /**
  * Describes the saved report of each subcommand in words. An explanation states only what the
  * report contains. For each failure it gives the location and, where possible, the command that
- * reproduces it.
+ * reproduces it (`repeat`). An explanation's `next` is advice on what to do next.
  */
 import { behaviourText } from '../../report/behaviourText.ts';
 import { guidedSummary } from '../../report/guidedText.ts';
@@ -127,6 +127,7 @@ function explainSimulate(report: SimulateReport): Explanation {
   return { summary: `${describeVerdict(verdict)} (${behaviours} behaviours)`, findings, next: [] };
 }
 
+/** `knownBad` lists the negative controls: faults that were injected on purpose. */
 function explainReplay(report: ReplayReport): Explanation {
   const { verdict, failures, edges, replayed, binding, model, knownBad } = report;
   const findings = failures.map(({ kind, summary, text, repeat }) => ({
@@ -175,6 +176,7 @@ function explainLinearize(report: LinearizeReport): Explanation {
   return { summary: `${describeVerdict(verdict)} (${scope})`, findings, next: [] };
 }
 
+/** A hole is a mutant that changed behaviour unnoticed. `inside` names the mutated definition. */
 function explainMutate(report: MutateReport): Explanation {
   const { binding, killed, judged, equivalent, outside, holes, seed } = report;
   const findings = report.mutants

@@ -40,18 +40,19 @@ export async function runExplain(path: string, { cwd }: { cwd: string }): Promis
   };
 }
 
-function formatExplanation({ of, summary, findings, next }: ExplainReport): string {
+function formatExplanation({ of, summary, findings, next: defaultAdvice }: ExplainReport): string {
   const parts = findings.map(({ title, text, repeat }) => {
     const head = text.startsWith(title) ? text : `${title}\n${text}`;
     return repeat === null ? head : `${head}\nagain: ${repeat}`;
   });
-  const nextLines = next.length === 0 ? [] : [next.map((each) => `next: ${each}`).join('\n')];
+  const nextLines =
+    defaultAdvice.length === 0 ? [] : [defaultAdvice.map((each) => `next: ${each}`).join('\n')];
   return `${[`${of}: ${summary}`, ...parts, ...nextLines].join('\n\n')}\n`;
 }
 
 const bytesMax = 128 << 20;
 const stdinDescriptor = 0;
-const next = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
+const defaultAdvice = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
 
 interface ReadResult {
   readonly commandName: ReportingCommand;
@@ -68,11 +69,11 @@ async function readResult(path: string, cwd: string): Promise<ReadResult> {
   const schemaName = schemaNameOf(json);
   const [, commandName = '', version] = /^bisim\.([a-z]+)\.(\d+)$/.exec(schemaName ?? '') ?? [];
   if (schemaName === undefined) {
-    const next = isTrace(json) ? 'Replay a trace: bisim replay BINDING --trace FILE.' : undefined;
+    const advice = isTrace(json) ? 'Replay a trace: bisim replay BINDING --trace FILE.' : undefined;
     return rejectInput(
       name,
       isTrace(json) ? 'a trace, not the result of a subcommand' : 'not a bisim result',
-      next,
+      advice,
     );
   }
   if (!isReportingCommand(commandName))
@@ -93,7 +94,7 @@ async function readResult(path: string, cwd: string): Promise<ReadResult> {
 
 function readText(path: string, cwd: string): string {
   if (path === '-') return decodeText(readFileSync(stdinDescriptor));
-  const file = requireFile(resolve(cwd, path), 'result', next);
+  const file = requireFile(resolve(cwd, path), 'result', defaultAdvice);
   if (statSync(file).size > bytesMax) rejectInput(path, 'too large to be a result');
   return decodeText(readDecompressed(file, path));
 }
@@ -117,6 +118,6 @@ function isTrace(json: unknown): boolean {
   return typeof json === 'object' && json !== null && 'states' in json && 'vars' in json;
 }
 
-function rejectInput(name: string, problem: string, advice = next): never {
+function rejectInput(name: string, problem: string, advice = defaultAdvice): never {
   throw new UsageError('bad-result', `${name} is ${problem}`, advice);
 }

@@ -38,7 +38,11 @@ const config = (command: string): string => `export default {
 export function initAdapter({ folder: target, cwd, language }: InitAdapterOptions): Outcome {
   const folder = resolve(cwd, target);
   requireFolder(folder);
-  const { command, files: languageFiles, unlessPresent = {} } = adapterExamples[language];
+  const {
+    command,
+    files: languageFiles,
+    filesIfAbsent: unlessPresent = {},
+  } = adapterExamples[language];
   const example = { ...specFiles, ...languageFiles, 'bisim.config.ts': config(command) };
   rejectExistingFiles(folder, Object.keys(example));
   const absent = Object.entries(unlessPresent).filter(([path]) => !exists(join(folder, path)));

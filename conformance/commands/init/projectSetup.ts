@@ -57,7 +57,10 @@ const vitestRange = '^4.0.0';
 /** The last major version of TypeScript with a parser API, which `bisim mutate` needs. */
 const typescriptRange = '^6.0.0';
 
-/** bisim is always a file dependency: in a registry, its name could belong to another package. */
+/**
+ * Returns the text of a new package.json, in which `toolkit` is the dependency specifier for bisim.
+ * That is always a file, because in a registry the name could belong to another package.
+ */
 export function newManifest(folder: string, toolkit: string): string {
   const name = basename(folder)
     .toLowerCase()

@@ -1,4 +1,9 @@
-/** Implements `bisim mutate`: converts the flags to options, and the report to an outcome. */
+/**
+ * Implements `bisim mutate`: converts the flags to options, and the report to an outcome.
+ *
+ * In a report, a hole is a mutant that changed behaviour without any check detecting it. A mutant's
+ * `by` names the check that killed it, and `inside` the definition that was mutated.
+ */
 import { availableParallelism } from 'node:os';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { formatColumns } from '../../report/columns.ts';
@@ -28,15 +33,15 @@ export async function runMutate(
   });
   let progress: Progress | undefined;
   // Without --spec or --code, both are mutated.
-  const both = flags.spec === flags.code;
+  const mutatesBoth = flags.spec === flags.code;
   try {
     const report = await mutateBinding(bound, {
       only,
       seed,
       cache,
       signal,
-      spec: both || flags.spec,
-      code: both || flags.code,
+      spec: mutatesBoth || flags.spec,
+      code: mutatesBoth || flags.code,
       ...(max !== undefined && { max }),
       ...(jar !== undefined && { jar }),
       parallel: flags.parallel ?? Math.max(1, Math.min(4, availableParallelism())),
@@ -171,7 +176,7 @@ function buildPage(report: MutateReport): ReportPage {
       return {
         id,
         file: `${file}:${line}`,
-        what: formatDiff(row),
+        description: formatDiff(row),
         verdict: pageVerdict,
         by,
         reason: pageReason,

@@ -134,11 +134,13 @@ function proveProgress({ progress: sink, environment }: CommandContext): ProvePr
   };
 }
 
-const earlierQuery = /^\d{4,}-(definedness|initiation|consecution|implication)-[\w-]*\.smt2$/;
+const dumpedQueryFileName =
+  /^\d{4,}-(definedness|initiation|consecution|implication)-[\w-]*\.smt2$/;
 
 /** Writes one standalone file for each query. An obligation holds if all its files are `unsat`. */
 function dumpQueries(folder: string, { obligations }: Translation): void {
-  for (const name of readdirSync(folder)) if (earlierQuery.test(name)) rmSync(join(folder, name));
+  for (const name of readdirSync(folder))
+    if (dumpedQueryFileName.test(name)) rmSync(join(folder, name));
   const queries = obligations.flatMap(({ id, queries }) => queries.map((query) => ({ id, query })));
   for (const [index, { id, query }] of queries.entries()) {
     const name = `${String(index + 1).padStart(4, '0')}-${id.replaceAll(/\W+/g, '-').slice(0, 100)}`;

@@ -27,6 +27,7 @@ export async function runVerify(flags: VerifyFlags, context: CommandContext): Pr
   }
 }
 
+/** The option `pictures` asks for the attachments that only an HTML report shows. */
 function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult> {
   const { cache, record, tier, config, only, jar } = flags;
   const { cwd, ...rest } = context;

@@ -17,7 +17,7 @@ export interface Dependencies {
   /** The free parameters that the term may prime. */
   readonly primed: ReadonlySet<string>;
   /** Whether the term calls an operator parameter, which may refer to the next state too. */
-  readonly applies: boolean;
+  readonly callsParameter: boolean;
   /** A bit mask of the variables that the term may read. */
   readonly variables: number;
 }
@@ -28,7 +28,7 @@ const noDependencies: Dependencies = {
   primed: noIds,
   readsState: false,
   primes: false,
-  applies: false,
+  callsParameter: false,
   variables: 0,
 };
 
@@ -40,7 +40,7 @@ function merge(parts: readonly Dependencies[]): Dependencies {
     primed: new Set(nonEmpty.flatMap(({ primed }) => [...primed])),
     readsState: nonEmpty.some((each) => each.readsState),
     primes: nonEmpty.some((each) => each.primes),
-    applies: nonEmpty.some((each) => each.applies),
+    callsParameter: nonEmpty.some((each) => each.callsParameter),
     variables: nonEmpty.reduce((bits, each) => bits | each.variables, 0),
   };
 }
@@ -170,7 +170,7 @@ export class Analysis {
         return { ...noDependencies, readsState: true, variables: this.bitOf(term.id) };
       case 'parameter':
         return merge([
-          { ...noDependencies, free: new Set([term.id]), applies: term.args.length > 0 },
+          { ...noDependencies, free: new Set([term.id]), callsParameter: term.args.length > 0 },
           ...this.#analyseAll(term.args),
         ]);
       case 'constant': {
@@ -189,7 +189,10 @@ export class Analysis {
       case 'let':
         return this.dependencies(term.body);
       case 'instance':
-        return merge([this.dependencies(term.body), ...this.#analyseAll([...term.given.values()])]);
+        return merge([
+          this.dependencies(term.body),
+          ...this.#analyseAll([...term.substitutions.values()]),
+        ]);
       case 'builtin':
         return this.#analyseBuiltin(term.name, term.args);
       case 'binding': {
@@ -289,7 +292,7 @@ export class Analysis {
     const visit = (each: Term | undefined): void => {
       if (each === undefined) return;
       if (each.kind === 'let' || each.kind === 'instance') visit(each.body);
-      if (each.kind === 'instance') each.given.forEach(visit);
+      if (each.kind === 'instance') each.substitutions.forEach(visit);
       if (each.kind === 'binding') each.binders.forEach(({ domain }) => visit(domain));
       if ('args' in each) each.args.forEach(visit);
       if (each.kind !== 'call' && each.kind !== 'operator') return;
@@ -336,7 +339,7 @@ export function levelOf(analysis: Analysis, dependencies: Dependencies, scope: S
   return {
     readsState: dependencies.readsState || levels.some(({ readsState }) => readsState),
     mayPrime:
-      dependencies.primes || dependencies.applies || levels.some(({ mayPrime }) => mayPrime),
+      dependencies.primes || dependencies.callsParameter || levels.some(({ mayPrime }) => mayPrime),
   };
 }
 

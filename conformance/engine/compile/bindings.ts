@@ -71,8 +71,9 @@ type ItemsOf = (c: Compiler, set: Term, js: string) => string;
 
 export const inAnyOrder: ItemsOf = (_c, _set, js) => `elements(${js})`;
 
+/** With a host, the engine replaces TLC, so sorted order will do even for a lazy union. */
 export const inTlcOrder: ItemsOf = (c, set, js) => {
-  if (c.hasHost) return `sortedElements(asSet(${js}).made(), tlcOrder)`;
+  if (c.hasHost) return `sortedElements(asSet(${js}).materialize(), tlcOrder)`;
   if (formOf(set, c.declared) !== 'unsorted') return `sortedElements(${js}, tlcOrder)`;
   throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY', set.span);
 };
@@ -101,7 +102,7 @@ function loopsOf(
 /** The JavaScript names of a loop's current element and its index. */
 interface Element {
   readonly item: string;
-  readonly at: string;
+  readonly index: string;
 }
 
 function writeLoops(
@@ -109,7 +110,7 @@ function writeLoops(
   [loop, ...others]: readonly Loop[],
   scope: Scope,
   write: (scope: Scope, last: Element) => void,
-  last: Element = { item: '', at: '' },
+  last: Element = { item: '', index: '' },
 ): void {
   if (loop === undefined) return write(scope, last);
   const { code } = c;
@@ -121,7 +122,7 @@ function writeLoops(
       loop.param === undefined
         ? bindTuple(c, loop.binder, x, scope)
         : withNames(scope, [[loop.param.id, boundValue(x, scope)]]);
-    writeLoops(c, others, inside, write, { item: x, at: i });
+    writeLoops(c, others, inside, write, { item: x, index: i });
   });
 }
 
@@ -206,13 +207,13 @@ const subsetOf: BindingCompiler = (c, { binders, args }, scope) => {
   const { code } = c;
   let whole = '';
   const itemsOf: ItemsOf = (_c, _set, js) =>
-    `${(whole = code.toVariable(`asSet(${js}).made()`))}.items`;
+    `${(whole = code.toVariable(`asSet(${js}).materialize()`))}.items`;
   const loops = loopsOf(c, binders, scope, itemsOf);
   const selected = code.fresh('m');
   code.add(`let ${selected};`);
-  writeLoops(c, loops, scope, (inside, { item, at }) => {
+  writeLoops(c, loops, scope, (inside, { item, index }) => {
     code.add(`if (${c.truth(args[0]!, inside)}) ${selected}?.push(${item});`);
-    code.add(`else ${selected} ??= copyPrefix(${whole}.items, ${at});`);
+    code.add(`else ${selected} ??= copyPrefix(${whole}.items, ${index});`);
   });
   return `subsetFrom(${whole}, ${selected})`;
 };
@@ -239,13 +240,13 @@ function writeLambda(
   binders: readonly Binder[],
   body: Term,
   scope: Scope,
-  write: (body: Term, scope: Scope) => string = (t, s) => c.value(t, s),
+  compileBody: (body: Term, scope: Scope) => string = (t, s) => c.value(t, s),
   self?: { readonly js: string; readonly names: readonly [string, ScopeEntry][] },
 ): string {
   const x = c.code.fresh('x');
   const { lines, result } = c.code.capture(() => {
     const bodyScope = self === undefined ? scope : withNames(scope, self.names);
-    return write(body, bindArgument(c, binders, x, bodyScope));
+    return compileBody(body, bindArgument(c, binders, x, bodyScope));
   });
   const params = self === undefined ? x : `${x}, ${self.js}`;
   return `(${params}) => {\n${lines}\nreturn ${result};\n}`;
@@ -279,7 +280,7 @@ const fcnConstructor: BindingCompiler = (c, term, scope) => {
   const { code } = c;
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));
   const domainSet = domainOf(c, binders, scope);
-  code.add(`const ${domain} = asSet(${domainSet}).made().domain;`);
+  code.add(`const ${domain} = asSet(${domainSet}).materialize().domain;`);
   code.add(`spend(${domain}.keys.length);`);
   code.add(`const ${values} = new Array(${domain}.keys.length);`);
   code.block(`for (let ${i} = 0; ${i} < ${values}.length; ${i}++)`, () => {

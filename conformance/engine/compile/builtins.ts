@@ -80,7 +80,7 @@ export function conditional(
 const pairOf = (term: Term | undefined): readonly [Term, Term] => {
   if (term?.kind === 'builtin' && term.name === '$Pair' && term.args.length === 2)
     return [term.args[0]!, term.args[1]!];
-  throw new UnsupportedError('a pair of SANY', term?.span);
+  throw new UnsupportedError('a malformed pair in the syntax tree from SANY', term?.span);
 };
 
 function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
@@ -137,7 +137,9 @@ function writeUpdate(
   code.add(`const ${index} = keyIndex(${value}, ${key});`);
   code.block(`if (${index} >= 0)`, () => {
     code.add(`const ${old} = ${value}.values[${index}];`);
-    code.add(`${value} = changed(${value}, ${index}, ${writeUpdate(c, old, others, newValue)});`);
+    code.add(
+      `${value} = withValueAt(${value}, ${index}, ${writeUpdate(c, old, others, newValue)});`,
+    );
   });
   code.add(`else checkExceptKey(${value}, ${key});`);
   return value;
@@ -165,7 +167,7 @@ const unchanged: BuiltinCompiler = (c, [term], scope) => {
   });
   if (indexes.includes(undefined)) return `(${tests.join(' && ')})`;
   const bits = indexes.reduce<number>((found, each) => found | variableBit(each), 0);
-  return `((touched & ${bits}) === 0 || (${tests.join(' && ')}))`;
+  return `((maybeChanged & ${bits}) === 0 || (${tests.join(' && ')}))`;
 };
 
 /**
@@ -226,9 +228,11 @@ export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   '\\union': runtimeCall('union'),
   '\\cup': runtimeCall('union'),
   '\\intersect': (c, [a, b], scope) =>
-    `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
-  '\\cap': (c, [a, b], scope) => `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
-  '\\': (c, [a, b], scope) => `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, false)`,
+    `intersectOrSubtract(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
+  '\\cap': (c, [a, b], scope) =>
+    `intersectOrSubtract(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
+  '\\': (c, [a, b], scope) =>
+    `intersectOrSubtract(${c.value(a!, scope)}, ${c.value(b!, scope)}, false)`,
   SUBSET: runtimeCall('powerSet'),
   UNION: runtimeCall('unionOf'),
   DOMAIN: runtimeCall('domainSet'),
@@ -276,7 +280,8 @@ export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   // `[A]_v` means `A \/ UNCHANGED v`.
   $SquareAct: (c, [action, subscript], scope, term) => {
     const disjuncts = [action!, unchangedTerm(subscript!, term)];
-    // Many steps of a trace spec stutter, and that is much cheaper to test.
+    // Many steps of a trace spec stutter, so UNCHANGED, which is much cheaper, is tested first
+    // unless the term has side effects.
     const isPure = c.hasHost && (c.analysis.dependencies(term).variables & volatileBit) === 0;
     return junction(false)(c, isPure ? disjuncts.toReversed() : disjuncts, scope, term);
   },

@@ -15,6 +15,7 @@ import { isJavaOnly, isStandard, standardOperator } from './standard.ts';
 
 /** Variables beyond this number share a bit. */
 const bitsMax = 30;
+/** An operator that reads more variables than this is not memoized. */
 const readsMax = 12;
 
 /**
@@ -52,7 +53,11 @@ class Memoizer {
    */
   reads(operator: Operator, { isNext, substitution }: Scope): readonly string[] | undefined {
     if (operator.params.length > 1 || substitution !== undefined) return undefined;
-    const { variables, primes, applies } = this.analysis.operatorDependencies(operator);
+    const {
+      variables,
+      primes,
+      callsParameter: applies,
+    } = this.analysis.operatorDependencies(operator);
     if (primes || applies || !this.#iterates(operator.body)) return undefined;
     if (variables >>> bitsMax !== 0) return undefined;
     const indexes = Array.from({ length: bitsMax }, (_, i) => i).filter(
@@ -65,8 +70,9 @@ class Memoizer {
   function(name: string, param: string | undefined, reads: readonly string[]): string {
     const { code } = this;
     const [wrapper, cache] = [code.fresh('g'), code.fresh('r')];
-    code.outside(`const ${cache} = new Recent();`);
-    if (reads.length > 0) code.outside(`var ${reads.map((each) => `${cache}${each}`).join(', ')};`);
+    code.addTopLevel(`const ${cache} = new RecentResults();`);
+    if (reads.length > 0)
+      code.addTopLevel(`var ${reads.map((each) => `${cache}${each}`).join(', ')};`);
     const differs = reads.map((each) => `${cache}${each} !== ${each}`).join(' || ');
     const cacheKey = param ?? '0';
     code.defineFunction(`${cache}f`, [], () => {

@@ -51,7 +51,7 @@ export class Code {
   }
 
   /** Adds a top-level statement. */
-  outside(line: string): void {
+  addTopLevel(line: string): void {
     this.#topLevel.push(line);
   }
 

@@ -17,6 +17,7 @@ import { Code } from './code.ts';
 import { rootScope, type Substitution, type Scope } from './scope.ts';
 import { rejectPlaceholder } from './standard.ts';
 
+/** The spec's variables, and the values and overrides that its cfg declares. */
 export interface Declared {
   /** The index of each variable in a state, by id. */
   readonly variables: ReadonlyMap<string, number>;
@@ -47,7 +48,7 @@ export class Compiler {
   readonly #literalNames = new Map<Value, string>();
   readonly #constants = new Map<string, string>();
   readonly #termIds = new WeakMap<Term, number>();
-  #terms = 0;
+  #termCount = 0;
 
   constructor(declared: Declared) {
     this.declared = declared;
@@ -137,7 +138,7 @@ export class Compiler {
     if (cached !== undefined) return `(${cached}v ?? ${cached}())`;
     const name = this.code.fresh('c');
     this.#constants.set(key, name);
-    this.code.outside(`var ${name}v;`);
+    this.code.addTopLevel(`var ${name}v;`);
     this.code.defineFunction(name, [], () => {
       const inside = { ...rootScope, substitution: scope.substitution };
       this.code.add(`return (${name}v = ${this.compileUncached(term, inside)});`);
@@ -166,7 +167,7 @@ export class Compiler {
   }
 
   idOf(term: Term): number {
-    const id = this.#termIds.get(term) ?? ++this.#terms;
+    const id = this.#termIds.get(term) ?? ++this.#termCount;
     this.#termIds.set(term, id);
     return id;
   }
@@ -180,7 +181,10 @@ export class Compiler {
   /** Wraps the array from which `x' \in S` chooses, to reorder it. */
   choices: (items: string) => string = (items) => items;
 
-  /** Set if the program can call the operators of conformance/engine/host/operators.ts. */
+  /**
+   * Set if the program has a host, which provides the operators that need files, environment
+   * variables or the progress of the search (conformance/engine/host/operators.ts).
+   */
   hasHost = false;
 
   /** Set if the program is given a whole behaviour on which to evaluate temporal formulas. */
@@ -237,11 +241,11 @@ export class Compiler {
   }
 
   enterInstance(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
-    const terms = [...term.given.values()];
+    const terms = [...term.substitutions.values()];
     const dependencies = terms.map((each) => this.analysis.dependencies(each));
     const isLocal =
       dependencies.some(({ free }) => free.size > 0) || scope.substitution?.isLocal === true;
-    const isConstant = [...term.given].every(([id, replacement]) => {
+    const isConstant = [...term.substitutions].every(([id, replacement]) => {
       return (
         this.declared.variables.has(id) ||
         this.#isVariableOf(id) ||
@@ -250,7 +254,7 @@ export class Compiler {
     });
     const substitution: Substitution = {
       key: `${terms.map((each) => this.idOf(each)).join()} in ${scope.substitution?.key ?? ''}`,
-      terms: term.given,
+      terms: term.substitutions,
       scope: {
         ...rootScope,
         substitution: scope.substitution,
@@ -314,7 +318,7 @@ export class Compiler {
     );
   }
 
-  /** An expression for a function without parameters that has the value when it is called. */
+  /** Returns an expression for a parameterless function that computes what `write` compiles. */
   thunk(write: () => string): string {
     const { lines, result } = this.code.capture(write);
     return lines === '' ? `() => ${result}` : `() => {\n${lines}\nreturn ${result};\n}`;

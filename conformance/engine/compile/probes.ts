@@ -34,7 +34,7 @@ export interface ProbeListener {
 type Continuation = () => void;
 export type Search = (term: Term, scope: Scope, then: Continuation) => void;
 export type Operand = readonly [Term, Scope];
-export type Instrumentation = Pick<Probes, 'around'>;
+export type Instrumentation = Pick<Probes, 'writeInstrumented'>;
 
 const conjunctions = new Set(['$ConjList', '\\land']);
 const branching = new Set(['=>', '$IfThenElse', '$Case', '$BoundedForall']);
@@ -93,10 +93,10 @@ export class Probes {
   readonly all: Probe[] = [];
 
   /**
-   * Writes the search of `term` with a probe around it. `search` writes it without that probe, but
-   * with probes on its parts.
+   * Writes the search of `term`, wrapped in a probe. The `search` callback writes the search
+   * without that probe, but with probes on the term's parts.
    */
-  around(c: Compiler, search: Search, [term, scope]: Operand, then: Continuation): void {
+  writeInstrumented(c: Compiler, search: Search, [term, scope]: Operand, then: Continuation): void {
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists')
       return this.#exists(c, search, [term, scope], then);
@@ -107,7 +107,8 @@ export class Probes {
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
     const definition = definitionOf(term, scope);
     const inside = (): void => {
-      const visit = (...part: Operand): void => this.around(c, search, part, () => undefined);
+      const visit = (...part: Operand): void =>
+        this.writeInstrumented(c, search, part, () => undefined);
       if (definition !== undefined) visit(...definition);
       else if (term.kind !== 'binding') search(term, scope, () => undefined);
       else forEachBinding(c, term.binders, scope, (inner) => visit(term.args[0]!, inner));
@@ -127,7 +128,8 @@ export class Probes {
     then: Continuation,
   ): void {
     const [binder, ...others] = term.binders;
-    if (binder === undefined) return this.around(c, search, [term.args[0]!, scope], then);
+    if (binder === undefined)
+      return this.writeInstrumented(c, search, [term.args[0]!, scope], then);
     const { params, isTuple } = binder;
     const domain = binder.domain!;
     const names = params.map(({ name }) => name).join(', ');
@@ -165,16 +167,16 @@ export class Probes {
     const shown = operandsOf(c, term, scope);
     const probe = { span, shown: shown.map((operand) => operand.span), ...(param && { param }) };
     const number = this.all.push(probe) - 1;
-    const held = code.fresh('q');
-    code.add(`let ${held} = false;`);
+    const hasHeld = code.fresh('q');
+    code.add(`let ${hasHeld} = false;`);
     options.write(() => {
-      code.add(`${held} = true; listener.enter(${number}, assigned());`);
+      code.add(`${hasHeld} = true; listener.enter(${number}, assigned());`);
       options.then();
       code.add('listener.leave();');
     });
     const values = shown.map((operand) => c.thunk(() => c.value(operand, scope)));
     const inside = options.inside ? `, () => {\n${code.capture(options.inside).lines}\n}` : '';
-    code.add(`if (!${held}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
+    code.add(`if (!${hasHeld}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
   }
 }
 

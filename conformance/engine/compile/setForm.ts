@@ -9,10 +9,10 @@ import { isStandard } from './standard.ts';
  * TLC's representations of a set:
  * - `listed`: its elements are stored.
  * - `interval`: its bounds are stored.
- * - `lazySetOperators`: it is lazy, and enumerated in sorted order.
+ * - `lazy`: it is lazy, and enumerated in sorted order.
  * - `unsorted`: it is a lazy union, whose operands are enumerated one after the other.
  */
-export type SetForm = 'listed' | 'interval' | 'described' | 'unsorted';
+export type SetForm = 'listed' | 'interval' | 'lazy' | 'unsorted';
 
 const lazySetOperators: ReadonlySet<string> = new Set([
   'SUBSET',
@@ -25,7 +25,7 @@ const isExplicit = (form: SetForm): boolean => form === 'listed' || form === 'in
 
 /** Returns the least explicit of several forms. */
 const leastExplicit = (forms: readonly SetForm[]): SetForm =>
-  (['unsorted', 'described', 'interval'] as const).find((each) => forms.includes(each)) ?? 'listed';
+  (['unsorted', 'lazy', 'interval'] as const).find((each) => forms.includes(each)) ?? 'listed';
 
 class SetFormAnalysis {
   /** The forms of the arguments of the operators entered so far, by parameter id. */
@@ -70,7 +70,7 @@ class SetFormAnalysis {
   }
 
   #ofBuiltin(name: string, args: readonly Term[]): SetForm {
-    if (lazySetOperators.has(name)) return 'described';
+    if (lazySetOperators.has(name)) return 'lazy';
     switch (name) {
       case '\\cup':
       case '\\union':

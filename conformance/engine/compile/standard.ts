@@ -60,7 +60,7 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** Faster equivalents of the definitions in tlc/javaDefinitions.ts. */
-const loops: Readonly<Record<string, string>> = {
+const loopFunctions: Readonly<Record<string, string>> = {
   FoldBag: 'foldBag',
   FoldFunction: 'foldFunction',
   FoldFunctionOnSet: 'foldFunctionOnSet',
@@ -74,7 +74,7 @@ const loops: Readonly<Record<string, string>> = {
   SetToSeq: 'setToSequence',
 };
 
-const values: Readonly<Record<string, string>> = {
+const infiniteSetNames: Readonly<Record<string, string>> = {
   'Naturals.Nat': 'naturals',
   'Integers.Int': 'integers',
 };
@@ -92,10 +92,10 @@ const placeholderModules = new Set([
 type OperatorCompiler = (c: Compiler, args: readonly Term[], scope: Scope) => string;
 
 /**
- * Operators of module TLC that are not plain functions of values. Without a host, the engine prints
- * nothing.
+ * Operators of module TLC that are not plain functions of values. Print and PrintT print nothing
+ * here: only a host (conformance/engine/host/host.ts) records their output.
  */
-const special: Readonly<Record<string, OperatorCompiler>> = {
+const specialOperators: Readonly<Record<string, OperatorCompiler>> = {
   Assert: compileAssert,
   Print: (c, [out, value], scope) => `(${c.value(out!, scope)}, ${c.value(value!, scope)})`,
   PrintT: (c, [out], scope) => `(${c.value(out!, scope)}, true)`,
@@ -105,14 +105,17 @@ const special: Readonly<Record<string, OperatorCompiler>> = {
 const unqualifiedName = (name: string): string => name.slice(name.lastIndexOf('!') + 1);
 
 export const isStandard = (name: string, module: string): boolean =>
-  `${module}.${unqualifiedName(name)}` in values ||
+  `${module}.${unqualifiedName(name)}` in infiniteSetNames ||
   functions[module]?.[unqualifiedName(name)] !== undefined ||
-  (module === 'TLC' && unqualifiedName(name) in special);
+  (module === 'TLC' && unqualifiedName(name) in specialOperators);
 
 export const isComparison = ({ name }: Operator): boolean =>
   ['<', '>', '\\leq', '\\geq'].includes(unqualifiedName(name));
 
-/** A user's own module, such as VectorClocks, may define the same name with other parameters. */
+/**
+ * Whether TLC replaces the definition with Java code. The arity is compared too, because a user's
+ * own module, such as VectorClocks, may define the same name with other parameters.
+ */
 function isPlaceholder({ name, module, params }: Operator): boolean {
   const arity = placeholderArity(module, unqualifiedName(name));
   if (arity === undefined) return false;
@@ -158,7 +161,7 @@ function hostCall(
 
 /** Whether the operator is Nat, Int or Seq. */
 export const isInfiniteSet = ({ name, module }: Operator): boolean =>
-  `${module}.${unqualifiedName(name)}` in values ||
+  `${module}.${unqualifiedName(name)}` in infiniteSetNames ||
   (module === 'Sequences' && unqualifiedName(name) === 'Seq');
 
 /**
@@ -172,19 +175,19 @@ export function standardOperator(
   scope: Scope,
 ): string | undefined {
   const { name, module, span } = operator;
-  const hosted = c.hasHost ? hostCall(c, operator, args, scope) : undefined;
-  if (hosted !== undefined) return hosted;
+  const compiledHostCall = c.hasHost ? hostCall(c, operator, args, scope) : undefined;
+  if (compiledHostCall !== undefined) return compiledHostCall;
   rejectPlaceholder(operator, span);
   const unqualified = unqualifiedName(name);
-  const value = values[`${module}.${unqualified}`];
+  const value = infiniteSetNames[`${module}.${unqualified}`];
   if (value !== undefined) return value;
   const runtimeFunction = functions[module]?.[unqualified];
   if (runtimeFunction !== undefined) return `${runtimeFunction}(${operands(c, args, scope)})`;
   const loop = operator.params[0]?.name.startsWith(replacementPrefix)
-    ? loops[unqualified]
+    ? loopFunctions[unqualified]
     : undefined;
   if (loop !== undefined) return `${loop}(${operands(c, args, scope)}, tlcOrder)`;
-  return module === 'TLC' ? special[unqualified]?.(c, args, scope) : undefined;
+  return module === 'TLC' ? specialOperators[unqualified]?.(c, args, scope) : undefined;
 }
 
 function compileSortSeq(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {

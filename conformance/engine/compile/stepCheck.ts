@@ -1,5 +1,6 @@
 // Compiles the check of a given step against Next. It finds the action that allows the step, or
-// else the conjuncts that are false.
+// else the conjuncts that are false. A leaf is an action that remains after Next is split at its
+// disjunctions and `\E` quantifiers.
 //
 // Invariant: a step passes if and only if the search for successors would find it.
 
@@ -33,9 +34,9 @@ export class StepCheckCompiler {
   }
 
   /**
-   * Writes code that returns the arguments of the first action that allows the step, and leaves
-   * that action's leaf number in `tried`. The optional array `only` selects the leaves that may
-   * match.
+   * Writes code that returns the arguments of the first action that allows the step, and stores
+   * that action's leaf number in the generated variable `triedLeaf`. The optional array `only`
+   * selects the leaves that may match.
    */
   writeMatch(term: Term, scope: Scope): void {
     this.#prunes = true;
@@ -44,7 +45,7 @@ export class StepCheckCompiler {
       const number = this.#addLeaf(leaf, []);
       code.block(this.#indexGuard(leaf, inside), () => {
         // Set first, so that an evaluation error can name its action.
-        code.add(`tried = ${number};`);
+        code.add(`triedLeaf = ${number};`);
         const truth = this.#c.truth(leaf, inside);
         // The arguments are evaluated last, because they may have no value if a guard is false.
         code.block(`if ((${truth}) && (only === undefined || only[${number}]))`, () => {
@@ -95,41 +96,48 @@ export class StepCheckCompiler {
     this.#walk(term, scope, (leaf, inside, args) => {
       const spans: Span[] = [];
       const number = this.#addLeaf(leaf, spans);
-      const held = code.fresh('h');
-      code.add(`const ${held} = [];`);
+      const conjunctResults = code.fresh('h');
+      code.add(`const ${conjunctResults} = [];`);
       // Errors are ignored, because the conjuncts after a false guard may have no value.
       code.add(`falseOnError(() => {`);
-      this.#writeConjuncts(leaf, inside, held, spans);
+      this.#writeConjuncts(leaf, inside, conjunctResults, spans);
       code.add('return true;\n});');
       const argumentList = code.fresh('m');
       code.add(`const ${argumentList} = [];`);
       code.add('falseOnError(() => {');
       code.add(`${argumentList}.push(${args().join(', ')});\nreturn true;\n});`);
-      code.add(`report(${number}, ${argumentList}, ${held});`);
+      code.add(`report(${number}, ${argumentList}, ${conjunctResults});`);
     });
   }
 
-  #writeConjuncts(term: Term, scope: Scope, held: string, spans: Span[]): void {
+  #writeConjuncts(term: Term, scope: Scope, conjunctResults: string, spans: Span[]): void {
     const { code, calls } = this.#c;
     if (term.kind === 'let') {
-      return this.#writeConjuncts(term.body, calls.bindDefinitions(term, scope), held, spans);
+      return this.#writeConjuncts(
+        term.body,
+        calls.bindDefinitions(term, scope),
+        conjunctResults,
+        spans,
+      );
     }
     if (term.kind === 'builtin' && (term.name === '$ConjList' || term.name === '\\land')) {
-      for (const part of term.args) this.#writeConjuncts(part, scope, held, spans);
+      for (const part of term.args) this.#writeConjuncts(part, scope, conjunctResults, spans);
       return;
     }
     if (term.kind === 'call' && this.#canInline(term.operator, scope)) {
       const inside = calls.bindParameters(term.operator, term.args, scope, withoutLocals(scope));
-      return this.#writeConjuncts(term.operator.body, inside, held, spans);
+      return this.#writeConjuncts(term.operator.body, inside, conjunctResults, spans);
     }
     if (term.kind === 'binding' && term.name === '$BoundedExists')
-      return this.#writeExists(term, scope, held, spans);
+      return this.#writeExists(term, scope, conjunctResults, spans);
     if (term.kind === 'builtin' && term.name === '$IfThenElse')
-      return this.#writeIf(term.args, scope, held, spans);
+      return this.#writeIf(term.args, scope, conjunctResults, spans);
     if (term.kind === 'builtin' && term.name === '$Case' && term.args.length > 1)
-      return this.#writeConjuncts(caseToIf(term.args), scope, held, spans);
+      return this.#writeConjuncts(caseToIf(term.args), scope, conjunctResults, spans);
     spans.push(term.span);
-    code.add(`${held}.push(falseOnError(${this.#c.thunk(() => this.#c.truth(term, scope))}));`);
+    code.add(
+      `${conjunctResults}.push(falseOnError(${this.#c.thunk(() => this.#c.truth(term, scope))}));`,
+    );
   }
 
   /**
@@ -139,7 +147,7 @@ export class StepCheckCompiler {
   #writeExists(
     term: Extract<Term, { kind: 'binding' }>,
     scope: Scope,
-    held: string,
+    conjunctResults: string,
     spans: Span[],
   ): void {
     const { code } = this.#c;
@@ -152,22 +160,27 @@ export class StepCheckCompiler {
       this.#writeConjuncts(term.args[0]!, inside, results, spans);
       code.add(`return true;\n});\n${best} = longerTruePrefix(${results}, ${best});`);
     });
-    code.add(`return true;\n});\n${held}.push(${best} !== undefined);`);
+    code.add(`return true;\n});\n${conjunctResults}.push(${best} !== undefined);`);
     const count = spans.length - before;
-    code.add(`for (let i = 0; i < ${count}; i++) ${held}.push(${best}?.[i] === true);`);
+    code.add(`for (let i = 0; i < ${count}; i++) ${conjunctResults}.push(${best}?.[i] === true);`);
   }
 
   /**
    * For an IF, records whether its condition has a value, and then the conjuncts of the branch that
    * is taken.
    */
-  #writeIf([condition, yes, no]: readonly Term[], scope: Scope, held: string, spans: Span[]): void {
+  #writeIf(
+    [condition, yes, no]: readonly Term[],
+    scope: Scope,
+    conjunctResults: string,
+    spans: Span[],
+  ): void {
     const { code } = this.#c;
     const outcome = code.fresh('q');
     spans.push(condition!.span);
     code.add(`let ${outcome};\nfalseOnError(() => {`);
     code.add(`${outcome} = ${this.#c.truth(condition!, scope)};\nreturn true;\n});`);
-    code.add(`${held}.push(${outcome} !== undefined);`);
+    code.add(`${conjunctResults}.push(${outcome} !== undefined);`);
     for (const [branch, wanted] of [
       [yes!, true],
       [no!, false],
@@ -179,7 +192,7 @@ export class StepCheckCompiler {
       );
       const count = spans.length - before;
       code.add(`for (let i = 0; i < ${count}; i++)`);
-      code.add(`${held}.push(${outcome} === ${!wanted} || ${results}[i] === true);`);
+      code.add(`${conjunctResults}.push(${outcome} === ${!wanted} || ${results}[i] === true);`);
     }
   }
 
@@ -204,7 +217,7 @@ export class StepCheckCompiler {
 
   #unchangedGuard(term: Term, scope: Scope): string {
     const unchanged = this.#canPrune(scope) ? this.#unchanged.unchangedBy(term) : 0;
-    return unchanged === 0 ? '' : `if ((moved & ${unchanged}) === 0)`;
+    return unchanged === 0 ? '' : `if ((surelyChanged & ${unchanged}) === 0)`;
   }
 
   #walk(

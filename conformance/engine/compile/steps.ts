@@ -49,7 +49,10 @@ function rootVariable(term: Term, substitution: Substitution | undefined): strin
     : rootVariable(replacement, substitution!.scope.substitution);
 }
 
-/** ENABLED ranges over the variables of its own module, so it commutes only with a renaming. */
+/**
+ * Whether an INSTANCE only renames variables. ENABLED ranges over the variables of its own module,
+ * so any other substitution could change its meaning.
+ */
 function isRenaming(c: Compiler, { terms, scope }: Substitution): boolean {
   const targets = [...terms]
     .filter(([id]) => c.isVariable(id))
@@ -60,7 +63,8 @@ function isRenaming(c: Compiler, { terms, scope }: Substitution): boolean {
 /** Compiles `ENABLED action`: whether the action has any step from the scope's state. */
 export function compileEnabled(c: Compiler, action: Term, scope: Scope): string {
   if (scope.substitution !== undefined && !isRenaming(c, scope.substitution)) {
-    // This fails at run time, not now, because an oracle never evaluates the cfg's invariants.
+    // This fails at run time, not now, because a program that only checks given steps never
+    // evaluates the cfg's invariants.
     const { module, line } = action.span;
     const description = `ENABLED under an INSTANCE that does more than rename variables (${module}.tla:${line})`;
     return `throwUnsupported(${c.literal(string(description))})`;
@@ -95,7 +99,7 @@ export function compileComposition(
   )
     throw new UnsupportedError('\\cdot', first!.span);
   const { code, declared } = c;
-  const [middles, ends, saved] = [
+  const [intermediateStates, finalStates, saved] = [
     code.toVariable('[]'),
     code.toVariable('[]'),
     code.toVariable('saveState(false)'),
@@ -106,20 +110,20 @@ export function compileComposition(
     (i) => `n${i} ?? (${knownNext}[${i}] === undefined ? throwUnassigned(${i}) : s${i})`,
   );
   code.block('try', () => {
-    new SearchCompiler(c, `${middles}.push([${middle.join(', ')}]);`).all(
+    new SearchCompiler(c, `${intermediateStates}.push([${middle.join(', ')}]);`).all(
       first!,
       withinEnabled(scope),
     );
-    code.block(`for (const middle of ${middles})`, () => {
+    code.block(`for (const middle of ${intermediateStates})`, () => {
       code.add(`restoreState([...middle, ...${knownNext}]);`);
-      new SearchCompiler(c, `${ends}.push(${nextValues(c)});`).completions(
+      new SearchCompiler(c, `${finalStates}.push(${nextValues(c)});`).completions(
         second!,
         withinEnabled({ ...scope, isNext: true }),
       );
     });
   });
   code.add(`finally { restoreState(${saved}); }`);
-  return ends;
+  return finalStates;
 }
 
 export class SearchCompiler {
@@ -203,7 +207,12 @@ export class SearchCompiler {
 
   #searchWithProbes(term: Term, scope: Scope, then: Continuation): void {
     if (this.#probes === undefined) return this.#search(term, scope, then);
-    this.#probes.around(this.#c, (...part) => this.#search(...part), [term, scope], then);
+    this.#probes.writeInstrumented(
+      this.#c,
+      (...part) => this.#search(...part),
+      [term, scope],
+      then,
+    );
   }
 
   #search(term: Term, scope: Scope, then: Continuation): void {

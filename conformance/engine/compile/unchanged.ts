@@ -34,17 +34,17 @@ export class UnchangedAnalysis {
 
   /**
    * Returns a bit mask of the variables that an action leaves unchanged, or 0 under an INSTANCE. If
-   * `at` is the id of a parameter, the variables may change at that index.
+   * `indexParamId` is the id of a parameter, the variables may change at that index.
    */
-  unchangedBy(term: Term | undefined, at?: string): number {
+  unchangedBy(term: Term | undefined, indexParamId?: string): number {
     if (term === undefined) return 0;
-    if (term.kind === 'let') return this.unchangedBy(term.body, at);
+    if (term.kind === 'let') return this.unchangedBy(term.body, indexParamId);
     if (term.kind === 'call')
-      return this.#ofCall(term, at, this.#actionCache, (body, param) =>
+      return this.#ofCall(term, indexParamId, this.#actionCache, (body, param) =>
         this.unchangedBy(body, param),
       );
     if (term.kind === 'binding')
-      return term.name === '$BoundedExists' ? this.unchangedBy(term.args[0], at) : 0;
+      return term.name === '$BoundedExists' ? this.unchangedBy(term.args[0], indexParamId) : 0;
     if (term.kind !== 'builtin') return 0;
     const { name, args } = term;
     const [first, second, third] = args;
@@ -52,19 +52,25 @@ export class UnchangedAnalysis {
       case 'UNCHANGED':
         return this.#variableBits(first);
       case '=':
-        return at === undefined ? 0 : this.#primedBit(first) & this.#equalExceptAt(second, at);
+        return indexParamId === undefined
+          ? 0
+          : this.#primedBit(first) & this.#equalExceptAt(second, indexParamId);
       case '\\land':
       case '$ConjList':
-        return args.reduce((bits, each) => bits | this.unchangedBy(each, at), 0);
+        return args.reduce((bits, each) => bits | this.unchangedBy(each, indexParamId), 0);
       case '\\lor':
       case '$DisjList':
-        return args.reduce((bits, each) => bits & this.unchangedBy(each, at), -1);
+        return args.reduce((bits, each) => bits & this.unchangedBy(each, indexParamId), -1);
       case '$IfThenElse':
         return (
-          (this.unchangedBy(first, at) | this.unchangedBy(second, at)) & this.unchangedBy(third, at)
+          (this.unchangedBy(first, indexParamId) | this.unchangedBy(second, indexParamId)) &
+          this.unchangedBy(third, indexParamId)
         );
       case '$Case':
-        return args.reduce((bits, each) => bits & this.unchangedBy(valueOf(each), at), -1);
+        return args.reduce(
+          (bits, each) => bits & this.unchangedBy(valueOf(each), indexParamId),
+          -1,
+        );
       default:
         return 0;
     }
@@ -87,7 +93,7 @@ export class UnchangedAnalysis {
 
   #ofCall(
     { operator, args }: { readonly operator: Operator; readonly args: readonly Term[] },
-    at: string | undefined,
+    indexParamId: string | undefined,
     cache: Map<string, number>,
     find: Find,
   ): number {
@@ -95,8 +101,8 @@ export class UnchangedAnalysis {
     const { id, params } = operator;
     const isOverridden = declared.operators.has(id) || declared.values.has(id);
     if (isOverridden || calls.isStandard(operator)) return 0;
-    const index = args.findIndex((each) => each.kind === 'parameter' && each.id === at);
-    const param = at === undefined ? undefined : params[index]?.id;
+    const index = args.findIndex((each) => each.kind === 'parameter' && each.id === indexParamId);
+    const param = indexParamId === undefined ? undefined : params[index]?.id;
     const key = `${id} ${param ?? ''}`;
     const cached = cache.get(key);
     if (cached !== undefined) return cached;
@@ -129,29 +135,34 @@ export class UnchangedAnalysis {
     return variable?.kind === 'variable' ? this.#bitOf(variable.id) : 0;
   }
 
-  /** Returns the bit of the variable that the term equals everywhere except at the index `at`. */
-  #equalExceptAt(term: Term | undefined, at: string): number {
+  /** Returns the bit of the variable that the term equals everywhere except at the index `indexParamId`. */
+  #equalExceptAt(term: Term | undefined, indexParamId: string): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
     if (term?.kind === 'call')
-      return this.#ofCall(term, at, this.#valueCache, (body, param) =>
+      return this.#ofCall(term, indexParamId, this.#valueCache, (body, param) =>
         param === undefined ? 0 : this.#equalExceptAt(body, param),
       );
     if (term?.kind !== 'builtin') return 0;
     const { name, args } = term;
     if (name === '$IfThenElse')
-      return this.#equalExceptAt(args[1], at) & this.#equalExceptAt(args[2], at);
+      return (
+        this.#equalExceptAt(args[1], indexParamId) & this.#equalExceptAt(args[2], indexParamId)
+      );
     if (name === '$Case')
-      return args.reduce((bits, each) => bits & this.#equalExceptAt(valueOf(each), at), -1);
+      return args.reduce(
+        (bits, each) => bits & this.#equalExceptAt(valueOf(each), indexParamId),
+        -1,
+      );
     const [base, ...pairs] = args;
     const updatesOnlyIndex = pairs.every((pair) => {
       const [first] = pathOf(pair);
-      return first?.kind === 'parameter' && first.id === at;
+      return first?.kind === 'parameter' && first.id === indexParamId;
     });
-    return name === '$Except' && updatesOnlyIndex ? this.#equalExceptAt(base, at) : 0;
+    return name === '$Except' && updatesOnlyIndex ? this.#equalExceptAt(base, indexParamId) : 0;
   }
 }
 
-/** Whether every variable of the root module stands for itself. */
+/** Whether the substitution maps every variable of the root module to itself. */
 const isIdentity = (c: Compiler, substitution: Substitution | undefined): boolean =>
   substitution === undefined ||
   ([...substitution.terms].every(

@@ -18,8 +18,8 @@ export function linesOf(text: string): string[] {
 }
 
 /**
- * Runs a file operation on regular files only, because opening a pipe or a device could block for
- * ever.
+ * Runs a file operation on regular files only, because opening a pipe or a device could block
+ * forever.
  */
 function withFile<T>(verb: string, path: string, use: () => T): T {
   try {

@@ -36,7 +36,7 @@ class OpaqueRecord extends Fcn {
     return super.apply(key);
   }
 
-  override shown(): string {
+  override format(): string {
     return this.name;
   }
 }

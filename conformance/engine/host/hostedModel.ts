@@ -1,4 +1,5 @@
-// Compiles a model that runs with a host, and formats the counterexamples that its check finds.
+// Compiles a model that runs with a host (which gives the spec files, environment variables and
+// TLCGet), and formats the counterexamples that its check finds.
 
 import { parseCfg } from '../../spec/cfg.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
@@ -35,9 +36,10 @@ export class HostedModel {
     return new HostedModel({ ...source, host: { order: host.order, call } }, syntax, host);
   }
 
-  async program(isOracle = false): Promise<Program> {
+  /** With `withStepCheck`, the program can also find the action that allows a given step. */
+  async program(withStepCheck = false): Promise<Program> {
     checkCfg(parseCfg(this.source.cfgText), this.syntax);
-    return (await readProgram({ ...this.source, isOracle }, this.syntax)).program;
+    return (await readProgram({ ...this.source, withStepCheck }, this.syntax)).program;
   }
 
   /** Names the action of each step, as far as it can be determined after the search. */
@@ -50,10 +52,10 @@ export class HostedModel {
     }));
     if (states.length < 2) return steps;
     try {
-      const oracle = await this.program(true);
+      const stepChecker = await this.program(true);
       this.#mapStates(variables, states, (state, i) => {
         const [next, step] = [states[i + 1], steps[i + 1]];
-        const allowed = next && oracle.judge(state, next);
+        const allowed = next && stepChecker.judge(state, next);
         if (step && allowed)
           steps[i + 1] = { ...step, action: allowed.action, args: allowed.args.map(text) };
       });
@@ -67,7 +69,7 @@ export class HostedModel {
   applyAlias(steps: readonly TlcTraceStep[], onError: (message: string) => void): TlcTraceStep[] {
     const { cfgText, host } = this.source;
     const compiled = writeAlias(this.syntax, parseCfg(cfgText));
-    const { made: functions } = instantiateCode(compiled, { order: this.host.order, host });
+    const { functions } = instantiateCode(compiled, { order: this.host.order, host });
     const states = steps.map(({ state }) => parseState(compiled.variables, state));
     return this.#mapStates(compiled.variables, states, (state, i) => {
       try {

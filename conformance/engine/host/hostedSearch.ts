@@ -39,14 +39,17 @@ export class SearchFailure extends Error {
 export const stateRecord = (variables: readonly string[], state: State): Value =>
   recordOf(Object.fromEntries(variables.map((name, i) => [name, state[i]!])));
 
-/** The states that an expression is evaluated on. */
+/**
+ * The states that an expression is evaluated on: none, the current state, its successor, or both (a
+ * step).
+ */
 type Subject = 'nothing' | 'current' | 'successor' | 'step';
 
 const checks = {
   assumptions: { kind: 'assume', label: 'Assumption', subject: 'nothing' },
   postconditions: { kind: 'postcondition', label: 'Postcondition', subject: 'nothing' },
   invariants: { kind: 'invariant', label: 'Invariant', subject: 'successor' },
-  beginnings: { kind: 'action-property', label: 'Property', subject: 'successor' },
+  initialProperties: { kind: 'action-property', label: 'Property', subject: 'successor' },
   steps: { kind: 'action-property', label: 'Action property', subject: 'step' },
 } as const;
 
@@ -56,14 +59,14 @@ export class HostedSearch {
   readonly #states: StateTable;
   /** The VIEW of each state, under the same number as the state. */
   readonly #views = new StateTable(1);
-  /** Under a VIEW, maps the number of a state to its row in `#states`. */
-  readonly #rows: number[] = [];
+  /** Under a VIEW, maps the number of a state to its index in `#states`. */
+  readonly #stateIndexes: number[] = [];
   readonly #parents: number[] = [];
   readonly #temporal: TemporalCheck | undefined;
   #isFirstOfClass: (() => boolean) | undefined;
-  #current = -1;
-  #now: State = [];
-  #next: State = [];
+  #currentIndex = -1;
+  #currentState: State = [];
+  #successorState: State = [];
   #level = 0;
   #subject: Subject = 'nothing';
 
@@ -86,12 +89,12 @@ export class HostedSearch {
     this.#expand();
     stats.initial = stats.generated;
     for (let levelEnd = 0; stats.queue > 0 && !this.#host.hasExited;) {
-      if (++this.#current === levelEnd) {
+      if (++this.#currentIndex === levelEnd) {
         this.#level++;
         levelEnd = stats.distinct;
       }
       stats.queue--;
-      this.#now = this.#state(this.#current);
+      this.#currentState = this.#state(this.#currentIndex);
       const { generated } = stats;
       this.#expand();
       if (checkDeadlock && stats.generated === generated)
@@ -102,7 +105,7 @@ export class HostedSearch {
     yield* this.#checkTemporal();
     // A false postcondition is shown with a longest behaviour, which for a trace spec is the part
     // of the log that matched.
-    this.#current = stats.distinct - 1;
+    this.#currentIndex = stats.distinct - 1;
     this.#check('postconditions');
   }
 
@@ -114,7 +117,7 @@ export class HostedSearch {
           span,
           trace: [],
         });
-    const [unsupported] = behaviour.beyond;
+    const [unsupported] = behaviour.unsupportedFeatures;
     if (unsupported !== undefined)
       throw new UnsupportedError(`${unsupported}, which the cfg names`);
     if (symmetry === undefined) return;
@@ -124,13 +127,13 @@ export class HostedSearch {
 
   #state(index: number): State {
     const values: Value[] = [];
-    this.#states.read(this.#rows[index] ?? index, values);
+    this.#states.read(this.#stateIndexes[index] ?? index, values);
     return values;
   }
 
-  #behaviour(withSuccessor: boolean, last = this.#current): State[] {
+  #behaviour(withSuccessor: boolean, last = this.#currentIndex): State[] {
     const states = pathTo(last, (each) => this.#parents[each]!).map((each) => this.#state(each));
-    return withSuccessor ? [...states, this.#next] : states;
+    return withSuccessor ? [...states, this.#successorState] : states;
   }
 
   #setSubject(subject: Subject): void {
@@ -157,7 +160,11 @@ export class HostedSearch {
       const hasSuccessor = subject === 'successor' || subject === 'step';
       this.#host.isMuted = true;
       const { span } = locateError(error, this.#program, (tracking) => {
-        if (hasSuccessor) tracking.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
+        if (hasSuccessor)
+          tracking.setStep(
+            this.#currentIndex < 0 ? this.#successorState : this.#currentState,
+            this.#successorState,
+          );
         evaluate(tracking);
       });
       const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
@@ -176,7 +183,9 @@ export class HostedSearch {
     // The current state satisfies the invariants, so only those that read a changed variable are
     // evaluated.
     const changed =
-      propertyKind === 'invariants' && this.#current >= 0 ? this.#changedVariables() : undefined;
+      propertyKind === 'invariants' && this.#currentIndex >= 0
+        ? this.#changedVariables()
+        : undefined;
     const isUnaffected = (reads: number): boolean =>
       changed !== undefined && (reads & (changed | volatileBit)) === 0;
     return this.#evaluate(subject, (program) =>
@@ -185,8 +194,8 @@ export class HostedSearch {
   }
 
   #changedVariables(): number {
-    return this.#next.reduce<number>(
-      (bits, value, i) => (value === this.#now[i] ? bits : bits | variableBit(i)),
+    return this.#successorState.reduce<number>(
+      (bits, value, i) => (value === this.#currentState[i] ? bits : bits | variableBit(i)),
       0,
     );
   }
@@ -202,14 +211,14 @@ export class HostedSearch {
   }
 
   #expand(): void {
-    const isInitial = this.#current < 0;
+    const isInitial = this.#currentIndex < 0;
     const found: [number, State][] = [];
     this.#evaluate(isInitial ? 'nothing' : 'current', (program) => {
       const visit = (): void => {
-        if (program === this.#program) found.push([this.#visit(isInitial), this.#next]);
+        if (program === this.#program) found.push([this.#visit(isInitial), this.#successorState]);
       };
       if (isInitial) program.init(visit);
-      else program.step(this.#now, visit);
+      else program.step(this.#currentState, visit);
     });
     const temporal = this.#temporal;
     if (temporal === undefined || isInitial) return;
@@ -217,19 +226,19 @@ export class HostedSearch {
       .filter(([to]) => to >= 0)
       .map(([to, state]): Successor => {
         const isMerged =
-          this.#rows.length > 0 &&
+          this.#stateIndexes.length > 0 &&
           this.#state(to).some((value, i) => order(value, state[i]!) !== 0);
         return { to, state, isMerged };
       });
     this.#evaluate('current', (program) =>
-      temporal.record(program, this.#current, this.#now, successors),
+      temporal.record(program, this.#currentIndex, this.#currentState, successors),
     );
   }
 
   /** Returns the number of the successor, or -1 if it is not stored. */
   #visit(isInitial: boolean): number {
     const { stats } = this.#host;
-    this.#next = [...this.#program.next];
+    this.#successorState = [...this.#program.next];
     stats.generated++;
     const satisfiesConstraints =
       !this.#firstFalse('constraints', 'successor') &&
@@ -237,14 +246,14 @@ export class HostedSearch {
     const index = satisfiesConstraints ? this.#store() : -1;
     const isNew = index === stats.distinct;
     if (isNew) {
-      this.#parents.push(this.#current);
+      this.#parents.push(this.#currentIndex);
       stats.distinct++;
       stats.diameter = this.#level + 1;
     }
     // TLC queues an initial state before it checks it, and a successor afterwards.
     if (isNew && isInitial) stats.queue++;
     if (isNew || !satisfiesConstraints) this.#check('invariants');
-    this.#check(isInitial ? 'beginnings' : 'steps');
+    this.#check(isInitial ? 'initialProperties' : 'steps');
     if (isNew && !isInitial) stats.queue++;
     return index;
   }
@@ -252,15 +261,16 @@ export class HostedSearch {
   #store(): number {
     if (this.#isFirstOfClass?.() === false) return -1;
     const view = this.#evaluate('successor', (program) => program.view?.());
-    const index = view === undefined ? this.#states.add(this.#next) : this.#views.add([view]);
+    const index =
+      view === undefined ? this.#states.add(this.#successorState) : this.#views.add([view]);
     if (index < 0) return -1 - index;
     // A view may distinguish equal states, for example by their level.
-    if (view !== undefined) this.#rows.push(this.#states.numberOf(this.#next));
+    if (view !== undefined) this.#stateIndexes.push(this.#states.findOrAdd(this.#successorState));
     return index;
   }
 
   *#checkTemporal(): Generator<void, void> {
-    if (this.#temporal === undefined || this.#current < 0) return;
+    if (this.#temporal === undefined || this.#currentIndex < 0) return;
     const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
     const found = yield* this.#temporal.violation(this.#program, initial);
     if (found === undefined) {
@@ -275,9 +285,9 @@ export class HostedSearch {
         );
       return;
     }
-    const { property, states, lasso, isDoubtful } = found;
+    const { property, states, lasso, usesMergedStates } = found;
     const evidence = { property, lasso, trace: states.map((each) => this.#state(each)) };
-    throw isDoubtful
+    throw usesMergedStates
       ? new SearchFailure(
           'doubtful',
           `${property} is violated only through states that the VIEW merges.`,

@@ -64,9 +64,10 @@ function fromJson(text: string, { intern, onTruncated }: JsonCallbacks): Value {
 function toJson(value: Value, order: TlcOrder): string {
   if (typeof value !== 'object') return String(value);
   if (value instanceof Atom) return JSON.stringify(value.text);
-  if (value instanceof FcnLike && !value.made().domain.isSequence)
+  if (value instanceof FcnLike && !value.materialize().domain.isSequence)
     return toJsonObject(value, order);
-  const items = value instanceof FcnLike ? value.made().values : sortedElements(value, order);
+  const items =
+    value instanceof FcnLike ? value.materialize().values : sortedElements(value, order);
   return `[${items.map((each) => toJson(each, order)).join()}]`;
 }
 

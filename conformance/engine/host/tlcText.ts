@@ -6,8 +6,8 @@ export function tlcText(value: Value, order: TlcOrder): string {
   if (typeof value !== 'object' || value instanceof Atom) return show(value);
   const text = (part: Value): string => tlcText(part, order);
   if (!(value instanceof FcnLike))
-    return `{${asSet(value).made().ordered(order).map(text).join(', ')}}`;
-  const fn = value.made();
+    return `{${asSet(value).materialize().ordered(order).map(text).join(', ')}}`;
+  const fn = value.materialize();
   if (fn.domain.isSequence) return `<<${fn.values.map(text).join(', ')}>>`;
   const keys = fn.domain.set.ordered(order);
   if (isRecord(fn.domain) && keys.every((key) => /^\w+$/.test((key as Atom).text)))

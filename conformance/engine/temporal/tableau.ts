@@ -48,17 +48,20 @@ function definitionOf({ kind, enabled, taken }: Fairness): Formula {
     part: { kind: 'eventually', part },
   });
   const atom: Formula = { kind: 'atom', atom: enabled };
-  const excused: Formula =
+  const insufficientlyEnabled: Formula =
     kind === 'weak'
       ? infinitelyOften({ kind: 'not', part: atom })
       : { kind: 'not', part: infinitelyOften(atom) };
-  return { kind: 'or', parts: [excused, infinitelyOften({ kind: 'atom', atom: taken })] };
+  return {
+    kind: 'or',
+    parts: [insufficientlyEnabled, infinitelyOften({ kind: 'atom', atom: taken })],
+  };
 }
 
 export class Tableau {
   readonly initial: bigint;
   /** The bits of the <> subformulas. A run is accepted if each bit is clear infinitely often. */
-  readonly promises: bigint[] = [];
+  readonly eventualities: bigint[] = [];
   readonly #obligations = new Map<bigint, Expansion>();
   readonly #transitions = new Map<Letter, Map<bigint, readonly bigint[]>>();
 
@@ -100,7 +103,7 @@ export class Tableau {
     const expansion: Expansion = (letter) =>
       isAlways ? now(letter).map((set) => set | bit) : [...now(letter), bit];
     this.#obligations.set(bit, expansion);
-    if (!isAlways) this.promises.push(bit);
+    if (!isAlways) this.eventualities.push(bit);
     return expansion;
   }
 }

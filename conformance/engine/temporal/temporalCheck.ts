@@ -68,18 +68,19 @@ function cycleThrough(component: readonly Transition[], goals: readonly Goal[]):
   const start = component[0]!.from;
   const cycle: Transition[] = [];
   const extend = (goal: Goal): void => {
-    const reached = new Map<number, Transition | undefined>([
+    const incomingTransitions = new Map<number, Transition | undefined>([
       [cycle.at(-1)?.to ?? start, undefined],
     ]);
-    for (const node of reached.keys()) {
+    for (const node of incomingTransitions.keys()) {
       const last = outgoing.get(node)!.find(goal);
       if (last !== undefined) {
-        for (const each of pathTo(node, (at) => reached.get(at)?.from ?? -1).slice(1))
-          cycle.push(reached.get(each)!);
+        for (const each of pathTo(node, (at) => incomingTransitions.get(at)?.from ?? -1).slice(1))
+          cycle.push(incomingTransitions.get(each)!);
         cycle.push(last);
         return;
       }
-      for (const each of outgoing.get(node)!) if (!reached.has(each.to)) reached.set(each.to, each);
+      for (const each of outgoing.get(node)!)
+        if (!incomingTransitions.has(each.to)) incomingTransitions.set(each.to, each);
     }
   };
   for (const goal of goals) if (!cycle.some(goal)) extend(goal);
@@ -99,9 +100,12 @@ function fairCycle(
   for (const component of innerEdges(transitions)) {
     spend(component.length);
     if (!goals.every((goal) => component.some(goal))) continue;
-    const due = strong.filter(({ enabled }) => component.some(({ letter }) => letter[enabled]));
-    const starved = due.find((each) => !component.some(takes(each)));
-    if (starved === undefined) return cycleThrough(component, [...goals, ...due.map(takes)]);
+    const enabledFairness = strong.filter(({ enabled }) =>
+      component.some(({ letter }) => letter[enabled]),
+    );
+    const starved = enabledFairness.find((each) => !component.some(takes(each)));
+    if (starved === undefined)
+      return cycleThrough(component, [...goals, ...enabledFairness.map(takes)]);
     // A fair cycle may still avoid the states that enable the starved action.
     const cycle = fairCycle(
       component.filter(({ letter }) => !letter[starved.enabled]),
@@ -125,7 +129,7 @@ export function* findLasso(
   const tableau = new Tableau({ kind: 'and', parts: parts.filter((part) => !('taken' in part)) });
   const [nodes, transitions] = yield* product(graph, tableau);
   const goals: Goal[] = [];
-  for (const promise of tableau.promises)
+  for (const promise of tableau.eventualities)
     goals.push(({ to }) => (nodes[to]!.obligations & promise) === 0n);
   // Strong fairness implies weak fairness.
   for (const { enabled, taken } of fairness)
@@ -180,7 +184,7 @@ interface TemporalViolation {
   readonly states: readonly number[];
   readonly lasso: 'stuttering' | number;
   /** The lasso passes through merged states, so it may not be a behaviour of the spec. */
-  readonly isDoubtful: boolean;
+  readonly usesMergedStates: boolean;
 }
 
 const withoutRepeats = (states: readonly number[]): number[] =>
@@ -230,7 +234,10 @@ export class TemporalCheck {
     return this.#letters.get(key)!;
   }
 
-  /** Whether there is no fair behaviour, for example because each of them leaves a constraint. */
+  /**
+   * Whether there is no fair behaviour, for example because every fair behaviour eventually
+   * violates one of the cfg's constraints.
+   */
   *isVacuous(program: Program, initial: readonly number[]): Generator<void, boolean> {
     const { fairness: parts } = program.temporal();
     if (parts.length === 0) return false;
@@ -249,11 +256,11 @@ export class TemporalCheck {
       const found = yield* findLasso({ initial, steps: this.#steps }, formula);
       if (found === undefined) continue;
       const steps = this.#steps.map((all) => all.filter(({ isMerged }) => !isMerged));
-      const real = yield* findLasso({ initial, steps }, formula);
+      const unmergedLasso = yield* findLasso({ initial, steps }, formula);
       return {
         property: program.behaviour.temporal[i]!,
-        ...withoutStuttering(real ?? found),
-        isDoubtful: real === undefined,
+        ...withoutStuttering(unmergedLasso ?? found),
+        usesMergedStates: unmergedLasso === undefined,
       };
     }
     return undefined;

@@ -7,7 +7,7 @@ import { Fcn, FcnLike, show, type Value } from './value.ts';
 
 export const isBag = (value: Value): boolean =>
   value instanceof FcnLike &&
-  value.made().values.every((count) => typeof count === 'number' && count > 0);
+  value.materialize().values.every((count) => typeof count === 'number' && count > 0);
 
 function asBag(value: Value): Fcn {
   if (isBag(value)) return asFunction(value);

@@ -6,7 +6,7 @@ import { LimitReached } from '../errors.ts';
 
 export interface Budget {
   /** The deadline, on the clock of performance.now(). */
-  readonly until: number;
+  readonly deadlineMs: number;
   readonly heapMax: number;
 }
 
@@ -30,7 +30,7 @@ const heapLimit = (): number =>
 /** Returns a budget that starts now. */
 export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
   const heapMax = Math.min(heapUsed() + memoryMb * 2 ** 20, heapLimit() * heapFraction);
-  return { until: performance.now() + timeoutMs, heapMax };
+  return { deadlineMs: performance.now() + timeoutMs, heapMax };
 }
 
 /**
@@ -38,7 +38,7 @@ export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
  * milliseconds.
  */
 const stepsPerCheck = 100_000;
-const unlimited: Budget = { until: Infinity, heapMax: Infinity };
+const unlimited: Budget = { deadlineMs: Infinity, heapMax: Infinity };
 
 let current = unlimited;
 /** The limits of a running evaluation whose budget has not been created yet. */
@@ -64,7 +64,7 @@ function checkBudget(): void {
     if (pendingAllowance !== undefined) current = budgetOf(pendingAllowance);
     return;
   }
-  if (performance.now() > current.until)
+  if (performance.now() > current.deadlineMs)
     throw new LimitReached('the search needs more time than its limit allows');
   if (heapUsed() > current.heapMax)
     throw new LimitReached('the search needs more memory than its limit allows');

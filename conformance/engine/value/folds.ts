@@ -12,7 +12,7 @@ type Unary = (value: Value) => Value;
 type Binary = (a: Value, b: Value) => Value;
 
 function orderedElements(set: Value, order: TlcOrder): readonly Value[] {
-  const items = sortedElements(asSet(set).made(), order);
+  const items = sortedElements(asSet(set).materialize(), order);
   spend(items.length);
   return items;
 }

@@ -36,7 +36,7 @@ export function asFunction(value: Value): Fcn {
 }
 
 function materializeFunction(value: Value): Fcn {
-  if (value instanceof FcnLike) return value.made();
+  if (value instanceof FcnLike) return value.materialize();
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where a function should be`);
 }
 
@@ -92,7 +92,7 @@ export const domainSet = (value: Value): SetLike => {
  * Returns a copy of the function with the value at index `at` replaced, and updates the hash
  * incrementally.
  */
-export function changed(value: Fcn, at: number, to: Value): Fcn {
+export function withValueAt(value: Fcn, at: number, to: Value): Fcn {
   const old = value.values[at]!;
   if (isIdentical(old, to)) return value;
   const values = value.values.slice();
@@ -105,7 +105,7 @@ export function changed(value: Fcn, at: number, to: Value): Fcn {
 
 /**
  * Called when the key of an EXCEPT is outside the domain. For a model value, whether TLC fails
- * depends on how the tuple or record was built, so the engine does not decide.
+ * depends on how the tuple or record was built, so the engine reports the case as unsupported.
  */
 export function checkExceptKey({ domain }: Fcn, key: Value): void {
   if (isModel(key) && (domain.isSequence || isRecord(domain)))
@@ -143,8 +143,8 @@ export class LazyFcn extends FcnLike {
     return value;
   }
 
-  made(): Fcn {
-    const { domain } = this.over.made();
+  materialize(): Fcn {
+    const { domain } = this.over.materialize();
     return new Fcn(
       domain,
       domain.keys.map((key) => this.apply(key)),
@@ -220,7 +220,7 @@ export function subSequence(value: Value, from: Value, to: Value): Value {
 /** `f @@ g`: where both functions are defined, the value of `f` wins. */
 export function mergeFunctions(a: Value, b: Value): Fcn {
   const [first, second] = [asFunction(a), asFunction(b)];
-  const { domain } = asSet(first.domain.set).made();
+  const { domain } = asSet(first.domain.set).materialize();
   const all = [...domain.keys, ...second.domain.keys.filter((key) => first.domain.at(key) < 0)];
   return fromPairs(all.map((key) => [key, (first.domain.at(key) < 0 ? second : first).apply(key)]));
 }

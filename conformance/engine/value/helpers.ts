@@ -83,7 +83,7 @@ export function tupleElements(value: Value, count: number): readonly Value[] {
 }
 
 export function choose(from: Value, holds: (each: Value) => boolean, order: TlcOrder): Value {
-  const set = asSet(from).made();
+  const set = asSet(from).materialize();
   const { guesses } = order;
   const items = set.items.length < 2 ? set.items : set.ordered(order);
   const isGuessed = order.guesses > guesses;
@@ -124,7 +124,7 @@ export function toTlaString(value: Value): Value {
 /** Returns the set of all bijections from a set to itself. */
 export function permutations(value: Value): SetLike {
   const items = elements(value);
-  const { domain } = asSet(value).made();
+  const { domain } = asSet(value).materialize();
   const results: Value[] = [];
   const extend = (chosen: readonly Value[]): void => {
     spend(items.length);

@@ -32,7 +32,7 @@ export function cacheKeyIndex(domain: Row, key: Atom, index: number): void {
   table[domain.row + key.column] = index + 1;
 }
 
-/** Clears the full table. The number of keys is unbounded if a spec uses strings as data. */
+/** Clears the table when it is full, which can happen if a spec uses strings as data. */
 function clearCache(): void {
   table.fill(0, 0, (rows.length + 1) * tableSide);
   for (const each of rows.splice(0)) each.row = 0;

@@ -28,7 +28,7 @@ export abstract class Composite {
 
   abstract hashOf(): number;
   abstract same(other: Composite): boolean;
-  abstract shown(): string;
+  abstract format(): string;
 }
 
 /** Initializes the fields of `Composite`. Every concrete constructor must call it first. */
@@ -119,5 +119,5 @@ export function show(value: Value): string {
   if (typeof value === 'number') return String(value);
   if (value instanceof Atom) return value.isModel ? value.text : JSON.stringify(value.text);
   // A variable is undefined while a constant expression is evaluated.
-  return value instanceof Composite ? value.shown() : 'nothing';
+  return value instanceof Composite ? value.format() : 'nothing';
 }

@@ -7,7 +7,7 @@ import { Composite, hashOf, isIdentical, type Value } from './value.ts';
 
 const noValues: readonly Value[] = [];
 
-export class Moved {
+export class ChangedKeys {
   declare private readonly keys: Value[];
   /** For each entry of `keys`, the bits of the variables that change only at that key. */
   declare private readonly bits: number[];

@@ -21,7 +21,7 @@ const foldBits = (n: number): number => n ^ (n >> 6) ^ (n >> 12);
 const slotOf = (argument: Value): number =>
   (typeof argument === 'object' ? argument.hash : foldBits(Number(argument))) & (slotCount - 1);
 
-export class Recent {
+export class RecentResults {
   /**
    * Three entries per slot: the generation in which it was written, the argument and the result.
    */

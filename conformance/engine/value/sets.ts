@@ -39,7 +39,7 @@ function throwNotSet(value: Value): never {
 
 /** Returns the distinct elements of a set, in no particular order. */
 export const elements = (value: Value): readonly Value[] =>
-  (value as Partial<SetValue> | undefined)?.items ?? asSet(value).made().items;
+  (value as Partial<SetValue> | undefined)?.items ?? asSet(value).materialize().items;
 
 export const isIn = (value: Value, set: Value): boolean => asSet(set).has(value);
 
@@ -53,7 +53,7 @@ abstract class LazySet extends SetLike {
     this.enumerated = undefined;
   }
 
-  made(): SetValue {
+  materialize(): SetValue {
     return (this.enumerated ??= this.enumerate());
   }
 }
@@ -79,7 +79,7 @@ class Interval extends LazySet {
 
   has(value: Value): boolean {
     if (typeof value === 'number') return value >= this.from && value <= this.to;
-    return !isModel(value) && this.made().has(value);
+    return !isModel(value) && this.materialize().has(value);
   }
 
   protected enumerate(): SetValue {
@@ -141,7 +141,7 @@ export function sequencesOver(set: Value): SetLike {
   const over = asSet(set);
   return new InfiniteSet('Seq(S)', (value) => {
     if (!(value instanceof FcnLike)) return undefined;
-    const { domain, values } = value.made();
+    const { domain, values } = value.materialize();
     return domain.isSequence && values.every((each) => over.has(each));
   });
 }
@@ -161,7 +161,7 @@ class PowerSet extends LazySet {
   }
 
   protected enumerate(): SetValue {
-    const { items } = this.of.made();
+    const { items } = this.of.materialize();
     checkSize(2 ** items.length, 'SUBSET');
     const subsets: Value[] = [];
     for (let mask = 0; mask < 1 << items.length; mask++)
@@ -198,8 +198,8 @@ class FunctionSet extends LazySet {
 
   has(value: Value): boolean {
     if (isModel(value)) return false;
-    if (!(value instanceof FcnLike)) return this.made().has(value);
-    const { domain, values } = value.made();
+    if (!(value instanceof FcnLike)) return this.materialize().has(value);
+    const { domain, values } = value.materialize();
     return domain.same(this.domain) && values.every((each, i) => this.ranges[i]!.has(each));
   }
 
@@ -208,13 +208,13 @@ class FunctionSet extends LazySet {
   }
 
   protected enumerate(): SetValue {
-    const ranges = this.ranges.map((each) => each.made().items);
+    const ranges = this.ranges.map((each) => each.materialize().items);
     return setOf(Array.from(combinations(ranges), (values) => new Fcn(this.domain, values)));
   }
 }
 
 export function functionsFrom(set: Value, to: Value): SetLike {
-  const { domain } = asSet(set).made();
+  const { domain } = asSet(set).materialize();
   const range = asSet(to);
   return new FunctionSet(
     domain,
@@ -239,7 +239,7 @@ class Union extends LazySet {
   has(value: Value): boolean {
     const { one, other } = this;
     // As in TLC, this finds None in `SUBSET S \cup {None}` before SUBSET can fail.
-    if (isModel(value) && isListed(other)) return other.has(value) || one.has(value);
+    if (isModel(value) && isExplicitSet(other)) return other.has(value) || one.has(value);
     return one.has(value) || other.has(value);
   }
 
@@ -248,13 +248,13 @@ class Union extends LazySet {
   }
 
   protected enumerate(): SetValue {
-    return unionExplicit(this.one.made(), this.other.made());
+    return unionExplicit(this.one.materialize(), this.other.materialize());
   }
 }
 
-const isListed = (set: SetLike): boolean =>
+const isExplicitSet = (set: SetLike): boolean =>
   set instanceof Union
-    ? isListed(set.one) && isListed(set.other)
+    ? isExplicitSet(set.one) && isExplicitSet(set.other)
     : set instanceof SetValue || set instanceof Interval;
 
 /**
@@ -262,10 +262,10 @@ const isListed = (set: SetLike): boolean =>
  * operands TLC enumerates one after the other.
  */
 export function sortedElements(set: Value, order: TlcOrder): readonly Value[] {
-  if (set instanceof Union && !isListed(set))
+  if (set instanceof Union && !isExplicitSet(set))
     throw new UnsupportedError('the order of such a union, under a VIEW or a SYMMETRY');
   const { guesses } = order;
-  const items = asSet(set).made().ordered(order);
+  const items = asSet(set).materialize().ordered(order);
   if (order.guesses > guesses)
     throw new UnsupportedError('the order of strings that appear in no module');
   return items;
@@ -283,7 +283,7 @@ export function quantifierElements(
   order: TlcOrder,
   isRetry: boolean,
 ): readonly Value[] {
-  const explicit = asSet(set).made();
+  const explicit = asSet(set).materialize();
   const { items } = explicit;
   if (items.length < 2 || (!isRetry && isSortDeferred(items))) return items;
   return explicit.ordered(order);
@@ -369,33 +369,35 @@ class FilteredSet extends LazySet {
   }
 
   protected enumerate(): SetValue {
-    return new SetValue(this.of.made().items.filter(this.test));
+    return new SetValue(this.of.materialize().items.filter(this.test));
   }
 }
 
 export const lazyFilter = (set: Value, test: (value: Value) => boolean): SetLike =>
   new FilteredSet(asSet(set), test);
 
-/** Returns the intersection of `a` and `b` if `isWanted`, and otherwise their difference. */
-export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
+/**
+ * Returns the intersection of `a` and `b`, or their difference, according to the third argument.
+ */
+export function intersectOrSubtract(a: Value, b: Value, isIntersection: boolean): SetLike {
   const source = asSet(a);
   const other = asSet(b);
   if (!(source instanceof SetValue) && !source.isFinite())
-    return isWanted && other.isFinite()
-      ? filtered(other, source, true)
-      : filterByMembership(source, other, isWanted);
-  const whole = source.made();
+    return isIntersection && other.isFinite()
+      ? intersectOrSubtract(other, source, true)
+      : filterByMembership(source, other, isIntersection);
+  const whole = source.materialize();
   const { items } = whole;
   let selected: Value[] | undefined;
   for (let i = 0; i < items.length; i++) {
-    if (other.has(items[i]!) === isWanted) selected?.push(items[i]!);
+    if (other.has(items[i]!) === isIntersection) selected?.push(items[i]!);
     else selected ??= copyPrefix(items, i);
   }
   return subsetFrom(whole, selected);
 }
 
-const filterByMembership = (source: SetLike, other: SetLike, isWanted: boolean): SetLike =>
-  new FilteredSet(source, (value) => other.has(value) === isWanted);
+const filterByMembership = (source: SetLike, other: SetLike, isIntersection: boolean): SetLike =>
+  new FilteredSet(source, (value) => other.has(value) === isIntersection);
 
 /**
  * Builds a subset from the selected elements, which must be in the set's order. Undefined selects

@@ -23,6 +23,7 @@ export interface OrderRules {
 }
 
 export class FirstSeenOrder implements TlcOrder {
+  /** Counts the comparisons that TLC might decide differently. */
   guesses = 0;
   readonly #ranks: Map<string, number>;
   readonly #isExtensible: boolean;
@@ -46,9 +47,9 @@ export class FirstSeenOrder implements TlcOrder {
     if (isModel(a) !== isModel(b)) return isModel(a) ? -1 : 1;
     if (a instanceof Atom && b instanceof Atom) return this.#compareAtoms(a, b);
     if (a instanceof FcnLike && b instanceof FcnLike)
-      return this.#compareFunctions(a.made(), b.made());
+      return this.#compareFunctions(a.materialize(), b.materialize());
     if (a instanceof SetLike && b instanceof SetLike)
-      return this.#compareLists(a.made().ordered(this), b.made().ordered(this));
+      return this.#compareLists(a.materialize().ordered(this), b.materialize().ordered(this));
     return this.#guess(a, b);
   }
 

@@ -40,12 +40,12 @@ export {
 } from './kinds.ts';
 
 /**
- * The field names of a plain JavaScript object, in order, and the index of each field in the
- * record's domain.
+ * The layout of a plain JavaScript object: its field names in order, and the index of each field in
+ * the record's domain.
  */
 export interface Shape {
   readonly names: readonly string[];
-  readonly places: readonly number[];
+  readonly indexes: readonly number[];
 }
 
 const insertionSortMax = 12;
@@ -74,21 +74,21 @@ export abstract class SetLike extends Composite {
   /**
    * Materializes the set as an explicit list of elements. Throws if it is infinite or too large.
    */
-  abstract made(): SetValue;
+  abstract materialize(): SetValue;
 
   isFinite(): boolean {
     return true;
   }
 
   hashOf(): number {
-    return hashOf(this.made());
+    return hashOf(this.materialize());
   }
 
   same(other: Composite): boolean {
-    return other instanceof SetLike && this.made().same(other);
+    return other instanceof SetLike && this.materialize().same(other);
   }
 
-  shown(): string {
+  format(): string {
     return 'a set';
   }
 }
@@ -122,14 +122,14 @@ export class SetValue extends SetLike {
 
   override same(other: Composite): boolean {
     const { items } = this;
-    const others = other instanceof SetValue ? other.items : (other as SetLike).made().items;
+    const others = other instanceof SetValue ? other.items : (other as SetLike).materialize().items;
     if (items.length !== others.length) return false;
     if (this.hash !== 0 && other.hash !== 0 && this.hash !== other.hash) return false;
     for (let i = 0; i < items.length; i++) if (!equal(items[i]!, others[i]!)) return false;
     return true;
   }
 
-  override shown(): string {
+  override format(): string {
     return `{${this.items.map(show).join(', ')}}`;
   }
 
@@ -165,7 +165,7 @@ export class SetValue extends SetLike {
     return false;
   }
 
-  made(): SetValue {
+  materialize(): SetValue {
     return this;
   }
 
@@ -216,8 +216,8 @@ function compareLists(ours: readonly Value[], theirs: readonly Value[]): number 
 }
 
 function partsOf(value: Composite): readonly Value[] {
-  if (!(value instanceof FcnLike)) return (value as SetLike).made().items;
-  const { domain, values } = value.made();
+  if (!(value instanceof FcnLike)) return (value as SetLike).materialize().items;
+  const { domain, values } = value.materialize();
   return [...domain.keys, ...values];
 }
 
@@ -375,17 +375,17 @@ export abstract class FcnLike extends Composite {
    * Materializes the function as an explicit table of values. Throws if its domain cannot be
    * enumerated.
    */
-  abstract made(): Fcn;
+  abstract materialize(): Fcn;
 
   hashOf(): number {
-    return hashOf(this.made());
+    return hashOf(this.materialize());
   }
 
   same(other: Composite): boolean {
-    return this.made().same(other);
+    return this.materialize().same(other);
   }
 
-  shown(): string {
+  format(): string {
     return 'a function';
   }
 }
@@ -408,7 +408,7 @@ export class Fcn extends FcnLike {
     throw new EvaluationError(`${show(this)} applied to ${show(argument)}, outside its domain`);
   }
 
-  made(): Fcn {
+  materialize(): Fcn {
     return this;
   }
 
@@ -420,7 +420,7 @@ export class Fcn extends FcnLike {
   }
 
   override same(other: Composite): boolean {
-    const that = (other as FcnLike).made();
+    const that = (other as FcnLike).materialize();
     if (this.domain !== that.domain && !this.domain.same(that.domain))
       return checkUnequalDomains(this.domain, that.domain);
     if (this.hash !== 0 && that.hash !== 0 && this.hash !== that.hash) return false;
@@ -429,7 +429,7 @@ export class Fcn extends FcnLike {
     return true;
   }
 
-  override shown(): string {
+  override format(): string {
     const { domain, values } = this;
     if (domain.isSequence) return `<<${values.map(show).join(', ')}>>`;
     return `(${domain.keys.map((key, i) => `${show(key)} :> ${show(values[i]!)}`).join(' @@ ')})`;

@@ -70,11 +70,11 @@ async function handle({ id, method, argument }: HostRequest): Promise<void> {
   // applies.
   const heartbeat = method === 'load' ? undefined : setInterval(() => send({}), heartbeatMs);
   try {
-    const answer: unknown = await host[method](argument as never);
+    const result: unknown = await host[method](argument as never);
     // Unhandled rejections are reported once the microtask queue is empty.
     await setImmediate();
     if (uncaught !== undefined) throw uncaught;
-    send({ id, answer });
+    send({ id, result });
   } catch (error) {
     send({ id, error: taskError('explore', error) });
   } finally {

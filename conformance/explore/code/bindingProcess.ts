@@ -168,7 +168,7 @@ class HostProcess {
     if (reply === undefined)
       throw new UsageError('code-ended', this.#exitReason!, 'Correct the binding or its code.');
     if ('error' in reply) throw deserializeError(reply.error);
-    return reply.answer as Awaited<ReturnType<Host[M]>>;
+    return reply.result as Awaited<ReturnType<Host[M]>>;
   }
 
   /** Encodes a path, including only the nodes that the process has not received yet. */

@@ -1,7 +1,8 @@
 // Runs any kind of code along the explorer's paths, through its `Driver`. The code's state is
-// carried along a path: at each step, the first result that matches the model is used. An instance
-// that cannot be copied stays open between requests, and going back restarts it and replays the
-// calls. This file also runs in a browser, so it imports no driver.
+// carried along a path: at each step, the first result that matches the model is used. "Running"
+// code is an instance that cannot be copied: it stays open between requests, and going back
+// restarts it and replays the calls. A row is a state as one value id per variable. This file also
+// runs in a browser, so it imports no driver.
 
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { getOwn } from '../../replay/actionInvoker.ts';
@@ -38,7 +39,9 @@ interface CodeRunnerOptions {
   /** Adds the arguments that an action picks with `\E`, which `parameterNames` must then include. */
   readonly picked?: PickedLabels | undefined;
   readonly parameterNames?: ModelSignature['parameterNames'];
-  /** Called before each call is offered to the code, so that a crash can be attributed to it. */
+  /**
+   * Called before each call is tried on the code, so that a crash can be attributed to that call.
+   */
   readonly onOffer?: (call: Call) => void;
   /** Called before each call, to let timers and signals through on a long path. */
   readonly pause?: () => Promise<void>;
@@ -53,7 +56,7 @@ interface Move extends Observation {
   readonly outcome: string;
 }
 
-interface Reached {
+interface NodeResult {
   readonly result: CodeResult;
   /** Present while the code agrees with the path. */
   readonly position?: Position;
@@ -70,14 +73,14 @@ function openExecution(driver: Driver): Promise<OpenExecution> {
   return new Promise((resolve, reject) => {
     const holdOpen = (calls: CodeCalls): Promise<void> =>
       new Promise((finish, fail) =>
-        resolve({ calls, end: (error) => (error ? fail(error) : finish(), ended) }),
+        resolve({ calls, end: (error) => (error ? fail(error) : finish(), completion) }),
       );
-    const ended: Promise<void> = driver.execute(0, holdOpen).then(({ failure }) => {
+    const completion: Promise<void> = driver.execute(0, holdOpen).then(({ failure }) => {
       if (failure === undefined) return;
       const { summary, error: { message = '' } = {} } = failure;
       throw new Error(summary.includes(message) ? summary : `${summary}\n${message}`);
     });
-    ended.then(() => reject(new Error(stoppedMessage)), reject);
+    completion.then(() => reject(new Error(stoppedMessage)), reject);
   });
 }
 
@@ -89,7 +92,7 @@ export class CodeRunner implements CodeUnderTest {
   readonly #reader: RowReader;
   readonly #locator: FailureLocator;
   readonly #labels = new Map<string, EdgeLabel>();
-  readonly #reached = new WeakMap<PathNode, Reached>();
+  readonly #nodeResults = new WeakMap<PathNode, NodeResult>();
   #execution: Promise<OpenExecution> | undefined;
   /** The state of the open instance. */
   #position: Position | undefined;
@@ -117,18 +120,18 @@ export class CodeRunner implements CodeUnderTest {
   }
 
   async at(node: PathNode): Promise<CodeResult> {
-    for (const step of stepsAfter((at) => this.#reached.has(at), node)) {
-      const reached = await (step.parent ? this.#step(step) : this.#start(step)).catch(
+    for (const step of stepsAfter((at) => this.#nodeResults.has(at), node)) {
+      const nodeResult = await (step.parent ? this.#step(step) : this.#start(step)).catch(
         (error: unknown) => ({ result: { error: messageOf(error) } }),
       );
-      this.#reached.set(step, reached);
+      this.#nodeResults.set(step, nodeResult);
     }
-    return this.#reached.get(node)!.result;
+    return this.#nodeResults.get(node)!.result;
   }
 
   async steps(node: PathNode, calls: readonly OfferedCall[]): Promise<CodeStep[]> {
     await this.at(node);
-    const { position } = this.#reached.get(node)!;
+    const { position } = this.#nodeResults.get(node)!;
     if (position === undefined) return [];
     const steps: CodeStep[] = [];
     for (const label of this.#callsToOffer(node, calls)) {
@@ -158,17 +161,17 @@ export class CodeRunner implements CodeUnderTest {
     return Object.fromEntries(entries);
   }
 
-  async #start(node: PathNode): Promise<Reached> {
+  async #start(node: PathNode): Promise<NodeResult> {
     const states = await this.#restart(this.#row(node));
     if (states.length === 0) return { result: { error: missingInitialState } };
     const { result, position } = this.#nearest(node, states);
     const initial = states.map(({ row }) => this.#locator.view(row));
-    if (position === undefined) return { result: { ...result, initial, instead: 'Init' } };
+    if (position === undefined) return { result: { ...result, initial, actualAction: 'Init' } };
     return { result: { ...result, initial }, position };
   }
 
-  async #step(node: PathNode): Promise<Reached> {
-    const before = this.#reached.get(node.parent!)!;
+  async #step(node: PathNode): Promise<NodeResult> {
+    const before = this.#nodeResults.get(node.parent!)!;
     const { position, result } = before;
     if (position === undefined)
       return result.note?.startsWith(unboundNote) ? before : { result: divergedEarlier };
@@ -179,9 +182,12 @@ export class CodeRunner implements CodeUnderTest {
     const label = this.#label(node);
     if (label === undefined) return this.#skip(node);
     const all = this.#completions(label, from);
-    const explaining = all.find(({ rows }) => rows?.some((row) => row.join() === expected.join()));
-    // If no picked value explains the step, only the code takes it, so all values are tried.
-    const labels = (explaining ? [explaining] : all).map((each) => each.label);
+    const matchingCall = all.find(({ rows }) =>
+      rows?.some((row) => row.join() === expected.join()),
+    );
+    // If no value picked by `\E` leads to the expected state, the spec does not allow the step, so
+    // all values are tried.
+    const labels = (matchingCall ? [matchingCall] : all).map((each) => each.label);
     const others: Move[] = [];
     for await (const move of this.#moves(position, labels, expected)) {
       if (move.outcome === label.action && this.#equal(move.row, expected))
@@ -193,18 +199,19 @@ export class CodeRunner implements CodeUnderTest {
       this.#reader.isControlOnly(Int32Array.of(...from, ...expected), 0, from.length);
     // Running code cannot undo a different step that it has taken.
     if (isControlOnly && !(this.running && others.length > 0)) return unchanged;
-    if (others.length === 0) return { result: { ...unchanged.result, instead: false } };
+    if (others.length === 0) return { result: { ...unchanged.result, actualAction: false } };
     const { result: shown, nearest } = this.#nearest(node, others);
-    const { outcome: instead } = nearest;
-    const note = instead !== label.action && `the outcome of this call in the code is ${instead}`;
-    return { result: { ...shown, instead, ...(note && { note }) } };
+    const { outcome: actualAction } = nearest;
+    const note =
+      actualAction !== label.action && `the outcome of this call in the code is ${actualAction}`;
+    return { result: { ...shown, actualAction, ...(note && { note }) } };
   }
 
   /**
    * Skips an action that the binding ignores. As in replay, the state after it is built with
    * `decode`.
    */
-  async #skip(node: PathNode): Promise<Reached> {
+  async #skip(node: PathNode): Promise<NodeResult> {
     const decode = (calls: CodeCalls): Observation | undefined =>
       calls.decode?.(this.parseValues(node.state));
     const state = this.running ? undefined : await this.#call(decode);
@@ -212,7 +219,7 @@ export class CodeRunner implements CodeUnderTest {
     return { result: { note: `${unboundNote} ${node.action ?? 'this step'}` } };
   }
 
-  #nearest<P extends Position>(node: PathNode, states: readonly P[]): Reached & { nearest: P } {
+  #nearest<P extends Position>(node: PathNode, states: readonly P[]): NodeResult & { nearest: P } {
     const expected = this.#row(node);
     const position = states.find(({ row }) => this.#equal(row, expected));
     const rows = states.map(({ row }) => row);
@@ -222,8 +229,8 @@ export class CodeRunner implements CodeUnderTest {
   }
 
   /**
-   * Selects the calls to offer: those that the code must refuse, as in replay, and the enabled
-   * ones. An enabled call costs running code a restart, so it is offered only if one of its choices
+   * Selects the calls to try on the code: those that it must refuse, as in replay, and the enabled
+   * ones. An enabled call costs running code a restart, so it is tried only if one of its choices
    * could be forbidden.
    */
   #callsToOffer(node: PathNode, calls: readonly OfferedCall[]): EdgeLabel[] {

@@ -48,7 +48,10 @@ export interface HostRequest {
   readonly argument: unknown;
 }
 
-/** A message without an id is a heartbeat. */
+/**
+ * A message without an id is a heartbeat. Its `offer`, if any, is the call that is about to be
+ * tried on the code.
+ */
 export type HostMessage = (Reply<unknown> & { readonly id: number }) | { readonly offer?: Call };
 
 export const heartbeatMs = 250;

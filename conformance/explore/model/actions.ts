@@ -70,7 +70,7 @@ export function surveyAction(
   };
 }
 
-/** Returns a note that names the actions whose calls were not all offered to the code. */
+/** Returns a note that names the actions whose calls were not all tried on the code. */
 export function uncheckedCalls(surveys: readonly ActionSurvey[]): string | undefined {
   const names = surveys.filter(({ isPartial }) => isPartial).map(({ status }) => status.name);
   return names.length === 0

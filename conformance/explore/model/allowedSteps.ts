@@ -1,6 +1,7 @@
 // Decides which steps the spec allows the code to take, by the same rules as replay. Running code
-// with hidden variables need not be in the path's own state: it may be in any state that the same
-// calls reach and that has the same visible variables.
+// (a live instance) may have hidden variables, which the binding does not observe. It then need not
+// be in the path's own state: it may be in any state that the same calls reach and that has the
+// same visible variables.
 
 import {
   type CodeResult,
@@ -52,19 +53,21 @@ export class AllowedSteps {
    */
   allowsDivergence(
     { parent, step }: TreeNode,
-    instead: CodeResult['instead'],
+    actualAction: CodeResult['actualAction'],
     state: PartialState,
   ): boolean {
-    if (this.running === undefined || instead === undefined || step.isForeign) return false;
+    if (this.running === undefined || actualAction === undefined || step.isForeign) return false;
     const call = this.callOf(step);
-    const expected = instead === false ? call : this.#visiblePattern(step);
+    const expected = actualAction === false ? call : this.#visiblePattern(step);
     const lacksStep = (from: State | undefined): boolean => {
       const { steps, incompleteReason } = matchingSteps(this.model, from, expected);
       return steps.length === 0 && incompleteReason === undefined;
     };
     if (!this.running.refines && !this.#possibleStates(parent).some(lacksStep)) return false;
-    if (instead === false) return true;
-    return this.matching(parent, { ...call, action: parent && instead, state }).steps.length > 0;
+    if (actualAction === false) return true;
+    return (
+      this.matching(parent, { ...call, action: parent && actualAction, state }).steps.length > 0
+    );
   }
 
   #visiblePattern(step: Step): Pattern {

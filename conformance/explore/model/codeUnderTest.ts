@@ -43,7 +43,7 @@ export interface CodeResult {
   /** All initial states of the code. */
   readonly initial?: readonly StateText[];
   /** What the code did instead of the step: the action that it took, or false if it refused. */
-  readonly instead?: string | false;
+  readonly actualAction?: string | false;
 }
 
 export interface OfferedCall extends Call {
@@ -58,11 +58,13 @@ export interface CodeStep extends Call {
 }
 
 /**
- * Describes running code, which takes a single path that may differ from the one that the user has
- * chosen.
+ * Describes running code: a live instance that cannot be copied. It takes a single path, which may
+ * differ from the one that the user has chosen.
  */
 export interface RunningTraits {
+  /** The variables that the binding does not observe. */
   readonly hidden: readonly string[];
+  /** Whether the code may implement only some of the spec's steps. */
   readonly refines: boolean;
   /** For an adapter, these include the values that an action picks. */
   readonly parameterNames: ModelSignature['parameterNames'];

@@ -21,7 +21,7 @@ import { treeKey, type TreeNode } from './tree.ts';
 export interface ComparisonResult {
   readonly code: CodeResult;
   /** The differences between the code's state and the model's. */
-  readonly apart?: StepView['apart'];
+  readonly differences?: StepView['apart'];
   /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
   readonly modelState?: State;
   /** What replay reports for this step of the code. */
@@ -58,8 +58,8 @@ export class Comparison {
     node: TreeNode,
     calls: readonly OfferedCall[],
   ): Promise<readonly MatchedStep[]> {
-    const { code, apart } = await this.at(node);
-    if (code.error !== undefined || apart !== undefined) return [];
+    const { code, differences } = await this.at(node);
+    if (code.error !== undefined || differences !== undefined) return [];
     return this.#enqueue(async () => {
       if (!this.#forbidden.has(node))
         this.#forbidden.set(node, await this.#findForbidden(node, calls));
@@ -69,10 +69,10 @@ export class Comparison {
 
   async #findForbidden(node: TreeNode, calls: readonly OfferedCall[]): Promise<MatchedStep[]> {
     const forbidden = new Map<string, MatchedStep>();
-    for (const taken of (await this.code.steps?.(node, this.#boundCalls(calls))) ?? []) {
-      const pattern = patternOf(this.presenter, taken);
-      if (taken.error === undefined && !this.#forbids(node, pattern)) continue;
-      const problem = taken.error ?? this.#diagnosis('forbidden', node, pattern);
+    for (const codeStep of (await this.code.steps?.(node, this.#boundCalls(calls))) ?? []) {
+      const pattern = patternOf(this.presenter, codeStep);
+      if (codeStep.error === undefined && !this.#forbids(node, pattern)) continue;
+      const problem = codeStep.error ?? this.#diagnosis('forbidden', node, pattern);
       const step = foreignStep(node.step.state, pattern, problem);
       forbidden.set(treeKey(step), step);
     }
@@ -99,28 +99,28 @@ export class Comparison {
 
   async #compare(node: TreeNode): Promise<ComparisonResult> {
     try {
-      const { instead, initial = [], ...code } = await this.code.at(node);
+      const { actualAction, initial = [], ...code } = await this.code.at(node);
       const { parent, step } = node;
       const { state } = code;
       if (state === undefined) return { code };
       const call = this.allowed.callOf(step);
-      const action = parent && (instead || step.action);
-      const taken = { ...call, action, state: this.presenter.parseState(state) };
-      const modelState = this.#referenceState(node, taken, state);
-      const apart = this.presenter.differences(state, modelState ?? step.state);
-      const compared = { code, apart, ...(modelState && { modelState }) };
-      if (this.allowed.allowsDivergence(node, instead, taken.state)) {
-        const what = instead === false ? 'refuses this step' : 'takes another step';
+      const action = parent && (actualAction || step.action);
+      const codeStep = { ...call, action, state: this.presenter.parseState(state) };
+      const modelState = this.#referenceState(node, codeStep, state);
+      const differences = this.presenter.differences(state, modelState ?? step.state);
+      const compared = { code, differences, ...(modelState && { modelState }) };
+      if (this.allowed.allowsDivergence(node, actualAction, codeStep.state)) {
+        const what = actualAction === false ? 'refuses this step' : 'takes another step';
         return { code: { state, note: `the code ${what}, which the spec allows` } };
       }
-      if (instead === false) {
+      if (actualAction === false) {
         if (modelState && this.#forbids(parent, call))
           return { code: { state, note: 'the code refuses this step too' }, modelState };
         return { ...compared, code: { state, error: this.#diagnosis('refused', parent!, call) } };
       }
-      const differs = instead !== undefined;
-      if ((differs || modelState) && this.#forbids(parent, taken))
-        return { ...compared, diagnosis: this.#diagnosis('forbidden', parent, taken) };
+      const differs = actualAction !== undefined;
+      if ((differs || modelState) && this.#forbids(parent, codeStep))
+        return { ...compared, diagnosis: this.#diagnosis('forbidden', parent, codeStep) };
       if (differs && !step.problem)
         return { ...compared, diagnosis: this.#diagnosis('missing', parent, call) };
       if (initial.length <= initialStatesMax)
@@ -158,7 +158,12 @@ export class Comparison {
       step.state.every(
         (value, i) => value === undefined || isSameValue(value, from.step.state[i]!),
       );
-    return forbiddenStep({ values }, label, { choice: undefined, row, isEnabled, isIdle }).summary;
+    return forbiddenStep({ values }, label, {
+      choice: undefined,
+      row,
+      isEnabled,
+      isStateUnchanged: isIdle,
+    }).summary;
   }
 
   #extraInitial(states: readonly StateText[]): string | undefined {
@@ -176,11 +181,11 @@ export class Comparison {
    */
   #referenceState(
     { parent, step, label }: TreeNode,
-    taken: Pattern,
+    codeStep: Pattern,
     state: StateText,
   ): State | undefined {
     if (!step.problem || (label && !parent)) return undefined;
-    const exact = this.allowed.matching(parent, taken);
+    const exact = this.allowed.matching(parent, codeStep);
     if (exact.incompleteReason !== undefined) return undefined;
     const { steps } =
       exact.steps.length > 0 ? exact : this.allowed.matching(parent, this.allowed.callOf(step));

@@ -152,7 +152,7 @@ export class Explorer implements ExplorerApi {
           state: compared?.modelState ?? step.state,
         }),
         ...(label !== undefined && { label }),
-        ...(compared?.apart && { apart: compared.apart }),
+        ...(compared?.differences && { apart: compared.differences }),
       },
       code: compared && {
         ...(compared.code.note && { error: compared.code.note }),
@@ -298,8 +298,8 @@ export class Explorer implements ExplorerApi {
   async isUnreproduced(id: NodeId): Promise<boolean> {
     const node = this.#tree.node(id);
     if (node?.importedProblem === undefined || this.#comparison === undefined) return false;
-    const { code, apart, diagnosis } = await this.#comparison.at(node);
-    return !code.error && !apart && !diagnosis && this.verdict(id).violations.length === 0;
+    const { code, differences, diagnosis } = await this.#comparison.at(node);
+    return !code.error && !differences && !diagnosis && this.verdict(id).violations.length === 0;
   }
 
   #import({ steps }: ImportedPath): TreeNode[] {
@@ -380,7 +380,10 @@ export class Explorer implements ExplorerApi {
     return [...results.values()];
   }
 
-  /** A trace that replay saved ends before its forbidden call. */
+  /**
+   * Explains a saved failure that does not occur at `node`. A trace that replay saved ends just
+   * before its forbidden call, so the code's next steps are checked too.
+   */
   async #unreproducedText(node: TreeNode): Promise<string> {
     const forbidden = await this.#forbiddenSteps(node, this.#survey(node.step.state)).catch(
       () => [],
@@ -395,7 +398,7 @@ export class Explorer implements ExplorerApi {
     const problems = [
       node.importedProblem,
       (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
-      // A label already says that a first state is arbitrary.
+      // A labelled first state is deliberately arbitrary, so it is not reported for violating Init.
       node.label && !node.parent ? undefined : node.step.problem,
       ...this.#properties(node).map(({ name, result }) => {
         if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
@@ -405,8 +408,8 @@ export class Explorer implements ExplorerApi {
       }),
       compared?.code.error,
       compared?.diagnosis,
-      compared?.apart &&
-        `The code differs from the model at ${compared.apart.parts[0]!.at.replace(/ has$/, '')}.`,
+      compared?.differences &&
+        `The code differs from the model at ${compared.differences.parts[0]!.at.replace(/ has$/, '')}.`,
     ];
     const [first, ...others] = [...new Set(problems)].filter((each) => each !== undefined);
     return others.reduce((text, each) => `${text.replace(/\.?$/, '.')} ${each}`, first!);

@@ -135,7 +135,7 @@ class Attempt {
  */
 export class Trail {
   readonly picked: NamedValue[] = [];
-  /** The quantifiers and conjuncts around the action. */
+  /** The evaluation of the quantifiers and conjuncts that enclose the action in Next. */
   readonly outer = new Attempt();
   readonly attempts: Attempt[] = [];
   current: Attempt | undefined;

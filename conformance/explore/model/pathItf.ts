@@ -41,14 +41,14 @@ export function pathItf(path: readonly TreeNode[], options: ItfOptions): string 
     const args = allowed.callOf(node.step).args.map(({ value }) => values.value(ids.of(value)));
     return isCall(node) ? { action: node.action!, args } : undefined;
   });
-  const facts = forbidden ? { bisim: JSON.stringify(probeFacts(forbidden, options)) } : {};
+  const facts = forbidden ? { bisim: JSON.stringify(forbiddenCallInfo(forbidden, options)) } : {};
   return writeItf(
     { variables, values, length: nodes.length, states, labels },
     { parameterNames, facts },
   );
 }
 
-function probeFacts(
+function forbiddenCallInfo(
   { parent, step }: TreeNode,
   { variables, allowed, title }: ItfOptions,
 ): SavedFailureInfo {

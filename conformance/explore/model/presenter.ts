@@ -35,7 +35,7 @@ function trimCommon(before: readonly Value[], after: readonly Value[]): Pair {
 
 /**
  * Drops the parts that two values have in common, so that only the change is formatted when a
- * step's messages are extracted. The results differ by the same messages as the operands. Records
+ * step's messages are extracted. The messages that were added or removed stay the same. Records
  * stay whole, because they may be messages.
  */
 function changedParts(before: Value, after: Value): Pair {
@@ -66,7 +66,7 @@ class TextCache {
 
 export class Presenter {
   #cache = new TextCache();
-  #lane: ProcessIdKind | undefined;
+  #processIdKind: ProcessIdKind | undefined;
   #processes: ReadonlySet<string> = new Set();
 
   constructor(
@@ -75,16 +75,19 @@ export class Presenter {
   ) {}
 
   /**
-   * Decides once which arguments name a process, so that all paths have the same lanes. Strings and
-   * numbers also serve other purposes, so those that index a variable are preferred.
+   * Decides once which arguments name a process, so that all paths have the same lanes (the
+   * per-process columns of a trace). Strings and numbers also serve other purposes, so those that
+   * index a variable are preferred.
    */
   chooseLanes(state: State, calls: readonly Pick<StepView, 'args'>[]): void {
-    this.#lane = inferProcessIdKind(calls, this.#cache.reader);
-    if (this.#lane === 'model value') return;
+    this.#processIdKind = inferProcessIdKind(calls, this.#cache.reader);
+    if (this.#processIdKind === 'model value') return;
     const indices = new Set(
       state
         .flatMap((value) => (value instanceof Fcn ? value.domain.keys : []))
-        .filter((key) => (this.#lane === 'string' ? key instanceof Atom : typeof key === 'number'))
+        .filter((key) =>
+          this.#processIdKind === 'string' ? key instanceof Atom : typeof key === 'number',
+        )
         .map((key) => this.text(key)),
     );
     if (calls.some(({ args }) => args.some(({ value }) => indices.has(value))))
@@ -195,22 +198,25 @@ export class Presenter {
       state: this.state(step.state, columns),
     };
     const previous = from && { state: this.state(from, columns) };
-    const lane = this.#lane ?? inferProcessIdKind([plain], reader);
+    const processIdKind = this.#processIdKind ?? inferProcessIdKind([plain], reader);
     const {
       process: guessed,
-      received: taken = [],
+      received: removedMessages = [],
       ...shown
-    } = toStepView(plain, previous, reader, lane);
+    } = toStepView(plain, previous, reader, processIdKind);
     const process =
       this.#processes.size === 0
         ? guessed
         : plain.args.find(({ value }) => this.#processes.has(value))?.value;
     // A message that a step chooses counts as received, unless the step sends it.
-    const read = [...plain.args, ...this.formatNamed(step.picked)]
+    const chosenMessages = [...plain.args, ...this.formatNamed(step.picked)]
       .map(({ value }) => value)
       .filter((text) => isMessage(reader.value(text)) && !shown.sent?.includes(text));
     const received = [
-      ...new Set([...read, ...taken.filter((text) => !this.#needsPick(from, text))]),
+      ...new Set([
+        ...chosenMessages,
+        ...removedMessages.filter((text) => !this.#needsPick(from, text)),
+      ]),
     ];
     return {
       ...shown,

@@ -20,7 +20,7 @@ function digest(value: Value): number {
   let hash = digests.get(value);
   if (hash !== undefined) return hash;
   if (value instanceof FcnLike) {
-    const { domain, values } = value.made();
+    const { domain, values } = value.materialize();
     hash = combineHashes(values, digest, domain.isSequence ? 2 : digest(domain.set));
   } else hash = combineHashes(elements(value), digest, 3);
   digests.set(value, hash);

@@ -43,7 +43,7 @@ class TrailWriter implements Instrumentation {
   /** `actions` are the terms in Next that name a step. */
   constructor(private readonly actions: ReadonlySet<Term>) {}
 
-  around(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
+  writeInstrumented(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
     if (!this.actions.has(term)) return this.#part(c, search, [term, scope], then);
     c.code.add(`listener.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
     this.#part(c, search, [term, scope], then);
@@ -55,7 +55,7 @@ class TrailWriter implements Instrumentation {
     const isGuard = !c.level(term, scope).mayPrime;
     if (!isGuard && term.kind === 'binding' && term.name === '$BoundedExists')
       return this.#choice(c, term, scope, (inner) =>
-        this.around(c, search, [term.args[0]!, inner], then),
+        this.writeInstrumented(c, search, [term.args[0]!, inner], then),
       );
     const passStatement = this.#attempt(c, term.span);
     const proceed = (): void => {
@@ -137,7 +137,8 @@ class UnitWriter {
       writer: this.writer,
       variables: this.#variables,
     } = writerFor(syntax, cfg));
-    // With a host, an operator such as TLCGet fails only the formula that evaluates it.
+    // `hasHost` defers errors to run time, so that an unavailable operator such as TLCGet fails
+    // only the formula that evaluates it.
     this.writer.c.hasHost = true;
     this.writer.c.choices = (items) => `host.ascending(${items})`;
   }
@@ -185,8 +186,8 @@ function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
     return readBehaviour(reader, rest, writer.c.declared, true);
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
-    // Without a host, the reader does not look for safety inside temporal properties, and accepts
-    // more specs.
+    // Without a host, the reader does not look for safety inside temporal properties,
+    // and accepts more specs.
     return readBehaviour(reader, rest, writer.c.declared);
   }
 }
@@ -198,13 +199,13 @@ function writeDisjuncts(
 ): Pick<ModelData, 'disjuncts' | 'conjuncts' | 'pickedFrom' | 'parameterNames'> {
   const terms = named?.map(({ leaf }) => reader.term(leaf.expression)) ?? [withinInstances(next)];
   const steps = terms.map((term, i) => {
-    if (named === undefined) return { given: [], term };
+    if (named === undefined) return { filters: [], term };
     // The trail recognizes an action by the identity of its term.
-    const routes = [{ ...named[i]!.leaf, instead: () => term }];
+    const routes = [{ ...named[i]!.leaf, buildTerm: () => term }];
     return actionSteps(reader, { name: named[i]!.action, params: [], routes }, i);
   });
   const trail = new TrailWriter(new Set(terms));
-  const entries = writer.actions(steps, undefined, trail);
+  const entries = writer.defineActions(steps, undefined, trail);
   exported.push(...entries);
   return {
     disjuncts: terms.map((term, i) => ({
@@ -237,8 +238,8 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
   const { initial, next, ...behaviour } = behaviourOf(unit, cfg);
   if (next === undefined)
     throw new UnsupportedError('a specification without a next-state relation');
-  unit.writer.search('init', initial, true, 'completions');
-  unit.writer.search('step', [next], false);
+  unit.writer.defineSearch('init', initial, true, 'completions');
+  unit.writer.defineSearch('step', [next], false);
   unit.exported.push('init', 'step');
   const compileProperties = (all: readonly Property[], isAction = false): Entry[] =>
     all.map((property) => ({
@@ -257,7 +258,7 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
       body ? [unit.formula(name, unit.reader.term(body), false)] : [],
     ),
     invariants: compileProperties(behaviour.invariants),
-    initialProperties: compileProperties(behaviour.beginnings),
+    initialProperties: compileProperties(behaviour.initialProperties),
     actionProperties: compileProperties(behaviour.steps, true),
     constraints: compileProperties(behaviour.constraints),
     actionConstraints: compileProperties(behaviour.stepConstraints, true),

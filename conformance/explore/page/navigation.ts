@@ -193,7 +193,8 @@ export class Navigation {
     this.withSnapshot(async (snapshot) => {
       const { branch, current } = snapshot;
       const overview = await this.api.overview({});
-      // Switching back automatically would make two tabs take the model from each other for ever.
+      // The server holds one model at a time. If this tab reopened its own scenario automatically,
+      // two tabs would keep switching the model forever.
       if (overview.scenario !== snapshot.overview.scenario)
         throw new Error(
           'Another tab opened a different scenario. Reload this page to continue here.',

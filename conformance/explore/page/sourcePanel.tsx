@@ -28,7 +28,7 @@ export const spanKey = ({ module, line, column, endLine, endColumn }: Span): str
 interface Highlight {
   readonly definition?: Span | undefined;
   readonly target?: Span | undefined;
-  readonly marks: readonly Span[];
+  readonly markedSpans: readonly Span[];
   readonly tone?: 'bad' | 'warn';
   readonly legend?: string;
 }
@@ -40,25 +40,32 @@ function highlightOf(
   const invariant = invariants.find(({ name }) => name === subject?.name);
   if (invariant) {
     const { name, span, result } = invariant;
-    const marks = 'value' in result && result.value === 'FALSE' ? [span] : [];
-    return { definition: span, target: span, marks, tone: 'bad', legend: `${name} is violated` };
+    const markedSpans = 'value' in result && result.value === 'FALSE' ? [span] : [];
+    return {
+      definition: span,
+      target: span,
+      markedSpans,
+      tone: 'bad',
+      legend: `${name} is violated`,
+    };
   }
   const action = actions.find(({ name }) => name === (subject?.name ?? step?.action)) ?? actions[0];
   if (action === undefined || action.name !== subject?.name)
-    return { definition: action?.span, target: action?.span, marks: [] };
+    return { definition: action?.span, target: action?.span, markedSpans: [] };
   const { name, span: definition, isEnabled, falseGuards } = action;
   const guards = new Map(falseGuards.map(({ span }) => [spanKey(span), span]));
-  const marks = [...guards.values()];
+  const markedSpans = [...guards.values()];
   if (isEnabled)
     return {
       definition,
       target: definition,
-      marks,
+      markedSpans,
       tone: 'warn',
       legend: `${name}: false for other arguments`,
     };
-  const target = (subject.guard && guards.get(spanKey(subject.guard))) ?? marks[0] ?? definition;
-  return { definition, target, marks, tone: 'bad', legend: `${name}: false guard` };
+  const target =
+    (subject.guard && guards.get(spanKey(subject.guard))) ?? markedSpans[0] ?? definition;
+  return { definition, target, markedSpans, tone: 'bad', legend: `${name}: false guard` };
 }
 
 function highlighted(tokens: readonly Token[], from = 0, to = Infinity): ComponentChildren[] {
@@ -88,21 +95,21 @@ function withMarks(
   return [...parts, highlighted(tokens, done)];
 }
 
-interface BlockProps extends Pick<Highlight, 'definition' | 'marks'> {
+interface BlockProps extends Pick<Highlight, 'definition' | 'markedSpans'> {
   readonly lines: readonly (readonly Token[])[];
   readonly from: number;
   readonly tone: Highlight['tone'];
 }
 
 /**
- * A block of lines, which is rendered again only if its marks change, and laid out only when in
- * view.
+ * A block of lines, which is rendered again only if its highlighted spans change, and laid out only
+ * when in view.
  */
-function Block({ lines, from, definition, marks, tone }: BlockProps): VNode {
+function Block({ lines, from, definition, markedSpans, tone }: BlockProps): VNode {
   const line = (tokens: readonly Token[], offset: number): VNode => {
     const number = from + offset + 1;
     const covers = (span: Span): boolean => span.line <= number && number <= span.endLine;
-    const ranges = marks.filter(covers).map((span) => columnsOn(span, number));
+    const ranges = markedSpans.filter(covers).map((span) => columnsOn(span, number));
     return (
       <span data-line={number} class={definition && covers(definition) ? 'selected' : undefined}>
         {withMarks(tokens, ranges, tone)}
@@ -112,7 +119,11 @@ function Block({ lines, from, definition, marks, tone }: BlockProps): VNode {
   return useMemo(() => {
     const ownLines = lines.slice(from, from + blockLines);
     return <span style={`height:${ownLines.length * lineHeight}px`}>{ownLines.map(line)}</span>;
-  }, [lines, definition && spanKey(definition), marks.map((span) => spanKey(span) + tone).join()]);
+  }, [
+    lines,
+    definition && spanKey(definition),
+    markedSpans.map((span) => spanKey(span) + tone).join(),
+  ]);
 }
 
 interface SourcePanelProps {
@@ -123,10 +134,11 @@ interface SourcePanelProps {
 
 export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode {
   const highlight = useMemo(() => highlightOf(view, subject), [view, subject]);
-  const { definition, target, marks, tone, legend } = highlight;
-  const [chosen, setChosen] = useState<{ module: string; during: Highlight }>();
+  const { definition, target, markedSpans, tone, legend } = highlight;
+  const [chosen, setChosen] = useState<{ module: string; forHighlight: Highlight }>();
   const names = [...modules.keys()];
-  const module = chosen?.during === highlight ? chosen.module : (target?.module ?? names[0] ?? '');
+  const module =
+    chosen?.forHighlight === highlight ? chosen.module : (target?.module ?? names[0] ?? '');
   const lines = useMemo(() => tokenize(modules.get(module) ?? []), [modules, module]);
   const width = useMemo(
     () => (modules.get(module) ?? []).reduce((most, text) => Math.max(most, text.length), 0),
@@ -134,14 +146,14 @@ export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode
   );
   const blocks = Array.from({ length: Math.ceil(lines.length / blockLines) }, (_, index) => {
     const from = index * blockLines;
-    const isHere = (span: Span | undefined): boolean =>
+    const overlapsBlock = (span: Span | undefined): boolean =>
       span?.module === module && span.line <= from + blockLines && from < span.endLine;
     return (
       <Block
         lines={lines}
         from={from}
-        definition={isHere(definition) ? definition : undefined}
-        marks={marks.filter(isHere)}
+        definition={overlapsBlock(definition) ? definition : undefined}
+        markedSpans={markedSpans.filter(overlapsBlock)}
         tone={tone}
       />
     );
@@ -154,12 +166,12 @@ export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode
 
   const tools = (
     <>
-      {marks.length > 0 && <span class={`badge ${tone}`}>{legend}</span>}
+      {markedSpans.length > 0 && <span class={`badge ${tone}`}>{legend}</span>}
       <select
         aria-label="Module"
         value={module}
         onChange={({ currentTarget }) =>
-          setChosen({ module: currentTarget.value, during: highlight })
+          setChosen({ module: currentTarget.value, forHighlight: highlight })
         }
       >
         {names.map((name) => (

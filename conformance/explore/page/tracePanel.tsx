@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { RowRange } from '../../report/trace/diagram.tsx';
-import { Ending } from '../../report/trace/stepper.tsx';
+import { LassoNote } from '../../report/trace/stepper.tsx';
 import type { TraceColumn } from '../../report/trace/traceList.tsx';
 import { TraceList } from '../../report/trace/traceList.tsx';
 import { Value } from '../../report/trace/value.tsx';
@@ -29,7 +29,7 @@ function useEvaluations(
     () => new Map<string, Evaluation | undefined>(),
     [overview.revision, overview.error],
   );
-  const [, setAnswers] = useState(0);
+  const [, setResponseCount] = useState(0);
   const keyOf = (expression: string, node: NodeId | undefined): string => `${node} ${expression}`;
   const request = async (expression: string): Promise<void> => {
     const wanted = new Set(
@@ -44,7 +44,7 @@ function useEvaluations(
       .evaluate({ expression, nodes })
       .catch((error: unknown) => nodes.map(() => ({ error: messageOf(error) })));
     nodes.forEach((node, index) => results.set(keyOf(expression, node), values[index]));
-    setAnswers((count) => count + 1);
+    setResponseCount((count) => count + 1);
   };
   useEffect(() => {
     for (const expression of expressions) void request(expression);
@@ -149,7 +149,7 @@ export function TracePanel(props: PanelProps): VNode {
           onRange={setRange}
         />
       )}
-      <Ending lasso={branch.lasso} />
+      <LassoNote lasso={branch.lasso} />
       {branch.note !== undefined && (
         <p class="note warn" role="status" tabIndex={0}>
           {branch.note}

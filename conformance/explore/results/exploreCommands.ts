@@ -1,4 +1,5 @@
-// Saves the failures of an outcome, and adds the commands that open them to its text, JSON and HTML.
+// Saves the failures that a Bisim command found, and adds to its text, JSON and HTML output the
+// `bisim explore` command line that opens each failure.
 
 import { randomUUID } from 'node:crypto';
 import { readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -20,7 +21,7 @@ interface Context {
 
 type Failure = SavedScenario & { readonly command?: string };
 
-/** Well below the size of the store, so that a run never evicts its own failures. */
+/** Well below `storedFailuresMax`, so that a run never evicts its own failures. */
 const savedMax = 50;
 const printedMax = 10;
 
@@ -29,13 +30,13 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
   if (page?.counterexamples === undefined) return outcome;
   const failures: Failure[] = [];
   const counterexamples = page.counterexamples.map((behaviour): BehaviourView => {
-    const { origin, modelSteps, ...shown } = behaviour;
-    if (origin === undefined || (modelSteps ?? shown.steps).length === 0) return shown;
+    const { origin, modelSteps, ...view } = behaviour;
+    if (origin === undefined || (modelSteps ?? view.steps).length === 0) return view;
     const scenario = scenarioOf(behaviour, origin, context.cwd);
     const file = failures.length < savedMax ? tryToStore(scenario, context) : undefined;
     const command = file && commandFor(file, origin, context.cwd);
     failures.push({ ...scenario, ...(command && { command }) });
-    return { ...shown, ...(command && { explore: command }) };
+    return { ...view, ...(command && { explore: command }) };
   });
   const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
   const text = outcome.text + formatCommands(failures);
@@ -51,28 +52,29 @@ function tryToStore(scenario: SavedScenario, { cwd, environment }: Context): str
   }
 }
 
-function scenarioOf(shown: BehaviourView, origin: FailureOrigin, cwd: string): SavedScenario {
-  const { title, reason, lasso, modelSteps = shown.steps } = shown;
+function scenarioOf(view: BehaviourView, origin: FailureOrigin, cwd: string): SavedScenario {
+  const { title, reason, lasso, modelSteps = view.steps } = view;
   const { exec: _, execDirectory: __, spec, cfg, libraries, binding, ...settings } = origin;
-  const local = (path: string): string => relative(cwd, path) || '.';
+  const toRelativePath = (path: string): string => relative(cwd, path) || '.';
   const steps = packSteps(modelSteps);
   // This note is still shown after the bug is fixed, so it must not read like one of the explorer's
   // own findings.
   const last = steps.at(-1)!;
   last.problem = `Saved failure: ${last.problem ?? title}.`;
   const model = {
-    spec: local(spec),
-    cfg: local(cfg),
-    libraries: libraries?.map(local),
-    binding: binding && local(binding),
+    spec: toRelativePath(spec),
+    cfg: toRelativePath(cfg),
+    libraries: libraries?.map(toRelativePath),
+    binding: binding && toRelativePath(binding),
     ...settings,
   };
   return { title, description: reason, model, steps, lasso };
 }
 
 /**
- * The command names the binding or adapter, because the explorer never runs code that only a result
- * file names.
+ * Builds the `bisim explore` command line for a saved failure. It names the binding or adapter
+ * explicitly because, for safety, the explorer does not run code that is named only inside a result
+ * file.
  */
 function commandFor(file: string, origin: FailureOrigin, cwd: string): string {
   const { spec, binding = spec, exec, execDirectory = cwd } = origin;

@@ -34,7 +34,7 @@ interface Source {
   /** The directory to which the scenario's paths are relative. */
   readonly directory: string;
   /** The spec or binding on the command line. */
-  readonly named: Target | undefined;
+  readonly explicitTarget: Target | undefined;
 }
 
 const usage = 'Run bisim explore [SPEC | BINDING] [RESULT…].';
@@ -48,37 +48,38 @@ export async function openTargets(
   const paths = args.map((path) =>
     existsSync(resolve(cwd, `${path}.tla`)) ? `${path}.tla` : path,
   );
-  const stray = paths.find((path) => path.endsWith('.cfg'));
-  if (stray !== undefined)
+  const cfgArgument = paths.find((path) => path.endsWith('.cfg'));
+  if (cfgArgument !== undefined)
     throw new UsageError(
       'arguments',
-      `${stray} is a model configuration`,
-      `Pass it as --config ${stray}.`,
+      `${cfgArgument} is a model configuration`,
+      `Pass it as --config ${cfgArgument}.`,
     );
   const [model, another] = paths.filter(isModel);
   if (another !== undefined)
     throw new UsageError('arguments', `${model} and ${another} cannot be opened together`, usage);
-  const named = model ? { path: resolve(cwd, model), cfg, libraries, exec } : undefined;
+  const explicitTarget = model ? { path: resolve(cwd, model), cfg, libraries, exec } : undefined;
   const scenarios: Scenario[] = [];
   for (const file of paths.filter((path) => !isModel(path)))
-    scenarios.push(...(await readScenarios(file, named, options)));
-  const target = scenarios[0]?.target ?? named;
+    scenarios.push(...(await readScenarios(file, explicitTarget, options)));
+  const target = scenarios[0]?.target ?? explicitTarget;
   if (target === undefined) throw new UsageError('arguments', 'there is nothing to open', usage);
   return { target, scenarios };
 }
 
 async function readScenarios(
   file: string,
-  named: Target | undefined,
+  explicitTarget: Target | undefined,
   options: OpenOptions,
 ): Promise<Scenario[]> {
   const { cwd } = options;
   const result = readResultFile(file, cwd);
   if ('itf' in result) {
-    if (named !== undefined) return [await itfScenario(result.itf, { file, target: named, cwd })];
+    if (explicitTarget !== undefined)
+      return [await itfScenario(result.itf, { file, target: explicitTarget, cwd })];
     throw new UsageError('no-spec', `${file} is a trace, which needs a spec or binding`, usage);
   }
-  const source = { file, named, directory: result.directory };
+  const source = { file, explicitTarget, directory: result.directory };
   const scenarios: Scenario[] = [];
   for (const saved of result.scenarios) scenarios.push(await openScenario(saved, source, options));
   return scenarios;
@@ -86,17 +87,18 @@ async function readScenarios(
 
 async function openScenario(
   { title, description, model, watches = [], steps, lasso }: SavedScenario,
-  { file, directory, named }: Source,
+  { file, directory, explicitTarget }: Source,
   { cwd, config, library = [], exec }: OpenOptions,
 ): Promise<Scenario> {
   const { spec, cfg, binding, libraries = [], ...settings } = model;
   const absolute = (path: string): string => resolve(directory, path);
   const saved = { spec: absolute(spec), binding: binding && !exec ? absolute(binding) : undefined };
-  const path = named?.path ?? (await trustedPath(saved, { file, cwd }));
+  const path = explicitTarget?.path ?? (await trustedPath(saved, { file, cwd }));
   const isSpec = path.endsWith('.tla');
-  // A binding's root module is the one beside its cfg.
+  // With a binding, the root module is looked up next to the saved cfg, so the cfg's project must
+  // be trusted too.
   if (!isSpec && config === undefined)
-    requireOwnConfig(absolute(cfg), { file, cwd, trusted: [cwd, dirname(path)] });
+    requireTrustedProject(absolute(cfg), { file, cwd, trusted: [cwd, dirname(path)] });
   const target = {
     ...settings,
     path,
@@ -106,11 +108,11 @@ async function openScenario(
     exec,
   };
   const note =
-    named === undefined && saved.binding !== undefined && isSpec
+    explicitTarget === undefined && saved.binding !== undefined && isSpec
       ? `To see the code too, add ${binding} to the command.\n`
       : '';
-  const played = { steps: unpackSteps(steps), lasso };
-  return { title, description: note + description, target, watches, ...played };
+  const behaviour = { steps: unpackSteps(steps), lasso };
+  return { title, description: note + description, target, watches, ...behaviour };
 }
 
 async function itfScenario(
@@ -127,15 +129,15 @@ async function itfScenario(
   const trace = readItf(text, { file, modelValues });
   const title = basename(file);
   const description = trace.facts['description'] ?? '';
-  const shown = traceToBehaviourView(trace, { title, reason: description });
+  const view = traceToBehaviourView(trace, { title, reason: description });
   const isFailure = parseSavedFailure(trace.facts) !== undefined;
-  const steps = shown.steps.map(({ action, args, state }, i) => ({
+  const steps = view.steps.map(({ action, args, state }, i) => ({
     action,
     args,
     state,
     ...(isFailure && i === trace.length - 1 && { problem: `Saved failure: ${description}.` }),
   }));
-  return { title, description, target, watches: [], steps, lasso: shown.lasso };
+  return { title, description, target, watches: [], steps, lasso: view.lasso };
 }
 
 function configOf(folder: string): string | undefined {
@@ -150,19 +152,25 @@ async function isListed(binding: string, configPath: string | undefined): Promis
   return listed.some((path) => resolve(root, path) === binding);
 }
 
-/** Returns the binding if the project lists it, and otherwise the spec. */
+/**
+ * Returns the path that is safe to open: the binding if the current project's config lists it, and
+ * otherwise the spec.
+ */
 async function trustedPath(
   { spec, binding }: { spec: string; binding: string | undefined },
   { file, cwd }: { file: string; cwd: string },
 ): Promise<string> {
-  const own = configOf(cwd);
-  if (binding !== undefined && (await isListed(binding, own))) return binding;
-  requireOwnConfig(spec, { file, cwd, trusted: [cwd] });
+  const projectConfig = configOf(cwd);
+  if (binding !== undefined && (await isListed(binding, projectConfig))) return binding;
+  requireTrustedProject(spec, { file, cwd, trusted: [cwd] });
   return spec;
 }
 
-/** Opening a module runs the config of its project, which must be that of a trusted directory. */
-function requireOwnConfig(
+/**
+ * Throws if `path` belongs to a project other than those of the `trusted` directories, because
+ * opening a module executes its project's config file.
+ */
+function requireTrustedProject(
   path: string,
   { file, cwd, trusted }: { file: string; cwd: string; trusted: readonly string[] },
 ): void {

@@ -21,10 +21,10 @@ export type ResultFile =
 const bytesMax = 128 << 20;
 /** Steps times variables, which bounds the memory of unpacked steps. */
 const valuesMax = 5_000_000;
-const expected =
+const defaultAdvice =
   'Pass a saved failure, an ITF trace, or the --json output of check, simulate, replay, validate, prove or verify.';
 
-function refuse(file: string, problem: string, next = expected): never {
+function refuse(file: string, problem: string, next = defaultAdvice): never {
   throw new UsageError('bad-result', `${file} ${problem}`, next);
 }
 
@@ -75,7 +75,8 @@ function validateScenario(scenario: SavedScenario, file: string): SavedScenario 
     refuse(file, `loops back to step ${lasso} of ${steps.length}`);
   const variables = new Set(steps.flatMap((step) => Object.keys(step.state ?? step.changes ?? {})));
   if (steps.length * variables.size > valuesMax) refuse(file, 'has too many steps and variables');
-  // Constants are written into a cfg, where other text could add entries.
+  // Each constant must parse as a single TLA+ value. It is later pasted into a cfg, where arbitrary
+  // text could inject further entries.
   for (const [name, value] of Object.entries(model.constants ?? {})) {
     try {
       new ValueTable().parse(value);

@@ -18,7 +18,10 @@ interface SaveContext {
   readonly cwd: string;
 }
 
-/** Any other name could be that of a config file, which some tool would then load. */
+/**
+ * File names are restricted to these patterns, so that a request cannot create a config file that
+ * some tool would then load.
+ */
 const fileNames = {
   itf: { pattern: /\.itf\.json$/, ending: '.itf.json' },
   vitest: { pattern: /\.(test|spec)\.m?[jt]s$/, ending: '.test.ts' },
@@ -49,8 +52,8 @@ async function testText(
 ): Promise<string> {
   const { target, files, binding, title } = model;
   const { exec, seed, constants, invariants } = target;
-  const { allowed, violations } = explorer.verdict(node);
-  if (allowed === 0 || constants !== undefined || invariants !== undefined)
+  const { allowed: allowedStateCount, violations } = explorer.verdict(node);
+  if (allowedStateCount === 0 || constants !== undefined || invariants !== undefined)
     throw new Error(
       'A test must begin in an initial state of the cfg as it is written. Save this path as ITF.',
     );
@@ -62,13 +65,16 @@ async function testText(
     return relativePath.startsWith('../') ? relativePath : `./${relativePath}`;
   };
   const spec = relativeToTest(files.module);
-  // The test finds the config's libraries by itself, and some are in this machine's cache.
-  const { libraryPaths: known } = await specFiles({
+  // Libraries from the project's config are omitted from the test, which finds them by itself. Some
+  // of their paths point into this machine's cache and would not be portable.
+  const { libraryPaths: configLibraries } = await specFiles({
     spec: files.module,
     cfg: files.cfg,
     from: cwd,
   });
-  const libraries = files.libraryPaths.filter((each) => !known.includes(each)).map(relativeToTest);
+  const libraries = files.libraryPaths
+    .filter((each) => !configLibraries.includes(each))
+    .map(relativeToTest);
   const options = { model: relativeToTest(files.cfg), ...(libraries.length > 0 && { libraries }) };
   const code = binding
     ? { module: relativeToTest(target.path), exportName: binding.exportName }

@@ -1,5 +1,6 @@
-// The explorer that the server presents: one model at a time, replaced when its files change or a
-// scenario needs another. A model that fails to load never replaces the one in use.
+// Implements the explorer's API for the server. A session holds one model at a time, and replaces
+// it when its files change or a scenario needs another model. A model that fails to load never
+// replaces the one in use.
 
 import type {
   Evaluation,

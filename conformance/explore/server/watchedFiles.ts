@@ -26,7 +26,10 @@ export class WatchedFiles {
     }
   }
 
-  /** A failed load has not found all of its files, and may need one that does not exist yet. */
+  /**
+   * Also watches the files of a load that failed. That load may need a file that does not exist
+   * yet, so the directories of all files are watched too.
+   */
   addFailed(load: WatchedFiles): void {
     for (const [file, stamp] of load.#stamps) this.#stamps.set(file, stamp);
     this.add(load.#files);

@@ -1,7 +1,8 @@
 /**
- * Chooses the contexts for predictive coding of a saved graph. For each label, it finds the few
- * state columns that best predict whether the label is enabled and what it changes. The choice is
- * greedy and based on a sample. A poor choice makes the file larger, but never incorrect.
+ * Chooses the contexts for predictive coding of a saved graph. A column is a variable or one of its
+ * fields, and a context is the values of a few columns. For each label, this module finds the
+ * columns that best predict whether the label is enabled and what it changes. The choice is greedy
+ * and based on a sample. A poor choice makes the file larger, but never incorrect.
  */
 import type { ValueTable } from '../../value/table.ts';
 import { FUNCTION, RECORD, SEQUENCE } from '../../value/valueStore.ts';

@@ -1,6 +1,8 @@
 /**
  * Decodes a state graph from the streams of a saved graph. It mirrors savedGraphWriter.ts call by
- * call. Every number is validated before it is used, so a corrupt file causes a `GraphError`.
+ * call. As there, a step is the list of (variable, change) pairs that an edge applies, and a
+ * label's rank is its position in coding order (see codingOrder.ts). Every number is validated
+ * before it is used, so a corrupt file causes a `GraphError`.
  */
 import { Int32List } from '../../value/int32List.ts';
 import { ValueTable } from '../../value/table.ts';

@@ -41,8 +41,8 @@ class SavedGraphWriter {
   private readonly steps: Int32Array;
   private readonly stepChanges: number[][] = [];
   /**
-   * Maps each step that has been written to the number that the reader gives it. The next field
-   * numbers those steps again within each label.
+   * Maps each step that has been written to the number that the reader gives it. `labelSteps` maps
+   * that number, for each label, to a smaller number that is local to the label.
    */
   private readonly writtenSteps = new Map<number, number>();
   private readonly labelSteps: Map<number, number>[];
@@ -181,7 +181,7 @@ class SavedGraphWriter {
     steps: OutcomeWriter,
   ): void {
     const { edgeOffset } = this.graph;
-    const { sortedEdges: walked, rankAt, ranks } = this.order;
+    const { sortedEdges, rankAt, ranks } = this.order;
     const parent = this.order.parents[node]!;
     const end = edgeOffset[node + 1]!;
     const parentEnd = parent < 0 ? 0 : edgeOffset[parent + 1]!;
@@ -201,9 +201,9 @@ class SavedGraphWriter {
       );
       for (let i = from; i < at; i++) {
         const parentPosition = parentFrom + i - from;
-        const guess = parentPosition < parentAt ? this.steps[walked[parentPosition]!]! : -1;
+        const guess = parentPosition < parentAt ? this.steps[sortedEdges[parentPosition]!]! : -1;
         const hash = predictions.stepHash(rank, i - from);
-        this.putStep(steps, predictions, hash, this.steps[walked[i]!]!, guess, ranks[rank]!);
+        this.putStep(steps, predictions, hash, this.steps[sortedEdges[i]!]!, guess, ranks[rank]!);
       }
     }
   }

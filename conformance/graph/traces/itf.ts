@@ -179,7 +179,8 @@ function readStep(reader: StatesReader, location: string, row: Fields): NamedSte
   if (typeof actionName !== 'string' || actionName === '') return undefined;
   const picks = Object.entries(asJsonObject(row[nondetPicks]) ?? {}).flatMap(([name, pick]) => {
     const { tag, value } = asJsonObject(pick) ?? {};
-    // The picks that belong to other actions are `None`.
+    // A pick is Quint's nondeterministic choice of an argument. Those that belong to other actions
+    // are `None`.
     return tag === 'Some' && value !== undefined ? [[name, value] as const] : [];
   });
   const action = actionName.slice(actionName.lastIndexOf(':') + 1);
@@ -195,7 +196,7 @@ export class StatesReader {
   private readonly names: readonly string[];
   private readonly variables: readonly string[];
   private readonly rows: number[] = [];
-  private readonly named: (NamedStep | undefined)[] = [];
+  private readonly namedSteps: (NamedStep | undefined)[] = [];
 
   /** `names` are the variable names as they appear in the file. */
   constructor(names: readonly string[], meta: Fields, options: ReadTraceOptions) {
@@ -211,7 +212,7 @@ export class StatesReader {
     );
   }
 
-  /** Appends a state. `at` is its location in the file, for error messages. */
+  /** Appends a state. `location` is its position in the file, for error messages. */
   addState(location: string, fields: Fields, step: NamedStep | undefined): void {
     for (const name of this.names) {
       if (!Object.hasOwn(fields, name)) {
@@ -221,7 +222,7 @@ export class StatesReader {
       }
       this.rows.push(this.internValue(`${location}[${JSON.stringify(name)}]`, fields[name]));
     }
-    if (this.length > 0) this.named.push(step);
+    if (this.length > 0) this.namedSteps.push(step);
     this.length++;
   }
 
@@ -271,7 +272,7 @@ export class StatesReader {
   }
 
   toTrace(loop: Json | undefined, facts: Readonly<Record<string, string>>): NamedTrace {
-    const { length, named, variables, values } = this;
+    const { length, namedSteps, variables, values } = this;
     const isLoop = typeof loop === 'number' && Number.isInteger(loop) && loop >= 0 && loop < length;
     if (loop !== undefined && !isLoop) {
       return throwTraceError(
@@ -284,8 +285,8 @@ export class StatesReader {
       values,
       length,
       states: Int32Array.from(this.rows),
-      labels: named.map((step) => labelOf(step, this.options.parameterNames)),
-      named,
+      labels: namedSteps.map((step) => labelOf(step, this.options.parameterNames)),
+      named: namedSteps,
       ...(isLoop ? { loop } : {}),
       facts,
     };
@@ -301,10 +302,10 @@ const temporalPrefix = '__temporal_';
 const hasLoopEncoding = (state: State): boolean => typeof state[inLoopVariable] === 'boolean';
 
 /**
- * Whether Apalache added the variable to check a temporal property as an invariant (its
- * `LoopEncoder` and `TableauEncoder`). `__InLoop` becomes true with the step after the state to
- * which the behaviour returns, which is also its last state. `__saved_x` holds the value of x
- * there, and the others evaluate parts of the formula.
+ * Returns true for an auxiliary variable that Apalache adds to check a temporal property as an
+ * invariant (see its `LoopEncoder` and `TableauEncoder`). Such a trace is a lasso: its last state
+ * repeats an earlier state S. `__InLoop` is true in every state after S, `__saved_x` holds the
+ * value of x in S, and the `__temporal_` variables evaluate parts of the formula.
  */
 function isAddedVariable(name: string, state: State): boolean {
   if (!hasLoopEncoding(state) || !name.startsWith('__')) return false;

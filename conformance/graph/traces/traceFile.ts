@@ -16,13 +16,19 @@ export const traceCharsMax = 256 << 20;
 export interface NamedStep {
   readonly action: string;
   readonly args: ReadonlyMap<string, TlaValue>;
-  /** The arguments are Quint's picks, which may include those of other actions. */
+  /**
+   * True if the arguments are Quint's nondeterministic choices (`mbt::nondetPicks`), which may
+   * include those of other actions.
+   */
   readonly hasPicks?: boolean;
 }
 
 /** A trace with the argument names and metadata from its file. */
 export interface NamedTrace extends Trace {
-  /** Entry k is the step from state k to state k + 1, or undefined if the file omits it. */
+  /**
+   * The steps with their argument names. Entry k is the step from state k to state k + 1, or
+   * undefined if the file omits it.
+   */
   readonly named: readonly (NamedStep | undefined)[];
   /**
    * Zero-based index of the state that the behaviour loops back to. The last index means
@@ -105,9 +111,10 @@ export function argumentWarnings(
     if (step === undefined) return [];
     if (names === undefined) return [`${step.action} is not an action of the spec`];
     if (usedCount === step.args.size && usedCount === names.length) return [];
-    const mismatch = `${step.action}(${names.join(', ')}) is given ${[...step.args.keys()].join(', ') || 'nothing'}`;
+    const argumentNames = [...step.args.keys()].map((name) => `'${name}'`).join(', ');
+    const mismatch = `the spec declares ${step.action}(${names.join(', ')}), but the trace passes ${argumentNames || 'no arguments'}`;
     return [
-      `${mismatch}: ${usedCount === names.length ? 'the rest is left out' : 'any arguments are tried'}`,
+      `${mismatch}; ${usedCount === names.length ? 'the extra arguments are ignored' : 'the step is tried with every possible argument value'}`,
     ];
   });
   return [...new Set(warnings)];
@@ -140,7 +147,7 @@ export function resolveColumns(
   });
 }
 
-/** Parses JSON without rounding any number. `location` prefixes the error message. */
+/** Parses JSON without rounding any number. `location` is prefixed to the error message. */
 export function parseExactJson(text: string, file: string | undefined, location = ''): Json {
   try {
     // JSON allows no byte-order mark, but many tools write one.

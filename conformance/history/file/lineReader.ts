@@ -92,7 +92,7 @@ export class LineReader {
   readonly #times = new TimestampParser();
   readonly #missingFields = new Map<string, number>();
   readonly #ignoredFields = new Set<string>();
-  #suggested: FormatDefaults | undefined;
+  #formatDefaults: FormatDefaults | undefined;
 
   constructor(options: ReadOptions) {
     this.#file = options.name ?? 'history';
@@ -108,9 +108,9 @@ export class LineReader {
   line(text: string): void {
     this.#line += 1;
     if (text === '' || (text.charCodeAt(0) <= 32 && text.trim() === '')) return;
-    const { text: exact, lost } = withExactNumbers(text);
-    if (lost !== undefined)
-      this.#fail(`${lost} cannot be represented exactly: write it as a string`);
+    const { text: exact, lost: inexactNumber } = withExactNumbers(text);
+    if (inexactNumber !== undefined)
+      this.#fail(`${inexactNumber} cannot be represented exactly: write it as a string`);
     let parsed: unknown;
     try {
       parsed = JSON.parse(exact);
@@ -128,8 +128,8 @@ export class LineReader {
   }
 
   /** Stores the defaults that the source format implies. */
-  suggest(suggested: FormatDefaults): void {
-    this.#suggested = suggested;
+  setFormatDefaults(formatDefaults: FormatDefaults): void {
+    this.#formatDefaults = formatDefaults;
   }
 
   /** Records an ignored field for the report: it may be a misspelling of one that matters. */
@@ -187,7 +187,7 @@ export class LineReader {
       line,
       absent: this.#missingFields,
       ...(this.#ignoredFields.size === 0 ? {} : { unread: [...this.#ignoredFields] }),
-      ...(this.#suggested === undefined ? {} : { suggested: this.#suggested }),
+      ...(this.#formatDefaults === undefined ? {} : { suggested: this.#formatDefaults }),
       ...(this.#truncatedLine === undefined ? {} : { torn: this.#truncatedLine }),
       ...(origin === undefined ? {} : { origin }),
     };
@@ -324,7 +324,10 @@ export class LineReader {
     }
   }
 
-  /** Checks that the operation's value and result have the shape that the model expects. */
+  /**
+   * Checks that the operation's value and result have the shape that the model expects. The model's
+   * validator, `refuses`, returns an error message if they do not.
+   */
   #checkShape(operation: Shape): void {
     const problem = this.#options.model?.refuses?.(toModelOperation(operation));
     if (problem !== undefined) this.#fail(problem);

@@ -10,20 +10,21 @@ import { HistoryError } from '../operation.ts';
 interface Encoding {
   readonly magic: readonly number[];
   /** The offset of the magic bytes in the file. Default: 0. */
-  readonly from?: number;
+  readonly magicOffset?: number;
   /** A decoder, or the shell command to suggest if the format is unsupported. */
-  readonly open: string | ((source: AsyncIterable<Buffer>, name: string) => AsyncIterable<Buffer>);
+  readonly decoderOrCommand:
+    string | ((source: AsyncIterable<Buffer>, name: string) => AsyncIterable<Buffer>);
 }
 
 const encodings: readonly Encoding[] = [
-  { magic: [0x1f, 0x8b], open: gunzip },
-  { magic: [0xff, 0xfe], open: (source, name) => transcode(source, 'utf-16le', name) },
-  { magic: [0xfe, 0xff], open: (source, name) => transcode(source, 'utf-16be', name) },
-  { magic: [0x28, 0xb5, 0x2f, 0xfd], open: 'zstd -d' },
-  { magic: [0xfd, 0x37, 0x7a, 0x58], open: 'xz -d' },
-  { magic: [0x42, 0x5a, 0x68], open: 'bunzip2' },
-  { magic: [0x50, 0x4b, 0x03, 0x04], open: 'unzip' },
-  { magic: [...Buffer.from('ustar')], from: 257, open: 'tar -xf' },
+  { magic: [0x1f, 0x8b], decoderOrCommand: gunzip },
+  { magic: [0xff, 0xfe], decoderOrCommand: (source, name) => transcode(source, 'utf-16le', name) },
+  { magic: [0xfe, 0xff], decoderOrCommand: (source, name) => transcode(source, 'utf-16be', name) },
+  { magic: [0x28, 0xb5, 0x2f, 0xfd], decoderOrCommand: 'zstd -d' },
+  { magic: [0xfd, 0x37, 0x7a, 0x58], decoderOrCommand: 'xz -d' },
+  { magic: [0x42, 0x5a, 0x68], decoderOrCommand: 'bunzip2' },
+  { magic: [0x50, 0x4b, 0x03, 0x04], decoderOrCommand: 'unzip' },
+  { magic: [...Buffer.from('ustar')], magicOffset: 257, decoderOrCommand: 'tar -xf' },
 ];
 
 /**
@@ -35,13 +36,13 @@ export function unpack(
   head: Buffer,
   name: string,
 ): AsyncIterable<Buffer> | undefined {
-  const found = encodings.find(({ magic, from = 0 }) => {
+  const found = encodings.find(({ magic, magicOffset: from = 0 }) => {
     return magic.every((byte, at) => head[from + at] === byte);
   });
   if (found !== undefined) {
-    if (typeof found.open !== 'string') return found.open(source, name);
+    if (typeof found.decoderOrCommand !== 'string') return found.decoderOrCommand(source, name);
     throw new HistoryError(
-      `${name}: unsupported compression or archive format: unpack it first, with ${found.open}`,
+      `${name}: unsupported compression or archive format: unpack it first, with ${found.decoderOrCommand}`,
     );
   }
   // UTF-16 without a byte order mark: one of the two bytes of an ASCII character is zero.

@@ -88,7 +88,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
 /** Bank accounts with `deposit`, `transfer` and a `read` of all balances. */
 export const bank: Model<Balances> = bankModel();
 
-/** The state before the first read, which holds the net change of each account so far. */
+/** The state before the first read. `moved` holds the net change of each account so far. */
 interface UnknownBalances {
   readonly moved: Balances;
 }

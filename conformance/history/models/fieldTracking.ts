@@ -1,8 +1,9 @@
 /**
  * Tracks which metadata fields of an operation, such as its process or timestamps, a model reads.
- * Most models read none, so operations that differ only in those fields share one effect, which the
- * search tries only once. Some models do read them: a lock needs to know its owner. Getters record
- * which fields the model reads, and the check restarts with those fields included in the effect.
+ * Most models read none, so the search treats operations that differ only in those fields as one
+ * "effect", which it tries only once. Some models do read them: a lock needs to know its owner.
+ * Getters record which fields the model reads, and the check restarts with those fields included in
+ * the effect.
  */
 import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';

@@ -1,7 +1,7 @@
 /**
- * Infers a built-in model from a history's operations when the user names none. The lines were then
- * read without a model, so the model's requirements on them are checked here, with the same error
- * messages as in the reader.
+ * Infers a built-in model from a history's operations when the user names none. The file was then
+ * read without a model, so the model's required fields (`requires`) and its validator (`refuses`)
+ * are checked here, with the same error messages as in the reader.
  */
 import { OK, operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -31,9 +31,9 @@ export async function inferModel(columns: Columns, file: string, hasInit = false
  * model.
  */
 function inferStoreModel(columns: Columns, hasInit: boolean): Model | undefined {
-  const { names, suggested } = columns;
-  if (suggested?.model !== undefined) return undefined;
-  const init = suggested?.init;
+  const { names, suggested: formatDefaults } = columns;
+  if (formatDefaults?.model !== undefined) return undefined;
+  const init = formatDefaults?.init;
   const models = [kvModel(init, inferMissingValue(columns, init)), registerModel(init)];
   const found = models.find(({ operations }) => names.every((name) => operations.includes(name)));
   if (found === undefined || !names.includes('read')) return found;
@@ -69,13 +69,13 @@ function readsCollections(columns: Columns): boolean {
 }
 
 async function inferOtherModel(columns: Columns): Promise<Model | undefined> {
-  const { names, suggested } = columns;
+  const { names, suggested: formatDefaults } = columns;
   const { modelNamed } = await import('./models.ts');
   if (names.every((name) => name === 'txn')) {
     const { transactionModel } = await import('./transactionModel.ts');
     return transactionModel;
   }
-  if (suggested?.model !== undefined) return modelNamed(suggested.model);
+  if (formatDefaults?.model !== undefined) return modelNamed(formatDefaults.model);
   const supportsAll = (name: string): boolean => {
     const model = modelNamed(name);
     return names.every((op) => model?.operations.includes(op) === true);
@@ -146,10 +146,14 @@ async function explainNoModel(names: readonly string[]): Promise<string> {
   return `no model has all the operations ${names.join(', ')}${partialMatchText}: ${advice}`;
 }
 
-function checkRequiredFields({ absent, names }: Columns, model: Model, file: string): void {
+function checkRequiredFields(
+  { absent: missingFields, names }: Columns,
+  model: Model,
+  file: string,
+): void {
   for (const op of names) {
     for (const field of model.requires?.(op) ?? []) {
-      const line = absent?.get(`${op} ${field}`);
+      const line = missingFields?.get(`${op} ${field}`);
       if (line === undefined) continue;
       throw new HistoryFileError(
         file,

@@ -1,9 +1,10 @@
 /**
  * Compiles one key of the key-value or register model to a `Machine` on integers. There is one
- * state for each relevant value (see `appendSteps`), and one "unread" state for all other values.
- * Effects are numbered in this order: put v, get v, failed cas on v, append of a piece (an appended
- * value), and cas of a pair. A delete is a put of the missing value. Operations with the same
- * effect differ only in their timing.
+ * state for each relevant value, which is a value that an operation observes or that appends can
+ * extend to such a value. One "unread" state stands for all other values. An effect is an operation
+ * without its process and timing. Effects are numbered in this order: put v, get v, failed cas on
+ * v, append of a piece (an appended value), and cas of a pair. A delete is a put of the value that
+ * a missing key reads as.
  */
 import { INFO, type Columns } from '../columns.ts';
 import { sameValue, showValue, type Interner } from '../interner.ts';
@@ -20,7 +21,10 @@ import { slowYieldMask, yieldMask, type Coroutine } from '../coroutine.ts';
 import { appendValue } from './kv.ts';
 
 interface RegisterOptions extends Registers {
-  /** If true, an append is not restricted to the one step that the reads allow. */
+  /**
+   * If true, skips the optimization that restricts an append to the only step that the reads allow
+   * (see `forcedSteps`).
+   */
   readonly plain?: boolean;
   /**
    * A zeroed array at least as long as the value table. Compilation uses it and then zeroes it
@@ -206,7 +210,10 @@ class KvMachine implements Machine {
     return values;
   }
 
-  /** Finds the appends that can only be one particular step, and returns those steps by piece. */
+  /**
+   * Finds the appends whose previous and next values are determined by the reads, and returns that
+   * step for each appended piece.
+   */
   *#findForcedAppends(
     partition: Partition,
     steps: readonly Step[],
@@ -318,15 +325,17 @@ interface ProducerCounts {
 }
 
 /**
- * Maps each appended piece to the step that its only append must be.
+ * Finds the pieces whose append must have run in one particular state, and maps each to that step.
+ * `needed` holds the values that completed operations observed.
  *
- * If only one append can have produced a value that a definite operation needs, it took effect, and
- * from the one state that leads there. It then acts as a cas, which is illegal anywhere else. Its
- * previous state is needed in turn, so chains of appends are ordered without search. Writes with an
- * unknown outcome count as producers too.
+ * If only one append can have produced a needed value, that append took effect, and it ran in the
+ * only state that leads to the value. It then acts as a cas from that state. That previous state
+ * becomes needed in turn, so chains of appends are ordered without search. Writes with an unknown
+ * outcome count as possible producers too.
  *
- * If two needed values can only come from the same append, one of them never existed. Steps from
- * unreachable values may show which.
+ * If two needed values both depend on the same append, at most one of them can have existed. The
+ * function then drops the steps that start from unreachable values and tries again. If there are no
+ * such steps, it leaves that append unrestricted.
  */
 function* forcedSteps(
   needed: ReadonlySet<number>,

@@ -1,4 +1,9 @@
-/** The small built-in data types, and the registry of all built-in models by command-line name. */
+/**
+ * The small built-in data types, and the registry of all built-in models by command-line name. In
+ * each model, `pure` identifies the read-only operations, `requires` lists an operation's mandatory
+ * fields, and `refuses` returns an error message for a malformed operation. The status `info` means
+ * that the outcome is unknown.
+ */
 import { Interner, sameValue } from '../interner.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';

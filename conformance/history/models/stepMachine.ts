@@ -1,8 +1,8 @@
 /**
  * A `Machine` for any model that defines only `step`. States and effects are interned, and the
  * result of each (state, effect) pair is memoized. An effect is an operation without its process
- * and timestamps, unless the model reads them (see conformance/history/models/fieldTracking.ts). The
- * effect of an info operation also excludes its result.
+ * and timestamps, unless the model reads them (see conformance/history/models/fieldTracking.ts). If
+ * an operation's outcome is unknown (status `info`), its effect also excludes its result.
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';

@@ -44,7 +44,9 @@ export function* decideHistory(
     switches.timeOrder && options.order !== true ? model.valueSteps?.(columns) : undefined;
   const settled =
     steps === undefined ? columns.eventual : yield* settledRows(columns, rowPartitions, steps);
-  // If the sweep was skipped because keys have many operations, the short search is skipped too.
+  // `settledRows` is a fast path that marks the rows that need no search. It returns
+  // `columns.eventual` itself if keys have too many operations for it, and the short search, a
+  // second fast path, is then skipped too.
   const useShortSearch = steps !== undefined && settled !== columns.eventual;
   const parts: Partition[] = [];
   for (const part of yield* splitPartitions(columns, rowPartitions, settled)) {
@@ -91,10 +93,10 @@ export interface Outcome {
 const sliceSteps = 1000;
 
 /**
- * Shares one budget among the keys: each gets a small slice of search, those still open get one
- * twice as long, and so on. A violation in an easy key is thus found before a hard key exhausts the
- * budget, and at most half of the work exceeds what the deciding round needed. Yields between
- * slices.
+ * Shares one budget among the keys, in rounds. Each key first gets a small number of search steps,
+ * and each further round doubles that number for the keys that are still undecided. A violation in
+ * an easy key is thus found before a hard key exhausts the budget. Because of the doubling, all
+ * earlier rounds together allow a key fewer steps than the current one. Yields between slices.
  */
 function* decideInRounds(
   decisions: Iterable<() => Coroutine<Decision>>,

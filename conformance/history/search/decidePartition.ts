@@ -1,7 +1,8 @@
 /**
- * Decides whether one partition is linearizable. It tries the shortcuts first (zones, then stale
- * reads), and then the search. A hash collision can make the search report a false violation, so
- * every violation is confirmed with a second seed.
+ * Decides whether one partition (the operations of one key) is linearizable. It first tries two
+ * shortcuts that need no search: Gibbons and Korach's algorithm for unique values (zones.ts), and a
+ * sweep for impossible reads (staleReads.ts). A hash collision can make the search report a false
+ * violation, so every violation is confirmed with a second seed.
  */
 import type { Machine, Partition } from '../model.ts';
 import { narrowIntervals } from './narrow.ts';
@@ -29,8 +30,8 @@ export class Decision {
   #narrowed: NarrowedPartition | undefined;
   #isConfirming = false;
   #earlierSteps = 0;
-  stale: StaleRead | undefined;
-  clash: ZoneClash | undefined;
+  staleRead: StaleRead | undefined;
+  zoneClash: ZoneClash | undefined;
 
   private constructor(partition: Partition, machine: Machine, switches: Switches, seed: number) {
     this.partition = partition;
@@ -112,10 +113,10 @@ export class Decision {
 
   *#tryShortcuts(): Coroutine<SearchVerdict | undefined> {
     const { uniqueValues, staleReads } = this.#switches;
-    const clash = uniqueValues ? yield* findZoneClash(this.partition, this.machine) : undefined;
-    if (clash === null) return 'ok';
-    this.clash = clash;
-    if (staleReads) this.stale = yield* findStaleRead(this.partition, this.machine);
-    return clash === undefined && this.stale === undefined ? undefined : 'violation';
+    const zoneClash = uniqueValues ? yield* findZoneClash(this.partition, this.machine) : undefined;
+    if (zoneClash === null) return 'ok';
+    this.zoneClash = zoneClash;
+    if (staleReads) this.staleRead = yield* findStaleRead(this.partition, this.machine);
+    return zoneClash === undefined && this.staleRead === undefined ? undefined : 'violation';
   }
 }

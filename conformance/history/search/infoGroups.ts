@@ -1,18 +1,19 @@
 /**
  * Handles info operations (those with an unknown outcome) in the search. They never return, so
- * those with the same effect form a group that is used in call order, and only a count per group is
- * needed (see search.ts). They are tried on demand: only if an operation in the window, the set
- * that may be linearized next, would observe them.
+ * those with the same effect (precondition and update) form a group that is used in call order, and
+ * only a count per group is needed (see search.ts). They are tried on demand: only if an operation
+ * in the window, the set that may be linearized next, would observe them.
  *
- * This loses no linearization. Take any way to finish. If an info operation in it comes last, or is
- * directly followed by an operation that ignores the state (a put or a delete), remove it: it never
- * took effect, and every observed state is unchanged. Repeat this. Each remaining info operation is
- * directly followed by an observer, which is already in the window because taking an info operation
- * does not move the window. The observer is a get or cas that needs the state just produced, a
- * failed cas, an append, or another info operation that is itself observed. (An append that
- * produces the unread state observes nothing, and demands the states from which it would produce a
- * relevant one.) It is therefore enough to try the info operations that produce a state that some
- * operation in the window needs, possibly through a chain of info cas operations.
+ * This loses no linearization. Take any legal order of the remaining operations. If an info
+ * operation in it comes last, or is directly followed by an operation that ignores the state (a put
+ * or a delete), remove it: it never took effect, and every observed state is unchanged. Repeat
+ * this. Each remaining info operation is directly followed by an observer, which is already in the
+ * window because taking an info operation does not move the window. The observer is a get or cas
+ * that needs the state just produced, a failed cas, an append, or another info operation that is
+ * itself observed. (An append whose result no operation ever reads, the `unread` state, is not an
+ * observer. It instead demands the states from which its result would be read.) It is therefore
+ * enough to try the info operations that produce a state that some operation in the window needs,
+ * possibly through a chain of info cas operations.
  */
 import type { Machine, Partition } from '../model.ts';
 import type { VisitedSet } from './visited.ts';
@@ -86,8 +87,12 @@ export class InfoGroups {
   }
 
   /**
-   * Records which states an operation in the window demands. `after` is the result of its `effect`
-   * in the current state, or -1 if it is illegal there.
+   * Records the states that would be useful to an operation in the window. `after` is the result of
+   * its `effect` in the current state, or -1 if it is illegal there.
+   * - A failed cas (`observes`) that is illegal now can use any other state.
+   * - An illegal get or cas demands the one state that it `needs`.
+   * - An append demands the states from which its result would be read (`madeFrom`), or any state
+   *   if its result is already read.
    */
   recordDemand(effect: number, after: number): void {
     const { known } = this.#machine;
@@ -161,21 +166,27 @@ export class InfoGroups {
   }
 }
 
-/** The longest chain that is scanned; a miss only costs time. */
+/**
+ * The maximum number of entries of a hash chain to scan. Overlooking a dominating entry only costs
+ * time.
+ */
 const chainMax = 24;
-/** Entries this wide or wider would cost more memory than they save steps. */
+/**
+ * An entry holds one count per group. With more groups than this, entries would cost more in memory
+ * than they save in steps.
+ */
 const dominanceGroupsMax = 256;
 
 /**
  * The visited set of a search with unknown outcomes. Of two configurations with the same state and
- * the same definite operations linearized, one dominates if it used no more info operations of any
- * effect. Dominated configurations are pruned; otherwise every dead end would be repeated for each
- * choice of earlier info operations.
+ * the same definite (successfully completed) operations linearized, A dominates B if A used no more
+ * info operations than B in every group. Dominated configurations are pruned; otherwise every dead
+ * end would be repeated for each choice of earlier info operations.
  *
- * This is sound because a group is used in call order: the configuration that used fewer has all
- * the operations that the other has left, called no later, so it can finish in any way that the
- * other can. If it is still being explored, its path is no longer, so that exploration finds it (by
- * induction on the length of the shortest path).
+ * This is sound because a group is used in call order. A therefore still has every operation that B
+ * has left, or an equivalent one that was called no later, so A can be completed in any way that B
+ * can. That holds even if A is still being explored: A's shortest completion is no longer than B's,
+ * so by induction on that length the exploration of A finds one.
  */
 export class DominanceVisitedSet implements VisitedSet {
   /** Used info operations by group, kept current by the search. */

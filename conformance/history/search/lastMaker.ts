@@ -1,18 +1,22 @@
 /**
- * The `lastMaker` optimization, which prunes a branch as soon as some operation needs a state that
- * can no longer be produced in time. That happens when the search leaves the state too early, or
- * uses up its last producer elsewhere.
+ * Tracks the operations that can still produce each state. The search uses this (under the
+ * `lastMaker` switch) to prune a branch as soon as some operation needs a state that can no longer
+ * be produced in time. That happens when the search leaves the state too early, or uses up its last
+ * producer elsewhere.
  *
  * Each state has two lists of operations that are not yet linearized. Its consumers are the
- * definite operations that are legal only in that state (a get of it, or a cas from it), sorted by
- * return. Its producers are the operations that could produce it, sorted by call. An operation can
- * precede another only if it is called before the other returns. So if a state is not the current
- * one, and its first producer is called after its first consumer returns, that consumer can never
- * be legal and the branch is dead.
+ * definite (successfully completed) operations that are legal only in that state (a get of it, or a
+ * cas from it), sorted by return. Its producers are the operations that could produce it, sorted by
+ * call. An operation can precede another only if it is called before the other returns. So if a
+ * state is not the current one, and its first producer is called after its first consumer returns,
+ * that consumer can never be legal and the branch is dead.
  *
  * This does not assume that values are unique, because the lists hold every remaining operation.
  * The producers of an observed value include every append of one of its suffixes, so none is
  * missed.
+ *
+ * Times are entries: positions in the time-ordered list of calls and returns. `known.made` lists
+ * the states that each effect (an operation's precondition and update) can produce.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
 import { yieldMask } from '../coroutine.ts';
@@ -114,8 +118,8 @@ export class ProducerTracker {
   }
 
   /**
-   * Fills the lists: consumers in return order, and producers, including info operations, in call
-   * order.
+   * Fills the lists: consumers in return order, and producers in call order. Producers include the
+   * info operations, whose outcome is unknown.
    */
   *#fill(): Coroutine<void> {
     const { entryOp, infoAt, definite } = this.#partition;

@@ -2,7 +2,8 @@
  * Narrows the time intervals of operations using the order that their values force. If only one
  * operation produces a state, it precedes every operation that needs that state. Those consumers
  * then cannot take effect before the producer's call, and the producer has taken effect by the
- * first of their returns. A producer with an unknown outcome thus becomes a definite operation.
+ * first of their returns. A producer with an unknown outcome (an info operation) thus gets a return
+ * time and becomes definite: it certainly took effect.
  *
  * This loses no linearization. In any legal order, the producer precedes the consumer. Give every
  * operation a linearization point within its interval, in that order. The producer's point is
@@ -41,7 +42,9 @@ export function* narrowIntervals(
   const end = new Float64Array(rows.length).fill(Infinity);
   invoke.set(callEntry);
   end.set(returnEntry);
-  // An info call lies between two entries, and `infoAt` is the number of entries before it.
+  // Times here are entries: positions in the time-ordered list of definite calls and returns. The
+  // call of an info operation lies between two entries, and `infoAt` is the number of entries
+  // before it.
   for (let at = 0; at < infoAt.length; at += 1) {
     invoke[definite + at] = (infoAt[at] as number) - 0.5;
   }
@@ -74,7 +77,10 @@ interface NarrowingState extends Intervals {
   readonly soleProducers: Int32Array;
 }
 
-/** Returns, for each state, its only producer, or a marker for no producer or for several. */
+/**
+ * Returns, for each state, its only producer, or a marker for no producer or for several.
+ * `known.made` lists the states that each effect can produce.
+ */
 function* findSoleProducers(
   partition: Partition,
   machine: Machine,

@@ -3,6 +3,9 @@
  * keys are independent, a history is linearizable exactly when every partition is (Herlihy and
  * Wing's locality). On a tie, calls come before returns, so operations whose intervals touch are
  * concurrent.
+ *
+ * A definite operation completed successfully, and an info operation has an unknown outcome. An
+ * entry is the call or the return of a definite operation.
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';

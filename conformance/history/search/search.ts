@@ -2,7 +2,11 @@
  * Wing and Gong's linearizability search with Lowe's memoization, over one partition. The search is
  * depth first. Each step linearizes an operation from the window: the operations that are called
  * before the first remaining return. The partition is linearizable exactly when some path takes all
- * definite operations.
+ * definite operations, which are those that completed successfully. Info operations, whose outcome
+ * is unknown, are optional.
+ *
+ * An entry is a position in the time-ordered list of calls and returns. An effect is what an
+ * operation requires of the state and does to it, regardless of its process and timing.
  *
  * switches.ts lists the optimizations. The search can be paused and resumed, so that keys can share
  * a budget (see conformance/history/search/decideHistory.ts).
@@ -224,7 +228,9 @@ export class Search {
       if (op < 0) break;
       const opEffect = effect[op] as number;
       const after = this.#machine.next(state, opEffect);
-      // A read that narrows a set of possible states may belong later, so it is a branch point.
+      // A read is taken immediately only if it leaves the state unchanged. If the model's state is
+      // a set of possibilities that the read narrows, the read may belong later, so the search must
+      // branch.
       if (after === state && this.#immediateEffects[opEffect] === 1) {
         this.#take(op);
         entry = next[before] as number;
@@ -306,7 +312,7 @@ export class Search {
     const definite = op < this.#partition.definite;
     if (definite || !this.#usesDominance) this.#toggleHash(op);
     this.#producers?.take(op);
-    if (definite) this.#list.lift(op);
+    if (definite) this.#list.remove(op);
     else this.#info.addUsage(op, 1);
   }
 
@@ -322,7 +328,7 @@ export class Search {
       const definite = op < this.#partition.definite;
       if (definite || !this.#usesDominance) this.#toggleHash(op);
       this.#producers?.putBack(op);
-      if (definite) this.#list.unlift(op);
+      if (definite) this.#list.restore(op);
       else this.#info.addUsage(op, -1);
     }
     if (this.#commonPrefixLength > undoLength) this.#commonPrefixLength = undoLength;
@@ -372,7 +378,7 @@ class CallList {
     return this.next[this.head] === this.head;
   }
 
-  lift(op: number): void {
+  remove(op: number): void {
     const { next, prev } = this;
     const call = this.#callEntries[op] as number;
     const returnEntry = this.#returnEntries[op] as number;
@@ -386,7 +392,7 @@ class CallList {
     prev[right] = left;
   }
 
-  unlift(op: number): void {
+  restore(op: number): void {
     const { next, prev } = this;
     const call = this.#callEntries[op] as number;
     const returnEntry = this.#returnEntries[op] as number;
@@ -414,11 +420,11 @@ function immediateEffects(machine: Machine, isEnabled: boolean): Uint8Array {
  * Marks the effects that several operations share. Of such operations in the window, the search
  * tries only the one that returns first.
  *
- * This loses no linearization. Take a way to finish that uses p2 now and p1 later, where p1 returns
- * first, and swap them. The states are the same. p1 may come now, because it is in the window. p2
- * may take p1's place, because whatever p2 must precede was called after p1's return too. Info
- * operations return last, in the order of their calls, so none is tried beside a definite operation
- * with its effect.
+ * This loses no linearization. Take a legal order that uses p2 now and p1 later, where both have
+ * the same effect and p1 returns first, and swap them. The states are the same. p1 may come now,
+ * because it is in the window. p2 may take p1's place, because whatever p2 must precede was called
+ * after p1's return too. Info operations count as returning last, in the order of their calls, so
+ * one is never tried while the window has a definite operation with the same effect.
  */
 function sharedEffects(machine: Machine, isEnabled: boolean): Uint8Array {
   const shared = new Uint8Array(machine.pure.length);

@@ -70,8 +70,10 @@ class ShortSearch {
   }
 
   /**
-   * Collects the candidates. Returns a legal read as soon as it finds one, because that can be
-   * taken without branching, and otherwise `none`.
+   * Collects the candidates: the definite (successfully completed) operations and the info
+   * operations (unknown outcome) that were called before the first remaining return. Returns a
+   * legal read as soon as it finds one, because that can be taken without branching, and otherwise
+   * `none`.
    */
   #collectCandidates(): number {
     const { rows, definite, callEntry, returnEntry, infoAt } = this.#partition;

@@ -1,11 +1,12 @@
 /**
  * Finds, in one sweep in time order, an operation that needs a state that no order can provide.
  * This is the cheapest explanation of most real bugs. Suppose that operation r needs state v, as a
- * get of v or a cas from v does. A producer is an operation that could produce v.
+ * get of v or a cas from v does. A producer is an operation that could produce v (`known.made`
+ * lists the states that each effect can produce).
  *
  * - phantom: v has no producer.
  * - future: every producer was called after r returned.
- * - stale: let L be the last return of any producer that was called before r returned. A definite
+ * - stale: let L be the last return of any producer that was called before r returned. A successful
  *   write of another value was called after L and returned before r was called. That write follows
  *   every producer and precedes r, so v was overwritten and could not be restored.
  *
@@ -144,8 +145,9 @@ function hasProducer({ partition, machine, known }: Sweep, state: number): boole
 }
 
 /**
- * Returns, for each state, the entry before which the first info operation that could produce it
- * was called.
+ * Returns, for each state, the time of the first call of an info operation (one with an unknown
+ * outcome) that could produce it. Times are entries: positions in the time-ordered list of calls
+ * and returns.
  */
 function firstInfoProducers(
   partition: Partition,

@@ -39,8 +39,8 @@ export function* settledRows(
     size += 1;
   }
   const calls = yield* sortByTimeYielding(byCall.subarray(0, size), invoke);
-  // Info operations are excluded. They never return, so the insertion sort would move each past all
-  // other rows.
+  // Info operations, whose outcome is unknown, are excluded. They never return, so the insertion
+  // sort would move each past all other rows.
   const returns = yield* sortByTimeYielding(
     calls.filter((row) => status[row] !== INFO),
     end,

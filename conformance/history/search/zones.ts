@@ -26,8 +26,9 @@ export interface ZoneClash {
 
 interface Zones {
   /**
-   * For each state: the entries of its first return and its last call, and the operations to which
-   * they belong.
+   * For each state (register value): the times of its first return and its last call, and the
+   * operations to which they belong. Times are entries: positions in the time-ordered list of calls
+   * and returns.
    */
   readonly first: Int32Array;
   readonly last: Int32Array;
@@ -54,7 +55,8 @@ export function* findZoneClash(
 
 /**
  * Returns the only writer of each state, or -1 if it has none. Returns undefined unless all
- * operations are reads or writes of unique values.
+ * operations are reads or writes of unique values. Writes of values that are never read, which
+ * share the `unread` state, need not be unique.
  */
 function* uniqueWriters(
   partition: Partition,
@@ -66,15 +68,15 @@ function* uniqueWriters(
     if ((op & yieldMask) === yieldMask) yield;
     const effect = machine.effect[op] as number;
     if (effect < 0) continue;
-    const sets = known.sets[effect] as number;
-    const needs = known.needs[effect] as number;
-    if (sets === -1) {
-      if (needs === -1 || machine.pure[effect] !== 1) return undefined;
+    const writtenState = known.sets[effect] as number;
+    const requiredState = known.needs[effect] as number;
+    if (writtenState === -1) {
+      if (requiredState === -1 || machine.pure[effect] !== 1) return undefined;
     } else {
-      if (needs !== -1) return undefined;
-      if (sets === known.unread) continue;
-      if (writer[sets] !== -1 || sets === machine.initial) return undefined;
-      writer[sets] = op;
+      if (requiredState !== -1) return undefined;
+      if (writtenState === known.unread) continue;
+      if (writer[writtenState] !== -1 || writtenState === machine.initial) return undefined;
+      writer[writtenState] = op;
     }
   }
   return writer;
@@ -134,11 +136,11 @@ function* sweep(
     if ((entry & yieldMask) === yieldMask) yield;
     const at = entryOp[entry] as number;
     const effect = machine.effect[at < 0 ? ~at : at] as number;
-    const sets = known.sets[effect] as number;
-    const state = sets === -1 ? (known.needs[effect] as number) : sets;
-    if (sets === known.unread) {
+    const writtenState = known.sets[effect] as number;
+    const state = writtenState === -1 ? (known.needs[effect] as number) : writtenState;
+    if (writtenState === known.unread) {
       if (at >= 0 && (partition.returnEntry[at] as number) < currentZoneEnd)
-        return unreadWriteClash(zones, currentState, sets, at);
+        return unreadWriteClash(zones, currentState, writtenState, at);
       continue;
     }
     const begin = first[state] as number;

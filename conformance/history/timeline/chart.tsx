@@ -118,6 +118,8 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
 function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNode {
   const { analysis, view, rows, selected } = props;
   const { data, points } = analysis;
+  // SVG paths by CSS class: row centre lines, merged narrow operations, the dashed tails of
+  // indeterminate operations, the linearization order, and the step that cannot extend that order.
   const paths = { lanes: '', runs: '', tails: '', order: '', refused: '' };
   const visibleBars = new Map<number | undefined, { bar: Bar; top: number }>();
   rows.forEach(({ bars, runs }, index) => {
@@ -132,7 +134,8 @@ function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNod
       paths.tails += `M${clipToViewport(view, bar.right)} ${middle}H${view.width}`;
     }
   });
-  // Each key has its own order. The line is drawn only for the key of the selected operation.
+  // Each key has its own order, and the line is drawn only for the key of the selected operation.
+  // `refusals` lists the operations that cannot legally extend that order.
   const { operations = [], refusals = [] } = orderOf(data, selected) ?? {};
   const coordinates = (x: number, top: number): string => `${Math.round(toScreen(view, x))} ${top}`;
   for (const { bar, top } of visibleBars.values()) {
@@ -238,7 +241,10 @@ function visibleTicks(layout: Layout, view: Viewport): { x: number; text: string
   return ticks;
 }
 
-/** Labels that would overlap go on separate lines. */
+/**
+ * Returns the visible bands, which highlight intervals such as faults. Labels that would overlap go
+ * on separate lines.
+ */
 function visibleBands(
   bands: readonly Band[],
   layout: Layout,

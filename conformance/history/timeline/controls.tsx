@@ -82,12 +82,12 @@ export function SearchBox({ onFind }: { readonly onFind: (text: string) => boole
 
 interface ZoomProps {
   readonly view: Viewport;
-  readonly move: UpdateViewport;
+  readonly updateViewport: UpdateViewport;
   readonly zoom: (factor: number) => void;
   readonly onReset: () => void;
 }
 
-export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
+export function ZoomControls({ view, updateViewport, zoom, onReset }: ZoomProps): VNode {
   const [low, high] = leftRange(view);
   const step = (high - low) / sliderSteps;
   const isAllVisible = (high - low) * view.zoom < 1;
@@ -108,7 +108,7 @@ export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
         disabled={isAllVisible}
         value={isAllVisible ? 0 : Math.round((view.left - low) / step)}
         onInput={({ currentTarget: { valueAsNumber } }) =>
-          move((current) => scrollTo(current, low + valueAsNumber * step))
+          updateViewport((current) => scrollTo(current, low + valueAsNumber * step))
         }
       />
     </div>
@@ -116,7 +116,7 @@ export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
 }
 
 interface SurfaceProps {
-  readonly move: UpdateViewport;
+  readonly updateViewport: UpdateViewport;
   /** The width of the column of client names, in pixels. */
   readonly gutter: number;
   readonly selected: number;
@@ -125,7 +125,13 @@ interface SurfaceProps {
   readonly children: ComponentChildren;
 }
 
-export function Surface({ move, gutter, selected, onKey, children }: SurfaceProps): VNode {
+export function Surface({
+  updateViewport,
+  gutter,
+  selected,
+  onKey,
+  children,
+}: SurfaceProps): VNode {
   const element = useRef<HTMLDivElement>(null);
   const dragFrom = useRef<number | undefined>(undefined);
   const anchorOf = ({ clientX }: MouseEvent): number =>
@@ -153,13 +159,13 @@ export function Surface({ move, gutter, selected, onKey, children }: SurfaceProp
       onWheel={(event) => {
         const { deltaX, deltaY } = event;
         if (event.ctrlKey || event.metaKey) {
-          move((view) => zoomBy(view, 2 ** (-deltaY / 200), anchorOf(event)));
+          updateViewport((view) => zoomBy(view, 2 ** (-deltaY / 200), anchorOf(event)));
         } else if (event.shiftKey || Math.abs(deltaX) > Math.abs(deltaY)) {
-          move((view) => pan(view, deltaX || deltaY));
+          updateViewport((view) => pan(view, deltaX || deltaY));
         } else return;
         event.preventDefault();
       }}
-      onDblClick={(event) => move((view) => zoomBy(view, 4, anchorOf(event)))}
+      onDblClick={(event) => updateViewport((view) => zoomBy(view, 4, anchorOf(event)))}
       onPointerDown={({ clientX }) => (dragFrom.current = clientX)}
       onPointerUp={() => (dragFrom.current = undefined)}
       onPointerMove={({ buttons, clientX, pointerId, currentTarget }) => {
@@ -170,7 +176,7 @@ export function Surface({ move, gutter, selected, onKey, children }: SurfaceProp
         // Capturing the pointer also prevents the end of a drag from clicking an operation.
         currentTarget.setPointerCapture(pointerId);
         dragFrom.current = clientX;
-        move((view) => pan(view, distance));
+        updateViewport((view) => pan(view, distance));
       }}
     >
       {children}

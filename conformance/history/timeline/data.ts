@@ -24,6 +24,7 @@ export interface KeyOrder {
   readonly operations: readonly number[];
   /** The initial state, followed by the state after each operation. */
   readonly states: readonly string[];
+  /** The operations that cannot legally extend an incomplete order. */
   readonly refusals: readonly RejectedOperation[];
 }
 

@@ -45,17 +45,18 @@ export function pointsOf(data: TimelineData): LinearizationPoints {
 
 /**
  * Lists the operation that blocks the order, the other operations involved in the violation, and
- * then the other candidates for the next step.
+ * then the other candidates for the next step. `refusals` holds the operations that cannot legally
+ * extend the longest order.
  */
 export function offendersOf(data: TimelineData, key: number | undefined): Offenders {
   const isShown = (operation: number): boolean => key === undefined || data.key[operation] === key;
   const keyRefusals = key === undefined ? undefined : data.keys[key]?.order?.refusals;
   const refusals = (keyRefusals ?? data.refusals).filter(({ operation }) => isShown(operation));
   const reasons = new Map(refusals.map(({ operation, why }) => [operation, why]));
-  const refused = [...reasons.keys()];
-  const involved = new Set([...refused.slice(0, 1), ...data.involved.filter(isShown)]);
+  const rejectedOperations = [...reasons.keys()];
+  const involved = new Set([...rejectedOperations.slice(0, 1), ...data.involved.filter(isShown)]);
   return new Map(
-    [...new Set([...involved, ...refused])].map((operation, index) => [
+    [...new Set([...involved, ...rejectedOperations])].map((operation, index) => [
       operation,
       { number: index + 1, why: reasons.get(operation), isInvolved: involved.has(operation) },
     ]),
@@ -79,8 +80,12 @@ export function filterOperations(
 ): number[] {
   const { key, isOffendingOnly, showsFailed } = filter;
   if (isOffendingOnly && offenders.size > 0) return [...offenders.keys()];
-  const all = [...data.key.keys()].filter((row) => key === undefined || data.key[row] === key);
-  const relevant = all.filter((row) => outcomeOf(data, row) !== 'fail' || offenders.has(row));
+  const all = [...data.key.keys()].filter(
+    (operation) => key === undefined || data.key[operation] === key,
+  );
+  const relevant = all.filter(
+    (operation) => outcomeOf(data, operation) !== 'fail' || offenders.has(operation),
+  );
   return showsFailed || relevant.length === 0 ? all : relevant;
 }
 

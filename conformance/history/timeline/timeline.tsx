@@ -22,7 +22,7 @@ export function Timeline(props: TimelineProps): VNode {
 
 function Viewer({ data, container }: TimelineProps): VNode {
   const state = useTimeline(data, container);
-  const { analysis, layout, view, move, settings } = state;
+  const { analysis, layout, view, updateViewport, settings } = state;
   const selected = state.current.operation;
   const pending = layout.unresolved.filter(({ right }) => right < view.left).length;
   const isLive = container !== undefined;
@@ -32,10 +32,15 @@ function Viewer({ data, container }: TimelineProps): VNode {
       {isLive && <Toolbar {...state} />}
       {isLive && <OperationDetails analysis={analysis} operation={selected} />}
       {isLive && (
-        <ZoomControls view={view} move={move} zoom={state.zoom} onReset={state.resetZoom} />
+        <ZoomControls
+          view={view}
+          updateViewport={updateViewport}
+          zoom={state.zoom}
+          onReset={state.resetZoom}
+        />
       )}
       <Surface
-        move={move}
+        updateViewport={updateViewport}
         gutter={state.gutter}
         selected={selected}
         onKey={(event) => handleKey(state, event)}
@@ -114,7 +119,7 @@ function Toolbar({ analysis, layout, current, settings, configure, goTo }: Timel
 
 function handleKey(state: TimelineState, { key, shiftKey }: KeyboardEvent): boolean {
   if (shiftKey && (key === 'ArrowLeft' || key === 'ArrowRight')) {
-    state.move((view) => pan(view, (key === 'ArrowLeft' ? -0.5 : 0.5) * view.width));
+    state.updateViewport((view) => pan(view, (key === 'ArrowLeft' ? -0.5 : 0.5) * view.width));
   } else if (key === '+' || key === '=') state.zoom(2);
   else if (key === '-') state.zoom(0.5);
   else if (key === '0') state.resetZoom();

@@ -50,8 +50,8 @@ export function* timelineData(
     return { ...data, notes: [note, ...data.notes] };
   }
   if (model === undefined || !('table' in history)) return assemble(all, table, result, options);
-  const found = yield* findKeyOrders(history, model, result, limitMs);
-  return assemble(all, table, result, { ...options, found });
+  const keyOrders = yield* findKeyOrders(history, model, result, limitMs);
+  return assemble(all, table, result, { ...options, keyOrders });
 }
 
 /**
@@ -71,10 +71,14 @@ function assemble(
   operations: readonly Operation[],
   table: Interner,
   result: HistoryResult,
-  { bands = [], describe = callText, found }: TimelineDataOptions & { readonly found?: KeyOrders },
+  {
+    bands = [],
+    describe = callText,
+    keyOrders,
+  }: TimelineDataOptions & { readonly keyOrders?: KeyOrders },
 ): TimelineData {
   const keyIds = operations.map(({ key }, row) =>
-    found === undefined ? table.intern(key) : (found.partitionOf?.[row] ?? 0),
+    keyOrders === undefined ? table.intern(key) : (keyOrders.partitionOf?.[row] ?? 0),
   );
   const keys = enumerate(keyIds, (id) => showValue(table.value(id)));
   const processes = operations.map(({ process }) => process);
@@ -90,7 +94,7 @@ function assemble(
   return {
     clients: clients.entries.map(({ name }) => name),
     keys: keys.entries.map(({ value, name }) => {
-      const order = found?.orders.get(value);
+      const order = keyOrders?.orders.get(value);
       return { name, ...(order && { order }) };
     }),
     label: operations.map((operation) => describe(operation)),
@@ -102,7 +106,7 @@ function assemble(
     invoke: operations.map(({ invoke }) => invoke),
     end: operations.map((operation) => (operation.status === 'info' ? null : operation.return)),
     involved,
-    refusals: found?.orders.get(reportedKey)?.refusals ?? refusals,
+    refusals: keyOrders?.orders.get(reportedKey)?.refusals ?? refusals,
     firstKey: isOneKey ? keys.index.get(reportedKey) : undefined,
     // JSON has no infinity.
     bands: bands.map(({ from, to, label }) => ({
@@ -110,7 +114,7 @@ function assemble(
       to: Math.min(to, Number.MAX_VALUE),
       label,
     })),
-    notes: [...(result.notes ?? []), ...(found?.notes ?? [])],
+    notes: [...(result.notes ?? []), ...(keyOrders?.notes ?? [])],
   };
 }
 
@@ -159,8 +163,9 @@ const stateLengthMax = 500;
 const timeoutReason = 'the time limit for drawing was reached';
 
 /**
- * Finds a linearization for each key, which the check itself skips whenever it has a shortcut.
- * Every order is validated against real time and the model's `step` before it is shown.
+ * Finds a linearization for each key. The check does not provide one, because it often reaches its
+ * verdict without a search. Every order is validated against real time and the model's `step`
+ * before it is shown.
  */
 function* findKeyOrders(
   history: Columns,
@@ -168,14 +173,17 @@ function* findKeyOrders(
   result: HistoryResult,
   limitMs: number,
 ): Coroutine<KeyOrders> {
-  // Machines cache scratch space per `Columns` object, and an aborted search would leave it dirty.
+  // Copy the columns: a compiled model caches scratch space per `Columns` object, and an aborted
+  // search would leave that space dirty.
   const columns = { ...history };
   const partitionOf = partitionIds(columns, baseModel);
   const parts = yield* splitPartitions(columns, partitionOf, columns.eventual);
   const undecided = new Set(result.undecided?.map(({ key }) => columns.table.intern(key)));
   const reportedKey = columns.table.intern(result.key);
-  const cost = ({ key, rows }: Partition): number => (key === reportedKey ? 0 : rows.length);
-  const queue = parts.filter(({ key }) => !undecided.has(key)).sort((a, b) => cost(a) - cost(b));
+  const searchRank = ({ key, rows }: Partition): number => (key === reportedKey ? 0 : rows.length);
+  const queue = parts
+    .filter(({ key }) => !undecided.has(key))
+    .sort((a, b) => searchRank(a) - searchRank(b));
 
   const deadline = nowMs() + limitMs;
   const checkTime = (): void => {
@@ -239,13 +247,14 @@ function* findKeyOrder(columns: Columns, partition: Partition, model: Model): Co
   const { order } = yield* findFrontier(columns, decision, model);
   const rowOf = (op: number): number => partition.rows[op] as number;
   const operations = Array.from(order, rowOf);
-  const { states, last } = yield* replay(columns, operations, model);
+  const { states, last: finalState } = yield* replay(columns, operations, model);
   const next = nextCandidates(partition, order).slice(0, refusalsMax).map(rowOf);
   const refusals = next.map((row) => {
     const operation = toModelOperation(operationAt(columns, row));
     const why =
-      model.step(last, operation) === undefined
-        ? (model.whyNot?.(last, operation) ?? `impossible while the state is ${states.at(-1)}`)
+      model.step(finalState, operation) === undefined
+        ? (model.whyNot?.(finalState, operation) ??
+          `impossible while the state is ${states.at(-1)}`)
         : 'the model allows it, but the order cannot be completed after it';
     return { operation: row, why };
   });
@@ -269,19 +278,19 @@ function* replay(
     const text = model.describeState?.(state) ?? showValue(state);
     return text.length > stateLengthMax ? `${text.slice(0, stateLengthMax)}…` : text;
   };
-  let last = model.init;
+  let finalState = model.init;
   let time = -Infinity;
-  const states = [describe(last)];
+  const states = [describe(finalState)];
   for (const row of rows) {
     const operation = operationAt(columns, row);
-    const next = model.step(last, toModelOperation(operation));
+    const next = model.step(finalState, toModelOperation(operation));
     time = Math.max(time, operation.invoke);
     if (next === undefined || time > (operation.return ?? Infinity)) {
       throw new HistoryError('the order found could not be replayed on the model');
     }
-    states.push(next === last ? (states.at(-1) as string) : describe(next));
-    last = next;
+    states.push(next === finalState ? (states.at(-1) as string) : describe(next));
+    finalState = next;
     if (states.length % 64 === 0) yield;
   }
-  return { states, last };
+  return { states, last: finalState };
 }

@@ -79,8 +79,9 @@ export function timelinePage(
 }
 
 /**
- * The parts of a timeline page that a report embeds; `data` makes `picture` interactive. Searching
- * for tags is safe because `<` is escaped in all text and data.
+ * Splits a timeline page into the parts that a report embeds: the prerendered HTML (`picture`), and
+ * the JSON that makes it interactive (`data`). Searching for tags is safe because `<` is escaped in
+ * all text and data.
  */
 export function embeddedTimeline(page: string): { picture: string; data: string } {
   const main = page.slice(page.indexOf('<main>') + '<main>'.length, page.indexOf('</main>'));

@@ -21,7 +21,7 @@ export interface TimelineState {
   readonly gutter: number;
   readonly current: Bar;
   readonly configure: (change: Partial<Settings>) => void;
-  readonly move: UpdateViewport;
+  readonly updateViewport: UpdateViewport;
   /** Zooms around the selected operation if it is visible. */
   readonly zoom: (factor: number) => void;
   readonly resetZoom: () => void;
@@ -75,7 +75,7 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
   const width = Math.max(100, available - gutter - frameWidth);
   const readable = readableView(width, layout.width, current);
   const view = { ...(userViewport ?? readable), width };
-  const move: UpdateViewport = (change) =>
+  const updateViewport: UpdateViewport = (change) =>
     setUserViewport((latest) => change({ ...(latest ?? view), width }));
   const [left, right] = [toScreen(view, current.left), toScreen(view, current.right)];
   const anchor = right < 0 || left > width ? width / 2 : clamp((left + right) / 2, 0, width);
@@ -86,13 +86,13 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
     view,
     gutter,
     current,
-    move,
+    updateViewport,
     configure: (change) => {
       setSettings({ ...settings, ...change });
       setUserViewport(undefined);
       if (change.key !== undefined) setSelected(undefined);
     },
-    zoom: (factor) => move((viewport) => zoomBy(viewport, factor, anchor)),
+    zoom: (factor) => updateViewport((viewport) => zoomBy(viewport, factor, anchor)),
     resetZoom: () => setUserViewport(readable),
     select: (operation) => {
       setSelected(operation);
@@ -100,7 +100,7 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
     },
     goTo: (operation) => {
       setSelected(operation);
-      move((viewport) => reveal(viewport, barOf(operation)));
+      updateViewport((viewport) => reveal(viewport, barOf(operation)));
     },
   };
 }

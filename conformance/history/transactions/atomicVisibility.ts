@@ -41,14 +41,14 @@ export class AtomicVisibility {
   readonly #search: OrderSearchInput;
   readonly #reads: Read[][];
   readonly #writtenKeys: Set<number>[];
-  readonly #observed: Edge[];
+  readonly #visibilityEdges: Edge[];
 
   constructor(search: OrderSearchInput) {
     const { transactions, keys } = search.dependencies;
     this.#search = search;
     this.#reads = transactions.map(() => []);
     this.#writtenKeys = transactions.map(() => new Set());
-    this.#observed = [...search.time];
+    this.#visibilityEdges = [...search.timeOrderEdges];
     keys.forEach(({ writers, readers, initial, nullReaders, orderedWriters: listOrder }, key) => {
       const addReads = (all: readonly number[], source: Read['source']): void => {
         for (const reader of all) this.#reads[reader]!.push({ reader, key, source });
@@ -61,7 +61,8 @@ export class AtomicVisibility {
         for (const to of readers[index]!) {
           // A list also reveals the writers of its earlier elements.
           const earlier = listOrder.slice(0, listOrder.indexOf(writer));
-          for (const from of [...earlier, writer]) this.#observed.push({ from, to, kind: 'wr' });
+          for (const from of [...earlier, writer])
+            this.#visibilityEdges.push({ from, to, kind: 'wr' });
         }
       });
     });
@@ -122,7 +123,7 @@ export class AtomicVisibility {
   #attempt(sources: Sources): Attempt {
     const { dependencies, level, untilMs } = this.#search;
     const size = this.#reads.length;
-    const edges = [...this.#observed];
+    const edges = [...this.#visibilityEdges];
     for (const [{ reader }, from] of sources) edges.push({ from, to: reader, kind: 'wr' });
     if (sources.size > 0 && shortestCycle(size, edges) !== undefined) return { kind: 'conflict' };
     const reads = this.#reads.map((own) =>
@@ -154,7 +155,7 @@ export class AtomicVisibility {
 
   #buildAnomaly(causes: readonly VisibleWrite[], cycle: readonly CommitEdge[]): FoundAnomaly {
     // Reversed, so that a path prefers a read to session order.
-    const outgoing = adjacency(this.#reads.length, this.#observed.toReversed());
+    const outgoing = adjacency(this.#reads.length, this.#visibilityEdges.toReversed());
     const paths = causes.map(({ writer, read }) =>
       pathBetween(writer, (each) => each === read.reader, outgoing)!,
     );
@@ -181,7 +182,7 @@ export class AtomicVisibility {
   }
 }
 
-/** A read of another transaction's write. Keys and transactions are indexes. */
+/** A read of another transaction's write. Keys and transactions are identified by their indexes. */
 interface Read {
   readonly reader: number;
   readonly key: number;
@@ -271,7 +272,7 @@ function causallyVisible(observations: Observations, untilMs: number): VisibleWr
   const chains: Chain[] = [];
   const chainOf = new Int32Array(observations.reads.length);
   const position = new Int32Array(observations.reads.length);
-  const clocks = new Map<number, { readonly clock: Int32Array; uses: number }>();
+  const clocks = new Map<number, { readonly clock: Int32Array; remainingUses: number }>();
   const writersByKeyAndChain = new Map<number, Map<number, number[]>>();
   let entries = 0;
   for (const { transaction, incoming, outgoing } of inTopologicalOrder(observations)) {
@@ -297,13 +298,13 @@ function causallyVisible(observations: Observations, untilMs: number): VisibleWr
       pushTo(writersByKeyAndChain.get(key)!, chain, transaction);
     }
     for (const { from } of incoming) {
-      const used = clocks.get(from)!;
-      if (--used.uses > 0) continue;
+      const predecessor = clocks.get(from)!;
+      if (--predecessor.remainingUses > 0) continue;
       clocks.delete(from);
-      entries -= used.clock.length;
+      entries -= predecessor.clock.length;
     }
     if (outgoing.length === 0) continue;
-    clocks.set(transaction, { clock, uses: outgoing.length });
+    clocks.set(transaction, { clock, remainingUses: outgoing.length });
     entries += clock.length;
   }
   return found;

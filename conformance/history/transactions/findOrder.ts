@@ -1,8 +1,8 @@
 /**
  * Searches for an order of transactions that proves a history valid. It first looks for an order
  * that respects real time, because most databases provide one and it satisfies every isolation
- * level. For weaker levels, it then widens the span in which each transaction may take effect until
- * an order is found.
+ * level. For weaker levels, it then widens each transaction's span, the time interval in which it
+ * may take effect, until an order is found.
  */
 import type { IsolationLevel } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
@@ -23,7 +23,7 @@ const stepsMax = 300_000;
 export interface OrderSearchInput {
   readonly dependencies: Dependencies;
   /** The real-time or session order that the level requires, as edges. */
-  readonly time: readonly Edge[];
+  readonly timeOrderEdges: readonly Edge[];
   readonly level: IsolationLevel;
   readonly untilMs: number;
 }
@@ -37,7 +37,7 @@ export function findOrderNearRealTime(search: OrderSearchInput): PlacementResult
   const { transactions, edges, keys } = dependencies;
   const isStrict = level === 'strict-serializable';
   // The spans already enforce real-time order, so its edges are redundant.
-  const constraints = orderConstraints(isStrict ? { ...search, time: [] } : search);
+  const constraints = orderConstraints(isStrict ? { ...search, timeOrderEdges: [] } : search);
   // Each attempt gets half of the remaining time. The single attempt for strict serializability
   // gets all of it.
   const halfwayDeadline = (): number => (performance.now() + untilMs) / 2;
@@ -45,20 +45,20 @@ export function findOrderNearRealTime(search: OrderSearchInput): PlacementResult
   const narrowed = narrowSpans(transactions, [...edges, ...constraints.before], keys);
   let found: PlacementResult = { outcome: 'none', events: [] };
   if (narrowed !== undefined) {
-    const order = { ...constraints, ...narrowed, snapshot: false };
+    const order = { ...constraints, ...narrowed, usesSnapshots: false };
     found = isStrict
       ? searchWithConfirmation({ ...order, untilMs })
       : searchPlacement({ ...order, seed: 5, untilMs: halfwayDeadline() });
   }
   if (found.outcome === 'found' || isStrict) return found;
-  const snapshot = isSnapshot(level);
+  const usesSnapshots = isSnapshot(level);
   const medianLength = medianDuration(transactions);
-  for (const factor of snapshot ? wideningFactors : wideningFactors.slice(1)) {
+  for (const factor of usesSnapshots ? wideningFactors : wideningFactors.slice(1)) {
     const spans = widenSpans(transactions, factor * medianLength);
     found = searchPlacement({
       ...constraints,
       ...spans,
-      snapshot,
+      usesSnapshots,
       seed: 5,
       untilMs: halfwayDeadline(),
     });
@@ -78,17 +78,17 @@ export function findAnyOrder(search: OrderSearchInput): PlacementResult {
   return searchWithConfirmation({
     ...orderConstraints(search),
     ...spans,
-    snapshot: isSnapshot(level),
+    usesSnapshots: isSnapshot(level),
     untilMs,
   });
 }
 
 function orderConstraints({
   dependencies,
-  time,
+  timeOrderEdges,
 }: OrderSearchInput): Pick<PlacementInput, 'table' | 'before' | 'stepsMax'> {
   const { transactions, edges, keys } = dependencies;
-  const before = [...edges.filter(({ kind }) => kind === 'ww'), ...time];
+  const before = [...edges.filter(({ kind }) => kind === 'ww'), ...timeOrderEdges];
   return { table: buildVersionTable(transactions.length, keys), before, stepsMax };
 }
 

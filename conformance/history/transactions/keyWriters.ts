@@ -30,7 +30,7 @@ export interface KeyWriters {
 /** The reads and writes of one transaction. */
 export interface TransactionAccess {
   /** The index of the transaction in the history. */
-  readonly at: number;
+  readonly historyIndex: number;
   readonly operation: Operation;
   /** The interned keys and values that the transaction read, excluding reads of its own writes. */
   readonly reads: (readonly [key: number, value: number])[];
@@ -41,7 +41,7 @@ export interface TransactionAccess {
 /** The transaction that wrote a value, and whether that was its last write to the key. */
 export interface Write {
   readonly access: TransactionAccess;
-  readonly final: boolean;
+  readonly isFinal: boolean;
 }
 
 interface AccessIndex {
@@ -53,25 +53,29 @@ interface AccessIndex {
   /** The keys to which null was written. */
   readonly deletedKeys: ReadonlySet<number>;
   readonly lists: AppendedLists | undefined;
-  readonly table: Interner;
+  readonly interner: Interner;
   /** Maps an index in the history to an index among the transactions that took effect. */
   readonly committedIndex: ReadonlyMap<number, number>;
 }
 
 export function indexKeyWriters(index: AccessIndex): KeyWriters[] {
-  const { writers, committedIndex, table, deletedKeys } = index;
+  const { writers, committedIndex, interner, deletedKeys } = index;
   const { readers, initial } = readersOf(index);
   return [...writers].map(([key, writes]) => {
     const writingTransactions = [...new Set([...writes.values()].map(({ access }) => access))];
-    const committedWriters = writingTransactions.filter(({ at }) => committedIndex.has(at));
-    const deleters = [...writes].flatMap(([value, { access, final }]) => {
-      const writer = committedIndex.get(access.at);
-      return value < 0 && final && writer !== undefined ? [writer] : [];
+    const committedWriters = writingTransactions.filter(({ historyIndex }) =>
+      committedIndex.has(historyIndex),
+    );
+    const deleters = [...writes].flatMap(([value, { access, isFinal }]) => {
+      const writer = committedIndex.get(access.historyIndex);
+      return value < 0 && isFinal && writer !== undefined ? [writer] : [];
     });
     const initialReaders = initial.get(key) ?? [];
     return {
-      key: table.value(key),
-      writers: committedWriters.map(({ at }) => committedIndex.get(at) as number),
+      key: interner.value(key),
+      writers: committedWriters.map(
+        ({ historyIndex }) => committedIndex.get(historyIndex) as number,
+      ),
       readers: committedWriters.map((access) => readers.get(access)?.get(key) ?? []),
       orderedWriters: writersInListOrder(key, index),
       ...(deletedKeys.has(key)
@@ -88,7 +92,7 @@ function readersOf({ accesses, writers, committedIndex }: AccessIndex) {
   const readers = new Map<TransactionAccess, Map<number, number[]>>();
   const initial = new Map<number, number[]>();
   for (const access of accesses) {
-    const reader = committedIndex.get(access.at);
+    const reader = committedIndex.get(access.historyIndex);
     if (reader === undefined) continue;
     for (const [key, value] of access.reads) {
       if (value === 0) pushTo(initial, key, reader);
@@ -108,7 +112,7 @@ function writersInListOrder(
 ): number[] {
   return (lists?.orderOf(key) ?? []).flatMap((element) => {
     const writer = writers.get(key)?.get(element)?.access;
-    const writerIndex = writer === undefined ? undefined : committedIndex.get(writer.at);
+    const writerIndex = writer === undefined ? undefined : committedIndex.get(writer.historyIndex);
     return writerIndex === undefined ? [] : [writerIndex];
   });
 }

@@ -18,7 +18,7 @@ import type { VersionTable } from './versionTable.ts';
 
 export interface PlacementInput {
   readonly table: VersionTable;
-  readonly snapshot: boolean;
+  readonly usesSnapshots: boolean;
   /** The earliest and the latest time at which each transaction may take effect. */
   readonly from: Float64Array;
   readonly to: Float64Array;
@@ -36,6 +36,7 @@ export interface PlacementResult {
   readonly events: readonly number[];
 }
 
+/** A branching point of the search. */
 interface Choice {
   /** The number of events before this choice. */
   readonly events: number;
@@ -227,7 +228,7 @@ class PlacementSearch {
       const key = keyOf[version] as number;
       if (this.#lockHolder[key] !== -1 || this.#isTooEarly(key, version)) return false;
     }
-    return this.#input.snapshot || this.#canCommit(transaction);
+    return this.#input.usesSnapshots || this.#canCommit(transaction);
   }
 
   #canCommit(transaction: number): boolean {
@@ -290,9 +291,9 @@ class PlacementSearch {
       if (isNull[version] === 1 && this.#nullReads.isAwaited(version)) return false;
       hasUnreadWrite = true;
     }
-    if (this.#input.snapshot && !hasUnreadWrite) return true;
+    if (this.#input.usesSnapshots && !hasUnreadWrite) return true;
     if (this.#overwritesAwaitedNull(transaction)) return false;
-    return !this.#input.snapshot || this.#canCommit(transaction);
+    return !this.#input.usesSnapshots || this.#canCommit(transaction);
   }
 
   /** Whether the spans rule out any other write of the key before this version. */
@@ -320,7 +321,7 @@ class PlacementSearch {
     for (const version of writes[transaction] as number[]) {
       this.#lockHolder[keyOf[version] as number] = transaction;
     }
-    const mayWait = this.#input.snapshot && this.#overwritesAwaitedNull(transaction);
+    const mayWait = this.#input.usesSnapshots && this.#overwritesAwaitedNull(transaction);
     if (!mayWait && this.#canCommit(transaction)) this.#commit(transaction);
     else this.#running.add(transaction);
   }
@@ -451,7 +452,7 @@ class NullReads {
     };
     this.#readsByEarliest = readsBy(spans.from);
     this.#readsByLatest = readsBy(spans.to);
-    // All other versions share one list, which is never read.
+    // Versions that are not deletes go in an extra list, which is never read.
     const lists = keyOf.map((key, version) =>
       version >= keys && isNull[version] === 1 ? key : keys,
     );

@@ -98,8 +98,8 @@ function frontierEdges(transactions: readonly Operation[], members: readonly num
       returnTime(byEnd[completedCount] as number) < callTime(to)
     ) {
       const completed = byEnd[completedCount] as number;
-      // A transaction that ended before this one began is ordered through it, so it leaves the
-      // frontier.
+      // Remove the transactions that ended before `completed` began: their edges to later
+      // transactions follow transitively through `completed`.
       frontier = frontier.filter((index) => returnTime(index) >= callTime(completed));
       frontier.push(completed);
       completedCount += 1;

@@ -38,7 +38,7 @@ export interface DirectAnomaly {
   /**
    * Whether read committed allows the anomaly, as it does a non-repeatable read or a lost update.
    */
-  readonly committed: boolean;
+  readonly isAllowedAtReadCommitted: boolean;
   readonly reason: string;
   readonly operations: readonly Operation[];
 }
@@ -71,7 +71,7 @@ interface ReaderOptions {
 }
 
 export class DependencyReader {
-  readonly #table = new Interner();
+  readonly #interner = new Interner();
   readonly #accesses: TransactionAccess[] = [];
   /**
    * The write of each value, by key and then by value. Deletes are stored under negative values.
@@ -102,11 +102,13 @@ export class DependencyReader {
 
   read(history: readonly Operation[]): Dependencies {
     const { init, allowsDirtyReads } = this.#options;
-    if (!holdsLists(history)) this.#init = this.#table.intern(init);
+    if (!holdsLists(history)) this.#init = this.#interner.intern(init);
     else if (sameValue(init ?? [], [])) this.#lists = new AppendedLists();
     else throw new HistoryError('lists always start empty: remove --init');
     if (allowsDirtyReads) this.#isUncommitted = uncommittedWrites(history);
-    history.forEach((operation, at) => this.#accesses.push(this.#parseTransaction(operation, at)));
+    history.forEach((operation, historyIndex) =>
+      this.#accesses.push(this.#parseTransaction(operation, historyIndex)),
+    );
     for (const access of this.#accesses) this.#indexWrites(access);
     const committed = this.#committedTransactions();
     for (const access of committed) this.#recordReadModifyWrites(access);
@@ -114,7 +116,9 @@ export class DependencyReader {
     for (const access of committed) {
       for (const [key, value] of access.reads) this.#addReadDependencies(access, key, value);
     }
-    const committedIndex = new Map(committed.map(({ at }, index) => [at, index]));
+    const committedIndex = new Map(
+      committed.map(({ historyIndex }, index) => [historyIndex, index]),
+    );
     const edges = this.#edges.flatMap(({ from, to, ...rest }): Edge[] => {
       const [a, b] = [committedIndex.get(from), committedIndex.get(to)];
       return a === undefined || b === undefined || a === b ? [] : [{ from: a, to: b, ...rest }];
@@ -124,7 +128,7 @@ export class DependencyReader {
       accesses: this.#accesses,
       writers: this.#writers,
       deletedKeys: this.#deletedKeys,
-      table: this.#table,
+      interner: this.#interner,
       lists: this.#lists,
       committedIndex,
     });
@@ -132,38 +136,45 @@ export class DependencyReader {
     return { transactions, edges, directAnomalies: this.#directAnomalies, keys, isComplete };
   }
 
-  /** Converts between value IDs and versions. Version 0 is the initial one, so it swaps with null. */
+  /**
+   * Converts a value ID to a version number, or back. ID 0 is null, but version 0 must be the
+   * initial value, so those two IDs are swapped. All other IDs are their own version numbers.
+   */
   #swapInitialAndNull(id: number): number {
     return id === this.#init ? 0 : id === 0 ? this.#init : id;
   }
 
   #formatVersion(version: number): string {
-    return showValue(this.#table.value(this.#swapInitialAndNull(version)));
+    return showValue(this.#interner.value(this.#swapInitialAndNull(version)));
   }
 
-  #parseTransaction(operation: Operation, at: number): TransactionAccess {
+  #parseTransaction(operation: Operation, historyIndex: number): TransactionAccess {
     if (operation.op !== 'txn' || !Array.isArray(operation.value)) {
-      throw new OperationError(at, 'expected txn with a list of reads and writes');
+      throw new OperationError(historyIndex, 'expected txn with a list of reads and writes');
     }
-    const access: TransactionAccess = { at, operation, reads: [], writes: new Map() };
+    const access: TransactionAccess = { historyIndex, operation, reads: [], writes: new Map() };
     const results = operation.status === 'ok' ? (operation.result as unknown[]) : [];
     const lastSeen = new Map<number, number>();
     let readIndex = 0;
     for (const [kind, name, value] of operation.value as MicroOperation[]) {
-      const key = this.#table.intern(name);
+      const key = this.#interner.intern(name);
       const written = access.writes.get(key);
       if (kind === 'w' && this.#lists !== undefined) {
         const hint = { next: 'a history cannot mix writes and appends' };
-        throw new OperationError(at, `writes ${showValue(name)}, where others append`, hint);
+        throw new OperationError(
+          historyIndex,
+          `writes ${showValue(name)}, where others append`,
+          hint,
+        );
       }
       if (kind === 'append' && (value ?? null) === null && operation.status !== 'fail') {
         const hint = { next: 'elements must be unique and not null' };
-        throw new OperationError(at, `appends null to ${showValue(name)}`, hint);
+        throw new OperationError(historyIndex, `appends null to ${showValue(name)}`, hint);
       }
       if (kind !== 'r') {
         access.writes.set(key, [
           ...(written ?? []),
-          this.#swapInitialAndNull(this.#table.intern(value)),
+          this.#swapInitialAndNull(this.#interner.intern(value)),
         ]);
         continue;
       }
@@ -172,7 +183,7 @@ export class DependencyReader {
       if (operation.status !== 'ok') continue;
       const seen =
         this.#lists === undefined
-          ? this.#swapInitialAndNull(this.#table.intern(result))
+          ? this.#swapInitialAndNull(this.#interner.intern(result))
           : this.#listVersion(access, key, result, this.#lists);
       const ownWrite = this.#lists === undefined ? written?.at(-1) : undefined;
       if (ownWrite !== undefined) {
@@ -202,10 +213,10 @@ export class DependencyReader {
     lists: AppendedLists,
   ): number {
     const elements = Array.isArray(result) ? result : [];
-    const all = elements.map((element) => this.#table.intern(element));
+    const all = elements.map((element) => this.#interner.intern(element));
     const list = this.#options.allowsDirtyReads ? this.#committedPart(access, key, all) : all;
     const prefix = withoutOwnAppends(list, access.writes.get(key) ?? []);
-    const seen = this.#table.intern(result);
+    const seen = this.#interner.intern(result);
     if (seen !== 0 && !Array.isArray(result)) {
       this.#reportAnomaly('phantom', 'read a value that is not a list:', key, seen, [access]);
     }
@@ -231,17 +242,17 @@ export class DependencyReader {
   ): readonly number[] {
     // Duplicates are an anomaly regardless of which transaction wrote them.
     if (new Set(list).size < list.length) return list;
-    const name = this.#table.value(key);
+    const name = this.#interner.value(key);
     // Stronger levels find a future read inside a list as a cycle through a wr edge.
     const future = (access.operation.value as MicroOperation[])
-      .filter(([kind, otherKey]) => kind === 'append' && this.#table.intern(otherKey) === key)
+      .filter(([kind, otherKey]) => kind === 'append' && this.#interner.intern(otherKey) === key)
       .slice(access.writes.get(key)?.length)
-      .map(([, , element]) => this.#table.intern(element))
+      .map(([, , element]) => this.#interner.intern(element))
       .find((element) => list.includes(element));
     if (future !== undefined) {
       this.#reportAnomaly('future-read', 'read its own later write:', key, future, [access]);
     }
-    return list.filter((element) => !this.#isUncommitted!(name, this.#table.value(element)));
+    return list.filter((element) => !this.#isUncommitted!(name, this.#interner.value(element)));
   }
 
   /**
@@ -285,8 +296,13 @@ export class DependencyReader {
     pushTo(overwriters, previous, writer);
     const previousWriter = this.#writers.get(key)?.get(previous)?.access;
     if (previousWriter === undefined || previousWriter === writer) return;
-    const name = this.#table.value(key);
-    this.#edges.push({ from: previousWriter.at, to: writer.at, kind: 'ww', key: name });
+    const name = this.#interner.value(key);
+    this.#edges.push({
+      from: previousWriter.historyIndex,
+      to: writer.historyIndex,
+      kind: 'ww',
+      key: name,
+    });
   }
 
   #indexWrites(access: TransactionAccess): void {
@@ -295,7 +311,7 @@ export class DependencyReader {
       this.#writers.set(key, writers);
       const failed = access.operation.status === 'fail';
       values.forEach((value, index) => {
-        const write = { access, final: index === values.length - 1 };
+        const write = { access, isFinal: index === values.length - 1 };
         const existing = writers.get(value);
         // A failed transaction wrote nothing, so its values may be reused in a retry.
         if (existing !== undefined && failed) return;
@@ -318,11 +334,11 @@ export class DependencyReader {
     second: TransactionAccess,
   ): never {
     const [valueText, keyText] = [this.#swapInitialAndNull(value), key].map((id) =>
-      showValue(this.#table.value(id)),
+      showValue(this.#interner.value(id)),
     );
     const ErrorClass = this.#lists === undefined ? RepeatedWrite : OperationError;
-    throw new ErrorClass(second.at, `${valueText} is written twice to ${keyText}`, {
-      earlier: first.at,
+    throw new ErrorClass(second.historyIndex, `${valueText} is written twice to ${keyText}`, {
+      earlier: first.historyIndex,
       next: 'values must be unique for each key',
     });
   }
@@ -367,7 +383,7 @@ export class DependencyReader {
       positions,
     );
     if (neighbour === undefined) return;
-    const elementText = showValue(this.#table.value(element));
+    const elementText = showValue(this.#interner.value(element));
     const description = `appended ${elementText}, but a read shows it without the adjacent append:`;
     this.#reportAnomaly('incompatible-order', description, key, neighbour, [writer]);
   }
@@ -432,7 +448,7 @@ export class DependencyReader {
       this.#hasAmbiguousRead = true;
       return;
     }
-    const name = this.#table.value(key);
+    const name = this.#interner.value(key);
     const writers = this.#writers.get(key);
     const write = value === 0 ? undefined : writers?.get(value);
     if (value !== 0) {
@@ -449,12 +465,22 @@ export class DependencyReader {
           reader,
         ]);
       }
-      if (!write.final && !this.#options.allowsDirtyReads) {
+      if (!write.isFinal && !this.#options.allowsDirtyReads) {
         return this.#reportAnomaly('G1b', 'read an intermediate write:', key, value, involved);
       }
-      this.#edges.push({ from: write.access.at, to: reader.at, kind: 'wr', key: name });
+      this.#edges.push({
+        from: write.access.historyIndex,
+        to: reader.historyIndex,
+        kind: 'wr',
+        key: name,
+      });
       if (reader.writes.has(key) && this.#lists === undefined) {
-        this.#edges.push({ from: write.access.at, to: reader.at, kind: 'ww', key: name });
+        this.#edges.push({
+          from: write.access.historyIndex,
+          to: reader.historyIndex,
+          kind: 'ww',
+          key: name,
+        });
       }
     }
     // Every write follows the initial version. Any other version is known to precede only its
@@ -465,7 +491,12 @@ export class DependencyReader {
       : (this.#overwriters.get(key)?.get(value) ?? []);
     for (const overwriter of overwriters) {
       if (overwriter !== reader)
-        this.#edges.push({ from: reader.at, to: overwriter.at, kind: 'rw', key: name });
+        this.#edges.push({
+          from: reader.historyIndex,
+          to: overwriter.historyIndex,
+          kind: 'rw',
+          key: name,
+        });
     }
   }
 
@@ -487,12 +518,12 @@ export class DependencyReader {
     isAllowedAtReadCommitted = false,
   ): void {
     const { process, invoke } = (accesses.at(-1) as TransactionAccess).operation;
-    const version = `${showValue(this.#table.value(key))} = ${this.#formatVersion(value)}`;
+    const version = `${showValue(this.#interner.value(key))} = ${this.#formatVersion(value)}`;
     const operations = accesses.map(({ operation }) => operation);
     const reason = `${anomaly}: the transaction by ${printable(String(process))} at ${invoke} ${description} ${version}`;
     this.#directAnomalies.push({
       anomaly,
-      committed: isAllowedAtReadCommitted,
+      isAllowedAtReadCommitted,
       reason,
       operations,
     });
@@ -526,14 +557,14 @@ const initialReadEdgesMax = 2_000_000;
 function uncommittedWrites(
   history: readonly Operation[],
 ): (key: unknown, value: unknown) => boolean {
-  const table = new Interner();
+  const interner = new Interner();
   const isCommitted = new Map<number, boolean>();
   for (const { value: parts, status } of history) {
     for (const [kind, key, value] of Array.isArray(parts) ? (parts as unknown[][]) : []) {
       if (kind === 'r') continue;
-      const write = table.intern([key, value]);
+      const write = interner.intern([key, value]);
       isCommitted.set(write, status === 'ok' || isCommitted.get(write) === true);
     }
   }
-  return (key, value) => isCommitted.get(table.intern([key, value])) === false;
+  return (key, value) => isCommitted.get(interner.intern([key, value])) === false;
 }

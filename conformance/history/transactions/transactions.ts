@@ -78,11 +78,11 @@ export function checkTransactions(
   const dependencies = reader.read(history.map(withoutIndeterminateReturn));
   const { transactions, edges, directAnomalies } = dependencies;
   const anomalies = directAnomalies.flatMap(
-    ({ committed: isAllowedAtReadCommitted, ...found }): FoundAnomaly[] =>
+    ({ isAllowedAtReadCommitted, ...found }): FoundAnomaly[] =>
       isAllowed(found.anomaly, isAllowedAtReadCommitted, level) ? [] : [found],
   );
-  const time = timeEdges(transactions, level);
-  const cycle = findMostSevereCycle(transactions.length, edges, time, level);
+  const timeOrderEdges = timeEdges(transactions, level);
+  const cycle = findMostSevereCycle(transactions.length, edges, timeOrderEdges, level);
   if (cycle !== undefined) anomalies.push(classifyCycle(cycle, transactions));
   const counts = { level, operations: history.length, anomalies };
   const [first] = anomalies;
@@ -97,7 +97,7 @@ export function checkTransactions(
     const { verdict } = checkTransactions(history, stronger, { init, limitMs: limitMs / 2 });
     if (verdict === 'ok') return { verdict, ...counts };
   }
-  const search = { dependencies, time, level, untilMs };
+  const search = { dependencies, timeOrderEdges, level, untilMs };
   const result = isAtomicVisibility(level)
     ? new AtomicVisibility(search).check()
     : searchVersionOrder(search);
@@ -159,14 +159,21 @@ function searchVersionOrder(search: OrderSearchInput): CommitOrder | 'unknown' |
 }
 
 function findAcyclicOrder(search: OrderSearchInput): ReturnType<typeof repairVersionOrder> {
-  const { dependencies, time, level, untilMs } = search;
+  const { dependencies, timeOrderEdges, level, untilMs } = search;
   const { transactions, edges, keys } = dependencies;
-  const snapshot = isSnapshot(level);
-  const likely = snapshot
+  const usesSnapshots = isSnapshot(level);
+  const likelyPosition = usesSnapshots
     ? likelyCommitOrder(transactions, edges)
     : Float64Array.from(transactions, (transaction) => transaction.return ?? Infinity);
   const size = transactions.length;
-  return repairVersionOrder({ size, snapshot, edges: [...edges, ...time], keys, likely, untilMs });
+  return repairVersionOrder({
+    size,
+    usesSnapshots,
+    edges: [...edges, ...timeOrderEdges],
+    keys,
+    likelyPosition,
+    untilMs,
+  });
 }
 
 interface CommitOrder {
@@ -240,12 +247,12 @@ const isTimeEdge = ({ kind }: Edge): boolean => kind === 'process' || kind === '
 function findMostSevereCycle(
   size: number,
   edges: readonly Edge[],
-  time: readonly Edge[],
+  timeOrderEdges: readonly Edge[],
   level: IsolationLevel,
 ): Edge[] | undefined {
   const cycle = findForbiddenCycle(size, edges, level);
-  if (cycle !== undefined || time.length === 0) return cycle;
-  return findForbiddenCycle(size, [...edges, ...time], level);
+  if (cycle !== undefined || timeOrderEdges.length === 0) return cycle;
+  return findForbiddenCycle(size, [...edges, ...timeOrderEdges], level);
 }
 
 function classifyCycle(cycle: readonly Edge[], transactions: readonly Operation[]): FoundAnomaly {

@@ -17,11 +17,11 @@ import type { Edge } from './transactionEdges.ts';
 
 export interface VersionOrderProblem {
   readonly size: number;
-  readonly snapshot: boolean;
+  readonly usesSnapshots: boolean;
   readonly edges: readonly Edge[];
   readonly keys: readonly KeyWriters[];
   /** Each transaction's position in a likely order, which decides the side to try first. */
-  readonly likely: ArrayLike<number>;
+  readonly likelyPosition: ArrayLike<number>;
   readonly untilMs: number;
 }
 
@@ -50,10 +50,10 @@ interface Solution {
  * Returns a solution, a contradiction, or `unknown` if time runs out or the history is too large.
  */
 export function solveExactly(problem: VersionOrderProblem): Solution | 'unknown' | Contradiction {
-  const nodes = problem.snapshot ? 2 * problem.size : problem.size;
+  const nodes = problem.usesSnapshots ? 2 * problem.size : problem.size;
   if (nodes > nodesMax) return 'unknown';
   const closure = new TransitiveClosure(nodes);
-  if (problem.snapshot)
+  if (problem.usesSnapshots)
     for (let transaction = 0; transaction < problem.size; transaction += 1)
       closure.add(2 * transaction, 2 * transaction + 1);
   for (const edge of problem.edges)
@@ -64,7 +64,7 @@ export function solveExactly(problem: VersionOrderProblem): Solution | 'unknown'
     : searchPairs(problem, closure, pairs, [...problem.edges], true);
 }
 
-function writerPairs({ keys, likely }: VersionOrderProblem): WriterPair[] | undefined {
+function writerPairs({ keys, likelyPosition }: VersionOrderProblem): WriterPair[] | undefined {
   const pairs: WriterPair[] = [];
   for (const { key, writers, readers } of keys) {
     if (pairs.length + writers.length ** 2 / 2 > pairsMax) return undefined;
@@ -73,7 +73,8 @@ function writerPairs({ keys, likely }: VersionOrderProblem): WriterPair[] | unde
         const [one, other] = [writers[a] as number, writers[b] as number];
         const forward = edgesIfBefore(key, one, other, readers[a] as number[]);
         const backward = edgesIfBefore(key, other, one, readers[b] as number[]);
-        const isForwardLikely = (likely[one] as number) <= (likely[other] as number);
+        const isForwardLikely =
+          (likelyPosition[one] as number) <= (likelyPosition[other] as number);
         pairs.push(
           isForwardLikely
             ? { first: forward, second: backward }
@@ -150,22 +151,22 @@ function propagateForcedChoices(
 }
 
 function keepsAcyclic(
-  { snapshot }: VersionOrderProblem,
+  { usesSnapshots }: VersionOrderProblem,
   closure: TransitiveClosure,
   edges: readonly Edge[],
 ): boolean {
   return edges.every((edge) => {
-    const { from, to } = snapshot ? toBeginCommitArc(edge) : edge;
+    const { from, to } = usesSnapshots ? toBeginCommitArc(edge) : edge;
     return from !== to && !closure.has(to, from);
   });
 }
 
 function tryAddEdge(
-  { snapshot }: VersionOrderProblem,
+  { usesSnapshots }: VersionOrderProblem,
   closure: TransitiveClosure,
   edge: Edge,
 ): boolean {
-  const { from, to } = snapshot ? toBeginCommitArc(edge) : edge;
+  const { from, to } = usesSnapshots ? toBeginCommitArc(edge) : edge;
   return closure.add(from, to);
 }
 
@@ -227,26 +228,28 @@ interface RepairedOrder {
 export function repairVersionOrder(
   problem: VersionOrderProblem,
 ): RepairedOrder | 'unknown' | Contradiction {
-  const position = ranks(problem.likely);
+  const position = ranks(problem.likelyPosition);
   const clusters = new Clusters(problem.size);
   for (let round = 0; round < roundsMax; round += 1) {
     const guessed = versionEdges(problem.keys, position);
     const edges = [...problem.edges, ...guessed];
-    const nodes = problem.snapshot ? 2 * problem.size : problem.size;
-    const arcs: readonly Arc[] = problem.snapshot ? beginCommitGraph(problem.size, edges) : edges;
+    const nodes = problem.usesSnapshots ? 2 * problem.size : problem.size;
+    const arcs: readonly Arc[] = problem.usesSnapshots
+      ? beginCommitGraph(problem.size, edges)
+      : edges;
     const cyclicComponents = components(nodes, arcs);
     if (cyclicComponents.length === 0) {
       const order = topologicalOrder(
         Float64Array.from(
           { length: nodes },
-          (_, node) => position[problem.snapshot ? node >> 1 : node] as number,
+          (_, node) => position[problem.usesSnapshots ? node >> 1 : node] as number,
         ),
         arcs,
       );
-      return { events: problem.snapshot ? order : order.map((node) => 2 * node + 1) };
+      return { events: problem.usesSnapshots ? order : order.map((node) => 2 * node + 1) };
     }
     const sets = cyclicComponents.map((component) => {
-      return new Set(problem.snapshot ? component.map((node) => node >> 1) : component);
+      return new Set(problem.usesSnapshots ? component.map((node) => node >> 1) : component);
     });
     addSourceWriters(sets, guessed);
     for (const members of sets) clusters.join([...members]);
@@ -272,13 +275,13 @@ function solveCluster(
     const [from, to] = [localIndex.get(edge.from), localIndex.get(edge.to)];
     return from === undefined || to === undefined ? [] : [{ ...edge, from, to }];
   };
-  const likely = members.map((member) => position[member] as number);
+  const likelyPosition = members.map((member) => position[member] as number);
   const found = solveExactly({
     ...problem,
     size: members.length,
     edges: problem.edges.flatMap(toLocalEdge),
     keys: problem.keys.flatMap((each) => restrictToCluster(each, localIndex)),
-    likely,
+    likelyPosition,
   });
   if (found === 'unknown') return found;
   const toGlobalEdge = (edge: Edge): Edge => {
@@ -290,13 +293,16 @@ function solveCluster(
     if (one === undefined || other === undefined) return { edges };
     return { edges, sides: [one.map(toGlobalEdge), other.map(toGlobalEdge)] };
   }
-  const order = problem.snapshot
+  const order = problem.usesSnapshots
     ? topologicalOrder(
-        Float64Array.from({ length: 2 * members.length }, (_, node) => likely[node >> 1] as number),
+        Float64Array.from(
+          { length: 2 * members.length },
+          (_, node) => likelyPosition[node >> 1] as number,
+        ),
         beginCommitGraph(members.length, found.chosen),
       ).flatMap((node) => (node % 2 === 1 ? [node >> 1] : []))
-    : topologicalOrder(Float64Array.from(likely), found.chosen);
-  const slots = [...likely].sort((a, b) => a - b);
+    : topologicalOrder(Float64Array.from(likelyPosition), found.chosen);
+  const slots = [...likelyPosition].sort((a, b) => a - b);
   order.forEach((member, index) => {
     position[members[member] as number] = slots[index] as number;
   });
@@ -368,9 +374,9 @@ function versionEdges(keys: readonly KeyWriters[], position: Int32Array): Guesse
   return edges;
 }
 
-function ranks(likely: ArrayLike<number>): Int32Array {
-  const order = Array.from({ length: likely.length }, (_, transaction) => transaction);
-  order.sort((a, b) => (likely[a] as number) - (likely[b] as number) || a - b);
+function ranks(likelyPosition: ArrayLike<number>): Int32Array {
+  const order = Array.from({ length: likelyPosition.length }, (_, transaction) => transaction);
+  order.sort((a, b) => (likelyPosition[a] as number) - (likelyPosition[b] as number) || a - b);
   const position = new Int32Array(order.length);
   order.forEach((transaction, index) => {
     position[transaction] = index;

@@ -7,6 +7,7 @@ import type { KeyWriters } from './keyWriters.ts';
 export interface VersionTable {
   /** The number of transactions. */
   readonly size: number;
+  /** The number of keys. */
   readonly keys: number;
   /** For each transaction, the versions that it read and the versions that it wrote. */
   readonly reads: readonly (readonly number[])[];

@@ -76,7 +76,7 @@ export function* checkCausalYielding(
   if (level === 'causal-memory') {
     for (let session = 0; session < graph.sessions.length; session += 1) {
       const found = yield* checkSessionView(patterns, order, session, untilMs);
-      if (found === 'late') {
+      if (found === 'timeout') {
         const reason = `time limit reached after ${session} of ${graph.sessions.length} sessions`;
         return { verdict: 'unknown', ...counts, reason, spent: 'time' };
       }
@@ -133,19 +133,18 @@ const patternDescriptions: Record<BadPattern['name'], string> = {
 
 /**
  * Checks that one order of the writes in a session's causal past explains all its reads. Returns a
- * bad pattern, the edges of a cyclic order, `late` on timeout, or undefined on success.
- *
- * The forced order is the least fixed point that contains the causal order before the session's
- * last operation, and puts a write before another write of its key whenever it precedes a read of
- * that write. The last operation forces every edge that the earlier ones do, so only it is
- * examined.
+ * bad pattern, the edges of a cyclic order, `timeout`, or undefined on success.
+ *  The reads force an order, which is computed as a least fixed point. It starts as the causal
+ *  order up to the session's last operation. Whenever a write w precedes a read that returned
+ *  another write v of the same key, the edge from w to v is added. Only the last operation's past
+ *  is examined, because it forces every edge that an earlier operation's past does.
  */
 function* checkSessionView(
   patterns: CausalPatterns,
   causal: CausalOrder,
   session: number,
   untilMs: number,
-): Coroutine<BadPattern | CausalEdge[] | 'late' | undefined> {
+): Coroutine<BadPattern | CausalEdge[] | 'timeout' | undefined> {
   const { graph, versions } = patterns;
   const members = graph.sessions[session] as readonly number[];
   const last = members.at(-1);
@@ -168,7 +167,7 @@ function* checkSessionView(
       }
     }
     if (!hasGrown) return undefined;
-    if (performance.now() > untilMs) return 'late';
+    if (performance.now() > untilMs) return 'timeout';
     yield;
   }
 }
@@ -198,7 +197,7 @@ function buildCausalGraph({
   sessions: processSessions,
   source,
 }: Versions): CausalGraph {
-  const readWrites = new Set(source);
+  const observedWrites = new Set(source);
   const sessions: number[][] = [];
   const edges: CausalEdge[] = [];
   for (const members of processSessions) {
@@ -206,7 +205,7 @@ function buildCausalGraph({
     sessions.push(mainSession);
     for (const op of members) {
       const succeeded = operations[op]?.status === 'ok';
-      if (!succeeded && !readWrites.has(op)) continue;
+      if (!succeeded && !observedWrites.has(op)) continue;
       const from = mainSession.at(-1);
       if (from !== undefined) edges.push({ from, to: op, cause: 'session' });
       if (succeeded) mainSession.push(op);
@@ -277,7 +276,7 @@ export class CausalOrder {
     return this.countBefore(other, session[one] as number) > (indexInSession[one] as number);
   }
 
-  /** The number of operations of `session` that precede the operation `at`. */
+  /** The number of operations of `session` that precede the operation `op`. */
   countBefore(op: number, session: number): number {
     return this.#clocks[op * this.#width + session] as number;
   }
@@ -290,8 +289,9 @@ export class CausalOrder {
       if (sourceCount > (clocks[target + s] as number)) clocks[target + s] = sourceCount;
     }
     const sourceEntry = target + (this.#graph.session[from] as number);
-    const reached = (this.#graph.indexInSession[from] as number) + 1;
-    if (reached > (clocks[sourceEntry] as number)) clocks[sourceEntry] = reached;
+    const countIncludingFrom = (this.#graph.indexInSession[from] as number) + 1;
+    if (countIncludingFrom > (clocks[sourceEntry] as number))
+      clocks[sourceEntry] = countIncludingFrom;
   }
 }
 
@@ -341,7 +341,10 @@ class CausalPatterns {
     });
   }
 
-  /** Finds the first ThinAirRead, WriteCOInitRead or WriteCORead. */
+  /**
+   * Finds the first ThinAirRead, WriteCOInitRead or WriteCORead. A read's `source` is -1 if it
+   * returned the initial value, and -2 if no write produced its value.
+   */
   *findBadRead(order: CausalOrder): Coroutine<BadPattern | undefined> {
     const { source } = this.versions;
     for (let read = 0; read < source.length; read += 1) {

@@ -78,16 +78,17 @@ function* searchSequentialOrder(
   };
   const counts = { operations: columns.count, steps: 0 };
   for (const candidate of tieBrokenHistories.length > 0 ? tieBrokenHistories : [columns]) {
-    const linear = yield* checkLinearizableYielding(candidate, model, quickCheck);
-    counts.steps += linear.steps;
-    if (linear.verdict === 'ok') return { verdict: 'ok', ...counts };
+    const linearizability = yield* checkLinearizableYielding(candidate, model, quickCheck);
+    counts.steps += linearizability.steps;
+    if (linearizability.verdict === 'ok') return { verdict: 'ok', ...counts };
   }
   // The search skips eventual reads, but they too must return a value that was written.
   const unwritten = findInvalidEventualRead(columns, model.init, false);
   if (unwritten !== undefined) return { ...unwritten, ...counts };
   const budget = { maxSteps, untilMs, maxMemoryBytes };
   const whole = yield* buildSearchInput(columns, model);
-  // Breaking ties may have excluded the valid orders; they then lie close to a linearization.
+  // Breaking ties may have excluded every valid order. If the original history is linearizable, a
+  // valid order probably lies close to its linearization, so search there first.
   if (
     tieBrokenHistories.length > 0 &&
     (yield* checkLinearizableYielding(columns, model, quickCheck)).verdict === 'ok'
@@ -141,7 +142,7 @@ function* explainViolation(
   input: SequentialInput,
   untilMs: number,
 ): Coroutine<Partial<HistoryResult>> {
-  const members = new Set([...input.sessions.flat(), ...input.unknown.map(({ op }) => op)]);
+  const members = new Set([...input.sessions.flat(), ...input.indeterminate.map(({ op }) => op)]);
   const status = columns.status.slice().fill(FAIL);
   for (const op of members) {
     const { row } = input.operations[op] as SearchOperation;
@@ -154,13 +155,15 @@ function* explainViolation(
     return (yield* search.run(limits)) === 'violation';
   };
   const rows = (): number[] => [...status.keys()].filter((row) => status[row] === OK);
-  const pure = new Set(input.operations.filter((each) => each.pure).map(({ row }) => row));
+  const readOnlyRows = new Set(
+    input.operations.filter((each) => each.isReadOnly).map(({ row }) => row),
+  );
   let isMinimal = true;
   for (let chunk = Math.ceil(rows().length / 2); ; chunk = Math.ceil(chunk / 2)) {
     const remaining = rows();
     for (let end = remaining.length; end > 0; end -= chunk) {
       const batch = remaining.slice(Math.max(0, end - chunk), end);
-      for (const row of batch) status[row] = pure.has(row) ? FAIL : INFO;
+      for (const row of batch) status[row] = readOnlyRows.has(row) ? FAIL : INFO;
       if (!(yield* violates())) for (const row of batch) status[row] = OK;
       if (performance.now() > untilMs) isMinimal = false;
       if (!isMinimal) break;
@@ -191,8 +194,9 @@ function describeDeadEnd({ placed, refused }: LongestPrefix): string {
 }
 
 /**
- * Describes the longest prefix that `search` found. `input` must be the one that the search ran on,
- * because a machine numbers states in the order in which it reaches them.
+ * Describes the longest prefix that `search` found: `placed` is its length, and `refused` lists the
+ * operations that cannot extend it. `input` must be the one that the search ran on, because a
+ * machine numbers states in the order in which it reaches them.
  */
 function prefixOf(
   columns: Columns,
@@ -200,34 +204,36 @@ function prefixOf(
   search: SequentialSearch,
 ): LongestPrefix {
   const rowOf = (op: number): number => (input.operations[op] as SearchOperation).row;
-  const taken = new Set(search.best);
-  const formatState = (part: number): string => {
-    return (input.machines[part] as Machine).show(search.bestStates[part] as number);
+  const inPrefix = new Set(search.best);
+  const formatState = (partitionIndex: number): string => {
+    return (input.machines[partitionIndex] as Machine).show(
+      search.bestStates[partitionIndex] as number,
+    );
   };
   const refused = input.sessions.flatMap((members) => {
-    const op = members.find((each) => !taken.has(each));
+    const op = members.find((each) => !inPrefix.has(each));
     if (op === undefined) return [];
     const operation = operationAt(columns, rowOf(op));
-    const state = formatState((input.operations[op] as SearchOperation).part);
+    const state = formatState((input.operations[op] as SearchOperation).partitionIndex);
     const subject = operation.key === null ? 'the state' : showValue(operation.key);
     return [{ operation, why: `impossible, or a dead end, while ${subject} is ${state}` }];
   });
   const operations = search.best.map((op) => operationAt(columns, rowOf(op)));
   const placed = operations.length;
-  const state = input.machines.map((_, part) => formatState(part)).join(', ');
+  const state = input.machines.map((_, partitionIndex) => formatState(partitionIndex)).join(', ');
   return { operations, placed, state, refused };
 }
 
 /**
- * Builds the search's input: a machine per partition, the operations in call order, and the
- * operations of each process.
+ * Builds the search's input: a compiled state machine per partition, the operations in call order,
+ * and the operations of each process.
  */
 function* buildSearchInput(columns: Columns, model: Model): Coroutine<SequentialInput> {
   const parts = yield* splitPartitions(columns, partitionIds(columns, model), columns.eventual);
   const machines: Machine[] = [];
   for (const partition of parts) machines.push(yield* compileMachine(columns, partition, model));
-  const all = parts.flatMap((partition, part) =>
-    searchOperationsOf(partition, machines[part] as Machine, part),
+  const all = parts.flatMap((partition, partitionIndex) =>
+    searchOperationsOf(partition, machines[partitionIndex] as Machine, partitionIndex),
   );
   const invoke = (operation: SearchOperation): number => columns.invoke[operation.row] as number;
   all.sort((a, b) => invoke(a) - invoke(b) || a.row - b.row);
@@ -241,46 +247,47 @@ function groupBySession(
 ): SequentialInput {
   const sessions: number[][] = [];
   const sessionOfProcess = new Map<number, number>();
-  const unknown: SequentialInput['unknown'][number][] = [];
-  operations.forEach(({ row, effect, pure }, op) => {
+  const indeterminate: SequentialInput['indeterminate'][number][] = [];
+  operations.forEach(({ row, effect, isReadOnly }, op) => {
     const process = columns.process[row] as number;
     const session = sessionOfProcess.get(process) ?? sessions.push([]) - 1;
     sessionOfProcess.set(process, session);
     const members = sessions[session] as number[];
     if (columns.status[row] === OK) members.push(op);
-    else if (columns.status[row] === INFO && effect >= 0 && !pure) {
-      unknown.push({ op, session, after: members.length });
+    else if (columns.status[row] === INFO && effect >= 0 && !isReadOnly) {
+      indeterminate.push({ op, session, predecessorCount: members.length });
     }
   });
-  return { machines, operations, sessions, unknown };
+  return { machines, operations, sessions, indeterminate };
 }
 
 /** Yields a separate input for each partition, if there are several. */
 function* splitByPartition(whole: SequentialInput): Iterable<SequentialInput> {
   if (whole.machines.length < 2) return;
-  const parts = new Map<number, { sessions: number[][]; unknown: number[] }>();
-  const partOf = (op: number): number => (whole.operations[op] as SearchOperation).part;
-  const groupOf = (part: number) => {
-    const group = parts.get(part) ?? { sessions: [], unknown: [] };
-    parts.set(part, group);
+  const parts = new Map<number, { sessions: number[][]; indeterminate: number[] }>();
+  const partOf = (op: number): number => (whole.operations[op] as SearchOperation).partitionIndex;
+  const groupOf = (partitionIndex: number) => {
+    const group = parts.get(partitionIndex) ?? { sessions: [], indeterminate: [] };
+    parts.set(partitionIndex, group);
     return group;
   };
   const last = new Map<number, { session: number; name: number }>();
-  whole.sessions.forEach((members, name) => {
+  whole.sessions.forEach((members, originalSession) => {
     for (const op of members) {
       const { sessions } = groupOf(partOf(op));
       const previous = last.get(partOf(op));
-      const localSession = previous?.name === name ? previous.session : sessions.push([]) - 1;
-      last.set(partOf(op), { session: localSession, name });
+      const localSession =
+        previous?.name === originalSession ? previous.session : sessions.push([]) - 1;
+      last.set(partOf(op), { session: localSession, name: originalSession });
       (sessions[localSession] as number[]).push(op);
     }
   });
-  for (const { op } of whole.unknown) groupOf(partOf(op)).unknown.push(op);
-  for (const { sessions, unknown } of parts.values()) {
+  for (const { op } of whole.indeterminate) groupOf(partOf(op)).indeterminate.push(op);
+  for (const { sessions, indeterminate } of parts.values()) {
     // Let operations of unknown outcome occur at any time. This is sound, as it only allows more
     // orders.
-    const unconstrained = unknown.map((op) => ({ op, session: 0, after: 0 }));
-    yield { ...whole, sessions, unknown: unconstrained };
+    const unconstrained = indeterminate.map((op) => ({ op, session: 0, predecessorCount: 0 }));
+    yield { ...whole, sessions, indeterminate: unconstrained };
   }
 }
 
@@ -352,25 +359,25 @@ function* linearizationGuide(
   const latest = parts.map((): number[] => []);
   for (const [rank, row] of rows.entries()) {
     const op = byRow.get(row)!;
-    const { part, pure } = operations[op]!;
+    const { partitionIndex, isReadOnly } = operations[op]!;
     ranks[op] = rank;
-    if (!pure) predecessors.set(op, [...latest[part]!]);
+    if (!isReadOnly) predecessors.set(op, [...latest[partitionIndex]!]);
     // Nothing waits for an operation of unknown outcome, since the search may skip it.
     if (columns.status[row] !== OK) continue;
-    if (!pure) latest[part] = [];
-    latest[part]!.push(op);
+    if (!isReadOnly) latest[partitionIndex] = [];
+    latest[partitionIndex]!.push(op);
   }
   return (candidates, heads, isTaken) => {
     const deadline = sessions.reduce((earliest, members, session) => {
       const op = members[heads[session]!];
       return op === undefined ? earliest : Math.min(earliest, columns.end[operations[op]!.row]!);
     }, Infinity);
-    const cost = (op: number): number => {
+    const priority = (op: number): number => {
       const isEarly = predecessors.get(op)?.some((each) => isTaken[each] === 0) ?? false;
       return ranks[op]! + (isEarly ? rows.length : 0);
     };
     return candidates
       .filter((op) => columns.invoke[operations[op]!.row]! <= deadline)
-      .sort((a, b) => cost(a) - cost(b));
+      .sort((a, b) => priority(a) - priority(b));
   };
 }

@@ -14,14 +14,15 @@ import type { Coroutine } from '../coroutine.ts';
 import { HashedVisitedSet } from '../search/visited.ts';
 
 /**
- * An operation in the search: its row, its partition, its effect in that partition's machine, and
- * whether it is read-only.
+ * An operation in the search: its row in the history, its partition, its effect (the ID of its
+ * transition in that partition's state machine, or -1 if it is never legal), and whether it is
+ * read-only.
  */
 export interface SearchOperation {
   readonly row: number;
-  readonly part: number;
+  readonly partitionIndex: number;
   readonly effect: number;
-  readonly pure: boolean;
+  readonly isReadOnly: boolean;
 }
 
 export interface SequentialInput {
@@ -30,13 +31,13 @@ export interface SequentialInput {
   /** The successful operations of each process, in order, as indexes into `operations`. */
   readonly sessions: readonly (readonly number[])[];
   /**
-   * The operations of unknown outcome. Each must follow the first `after` operations of its
-   * session.
+   * The operations of unknown outcome. Each must follow the first `predecessorCount` operations of
+   * its session.
    */
-  readonly unknown: readonly {
+  readonly indeterminate: readonly {
     readonly op: number;
     readonly session: number;
-    readonly after: number;
+    readonly predecessorCount: number;
   }[];
 }
 
@@ -46,14 +47,17 @@ export interface SequentialBudget {
   readonly maxMemoryBytes: number;
 }
 
-/** Selects and orders the operations to try next, given each session's progress. */
+/**
+ * Selects and orders the operations to try next. `heads` holds the index of each session's next
+ * operation.
+ */
 export type Guide = (candidates: number[], heads: Int32Array, isTaken: Uint8Array) => number[];
 
 interface Frame {
   readonly candidates: readonly number[];
   next: number;
   /** The number of operations taken before the step that led to this frame. */
-  readonly mark: number;
+  readonly undoDepth: number;
 }
 
 const yieldSteps = 500;
@@ -88,7 +92,7 @@ export class SequentialSearch {
     this.#heads = new Int32Array(input.sessions.length);
     this.#states = Int32Array.from(input.machines, ({ initial }) => initial);
     this.bestStates = this.#states.slice();
-    this.#isUnknownTaken = new Uint8Array(input.unknown.length);
+    this.#isUnknownTaken = new Uint8Array(input.indeterminate.length);
     this.#sessionOf = new Int32Array(input.operations.length).fill(-1);
     input.sessions.forEach((members, session) => {
       for (const op of members) this.#sessionOf[op] = session;
@@ -106,15 +110,15 @@ export class SequentialSearch {
       const candidate = frame.candidates[frame.next];
       if (candidate === undefined) {
         frames.pop();
-        this.#undo(frame.mark);
+        this.#undo(frame.undoDepth);
         continue;
       }
       frame.next += 1;
-      const mark = this.#taken.length;
+      const undoDepth = this.#taken.length;
       this.#take(candidate);
-      const nextFrame = this.#enterConfiguration(mark);
+      const nextFrame = this.#enterConfiguration(undoDepth);
       if (nextFrame === 'done') return 'ok';
-      if (nextFrame === undefined) this.#undo(mark);
+      if (nextFrame === undefined) this.#undo(undoDepth);
       else frames.push(nextFrame);
       if (this.steps % yieldSteps !== 0) continue;
       if (this.steps >= budget.maxSteps) return 'steps';
@@ -129,14 +133,14 @@ export class SequentialSearch {
    * Takes all legal read-only operations, and returns a frame for the resulting configuration.
    * Returns undefined if it was already visited.
    */
-  #enterConfiguration(mark: number): Frame | 'done' | undefined {
+  #enterConfiguration(undoDepth: number): Frame | 'done' | undefined {
     this.steps += 1;
     for (let progressed = true; progressed;) {
       progressed = false;
       for (let session = 0; session < this.#heads.length; session += 1) {
         for (let op = this.#head(session); op !== undefined; op = this.#head(session)) {
-          const { pure, part } = this.#operation(op);
-          if (!pure || this.#stateAfter(op) !== this.#states[part]) break;
+          const { isReadOnly, partitionIndex } = this.#operation(op);
+          if (!isReadOnly || this.#stateAfter(op) !== this.#states[partitionIndex]) break;
           this.#take(op);
           progressed = true;
         }
@@ -152,7 +156,7 @@ export class SequentialSearch {
     if (!this.#visited.add(this.#hashLow, this.#hashHigh, 0)) return undefined;
     const all = this.#candidates();
     const candidates = this.#guide?.(all, this.#heads, this.#isTaken) ?? all;
-    return { candidates, next: 0, mark };
+    return { candidates, next: 0, undoDepth };
   }
 
   /**
@@ -167,14 +171,17 @@ export class SequentialSearch {
     }
     const effects = new Set<string>();
     found.sort((a, b) => a - b);
-    this.#input.unknown.forEach(({ op, session, after }, unknownIndex) => {
-      if (this.#isUnknownTaken[unknownIndex] === 1 || (this.#heads[session] as number) < after)
+    this.#input.indeterminate.forEach(({ op, session, predecessorCount }, unknownIndex) => {
+      if (
+        this.#isUnknownTaken[unknownIndex] === 1 ||
+        (this.#heads[session] as number) < predecessorCount
+      )
         return;
-      const { part, effect } = this.#operation(op);
+      const { partitionIndex, effect } = this.#operation(op);
       const state = this.#stateAfter(op);
-      if (state === -1 || state === this.#states[part]) return;
-      if (effects.has(`${part}:${effect}`)) return;
-      effects.add(`${part}:${effect}`);
+      if (state === -1 || state === this.#states[partitionIndex]) return;
+      if (effects.has(`${partitionIndex}:${effect}`)) return;
+      effects.add(`${partitionIndex}:${effect}`);
       found.push(op);
     });
     return found;
@@ -189,32 +196,35 @@ export class SequentialSearch {
   }
 
   #stateAfter(op: number): number {
-    const { part, effect } = this.#operation(op);
+    const { partitionIndex, effect } = this.#operation(op);
     if (effect < 0) return -1;
-    return (this.#input.machines[part] as Machine).next(this.#states[part] as number, effect);
+    return (this.#input.machines[partitionIndex] as Machine).next(
+      this.#states[partitionIndex] as number,
+      effect,
+    );
   }
 
   #take(op: number): void {
-    const { part } = this.#operation(op);
-    const previousState = this.#states[part] as number;
+    const { partitionIndex } = this.#operation(op);
+    const previousState = this.#states[partitionIndex] as number;
     const session = this.#sessionOf[op] as number;
     let unknownIndex = -1;
     if (session >= 0) {
       this.#heads[session] = (this.#heads[session] as number) + 1;
       this.#remaining -= 1;
     } else {
-      unknownIndex = this.#input.unknown.findIndex((each) => each.op === op);
+      unknownIndex = this.#input.indeterminate.findIndex((each) => each.op === op);
       this.#isUnknownTaken[unknownIndex] = 1;
     }
-    this.#setState(part, this.#stateAfter(op));
+    this.#setState(partitionIndex, this.#stateAfter(op));
     this.#toggleHash(op, -1);
     this.#isTaken[op] = 1;
     this.#taken.push({ op, previousState, unknownIndex });
   }
 
-  #undo(mark: number): void {
-    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, mark);
-    while (this.#taken.length > mark) {
+  #undo(undoDepth: number): void {
+    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, undoDepth);
+    while (this.#taken.length > undoDepth) {
       const { op, previousState, unknownIndex } = this.#taken.pop() as {
         op: number;
         previousState: number;
@@ -226,15 +236,15 @@ export class SequentialSearch {
         this.#remaining += 1;
       } else this.#isUnknownTaken[unknownIndex] = 0;
       this.#isTaken[op] = 0;
-      this.#setState(this.#operation(op).part, previousState);
+      this.#setState(this.#operation(op).partitionIndex, previousState);
       this.#toggleHash(op, -1);
     }
   }
 
-  #setState(part: number, state: number): void {
-    this.#toggleHash(part, this.#states[part] as number);
-    this.#states[part] = state;
-    this.#toggleHash(part, state);
+  #setState(partitionIndex: number, state: number): void {
+    this.#toggleHash(partitionIndex, this.#states[partitionIndex] as number);
+    this.#states[partitionIndex] = state;
+    this.#toggleHash(partitionIndex, state);
   }
 
   /**
@@ -258,10 +268,10 @@ function mixHash(a: number, b: number, seed: number): number {
 export function searchOperationsOf(
   partition: Partition,
   machine: Machine,
-  part: number,
+  partitionIndex: number,
 ): SearchOperation[] {
   return Array.from(partition.rows, (row, op) => {
     const effect = machine.effect[op] as number;
-    return { row, part, effect, pure: effect >= 0 && machine.pure[effect] === 1 };
+    return { row, partitionIndex, effect, isReadOnly: effect >= 0 && machine.pure[effect] === 1 };
   });
 }

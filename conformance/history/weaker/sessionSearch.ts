@@ -12,7 +12,7 @@ interface Node {
   readonly id: number;
   readonly successors: Node[];
   /** The number of predecessors that are not done. */
-  waiting: number;
+  pendingPredecessors: number;
   done: boolean;
   access?: Access;
 }
@@ -20,7 +20,7 @@ interface Node {
 interface Access {
   readonly node: Node;
   /** Index into `Versions.operations`. */
-  readonly at: number;
+  readonly op: number;
   readonly end: number;
   /** The writes that may have served this read. Undefined for a write. */
   readonly candidateWriters: CandidateWriters | undefined;
@@ -68,22 +68,23 @@ export class SessionSearch {
     this.#nodes = Array.from({ length: size }, (_, id) => ({
       id,
       successors: [],
-      waiting: 0,
+      pendingPredecessors: 0,
       done: false,
     }));
     for (const { from, to } of arcs) {
       this.#nodes[from]!.successors.push(this.#nodes[to]!);
-      this.#nodes[to]!.waiting += 1;
+      this.#nodes[to]!.pendingPredecessors += 1;
     }
     this.#addAccesses(members);
   }
 
+  /** Skips reads whose `source` is -2, which means that no write can have produced their value. */
   #addAccesses(members: readonly number[]): void {
     const { operations, candidateWriters, source, writes } = this.#versions;
     const valueOfWrite = new Map<number, ValueAccesses>();
-    for (const [index, at] of members.entries()) {
-      const candidates = candidateWriters[at];
-      if (candidates === undefined || source[at] === -2) continue;
+    for (const [index, op] of members.entries()) {
+      const candidates = candidateWriters[op];
+      if (candidates === undefined || source[op] === -2) continue;
       let value = this.#values.get(candidates.writers);
       if (value === undefined) {
         value = { writes: [], reads: [], readyReads: new Set(), nextWrite: 0, nextRead: 0 };
@@ -91,20 +92,20 @@ export class SessionSearch {
         for (const writer of candidates.writers) valueOfWrite.set(writer, value);
       }
       const node = this.#nodes[2 * index + 1]!;
-      node.access = { node, at, end: endOf(operations[at]!), candidateWriters: candidates, value };
+      node.access = { node, op, end: endOf(operations[op]!), candidateWriters: candidates, value };
       value.reads.push(node.access);
     }
-    for (const [index, at] of members.entries()) {
-      if (writes[at] !== true) continue;
-      const [node, value] = [this.#nodes[2 * index]!, valueOfWrite.get(at)];
-      node.access = { node, at, end: endOf(operations[at]!), candidateWriters: undefined, value };
+    for (const [index, op] of members.entries()) {
+      if (writes[op] !== true) continue;
+      const [node, value] = [this.#nodes[2 * index]!, valueOfWrite.get(op)];
+      node.access = { node, op, end: endOf(operations[op]!), candidateWriters: undefined, value };
       value?.writes.push(node.access);
     }
     for (const { reads } of this.#values.values()) reads.sort((a, b) => a.end - b.end);
   }
 
   run(untilMs: number): 'ok' | 'violation' | 'unknown' {
-    const roots = this.#nodes.filter(({ waiting }) => waiting === 0);
+    const roots = this.#nodes.filter(({ pendingPredecessors }) => pendingPredecessors === 0);
     for (const node of roots) this.#readySet(node)?.add(node.access!);
     this.#advance(roots, ({ candidateWriters }) => candidateWriters?.isInitial === true);
     if ([...this.#values.values()].some((value) => this.#hasUnservableRead(value)))
@@ -134,7 +135,8 @@ export class SessionSearch {
    */
   #choices(): Access[] {
     const ready = [...this.#readyWrites];
-    // A write that no remaining read needs can only unblock others.
+    // If no remaining read needs a write's value, placing that write can only unblock other
+    // operations, so no alternative has to be tried.
     const unread = ready.filter(({ value }) => value?.nextRead === value?.reads.length);
     if (unread.length > 0) return unread.slice(0, 1);
     const ranked = ready.flatMap((write) => {
@@ -145,9 +147,11 @@ export class SessionSearch {
       // A write of unknown outcome that blocks nothing can wait until a read needs it.
       return deadline === Infinity && write.node.successors.length === 0
         ? []
-        : [{ write, due: deadline }];
+        : [{ write, deadline }];
     });
-    ranked.sort((a, b) => a.due - b.due || a.write.end - b.write.end || a.write.at - b.write.at);
+    ranked.sort(
+      (a, b) => a.deadline - b.deadline || a.write.end - b.write.end || a.write.op - b.write.op,
+    );
     return ranked.map(({ write }) => write);
   }
 
@@ -155,7 +159,7 @@ export class SessionSearch {
     return (
       read.candidateWriters !== undefined &&
       read.value === write.value &&
-      canServe(this.#versions.operations, write.at, read.at)
+      canServe(this.#versions.operations, write.op, read.op)
     );
   }
 
@@ -165,12 +169,12 @@ export class SessionSearch {
    */
   #placeWrite(write: Access): () => void {
     const { value } = write;
-    const mark = this.#trail.length;
+    const trailLength = this.#trail.length;
     const cursors = value && { nextRead: value.nextRead, nextWrite: value.nextWrite };
     const pending = [write, ...(value?.readyReads ?? [])].map(({ node }) => node);
     this.#advance(pending, (access) => access === write || this.#serves(write, access));
     return () => {
-      this.#rewind(mark);
+      this.#rewind(trailLength);
       if (value !== undefined) Object.assign(value, cursors);
     };
   }
@@ -182,18 +186,18 @@ export class SessionSearch {
       this.#readySet(node)?.delete(node.access!);
       this.#trail.push(node);
       for (const next of node.successors) {
-        next.waiting -= 1;
-        if (next.waiting > 0) continue;
+        next.pendingPredecessors -= 1;
+        if (next.pendingPredecessors > 0) continue;
         this.#readySet(next)?.add(next.access!);
         pending.push(next);
       }
     }
   }
 
-  #rewind(mark: number): void {
-    for (const node of this.#trail.splice(mark).reverse()) {
+  #rewind(trailLength: number): void {
+    for (const node of this.#trail.splice(trailLength).reverse()) {
       for (const next of node.successors) {
-        next.waiting += 1;
+        next.pendingPredecessors += 1;
         this.#readySet(next)?.delete(next.access!);
       }
       node.done = false;
@@ -216,7 +220,7 @@ export class SessionSearch {
     while (value.reads[value.nextRead]?.node.done === true) value.nextRead += 1;
     const read = value.reads[value.nextRead];
     if (read === undefined || read.candidateWriters!.startedCount > value.nextWrite) return false;
-    this.blockedRead = Math.max(this.blockedRead, read.at);
+    this.blockedRead = Math.max(this.blockedRead, read.op);
     return true;
   }
 

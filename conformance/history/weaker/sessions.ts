@@ -88,8 +88,9 @@ export function searchAmbiguousKeys(
 }
 
 /**
- * Builds a graph like that of `findOrderViolation`, except that each read has its own node instead of
- * using its source's.
+ * Builds a graph like that of `findOrderViolation`, except that each read has its own node instead
+ * of sharing the node of the write that it read from. Reads that no write explains (`source` is -2)
+ * are left out.
  */
 function constraintsOf(
   versions: Versions,
@@ -102,19 +103,22 @@ function constraintsOf(
   for (const session of sessionsOf(operations)) {
     const chains = chainsOf(graph);
     for (const index of session) {
-      const [op, by] = [members[index] as number, operations[index] as Operation];
+      const [op, operation] = [members[index] as number, operations[index] as Operation];
       const isRead = versions.candidateWriters[op] !== undefined && versions.source[op] !== -2;
-      if (isRead) addRead(chains, 2 * index + 1, by);
+      if (isRead) addRead(chains, 2 * index + 1, operation);
       if (versions.writes[op] !== true) continue;
-      addWrite(chains, 2 * index, by);
-      writes.push({ version: 2 * index, by });
+      addWrite(chains, 2 * index, operation);
+      writes.push({ version: 2 * index, operation });
     }
   }
   addWriteOrder(graph, writes);
   return { members, size: graph.size, arcs: graph.arcs([...knownOrderCauses, ...guarantees]) };
 }
 
-/** Finds a read of a value that was never written, or was written only after the read ended. */
+/**
+ * Finds a read of a value that was never written, or was written only after the read ended. The
+ * `source` of such a read is -2.
+ */
 function findImpossibleRead({
   operations,
   candidateWriters,
@@ -214,6 +218,7 @@ const causePhrases = {
   initial: 'precedes',
 } as const;
 
+/** A read's `source` is -1 if it returned the initial value, and -2 if no write explains it. */
 function addSession(graph: VersionGraph, versions: Versions, session: readonly number[]): void {
   const { operations, keys, writes, source } = versions;
   const byKey = new Map<number, Record<SessionGuarantee, Chain>>();
@@ -228,20 +233,28 @@ function addSession(graph: VersionGraph, versions: Versions, session: readonly n
   }
 }
 
-function addRead(chains: Record<SessionGuarantee, Chain>, version: number, by: Operation): void {
-  chains['read-your-writes'].follow(version, by);
-  chains['monotonic-reads'].follow(version, by);
-  chains['monotonic-reads'].lead(version, by);
-  chains['writes-follow-reads'].lead(version, by);
+function addRead(
+  chains: Record<SessionGuarantee, Chain>,
+  version: number,
+  operation: Operation,
+): void {
+  chains['read-your-writes'].addSuccessor(version, operation);
+  chains['monotonic-reads'].addSuccessor(version, operation);
+  chains['monotonic-reads'].addPredecessor(version, operation);
+  chains['writes-follow-reads'].addPredecessor(version, operation);
 }
 
-function addWrite(chains: Record<SessionGuarantee, Chain>, version: number, by: Operation): void {
-  chains['monotonic-writes'].follow(version, by);
-  chains['writes-follow-reads'].follow(version, by);
+function addWrite(
+  chains: Record<SessionGuarantee, Chain>,
+  version: number,
+  operation: Operation,
+): void {
+  chains['monotonic-writes'].addSuccessor(version, operation);
+  chains['writes-follow-reads'].addSuccessor(version, operation);
   // A write of unknown outcome may take effect after the session's later operations, or never.
-  if (by.status !== 'ok') return;
-  chains['read-your-writes'].lead(version, by);
-  chains['monotonic-writes'].lead(version, by);
+  if (operation.status !== 'ok') return;
+  chains['read-your-writes'].addPredecessor(version, operation);
+  chains['monotonic-writes'].addPredecessor(version, operation);
 }
 
 function chainsOf(graph: VersionGraph): Record<SessionGuarantee, Chain> {
@@ -255,29 +268,29 @@ function chainsOf(graph: VersionGraph): Record<SessionGuarantee, Chain> {
 
 interface Write {
   readonly version: number;
-  readonly by: Operation;
+  readonly operation: Operation;
 }
 
 function addKnownOrder(graph: VersionGraph, { operations, keys, writes }: Versions): void {
   const byKey = new Map<number, Write[]>();
-  operations.forEach((by, version) => {
+  operations.forEach((operation, version) => {
     if (writes[version] !== true) return;
     const key = keys[version] as number;
     const keyWrites = byKey.get(key);
-    if (keyWrites === undefined) byKey.set(key, [{ version, by }]);
-    else keyWrites.push({ version, by });
+    if (keyWrites === undefined) byKey.set(key, [{ version, operation }]);
+    else keyWrites.push({ version, operation });
   });
   for (const [key, all] of byKey) {
     const initialChain = graph.chain('initial');
-    initialChain.lead(operations.length + key, undefined);
-    for (const { version, by } of all) initialChain.follow(version, by);
+    initialChain.addPredecessor(operations.length + key, undefined);
+    for (const { version, operation } of all) initialChain.addSuccessor(version, operation);
     addWriteOrder(graph, all);
   }
 }
 
 function addWriteOrder(graph: VersionGraph, all: readonly Write[]): void {
-  const withPosition = all.filter(({ by }) => by.position !== undefined);
-  const withoutPosition = all.filter(({ by }) => by.position === undefined);
+  const withPosition = all.filter(({ operation }) => operation.position !== undefined);
+  const withoutPosition = all.filter(({ operation }) => operation.position === undefined);
   addOrder(graph.chain('position'), { earlier: withPosition, later: withPosition }, byPosition);
   // Real time orders two writes only if at least one of them has no log position.
   addOrder(graph.chain('real time'), { earlier: withoutPosition, later: all }, byTime);
@@ -303,16 +316,18 @@ function addOrder(
   { begin, end }: OrderMeasure,
 ): void {
   const ended = earlier
-    .filter(({ by }) => end(by) < Infinity)
-    .sort((a, b) => end(a.by) - end(b.by));
+    .filter(({ operation }) => end(operation) < Infinity)
+    .sort((a, b) => end(a.operation) - end(b.operation));
   let next = 0;
-  for (const { version, by } of [...later].sort((a, b) => begin(a.by) - begin(b.by))) {
+  for (const { version, operation } of [...later].sort(
+    (a, b) => begin(a.operation) - begin(b.operation),
+  )) {
     for (; next < ended.length; next += 1) {
       const before = ended[next] as Write;
-      if (end(before.by) >= begin(by)) break;
-      chain.lead(before.version, before.by);
+      if (end(before.operation) >= begin(operation)) break;
+      chain.addPredecessor(before.version, before.operation);
     }
-    chain.follow(version, by);
+    chain.addSuccessor(version, operation);
   }
 }
 
@@ -331,13 +346,16 @@ interface ChainArc extends Arc {
    * The operation that wrote or read the version at one end of the arc. Undefined between two
    * links, and for the initial version.
    */
-  readonly by: Operation | undefined;
+  readonly operation: Operation | undefined;
 }
 
+/** Adds ordering constraints with one cause to a `VersionGraph`. */
 interface Chain {
-  /** Orders the version no later than every version that is passed to `follow` from now on. */
-  lead(version: number, by: Operation | undefined): void;
-  follow(version: number, by: Operation): void;
+  /**
+   * Orders the version no later than every version that is passed to `addSuccessor` from now on.
+   */
+  addPredecessor(version: number, operation: Operation | undefined): void;
+  addSuccessor(version: number, operation: Operation): void;
 }
 
 /**
@@ -368,15 +386,15 @@ class VersionGraph {
   chain(cause: ArcCause): Chain {
     let link: number | undefined;
     return {
-      lead: (version, by) => {
+      addPredecessor: (version, operation) => {
         const to = this.#size;
         this.#size += 1;
-        if (link !== undefined) this.#arcs.push({ from: link, to, cause, by: undefined });
-        this.#arcs.push({ from: version, to, cause, by });
+        if (link !== undefined) this.#arcs.push({ from: link, to, cause, operation: undefined });
+        this.#arcs.push({ from: version, to, cause, operation });
         link = to;
       },
-      follow: (version, by) => {
-        if (link !== undefined) this.#arcs.push({ from: link, to: version, cause, by });
+      addSuccessor: (version, operation) => {
+        if (link !== undefined) this.#arcs.push({ from: link, to: version, cause, operation });
       },
     };
   }
@@ -403,9 +421,9 @@ class VersionGraph {
   #withoutLinks(path: readonly ChainArc[]): VersionArc[] {
     const leads = path.filter(({ from }) => from < this.#versions);
     const follows = path.filter(({ to }) => to < this.#versions);
-    return leads.map(({ from, cause, by: earlier }, index) => {
-      const { to, by } = follows[index] as ChainArc;
-      const later = by as Operation;
+    return leads.map(({ from, cause, operation: earlier }, index) => {
+      const { to, operation } = follows[index] as ChainArc;
+      const later = operation as Operation;
       return { from, to, cause, evidence: earlier === undefined ? [later] : [earlier, later] };
     });
   }

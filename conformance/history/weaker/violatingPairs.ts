@@ -52,7 +52,7 @@ function isBefore({ position, end, endWithoutPosition }: WriteBounds, write: Ope
 
 interface Observation {
   readonly version: Operation;
-  readonly by: Operation;
+  readonly operation: Operation;
 }
 
 /**
@@ -82,7 +82,7 @@ class NewestVersions {
     const all = [this.#highestPosition, this.#latestWithPosition, this.#latestWithoutPosition];
     return all.find(
       (observation) => observation !== undefined && isBefore(bounds, observation.version),
-    )?.by;
+    )?.operation;
   }
 }
 
@@ -116,12 +116,12 @@ export function findViolatingPairs(versions: Versions): ViolatingPair[] {
           version === undefined ? boundsOf(candidates) : extendBounds(emptyBounds, version);
         check('read-your-writes', newest.wrote, bounds, operation);
         check('monotonic-reads', newest.read, bounds, operation);
-        if (version !== undefined) newest.read.add({ version, by: operation });
+        if (version !== undefined) newest.read.add({ version, operation });
       }
       if (writes[index] !== true) continue;
       check('monotonic-writes', newest.wrote, extendBounds(emptyBounds, operation), operation);
       check('writes-follow-reads', newest.read, extendBounds(emptyBounds, operation), operation);
-      if (operation.status === 'ok') newest.wrote.add({ version: operation, by: operation });
+      if (operation.status === 'ok') newest.wrote.add({ version: operation, operation });
     }
   }
   return found.sort((a, b) => a.later.invoke - b.later.invoke);

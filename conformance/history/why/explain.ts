@@ -182,8 +182,8 @@ interface Violation {
 
 /**
  * Names the wrong operation in one sentence, with the few operations that demonstrate it. The
- * sentence must be true of the whole history, not only of those operations: omitting a write makes
- * a correct read of it illegal.
+ * sentence must be true of the whole history, not only of those operations, because a correct read
+ * looks illegal once the write that it read from is omitted.
  */
 function* diagnose(violation: Violation): Coroutine<Diagnosis> {
   const { columns, model, frontier, prefixInfo } = violation;
@@ -248,7 +248,9 @@ function* describeCore(
   return `${all} cannot ${named.length === 2 ? 'both' : 'all'} be correct: without one of them the others are legal`;
 }
 
-/** Describes the prefix: by its operations if it is short, and otherwise by its length. */
+/**
+ * Describes the prefix: by its operations if it is short, and otherwise by its length (`placed`).
+ */
 function summarizePrefix({ placed, told, operations }: LongestPrefix): string {
   if (placed > 3) return `the ${placed} operations that can come before`;
   return (told ?? operations.map(operationText)).join(' and ');
@@ -258,8 +260,9 @@ function summarizePrefix({ placed, told, operations }: LongestPrefix): string {
 const shownMax = 12;
 
 /**
- * Selects the rows to report: the core and the writes that it read from. For a large core, selects
- * the last operations that form a violation on their own.
+ * Selects the rows to report: the core (a minimal set of contradictory operations) and the writes
+ * that it read from. For a large core, selects the last operations that form a violation on their
+ * own.
  */
 function* selectReportedRows(
   { columns, model, frontier, prefixInfo }: Violation,
@@ -301,8 +304,8 @@ interface MisrecordedFailure {
 }
 
 /**
- * The number of latest failed operations to try, and also of the latest that wrote the observed
- * value.
+ * The search tries this many of the latest failed operations, and as many of the latest failed
+ * writes of the observed value.
  */
 const failedCandidatesMax = 12;
 
@@ -414,24 +417,26 @@ interface PartitionMachine {
 }
 
 /**
- * Returns `required` and the operations that they read from, up to a limit, in call order. An
- * operation's source is the last operation called before its return that could have produced the
- * state that it saw, or else the first that produced that state too late. A model with only a step
- * function reveals no sources, so all earlier state changes are shown if they are few. Each row
- * costs a scan of all operations.
+ * Returns `required` and the operations that they read from, up to a limit, in call order.
+ *  An operation's source is the last operation called before its return that could have produced
+ *  the state that it saw. If there is none, the source is the first operation that produced that
+ *  state later. A model with only a step function reveals no sources (`machine.known` is
+ *  undefined), so all earlier state changes are shown if they are few. Each row costs a scan of all
+ *  operations.
  */
 function* withSources(
   columns: Columns,
-  parts: PartitionMachine,
+  compiled: PartitionMachine,
   required: readonly number[],
   limit: number,
 ): Coroutine<number[]> {
-  const before = parts.machine.known === undefined ? changesBefore(columns, parts, required) : [];
+  const before =
+    compiled.machine.known === undefined ? changesBefore(columns, compiled, required) : [];
   const combined = new Set([...required, ...before]);
   const shown = combined.size <= limit ? combined : new Set(required);
   const queue = [...required];
   for (let index = 0; index < queue.length && shown.size < limit; index += 1) {
-    const source = yield* sourceOf(columns, parts, queue[index] as number);
+    const source = yield* sourceOf(columns, compiled, queue[index] as number);
     if (source === undefined || shown.has(source)) continue;
     shown.add(source);
     queue.push(source);
@@ -457,11 +462,11 @@ function changesBefore(
 
 function* sourceOf(
   columns: Columns,
-  parts: PartitionMachine,
+  compiled: PartitionMachine,
   row: number,
 ): Coroutine<number | undefined> {
-  const { partition, machine } = parts;
-  const isSource = sourcePredicate(columns, parts, row);
+  const { partition, machine } = compiled;
+  const isSource = sourcePredicate(columns, compiled, row);
   let best: number | undefined;
   let firstTooLate: number | undefined;
   for (let op = 0; op < partition.rows.length; op += 1) {
@@ -489,7 +494,8 @@ function* sourceOf(
 
 /**
  * Returns a predicate: whether an operation of the partition could have produced the state that
- * `row` observed.
+ * `row` observed. `machine.known` lists, for each kind of operation, the state that it requires and
+ * the states that it can produce.
  */
 function sourcePredicate(columns: Columns, { partition, machine }: PartitionMachine, row: number) {
   const { known } = machine;

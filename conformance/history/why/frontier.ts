@@ -1,7 +1,7 @@
 /**
- * Finds how far in time a legal order of a non-linearizable key can get. The first operation whose
- * return no legal order reaches demonstrates the violation. The operations that returned before it
- * are linearizable together.
+ * Finds the frontier of a non-linearizable key: the latest point in time up to which its operations
+ * have a legal order. The first operation that returns after that point demonstrates the violation.
+ * The operations that returned before it are linearizable together.
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
@@ -40,13 +40,19 @@ export function* findFrontier(
   const plainMachine =
     registers && (yield* registerMachine(columns, partition, registers, { plain: true }));
   const machine = plainMachine ?? decision.machine;
-  // Do not prune orders that cannot be completed, because one of them may get furthest.
+  // Turn off the rule that prunes orders that cannot be completed, because one of those orders may
+  // get furthest.
   const search = yield* Search.create(partition, machine, { ...allOn, lastMaker: false }, 11);
   const isExhausted = (yield* runWithinBudget(search, partition)) !== 'paused';
-  const reached = { partition, machine, order: search.best.slice() };
-  const [blocked = 0] = nextCandidates(partition, reached.order);
-  if (isExhausted) return { ...reached, blocked };
-  return yield* bisectFrontier(columns, { ...reached, blocked }, model, decision.stale?.read);
+  const searchedFrontier = { partition, machine, order: search.best.slice() };
+  const [blocked = 0] = nextCandidates(partition, searchedFrontier.order);
+  if (isExhausted) return { ...searchedFrontier, blocked };
+  return yield* bisectFrontier(
+    columns,
+    { ...searchedFrontier, blocked },
+    model,
+    decision.staleRead?.read,
+  );
 }
 
 function* runWithinBudget(search: Search, { rows }: Partition): Coroutine<SearchVerdict> {
@@ -66,24 +72,24 @@ function* runWithinBudget(search: Search, { rows }: Partition): Coroutine<Search
  */
 function* bisectFrontier(
   columns: Columns,
-  reached: Frontier,
+  searchedFrontier: Frontier,
   model: Model,
   guess: number | undefined,
 ): Coroutine<Frontier> {
-  const { partition } = reached;
+  const { partition } = searchedFrontier;
   const { definite, returnEntry } = partition;
   const byReturn = Int32Array.from({ length: definite }, (_, op) => op);
   byReturn.sort((a, b) => (returnEntry[a] as number) - (returnEntry[b] as number));
-  let best = reached;
+  let best = searchedFrontier;
   // The first `low` returns have a legal order, and the first `high` have none.
-  let [low, high] = [byReturn.indexOf(reached.blocked), definite];
+  let [low, high] = [byReturn.indexOf(searchedFrontier.blocked), definite];
   let next = guess === undefined ? (low + high) >> 1 : byReturn.indexOf(guess);
   while (high - low > 1) {
     const order = yield* findOrderUpTo(columns, partition, model, byReturn.subarray(0, next));
     if (order === undefined) high = next;
     else {
       low = next;
-      best = { ...reached, order, blocked: byReturn[next] as number };
+      best = { ...searchedFrontier, order, blocked: byReturn[next] as number };
     }
     const hasReachedGuess = guess !== undefined && next === byReturn.indexOf(guess) && low === next;
     next = hasReachedGuess ? next + 1 : (low + high) >> 1;
@@ -92,8 +98,11 @@ function* bisectFrontier(
 }
 
 /**
- * Finds a legal order of the `returned` operations, which may include operations that were still
- * pending at the last of those returns.
+ * Finds a legal order of the `returned` operations. The order may also include operations that were
+ * still pending at the last of those returns.
+ *  A partition lists its `definite` operations, whose outcome is known, before those of unknown
+ *  outcome. `callEntry`, `returnEntry` and `infoAt` are positions in its time-ordered list of calls
+ *  and returns.
  */
 function* findOrderUpTo(
   columns: Columns,
@@ -114,20 +123,20 @@ function* findOrderUpTo(
   }
   const relaxed = { ...columns, status };
   const ordered = yield* sortByTimeYielding(Int32Array.from(opOfRow.keys()).sort(), columns.invoke);
-  const part = yield* buildPartition(relaxed, key, ordered);
-  const machine = yield* compileMachine(relaxed, part, model);
-  const search = yield* Search.create(part, machine, allOn, 13);
-  if ((yield* runWithinBudget(search, part)) !== 'ok') return undefined;
-  return search.best.map((op) => opOfRow.get(part.rows[op] as number) as number);
+  const prefixPartition = yield* buildPartition(relaxed, key, ordered);
+  const machine = yield* compileMachine(relaxed, prefixPartition, model);
+  const search = yield* Search.create(prefixPartition, machine, allOn, 13);
+  if ((yield* runWithinBudget(search, prefixPartition)) !== 'ok') return undefined;
+  return search.best.map((op) => opOfRow.get(prefixPartition.rows[op] as number) as number);
 }
 
 /**
  * Returns the operations that real time allows next, starting with the one that must precede any
  * later call.
  */
-export function nextCandidates(partition: Partition, taken: Int32Array): number[] {
+export function nextCandidates(partition: Partition, order: Int32Array): number[] {
   const isTaken = new Uint8Array(partition.rows.length);
-  for (const op of taken) isTaken[op] = 1;
+  for (const op of order) isTaken[op] = 1;
   const pending: number[] = [];
   for (const entry of partition.entryOp) {
     const op = entry < 0 ? ~entry : entry;

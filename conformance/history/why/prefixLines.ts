@@ -23,6 +23,10 @@ export function involvedLines({
   return omittedCount > 0 ? [`… ${omittedCount} more`, ...texts.slice(omittedCount)] : [...texts];
 }
 
+/**
+ * Formats the longest legal prefix, whose full length is `placed`, and the operations that cannot
+ * extend it. `told` holds the model's own descriptions of operations, if it provides any.
+ */
 export function prefixLines(prefix: LongestPrefix): string[] {
   const { operations, placed, told: descriptions, state, refused } = prefix;
   const order = (descriptions ?? operations.map(operationText)).slice(-prefixShownMax);

@@ -17,14 +17,15 @@ export type Describe = (operation: Operation) => string;
 
 /**
  * Returns the sentence and the rows that it refers to, or undefined if no shortcut explains the
- * violation.
+ * violation. A shortcut is a test that refutes a key without a search. It records either a bad read
+ * (`stale`) or two values whose lifetimes overlap (`clash`).
  */
 export function describeShortcutViolation(
   columns: Columns,
   decision: Decision,
   describe: Describe,
 ): { reason: string; rows: number[] } | undefined {
-  const { stale, clash } = decision;
+  const { staleRead: stale, zoneClash: clash } = decision;
   const reason =
     stale !== undefined
       ? describeStaleRead(columns, decision, stale, describe)
@@ -50,8 +51,8 @@ function describeStaleRead(
   const text = (op: number): string => {
     return describe(operationAt(columns, partition.rows[op] as number));
   };
-  // An append requires a state only because of a later read, which the general explanation shows
-  // better.
+  // An append is flagged only because a later read implies the state before it. The general
+  // explanation shows that case better.
   if (operationAt(columns, partition.rows[stale.read] as number).op === 'append') return undefined;
   const value = machine.show(stale.state);
   // Appends can build a value that no single operation wrote, so "never written" would be
@@ -112,6 +113,7 @@ function canBuildFromAppends(
 const startsWithValue = (valueText: string, value: unknown): value is string =>
   typeof value === 'string' && valueText.startsWith(JSON.stringify(value).slice(0, -1));
 
+/** Returns the operations that can produce `state`, if the model lists the states that each produces. */
 function producersOf(
   { partition, machine }: Pick<Decision, 'partition' | 'machine'>,
   state: number,
@@ -142,17 +144,17 @@ function describeZoneClash(
   const [first, second] = [operationsOnState(state), operationsOnState(other)];
   const [value, otherValue] = [machine.show(state), machine.show(other)];
   if (state === other) return `${value} is read too early: ${first.map(describe).join(', ')}`;
-  const claim = `${value} must be the current value ${spanText(first, describe)}`;
+  const firstSpanText = `${value} must be the current value ${spanText(first, describe)}`;
   const otherSpan = spanOf(second);
   if (otherSpan.from < otherSpan.to) {
     return (
-      `${claim}, and ${otherValue} ${spanText(second, describe)}: ` +
+      `${firstSpanText}, and ${otherValue} ${spanText(second, describe)}: ` +
       'each was written once, and these intervals overlap'
     );
   }
   const witness = (second.find(({ op }) => op === 'get' || op === 'read') ??
     second[0]) as Operation;
-  return `${claim}, but ${describe(witness)} took place meanwhile; neither value was written twice`;
+  return `${firstSpanText}, but ${describe(witness)} took place meanwhile; neither value was written twice`;
 }
 
 function spanOf(operations: readonly Operation[]): { from: number; to: number } {

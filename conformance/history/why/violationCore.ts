@@ -43,13 +43,13 @@ export class CoreFinder {
   readonly #columns: Columns;
   readonly #frontier: Frontier;
   readonly #model: Model;
-  readonly #start: MachineOptions;
+  readonly #machineOptions: MachineOptions;
   readonly #status: Uint8Array;
   /** A copy of the columns that uses the relaxed statuses. */
   readonly #relaxed: Columns;
   readonly #readOnlyRows = new Set<number>();
   #rows: readonly number[] = [];
-  #needed: readonly number[] = [];
+  #completedRows: readonly number[] = [];
 
   /** `init` is the state before the last `tailMax` operations of the order. */
   static *of(
@@ -59,7 +59,7 @@ export class CoreFinder {
     init: unknown,
   ): Coroutine<CoreFinder> {
     const finder = new CoreFinder(columns, frontier, model, init);
-    finder.#needed = yield* finder.#collectTail();
+    finder.#completedRows = yield* finder.#collectTail();
     return finder;
   }
 
@@ -67,25 +67,25 @@ export class CoreFinder {
     this.#columns = columns;
     this.#frontier = frontier;
     this.#model = model;
-    this.#start = { init };
+    this.#machineOptions = { init };
     this.#status = columns.status.slice();
     this.#relaxed = { ...columns, status: this.#status };
   }
 
   *find(): Coroutine<ViolationCore> {
-    const needed = this.#needed;
+    const completedRows = this.#completedRows;
     const blocked = this.#frontier.partition.rows[this.#frontier.blocked] as number;
-    const others = needed.filter((row) => row !== blocked);
+    const others = completedRows.filter((row) => row !== blocked);
     yield* this.#shrink(others.filter((row) => this.#readOnlyRows.has(row)));
     yield* this.#shrink(others.filter((row) => !this.#readOnlyRows.has(row)));
-    const rows = needed.filter((row) => this.#status[row] === OK);
+    const rows = completedRows.filter((row) => this.#status[row] === OK);
     const suspects: number[] = [];
     for (const row of rows.filter((each) => this.#hasResult(each)).slice(-suspectsMax)) {
-      for (const each of needed) this.#status[each] = OK;
+      for (const each of completedRows) this.#status[each] = OK;
       this.#relax(row);
       if (row === blocked || (yield* this.#checkTail()) === 'ok') suspects.push(row);
     }
-    for (const each of needed) this.#status[each] = OK;
+    for (const each of completedRows) this.#status[each] = OK;
     return { rows, suspects };
   }
 
@@ -116,8 +116,11 @@ export class CoreFinder {
   }
 
   /**
-   * Collects the rows up to the return of the blocked operation. Returns those that had completed
-   * by then.
+   * Collects the rows up to the return of the blocked operation, the first that no legal order can
+   * include. Returns the rows that had completed by then.
+   *  A partition lists its `definite` operations, whose outcome is known, before those of unknown
+   *  outcome. `callEntry`, `returnEntry` and `infoAt` are positions in its time-ordered list of
+   *  calls and returns.
    */
   *#collectTail(): Coroutine<number[]> {
     const { partition, machine, order, blocked } = this.#frontier;
@@ -126,13 +129,13 @@ export class CoreFinder {
     for (const op of order.subarray(0, Math.max(0, order.length - tailMax))) isInPrefix[op] = 1;
     const until = returnEntry[blocked] as number;
     const tail: number[] = [];
-    const needed: number[] = [];
+    const completedRows: number[] = [];
     for (let op = 0; op < definite; op += 1) {
       if (isInPrefix[op] === 1 || (callEntry[op] as number) > until) continue;
       const row = rows[op] as number;
       if (machine.pure[machine.effect[op] as number] === 1) this.#readOnlyRows.add(row);
       tail.push(row);
-      if ((returnEntry[op] as number) <= until) needed.push(row);
+      if ((returnEntry[op] as number) <= until) completedRows.push(row);
       else this.#relax(row);
     }
     const unknown: number[] = [];
@@ -142,13 +145,13 @@ export class CoreFinder {
     }
     const all = Int32Array.from([...tail, ...unknown.slice(-unknownMax)]);
     this.#rows = [...(yield* sortByTimeYielding(all.sort(), this.#columns.invoke))];
-    return needed;
+    return completedRows;
   }
 
   *#checkTail(): Coroutine<SearchVerdict> {
     const rows = Int32Array.from(this.#rows.filter((row) => this.#status[row] !== FAIL));
     const { key } = this.#frontier.partition;
-    return yield* checkRows(this.#relaxed, { key, rows }, this.#model, this.#start);
+    return yield* checkRows(this.#relaxed, { key, rows }, this.#model, this.#machineOptions);
   }
 
   /**
@@ -183,10 +186,10 @@ export function* checkRows(
   columns: Columns,
   { key, rows }: Pick<Partition, 'key' | 'rows'>,
   model: Model,
-  start: MachineOptions = {},
+  machineOptions: MachineOptions = {},
 ): Coroutine<SearchVerdict> {
   const partition = yield* buildPartition(columns, key, rows);
-  const machine = yield* compileMachine(columns, partition, model, start);
+  const machine = yield* compileMachine(columns, partition, model, machineOptions);
   const decision = yield* Decision.create(partition, machine, allOn, 7);
   return yield* decision.run(attemptSteps + 4 * rows.length);
 }

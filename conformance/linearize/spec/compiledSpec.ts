@@ -55,41 +55,42 @@ export async function compileSpec(
     );
   }
   const operators = declarations.operators.filter(({ level }) => level === 2);
-  const bound = selectActions(operators.map(({ name }) => name.split('!').at(-1)!));
+  const selectedNames = selectActions(operators.map(({ name }) => name.split('!').at(-1)!));
   const leavesFor = (names: readonly string[]): readonly Leaf[] =>
     leavesOf(syntax, { ...source, cfg, bound: names });
   // Expand one name at a time. Otherwise `Delete(k) == Put(k, Nil)` would be inlined as Put.
-  const found = [
-    ...[...new Set(bound)].flatMap((name) =>
+  const leaves = [
+    ...[...new Set(selectedNames)].flatMap((name) =>
       leavesFor([name]).filter((leaf) => leafActionName(leaf) === name),
     ),
-    ...leavesFor(bound).filter((leaf) => !bound.includes(leafActionName(leaf))),
+    ...leavesFor(selectedNames).filter((leaf) => !selectedNames.includes(leafActionName(leaf))),
   ].filter(({ operator }) => operator !== undefined);
   const actions = new Map(
-    found.map((leaf) => [leafActionName(leaf), syntax.parameters(leaf.operator!)]),
+    leaves.map((leaf) => [leafActionName(leaf), syntax.parameters(leaf.operator!)]),
   );
   const ranges = new Map<string, (RangeAction | undefined)[]>();
-  const expected: Action[] = [];
+  const allActions: Action[] = [];
   for (const [name, params] of actions) {
-    const occurrences = found.filter((leaf) => leafActionName(leaf) === name);
+    const occurrences = leaves.filter((leaf) => leafActionName(leaf) === name);
     ranges.set(
       name,
       occurrences.map((leaf, i) => rangeOf(syntax, leaf, `${name} range ${i}`, params)),
     );
     const routes = occurrences.map((leaf) => leafRoute(syntax, leaf, params));
-    expected.push({ name, params, routes }, ...ranges.get(name)!.flatMap((each) => each ?? []));
+    allActions.push({ name, params, routes }, ...ranges.get(name)!.flatMap((each) => each ?? []));
   }
-  const listed = expected.filter(({ name }) => actions.has(name));
+  const specActions = allActions.filter(({ name }) => actions.has(name));
   const system = await EngineSystem.load(
     { ...source, cfgText: text },
-    fixedTable(expected, listed),
+    fixedTable(allActions, specActions),
   );
   return { system, ranges, actions, variables: system.variables, cfg };
 }
 
 /**
- * Builds the range action of a leaf of Next, by dropping its sibling conjuncts and replacing its
- * action with a stuttering step.
+ * Builds the range action for one occurrence of an action in Next (a leaf). It drops the sibling
+ * conjuncts on the path to the leaf (kind `beside`), and replaces the action with a stuttering
+ * step. Returns undefined if the quantified sets depend on the state.
  */
 function rangeOf(
   syntax: SpecSyntax,
@@ -97,7 +98,7 @@ function rangeOf(
   name: string,
   params: readonly string[],
 ): RangeAction | undefined {
-  const path = leaf.path.filter((each) => each.kind !== 'beside');
+  const path = leaf.path.filter((each) => each.kind !== 'siblings');
   const isConstant = path.every(({ kind, expression }) =>
     kind === 'exists'
       ? syntax.binders(expression)?.every(({ domain }) => levelOf(domain) === 0)
@@ -108,8 +109,8 @@ function rangeOf(
   const variables = syntax.visible.flatMap(({ kind, id, name: variable }): Term[] =>
     kind === 'variable' ? [{ kind, id, name: variable, args: [], span }] : [],
   );
-  const instead = (): Term => builtin('UNCHANGED', [builtin('$Tuple', variables, span)], span);
-  const route: ActionRoute = { ...leafRoute(syntax, { ...leaf, path }, params), instead };
+  const buildTerm = (): Term => builtin('UNCHANGED', [builtin('$Tuple', variables, span)], span);
+  const route: ActionRoute = { ...leafRoute(syntax, { ...leaf, path }, params), buildTerm };
   const computed = params.filter((_, i) => levelOf(syntax.operands(leaf.expression)[i]!) > 0);
   return { name, params, routes: [route], computed };
 }

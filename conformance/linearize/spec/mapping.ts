@@ -144,17 +144,17 @@ function inferRule(
         { op, calls: [{ action, args }], returns: { kind: 'variable', name: variables[0]! } },
       ];
     }
-    if (withResult !== undefined && mayReturn(operations, params))
+    if (withResult !== undefined && hasResultParameter(operations, params))
       return [{ op, calls: [{ action, args: withResult }] }];
   }
   return [];
 }
 
 /**
- * Whether a spare parameter can be taken for the result. Without a recorded result, it is more
- * likely an input that the history lacks.
+ * Whether an extra parameter of the action should receive the operation's result. If no result was
+ * recorded, the parameter is more likely an input that the history lacks.
  */
-function mayReturn(operations: readonly Operation[], params: readonly string[]): boolean {
+function hasResultParameter(operations: readonly Operation[], params: readonly string[]): boolean {
   const allOutcomesUnknown = operations.every(({ status }) => status === 'info');
   return (
     allOutcomesUnknown ||

@@ -1,6 +1,7 @@
 /**
  * Makes a nondeterministic spec deterministic by the subset construction: the model's state is the
- * set of spec states that the operations so far may have led to, closed under the silent actions.
+ * set of spec states that the operations so far may have led to, closed under the silent actions
+ * (internal steps that no operation records).
  */
 
 import { exactly, ifEvaluable } from '../../engine/filters.ts';
@@ -143,15 +144,15 @@ export class SpecMachine {
 
   step({ states }: StateSet, operation: Operation): StateSet | undefined {
     const next = this.#rulesFor(operation).flatMap((rule) => {
-      let reached = states;
+      let currentStates = states;
       for (const [index, call] of rule.calls.entries()) {
-        reached = this.#applyCall(
-          index === 0 ? reached : this.#closure(reached).states,
+        currentStates = this.#applyCall(
+          index === 0 ? currentStates : this.#closure(currentStates).states,
           call,
           operation,
         );
       }
-      return reached.filter((state) => this.#hasResult(state, rule, operation));
+      return currentStates.filter((state) => this.#hasResult(state, rule, operation));
     });
     return next.length === 0 ? undefined : this.#closure(next);
   }
@@ -221,11 +222,14 @@ export class SpecMachine {
       states = this.#applyCall(before, call, operation);
       if (states.length > 0) continue;
       const args = this.#arguments(call, operation);
-      const why = this.#options.spec.system.explain(before, this.#callOf(call.action, args));
+      const explanation = this.#options.spec.system.explain(
+        before,
+        this.#callOf(call.action, args),
+      );
       const callDescription = callText(call.action, args);
-      if (why === undefined || why.argument !== undefined)
+      if (explanation === undefined || explanation.argument !== undefined)
         return `Next offers no step ${callDescription}`;
-      const texts = why.conjuncts.map((each) => {
+      const texts = explanation.conjuncts.map((each) => {
         const { text, file, line } = each.cause ?? each;
         return `${shorten(text)} (${file}:${line})`;
       });

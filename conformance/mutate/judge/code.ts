@@ -17,8 +17,9 @@ import { firstLine, killed } from './verdict.ts';
  */
 const startupTimeoutMs = 120_000;
 /**
- * Scales the timeout for classifying a survivor, which is replayed with its probe and then side by
- * side with the original, where every call runs twice.
+ * Scales the timeout for classifying a mutant that survived. That takes two more replays: one to
+ * see whether the mutated code is reached, and one side by side with the original, where every call
+ * runs twice.
  */
 const survivorTimeoutFactor = 5;
 /** A mutant that takes this many times as long as the original counts as not terminating. */
@@ -42,16 +43,19 @@ export class CodeJudge {
     });
   }
 
-  /** `originalMs` is the duration of the original's replay, without which a timeout is an error. */
+  /**
+   * Replays one mutant. `originalMs` is how long the unchanged code took. If it is omitted, a
+   * timeout is an error instead of a kill.
+   */
   async judge(job: CodeJob, signal: AbortSignal, originalMs?: number): Promise<CodeResult> {
     const { timeoutMs } = job.target;
     let stage: CodeStage | undefined;
     const timeout = new AbortController();
     let timer = setTimeout(() => timeout.abort(), startupTimeoutMs);
-    const onStage = (reached: CodeStage): void => {
-      stage = reached;
+    const onStage = (newStage: CodeStage): void => {
+      stage = newStage;
       clearTimeout(timer);
-      const limitMs = timeoutMs * (reached === 'started' ? 1 : survivorTimeoutFactor);
+      const limitMs = timeoutMs * (newStage === 'started' ? 1 : survivorTimeoutFactor);
       timer = setTimeout(() => timeout.abort(), Math.min(limitMs, timerMsMax));
     };
     try {

@@ -21,7 +21,7 @@ import type { CodeClosure } from '../../sources/codeClosure.ts';
 import { withStagedCode } from '../../sources/stageCode.ts';
 import type { MutatedFile } from '../edit.ts';
 import { firstFailure, type CodeReplayOptions } from '../firstFailure.ts';
-import { sideBySide, twinOf, twinState } from './twin.ts';
+import { sideBySide, buildTwin, twinState } from './twin.ts';
 import { firstLine, killed, survived, type GeneratedVerdict } from './verdict.ts';
 
 /** A model and the code that is bound to it, as plain data. */
@@ -32,7 +32,7 @@ export interface CodeTarget extends Pick<CodeReplayOptions, 'timeoutMs' | 'subje
   readonly facts: ModelFacts;
   readonly root: string;
   readonly closure: CodeClosure;
-  readonly temporary: string;
+  readonly temporaryRoot: string;
   /**
    * The limit on pairs of model and code states. Code that exceeds it is assumed to be unbounded.
    */
@@ -41,7 +41,10 @@ export interface CodeTarget extends Pick<CodeReplayOptions, 'timeoutMs' | 'subje
 
 export interface CodeJob {
   readonly target: CodeTarget;
-  /** Absent for the unchanged copy. A survivor is classified only if it has a probe. */
+  /**
+   * The mutant, or absent to check the unchanged copy. `probed` is the file's text with a throw at
+   * the mutated location. A survivor is classified only if that text is given.
+   */
   readonly mutant?: Omit<MutatedFile, 'probed'> & { readonly probed?: string };
   /** Checks the client histories of tours instead of replaying every edge. */
   readonly histories?: { readonly model: string; readonly seed: number };
@@ -67,19 +70,19 @@ function graphOf({ id, graph }: CodeTarget): StateGraph {
 
 export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
   'mutate',
-  async (job, { report: tell }) => {
+  async (job, { report: reportStage }) => {
     const { target, mutant } = job;
     graphOf(target);
-    tell('started');
+    reportStage('started');
     const kill = await tryToKill(job, mutant?.mutated);
     if (kill !== undefined) return kill;
     if (mutant?.probed === undefined) return survived('hole', 'no check fails');
-    tell('survived');
+    reportStage('survived');
     if ((await tryToKill(job, mutant.probed)) === undefined)
       return survived('outside', 'no step of this model runs it');
     const original = await load(target, target.closure.entry);
     if (!capabilitiesOf(original).hasImmutableStates)
-      return survived('hole', 'the replay runs it, and the subject shows no difference');
+      return survived('hole', 'the replay runs it, but observes no difference');
     const differingCall = await firstDifference(job, mutant, original as AnyBinding);
     return differingCall === ''
       ? survived('equivalent', 'every call of the replay gives the same result')
@@ -87,8 +90,8 @@ export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
   },
 );
 
-function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
-  return loadAnyBinding(entry, join(temporary, 'transpiled'));
+function load({ temporaryRoot }: CodeTarget, entry: string): Promise<CodeBinding> {
+  return loadAnyBinding(entry, join(temporaryRoot, 'transpiled'));
 }
 
 /**
@@ -96,8 +99,8 @@ function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
  */
 function tryToKill(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
   const { target, mutant } = job;
-  const replaced = new Map(mutant && [[mutant.file, text]]);
-  return withStagedCode({ ...target, replaced }, async ({ entry }) => {
+  const replacements = new Map(mutant && [[mutant.file, text]]);
+  return withStagedCode({ ...target, replacements }, async ({ entry }) => {
     const uncaught: unknown[] = [];
     const record = (error: unknown): void => void uncaught.push(error);
     process.on('uncaughtException', record).on('unhandledRejection', record);
@@ -137,9 +140,11 @@ async function check(job: CodeJob, binding: CodeBinding): Promise<CodeResult | u
     pairsMax,
     ...(histories && { histories: histories.model, seed: histories.seed }),
   };
-  const { failure, first, unfinished } = await runThenClose(binding, () =>
-    firstFailure({ graph, facts }, code, checkOptions),
-  );
+  const {
+    failure,
+    failureDetails: first,
+    inconclusiveReason: unfinished,
+  } = await runThenClose(binding, () => firstFailure({ graph, facts }, code, checkOptions));
   if (failure === undefined)
     return unfinished === undefined ? undefined : killed('limit', unfinished);
   const kill = killed(histories ? 'history' : 'replay', firstLine(failure));
@@ -156,12 +161,18 @@ function firstDifference(
   original: AnyBinding,
 ): Promise<string> {
   const { target } = job;
-  return withStagedCode({ ...target, replaced: new Map() }, ({ folder: real }) =>
-    withStagedCode({ ...target, ...twinOf({ ...target, file, mutated, real }) }, async (twin) => {
-      const state = twinState();
-      state.differs = '';
-      await check(job, sideBySide(original, (await load(target, twin.entry)) as AnyBinding, state));
-      return state.differs;
-    }),
+  return withStagedCode({ ...target, replacements: new Map() }, ({ folder: real }) =>
+    withStagedCode(
+      { ...target, ...buildTwin({ ...target, file, mutated, real }) },
+      async (twin) => {
+        const state = twinState();
+        state.firstDifference = '';
+        await check(
+          job,
+          sideBySide(original, (await load(target, twin.entry)) as AnyBinding, state),
+        );
+        return state.firstDifference;
+      },
+    ),
   );
 }

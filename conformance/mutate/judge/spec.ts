@@ -44,14 +44,14 @@ export const asModule = (file: string, text: string): GeneratedModule[] => [
 
 const failsAfter = (trace: readonly unknown[] = []): string => `fails after ${trace.length} states`;
 
-type SearchOptions = Limits & { readonly isWholeLevel?: boolean };
+type SearchOptions = Limits & { readonly finishesLevel?: boolean };
 
 function search(
   program: Program,
   { checkDeadlock = true }: Cfg,
-  { timeoutMs, memoryMb, signal, isWholeLevel = false }: SearchOptions,
+  { timeoutMs, memoryMb, signal, finishesLevel = false }: SearchOptions,
 ): Promise<EngineSearchResult> {
-  return exploreYielding(program, { timeoutMs, memoryMb, signal, checkDeadlock, isWholeLevel });
+  return exploreYielding(program, { timeoutMs, memoryMb, signal, checkDeadlock, finishesLevel });
 }
 
 /** Returns the violation that the engine finds, or undefined if TLC must judge the mutant. */
@@ -64,8 +64,8 @@ export async function engineViolation(
     const program = await variants.program(index, formatCfg(cfg));
     // Like TLC, check invariants first. Temporal properties are left to TLC.
     if (program.behaviour.temporal.length > 0 && cfg.invariants.length === 0) return undefined;
-    const found = await search(program, cfg, options);
-    return found.verdict === 'ok' ? undefined : found;
+    const violation = await search(program, cfg, options);
+    return violation.verdict === 'ok' ? undefined : violation;
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof SpecError) return undefined;
     throw error;
@@ -96,22 +96,26 @@ interface SeededOptions {
   /** Whether the engine agrees with TLC on the unchanged model. */
   readonly engineAgrees: () => Promise<boolean>;
   /** Whether TLC must confirm a kill by the engine. */
-  readonly isConfirmed: boolean;
+  readonly mustConfirmWithTlc: boolean;
   /** Receives the violation with which the engine killed the mutant. */
-  readonly onViolation?: ((found: EngineSearchResult) => Promise<unknown>) | undefined;
+  readonly onViolation?: ((violation: EngineSearchResult) => Promise<unknown>) | undefined;
 }
 
 export async function judgeSeededSpec(
   mutant: SeededSpecMutant,
-  { engine, engineAgrees, isConfirmed, onViolation }: SeededOptions,
+  { engine, engineAgrees, mustConfirmWithTlc, onViolation }: SeededOptions,
 ): Promise<SeededVerdict> {
   const { property, mutated } = mutant;
-  const found = engine && (await engineViolation(engine, parseCfg(mutated.cfg), mutated));
-  if (found?.verdict !== 'violated' || found.property !== property || !(await engineAgrees()))
+  const violation = engine && (await engineViolation(engine, parseCfg(mutated.cfg), mutated));
+  if (
+    violation?.verdict !== 'violated' ||
+    violation.property !== property ||
+    !(await engineAgrees())
+  )
     return seededVerdict(await checkWithTlc(mutated), property);
-  await onViolation?.(found);
-  const reason = `${property} ${failsAfter(found.trace)}`;
-  if (!isConfirmed) return { verdict: 'killed', reason, judgedBy: 'engine' };
+  await onViolation?.(violation);
+  const reason = `${property} ${failsAfter(violation.trace)}`;
+  if (!mustConfirmWithTlc) return { verdict: 'killed', reason, judgedBy: 'engine' };
   const source = { ...mutated, cfgText: mutated.cfg };
   return confirmKill(mutant, { reason, source }, await checkWithTlc(mutated));
 }
@@ -158,7 +162,8 @@ export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
     return { verdict: 'survived', reason, judgedBy };
   }
   if (verdict !== 'violation') return { verdict: 'error', reason: `${kind}: ${message}`, judgedBy };
-  // The cfg checks only this property, so a violation that TLC does not name must be of it.
+  // The cfg checks only this property, so a violation for which TLC gives no name must be a
+  // violation of this property.
   const isUnnamed = kind === 'liveness' || propertyName(tlc) !== tlc.property;
   if (isUnnamed || tlc.property === property)
     return { verdict: 'killed', reason: `${property} ${failsAfter(tlc.trace)}`, judgedBy };
@@ -181,7 +186,7 @@ export async function confirmKill(
   if (byTlc.verdict === 'error') return byTlc;
   // Reloads the mutant on its own. It was parsed in a batch, whose line numbers match no file.
   const searchAgain = async () => {
-    const program = await loadProgram({ ...engine.source, isOracle: true });
+    const program = await loadProgram({ ...engine.source, withStepCheck: true });
     return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
   };
   const where = await describeDivergence(searchAgain, tlc, mutated);
@@ -210,14 +215,14 @@ export async function judgeGeneratedSpec(
   baseline: SpecBaseline,
 ): Promise<GeneratedVerdict> {
   const { cfg, tlc } = baseline;
-  const found = (await baseline.engineAgrees())
-    ? await engineViolation(engine, cfg, { ...tlc, isWholeLevel: true })
+  const violation = (await baseline.engineAgrees())
+    ? await engineViolation(engine, cfg, { ...tlc, finishesLevel: true })
     : undefined;
   // If several violations have the same depth, only running TLC shows which one TLC reports first.
-  if (found !== undefined && found.isOneOfSeveral !== true) {
-    const by = found.verdict === 'deadlock' ? 'deadlock' : (found.property ?? '');
+  if (violation !== undefined && violation.isOneOfSeveral !== true) {
+    const by = violation.verdict === 'deadlock' ? 'deadlock' : (violation.property ?? '');
     if (by === 'deadlock' || cfg.invariants.includes(by))
-      return { ...killed(by, failsAfter(found.trace)), judgedBy: 'engine' };
+      return { ...killed(by, failsAfter(violation.trace)), judgedBy: 'engine' };
   }
   try {
     return { ...(await judgeByGraph(mutant, baseline)), judgedBy: 'tlc' };
@@ -252,7 +257,10 @@ async function judgeByGraph(
   return survived('hole', `${change}; no property and no replay sees it`);
 }
 
-/** A mutant that reaches a limit with this many times the original's states counts as infinite. */
+/**
+ * A mutated model that reaches a time or memory limit counts as infinite if it has found this many
+ * times as many states as the original.
+ */
 const infiniteFactor = 10;
 
 function judgeFailedCheck(tlc: TlcResult, original: StateGraph): GeneratedVerdict {

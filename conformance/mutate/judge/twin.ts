@@ -1,7 +1,8 @@
 /**
- * Runs mutated code side by side with the original. Each function that the binding imports is
- * called in both versions, and the first whose results differ is recorded. This also finds
- * differences in parts of a result that the binding drops, such as messages.
+ * Builds a "twin": a copy of the code that runs a mutant side by side with the original. Each
+ * function that the binding imports is called in both versions, and the first whose results differ
+ * is recorded. This also finds differences in parts of a result that the binding drops, such as
+ * messages.
  */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
@@ -10,20 +11,24 @@ import type { AnyBinding } from '../../binding/loadBinding.ts';
 import type { CodeClosure } from '../../sources/codeClosure.ts';
 import { isToolkit } from '../edit.ts';
 
-const key = 'bisim.mutants.differs';
+const twinStateKey = 'bisim.mutants.differs';
 
 /** The state that the staged wrappers of this thread share. */
 export function twinState(): TwinState {
   const shared = globalThis as { [name: symbol]: TwinState | undefined };
-  return (shared[Symbol.for(key)] ??= { differs: '', quiet: false, same: sameResult });
+  return (shared[Symbol.for(twinStateKey)] ??= {
+    firstDifference: '',
+    isPaused: false,
+    sameResult,
+  });
 }
 
 export interface TwinState {
   /** The first function whose results differ, or the empty string. */
-  differs: string;
+  firstDifference: string;
   /** Suppresses comparison while the initial states are built. */
-  quiet: boolean;
-  readonly same: typeof sameResult;
+  isPaused: boolean;
+  readonly sameResult: typeof sameResult;
 }
 
 interface TwinOptions {
@@ -38,23 +43,29 @@ interface TwinOptions {
 
 interface Twin {
   readonly closure: CodeClosure;
-  readonly replaced: ReadonlyMap<string, string>;
+  readonly replacements: ReadonlyMap<string, string>;
 }
 
-export function twinOf({ file, mutated, closure, root, real }: TwinOptions): Twin {
-  const replaced = new Map([[file, mutated]]);
+export function buildTwin({ file, mutated, closure, root, real }: TwinOptions): Twin {
+  const replacements = new Map([[file, mutated]]);
   const files = [...closure.files];
   for (const path of importedByEntry(closure)) {
-    const text = replaced.get(path) ?? readFileSync(path, 'utf8');
+    const text = replacements.get(path) ?? readFileSync(path, 'utf8');
     const names = exportedFunctions(text);
     if (names.length === 0) continue;
     const extension = extname(path);
-    const moved = join(dirname(path), `${basename(path, extension)}.bisimMutated${extension}`);
-    files.push(moved);
-    replaced.set(moved, text);
-    replaced.set(path, wrapperSource(basename(moved), join(real, relative(root, path)), names));
+    const mutatedPath = join(
+      dirname(path),
+      `${basename(path, extension)}.bisimMutated${extension}`,
+    );
+    files.push(mutatedPath);
+    replacements.set(mutatedPath, text);
+    replacements.set(
+      path,
+      wrapperSource(basename(mutatedPath), join(real, relative(root, path)), names),
+    );
   }
-  return { closure: { ...closure, files: files.sort() }, replaced };
+  return { closure: { ...closure, files: files.sort() }, replacements };
 }
 
 const fromClause = /(?<!['"`])\bfrom\s*['"](\.[^'"\n]+)['"]/g;
@@ -87,19 +98,19 @@ function wrapperSource(mutated: string, real: string, names: readonly string[]):
     `import * as real from ${JSON.stringify(real)};`,
     `import * as mutated from ${JSON.stringify(`./${mutated}`)};`,
     `export * from ${JSON.stringify(`./${mutated}`)};`,
-    `const seen = globalThis[Symbol.for('${key}')];`,
+    `const seen = globalThis[Symbol.for('${twinStateKey}')];`,
     'let depth = 0;',
     'function both(name) {',
     '  const ours = mutated[name];',
     "  if (typeof ours !== 'function' || /^class\\b/.test(String(ours))) return ours;",
-    '  return function (...given) {',
-    '    const result = ours.apply(this, given);',
-    "    if (seen.differs !== '' || seen.quiet || depth > 0) return result;",
+    '  return function (...args) {',
+    '    const result = ours.apply(this, args);',
+    "    if (seen.firstDifference !== '' || seen.isPaused || depth > 0) return result;",
     '    depth += 1;',
     '    try {',
-    '      if (!seen.same(result, real[name].apply(this, given))) seen.differs = name;',
+    '      if (!seen.sameResult(result, real[name].apply(this, args))) seen.firstDifference = name;',
     '    } catch {',
-    '      seen.differs = name;',
+    '      seen.firstDifference = name;',
     '    } finally {',
     '      depth -= 1;',
     '    }',
@@ -123,7 +134,7 @@ function sameStates(a: unknown, b: unknown): boolean {
 /** Wraps the mutated binding so that every call is also made on the original. */
 export function sideBySide(real: AnyBinding, mutated: AnyBinding, twin: TwinState): AnyBinding {
   const recordDifference = (name: string, a: unknown, b: unknown): void => {
-    if (twin.differs === '' && !sameResult(a, b)) twin.differs = name;
+    if (twin.firstDifference === '' && !sameResult(a, b)) twin.firstDifference = name;
   };
   const actions = Object.entries(mutated.actions).map(([name, action]) => {
     const other = real.actions[name];
@@ -138,10 +149,10 @@ export function sideBySide(real: AnyBinding, mutated: AnyBinding, twin: TwinStat
     ...mutated,
     init: (constants) => {
       // Initial states are a set, so order and repetition do not matter.
-      twin.quiet = true;
+      twin.isPaused = true;
       const states = mutated.init(constants);
       const others = real.init(constants);
-      twin.quiet = false;
+      twin.isPaused = false;
       if (!sameStates(states, others)) recordDifference('init', states, others);
       return states;
     },
@@ -190,8 +201,9 @@ function sameKeys(a: object, b: object, inProgress: Pairs): boolean {
   return (
     keys.length === Reflect.ownKeys(b).length &&
     keys.every(
-      (key) =>
-        Object.hasOwn(b, key) && deepEqual(Reflect.get(a, key), Reflect.get(b, key), inProgress),
+      (twinStateKey) =>
+        Object.hasOwn(b, twinStateKey) &&
+        deepEqual(Reflect.get(a, twinStateKey), Reflect.get(b, twinStateKey), inProgress),
     )
   );
 }

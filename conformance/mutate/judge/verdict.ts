@@ -94,14 +94,14 @@ export function withControls(
 }
 
 /** The reports of code mutants that are not run, because their model did not pass. */
-export function notJudged(
+export function unjudgedReports(
   mutants: readonly Mutant[],
   outcome: ModelReport['verdict'] | 'not run',
 ): MutantReport[] {
   const verdict = outcome === 'skipped' ? outcome : 'error';
-  const why = outcome === 'skipped' ? 'has no graph here' : `did not pass (${outcome})`;
+  const problem = outcome === 'skipped' ? 'has no graph here' : `did not pass (${outcome})`;
   return mutants.map(({ row: { id, title, file, property }, model: { name: model } }) => {
-    const reason = `${model} ${why}`;
+    const reason = `${model} ${problem}`;
     return { id, title, file, model, property, verdict, reason, cached: false, seconds: 0 };
   });
 }

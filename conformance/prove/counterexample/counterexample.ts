@@ -42,8 +42,9 @@ import {
 import { applyOperator, isAnd, isOr, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
 
-// Explains why an action is true or a lemma is false, by descending to the deciding subformula. One witness decides
-// such a quantifier, so this also works over infinite sets.
+// The subformula that makes an action true or a lemma false, with the values of its bound
+// variables. A single value decides a true `\E` or a false `\A`, so a witness can be found even in
+// an infinite set.
 
 export interface Witness {
   readonly term: Term;
@@ -52,9 +53,12 @@ export interface Witness {
   readonly call?: { readonly action: string; readonly args: readonly NamedArgument[] };
 }
 
-interface Site extends Witness {
-  /** Puts a term in the scope of this site. */
-  readonly close: (term: Term) => Term;
+interface ScopedWitness extends Witness {
+  /**
+   * Wraps a term in the definitions and bindings that surround this subformula, so that it can be
+   * evaluated alone.
+   */
+  readonly withScope: (term: Term) => Term;
 }
 
 /** Compiling a term costs about as much as this many evaluation steps. */
@@ -64,7 +68,7 @@ const enumeratedMax = 1_000;
 function subvalues(value: Value): readonly Value[] {
   if (value instanceof SetValue) return [value, ...value.items.flatMap(subvalues)];
   if (!(value instanceof FcnLike)) return [value];
-  const { domain, values } = value.made();
+  const { domain, values } = value.materialize();
   return [value, ...[...domain.keys, ...values].flatMap(subvalues)];
 }
 
@@ -79,15 +83,15 @@ class WitnessFinder {
 
   /** Undefined if the term has the other truth value. Throws if the engine cannot decide. */
   find(term: Term, truth: boolean): Witness | undefined {
-    return this.#find({ term, bindings: [], close: (each) => each }, truth);
+    return this.#find({ term, bindings: [], withScope: (each) => each }, truth);
   }
 
-  #value(site: Site, term: Term): Value {
+  #value(site: ScopedWitness, term: Term): Value {
     spend(compileCost);
-    return this.evaluator.compile(site.close(term))(this.now, this.next);
+    return this.evaluator.compile(site.withScope(term))(this.now, this.next);
   }
 
-  #find(site: Site, truth: boolean): Site | undefined {
+  #find(site: ScopedWitness, truth: boolean): ScopedWitness | undefined {
     try {
       if (this.#value(site, site.term) !== truth) return undefined;
     } catch (error) {
@@ -99,13 +103,13 @@ class WitnessFinder {
     return attempt(() => this.#descend(site, truth)) ?? site;
   }
 
-  #isEstablishedByParts(site: Site, truth: boolean): boolean {
+  #isEstablishedByParts(site: ScopedWitness, truth: boolean): boolean {
     const { term } = site;
     if (term.kind !== 'builtin' || !(truth ? isAnd : isOr)(term.name)) return false;
     return term.args.every((each) => this.#find({ ...site, term: each }, truth) !== undefined);
   }
 
-  #descend(site: Site, truth: boolean): Site | undefined {
+  #descend(site: ScopedWitness, truth: boolean): ScopedWitness | undefined {
     for (const part of this.#decidingParts(site, truth)) {
       try {
         const found = this.#find(part, truth);
@@ -121,10 +125,10 @@ class WitnessFinder {
   /**
    * Yields the parts that decide the site: if any of them has the value `truth`, so does the site.
    */
-  *#decidingParts(site: Site, truth: boolean): Generator<Site> {
-    const { term, close } = site;
+  *#decidingParts(site: ScopedWitness, truth: boolean): Generator<ScopedWitness> {
+    const { term, withScope: close } = site;
     if (term.kind === 'let' || term.kind === 'instance')
-      yield { ...site, term: term.body, close: (body) => close({ ...term, body }) };
+      yield { ...site, term: term.body, withScope: (body) => close({ ...term, body }) };
     else if (term.kind === 'call') {
       const operator = this.evaluator.definition(term.operator);
       if (operator === undefined) return;
@@ -138,7 +142,11 @@ class WitnessFinder {
       yield* this.#operands(site, term, truth).map((each) => ({ ...site, term: each }));
   }
 
-  #operands(site: Site, term: Extract<Term, { kind: 'builtin' }>, truth: boolean): readonly Term[] {
+  #operands(
+    site: ScopedWitness,
+    term: Extract<Term, { kind: 'builtin' }>,
+    truth: boolean,
+  ): readonly Term[] {
     const { name, args } = term;
     if ((truth ? isOr : isAnd)(name) || (isAnd(name) && args.length === 1)) return args;
     if (name !== '=>' && name !== '$IfThenElse') return [];
@@ -146,7 +154,7 @@ class WitnessFinder {
     return [args[2] ?? builtin('TRUE', [], term.span)];
   }
 
-  #bind(site: Site, params: readonly Parameter[], args: readonly Term[]): Site {
+  #bind(site: ScopedWitness, params: readonly Parameter[], args: readonly Term[]): ScopedWitness {
     const bound = params.flatMap(({ name }, i) => {
       const value = attempt(() => textOf(this.#value(site, args[i]!)));
       return value === undefined ? [] : [{ name, value }];
@@ -154,12 +162,15 @@ class WitnessFinder {
     return {
       ...site,
       bindings: [...site.bindings, ...bound],
-      close: (body) => site.close(applyOperator({ name: 'LAMBDA', params }, args, body)),
+      withScope: (body) => site.withScope(applyOperator({ name: 'LAMBDA', params }, args, body)),
     };
   }
 
   /** Instantiates the quantifier's first variable. */
-  *#instances(site: Site, term: Extract<Term, { kind: 'binding' }>): Generator<Site> {
+  *#instances(
+    site: ScopedWitness,
+    term: Extract<Term, { kind: 'binding' }>,
+  ): Generator<ScopedWitness> {
     const [first, ...binders] = term.binders.flatMap((binder) =>
       binder.isTuple ? [binder] : binder.params.map((param) => ({ ...binder, params: [param] })),
     );
@@ -188,7 +199,10 @@ class UnconfirmedError extends Error {}
 type Outline = Pick<Translation, 'init' | 'actions' | 'lemmas'>;
 
 interface Failure {
-  /** No state for an assumption, two for a step. */
+  /**
+   * The states involved: none if an assumption fails, one for a state predicate, and two for a
+   * step.
+   */
   readonly states: readonly Row[];
   readonly undefinedReason?: string;
 }
@@ -231,8 +245,8 @@ class Reproduction {
   #property(name: string): Term {
     const whole = this.evaluator.named(name);
     if (!isTemporal(whole)) return whole;
-    const { beginnings, steps, invariants } = this.evaluator.behaviour([name]);
-    const ofState = this.isInitial ? beginnings : invariants;
+    const { initialProperties, steps, invariants } = this.evaluator.behaviour([name]);
+    const ofState = this.isInitial ? initialProperties : invariants;
     return conjunction((this.isStepGoal ? steps : ofState).map(termOf));
   }
 
@@ -314,9 +328,9 @@ class Reproduction {
     throw new UnconfirmedError('every expression that the engine evaluates has a value');
   }
 
-  #require(term: Term, states: readonly Row[], what: string): void {
+  #require(term: Term, states: readonly Row[], description: string): void {
     if (this.witnesses(states).find(term, true) === undefined)
-      throw new UnconfirmedError(`${what} is false in the solver's model`);
+      throw new UnconfirmedError(`${description} is false in the solver's model`);
   }
 
   #checkAssumptions(): void {
@@ -423,7 +437,7 @@ interface Path {
   readonly states: readonly Row[];
   readonly reachability: ProofCounterexample['reachability'];
   /** The path violates the same goal, but not by the solver's step. */
-  readonly isOther?: boolean;
+  readonly endsInOtherViolation?: boolean;
 }
 
 /**
@@ -443,8 +457,12 @@ function pathTo(reproduction: Reproduction, { states, undefinedReason }: Failure
     (state) => isFirst(state) || attempt(() => holds?.(state)) === false,
   );
   if (path === undefined) return { states, reachability: isComplete ? 'unreachable' : 'unknown' };
-  const isOther = !isFirst(path.at(-1)!);
-  return { states: isOther ? path : [...path, ...rest], reachability: 'reachable', isOther };
+  const endsInOtherViolation = !isFirst(path.at(-1)!);
+  return {
+    states: endsInOtherViolation ? path : [...path, ...rest],
+    reachability: 'reachable',
+    endsInOtherViolation,
+  };
 }
 
 function confirmedFindings(
@@ -460,13 +478,14 @@ function confirmedFindings(
     throw new UnconfirmedError("the solver's constants have no finite representation");
   const reproduction = new Reproduction(evaluator, request.translation, obligation, model);
   const failure = runWithTimeout(5_000, () => reproduction.run(expectsUndefined(request)));
-  const { states, reachability, isOther } = runWithTimeout(1_000, () =>
+  const { states, reachability, endsInOtherViolation } = runWithTimeout(1_000, () =>
     pathTo(reproduction, failure),
   );
   const stepAt = (row: Row, i: number): StepText => {
     const state = formatState(evaluator.variables, row);
     if (i === 0) return { args: [], state };
-    const isFailing = i === states.length - 1 && failure.states.length === 2 && isOther !== true;
+    const isFailing =
+      i === states.length - 1 && failure.states.length === 2 && endsInOtherViolation !== true;
     const witnesses = reproduction.witnesses([states[i - 1]!, row]);
     const term = isFailing ? reproduction.action! : evaluator.next;
     const witness = attempt(() => witnesses.find(term, true));
@@ -482,7 +501,7 @@ function confirmedFindings(
     return { ...culpritAt(witness?.term.span ?? span, textAt), bindings: witness?.bindings ?? [] };
   };
   return runWithTimeout(5_000, () => ({
-    title: isOther === true ? `${obligation.goal} does not hold` : titleOf(request),
+    title: endsInOtherViolation === true ? `${obligation.goal} does not hold` : titleOf(request),
     confirmed: true,
     reachability,
     culprit: culprit(),

@@ -141,8 +141,8 @@ export class Evaluator {
     term: Term,
     options: TermOptions,
     next: Value[],
-  ): ReturnType<typeof instantiateCode>['made'] {
+  ): ReturnType<typeof instantiateCode>['functions'] {
     const compiled = writeTerm(this.syntax, this.declared, term, options);
-    return instantiateCode(compiled, { order: this.#order, next }).made;
+    return instantiateCode(compiled, { order: this.#order, next }).functions;
   }
 }

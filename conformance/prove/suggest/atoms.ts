@@ -1,5 +1,5 @@
-// Collects the predicates that lemmas are built from: those that the spec mentions, and those that
-// the variables' types suggest.
+// Collects atoms, the predicates that lemmas are built from: those that the spec mentions, and
+// those that the variables' types suggest.
 
 import type { Term } from '../../engine/term.ts';
 import { SetValue } from '../../engine/value/value.ts';
@@ -97,43 +97,43 @@ class AtomCollector {
       );
   }
 
-  /** Adds the atoms that a shape suggests for `place`, which is a variable or a part of one. */
-  addShapeAtoms(place: Term, shape: Shape): void {
+  /** Adds the atoms that the type (`shape`) of a state variable, or of a part of one, suggests. */
+  addShapeAtoms(target: Term, shape: Shape): void {
     const { shapes } = this;
     if (shape.kind === 'function')
       for (const key of shapes.patterns(shape.domain))
-        this.addShapeAtoms(op('$FcnApply', place, key), shape.range);
+        this.addShapeAtoms(op('$FcnApply', target, key), shape.range);
     else if (shape.kind === 'record')
       shape.parts.forEach((part, i) =>
-        this.addShapeAtoms(op('$RcdSelect', place, shape.keys[i]!), part),
+        this.addShapeAtoms(op('$RcdSelect', target, shape.keys[i]!), part),
       );
     else if (shape.kind === 'tuple')
       shape.parts.forEach((part, i) =>
-        this.addShapeAtoms(op('$FcnApply', place, integer(i + 1)), part),
+        this.addShapeAtoms(op('$FcnApply', target, integer(i + 1)), part),
       );
     else if (shape.kind === 'set') {
-      this.#add(op('=', place, op('$SetEnumerate')));
-      for (const each of shapes.patterns(shape.element)) this.#add(op('\\in', each, place));
-    } else if (shape.kind === 'sequence') this.#addSequenceAtoms(place, shape.element);
+      this.#add(op('=', target, op('$SetEnumerate')));
+      for (const each of shapes.patterns(shape.element)) this.#add(op('\\in', each, target));
+    } else if (shape.kind === 'sequence') this.#addSequenceAtoms(target, shape.element);
     else {
-      if (isInteger(shape)) this.#integers.push(place);
+      if (isInteger(shape)) this.#integers.push(target);
       for (const each of shapes.patterns(shape))
-        this.#add(['TRUE', 'FALSE'].includes(headOf(each)) ? place : op('=', place, each));
+        this.#add(['TRUE', 'FALSE'].includes(headOf(each)) ? target : op('=', target, each));
     }
   }
 
-  #addSequenceAtoms(place: Term, element: Shape): void {
-    const length = this.#terms.standard('Len', place);
+  #addSequenceAtoms(target: Term, element: Shape): void {
+    const length = this.#terms.standard('Len', target);
     if (length !== undefined) this.#integers.push(length);
     const [i, j] = [this.#terms.fresh('i'), this.#terms.fresh('j')];
-    const at = (index: Term): Term => op('$FcnApply', place, index);
-    const indices = op('DOMAIN', place);
+    const at = (index: Term): Term => op('$FcnApply', target, index);
+    const indices = op('DOMAIN', target);
     const [first, second] = [reference(i), reference(j)];
     const isUnique = op('=>', op('=', at(first), at(second)), op('=', first, second));
     this.#add(quantified('$BoundedForall', [[[i, j], indices]], isUnique));
     for (const each of this.shapes.patterns(element)) {
       this.#add(quantified('$BoundedExists', [[[i], indices]], op('=', at(first), each)));
-      this.#add(op('\\land', op('/=', place, op('$Tuple')), op('=', at(integer(1)), each)));
+      this.#add(op('\\land', op('/=', target, op('$Tuple')), op('=', at(integer(1)), each)));
     }
   }
 

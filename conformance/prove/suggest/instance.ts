@@ -83,7 +83,7 @@ export class Instance {
   }
 
   /** The atom's value for each choice of arguments, with the last one varying fastest. */
-  table({ term, params }: Atom, state: Row): readonly (Value | undefined)[] {
+  truthTable({ term, params }: Atom, state: Row): readonly (Value | undefined)[] {
     return product(params.map(({ sort }) => this.elements(sort))).map((args) =>
       attempt(() => this.#compile(term, params)(state, undefined, args)),
     );

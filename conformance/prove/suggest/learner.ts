@@ -1,5 +1,6 @@
-// Finds a short clause that excludes a given state and holds in all allowed states. Clauses are
-// fitted to a few examples; an allowed state that refutes one becomes a further example.
+// Finds a short clause that excludes a given state and holds in all allowed states (those that the
+// invariant must include, such as the reachable ones). Clauses are fitted to a few examples; an
+// allowed state that refutes a clause becomes a further example.
 
 import type { Term } from '../../engine/term.ts';
 import { spend } from '../../engine/value/budget.ts';
@@ -104,7 +105,7 @@ const tables = new WeakMap<Sample, Map<Atom, readonly (Value | undefined)[]>>();
 function tableOf(sample: Sample, atom: Atom): readonly (Value | undefined)[] {
   if (!tables.has(sample)) tables.set(sample, new Map());
   const known = tables.get(sample)!;
-  if (!known.has(atom)) known.set(atom, sample.instance.table(atom, sample.state));
+  if (!known.has(atom)) known.set(atom, sample.instance.truthTable(atom, sample.state));
   return known.get(atom)!;
 }
 
@@ -227,7 +228,10 @@ function multisets(sorts: readonly Sort[], size: number): Sort[][] {
   );
 }
 
-/** Well-typed states at various distances from the reachable ones. */
+/**
+ * Returns probes: random well-typed states at various distances from the reachable ones, on which
+ * atoms and clauses are compared.
+ */
 export function randomProbes(instance: Instance, types: Term): readonly Sample[] {
   return Array.from({ length: probeCount }, (_, i) => {
     let state = instance.pick(instance.reachable.states)!;
@@ -250,12 +254,13 @@ export function* usefulAtoms(
     yield;
     const values: unknown[] = [];
     const isDefined = probes.every(({ instance, state }) => {
-      const table = instance.table(atom, state);
+      const table = instance.truthTable(atom, state);
       for (const each of table) values.push(each);
       return table.every((each) => typeof each === 'boolean');
     });
     const changes = values.map((each) => Number(each !== values[0])).join('');
-    // `x > 1` and `x > Max` may agree only under the cfg.
+    // Atoms with different constants are kept apart, because `x > 1` and `x > Max` may be
+    // equivalent only under this cfg.
     const constants = subterms(atom.term)
       .filter(({ kind }) => kind === 'constant')
       .map(headOf);

@@ -33,7 +33,9 @@ interface Goals {
   readonly step: Term;
 }
 
-/** An inductive invariant must exclude `before` or include `after`. */
+/**
+ * A counterexample to induction. An inductive invariant must exclude `before` or include `after`.
+ */
 interface Step {
   readonly before: Sample;
   /** Undefined if `before` must be excluded in any case. */
@@ -103,7 +105,10 @@ class Strengthening {
     }
   }
 
-  /** Allows a random behaviour from the sample. Returns false if that violates the invariant. */
+  /**
+   * Marks the states of a random behaviour from the sample as allowed, so that no lemma may exclude
+   * them. Returns false if one of them violates the user's invariant.
+   */
   #allowFrom(sample: Sample): boolean {
     const { instance } = sample;
     const path = [sample];
@@ -310,7 +315,10 @@ export class LemmaSearch {
     return [this.#instances.get(key)!, key];
   }
 
-  /** Adds an element to each open set, which exposes lemmas that only suit the cfg's sizes. */
+  /**
+   * Adds an element to each constant set in `open` (those that the proof leaves arbitrary), which
+   * exposes lemmas that hold only for the cfg's sizes.
+   */
   *enlarge(open: readonly string[]): Generator<void, void> {
     yield;
     const { syntax, cfg } = this.input;

@@ -49,7 +49,7 @@ const fieldName = (term: Term | undefined): string => (term?.kind === 'string' ?
 
 class Printer {
   constructor(
-    private readonly taken: ReadonlySet<string>,
+    private readonly reservedNames: ReadonlySet<string>,
     private readonly names: ReadonlyMap<string, string> = new Map(),
   ) {}
 
@@ -58,16 +58,16 @@ class Printer {
     const names = new Map(this.names);
     for (const { id, name } of params) {
       let free = name;
-      for (let i = 2; this.taken.has(free) || [...names.values()].includes(free); i++)
+      for (let i = 2; this.reservedNames.has(free) || [...names.values()].includes(free); i++)
         free = `${name}${i}`;
       names.set(id, free);
     }
-    return new Printer(this.taken, names);
+    return new Printer(this.reservedNames, names);
   }
 
-  text(term: Term, above = -1): string {
+  text(term: Term, parentLevel = -1): string {
     const [text, ownLevel] = this.#print(term);
-    return ownLevel > above ? text : `(${text})`;
+    return ownLevel > parentLevel ? text : `(${text})`;
   }
 
   #print(term: Term): Printed {
@@ -90,7 +90,7 @@ class Printer {
 
   #printClosed(name: string, args: readonly Term[]): string {
     const list = (): string => args.map((each) => this.text(each, level.open)).join(', ');
-    const at = (i: number, above = -1): string => this.text(args[i]!, above);
+    const at = (i: number, parentLevel = -1): string => this.text(args[i]!, parentLevel);
     const fields = (sign: string): string =>
       args
         .map(operandsOf)
@@ -139,9 +139,12 @@ class Printer {
   }
 }
 
-/** Bound and `free` variables avoid the `taken` names. Throws `UnsupportedError` for other constructs. */
+/**
+ * Prints a term, renaming its bound and `free` variables where they would clash with a reserved
+ * name. Throws `UnsupportedError` for a construct that a lemma cannot contain.
+ */
 export const printTerm = (
   term: Term,
-  taken: ReadonlySet<string>,
+  reservedNames: ReadonlySet<string>,
   free: readonly Parameter[] = [],
-): string => new Printer(taken).withParameters(free).text(term);
+): string => new Printer(reservedNames).withParameters(free).text(term);

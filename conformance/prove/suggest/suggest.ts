@@ -38,15 +38,15 @@ const undecidedRoundsMax = 3;
 const searchMs = 120_000;
 
 function definitionsOf(search: LemmaSearch, lemmas: readonly Candidate[]): Finding['definitions'] {
-  const taken = new Set(search.shapes.terms.taken);
+  const usedNames = new Set(search.shapes.terms.reservedNames);
   const uniqueName = (stem: string, from: number): string => {
     let number = from;
-    while (taken.has(`${stem}${number}`)) number++;
-    taken.add(`${stem}${number}`);
+    while (usedNames.has(`${stem}${number}`)) number++;
+    usedNames.add(`${stem}${number}`);
     return `${stem}${number}`;
   };
   const named = lemmas.map(({ text }) => ({ name: uniqueName('Lemma', 1), body: text }));
-  const name = taken.has('IndInv') ? uniqueName('IndInv', 2) : 'IndInv';
+  const name = usedNames.has('IndInv') ? uniqueName('IndInv', 2) : 'IndInv';
   return [
     ...named,
     { name, body: [...search.conjuncts, ...named.map((each) => each.name)].join(' /\\ ') },
@@ -159,17 +159,17 @@ class SuggestionLoop {
     const revised = await this.#run(this.search.conjecture());
     if (revised.some((lemma) => !lemmas.includes(lemma))) return true;
     const goals = failedObligations(report).map(({ goal }) => goal);
-    const hard = lemmas.filter((_, i) => goals.includes(definitions[i]!.name));
-    for (const lemma of hard) this.search.reject(lemma);
-    return hard.length > 0;
+    const unprovedLemmas = lemmas.filter((_, i) => goals.includes(definitions[i]!.name));
+    for (const lemma of unprovedLemmas) this.search.reject(lemma);
+    return unprovedLemmas.length > 0;
   }
 }
 
-function withFallback(end: Omit<Finding, 'definitions'>, best: Finding | undefined): Finding {
-  const isViolated = end.result === 'violated';
+function withFallback(outcome: Omit<Finding, 'definitions'>, best: Finding | undefined): Finding {
+  const isViolated = outcome.result === 'violated';
   if (best === undefined || (isViolated && best.result !== 'finite'))
-    return { ...end, definitions: [] };
-  return isViolated || best.result === 'incomplete' ? { ...best, detail: end.detail } : best;
+    return { ...outcome, definitions: [] };
+  return isViolated || best.result === 'incomplete' ? { ...best, detail: outcome.detail } : best;
 }
 
 /** Suggests how to complete a proof that failed. */

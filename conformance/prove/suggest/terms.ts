@@ -59,18 +59,18 @@ const opposites: ReadonlyMap<string, string> = new Map(
 );
 
 export class TermBuilder {
-  readonly taken: ReadonlySet<string>;
+  readonly reservedNames: ReadonlySet<string>;
   #count = 0;
 
   constructor(readonly evaluator: Evaluator) {
     // Named theorems, assumptions and instances also occupy a name.
     const { definitions, visible } = evaluator.syntax;
     const others = [...definitions].filter(({ kind }) => kind === 'other');
-    this.taken = new Set([...visible, ...others].map(({ name }) => name.split('!')[0]!));
+    this.reservedNames = new Set([...visible, ...others].map(({ name }) => name.split('!')[0]!));
   }
 
   print(term: Term, free?: readonly Parameter[]): string {
-    return printTerm(term, this.taken, free);
+    return printTerm(term, this.reservedNames, free);
   }
 
   fresh(name: string): Parameter {
@@ -94,7 +94,10 @@ export class TermBuilder {
     return this.standard(opposite, ...args) ?? op('\\lnot', term);
   }
 
-  /** The body of a call, LET or INSTANCE. The cfg's overrides stay folded, as they may be opened. */
+  /**
+   * Returns the body of a call, LET or INSTANCE. A definition that the cfg overrides is not
+   * unfolded, because the proof may ignore that override.
+   */
   unfold(scoped: Scoped): Scoped | undefined {
     const { term, depth } = scoped;
     const bind = (pairs: readonly (readonly [string, Term])[]): Substitution => {
@@ -105,7 +108,7 @@ export class TermBuilder {
     spend(100);
     if (term.kind === 'let') return { ...scoped, term: term.body };
     if (term.kind === 'instance')
-      return { term: term.body, names: bind([...term.given]), isInstance: true, depth };
+      return { term: term.body, names: bind([...term.substitutions]), isInstance: true, depth };
     if (term.kind !== 'call' || depth >= depthMax) return undefined;
     const { operator, args } = term;
     if (this.evaluator.definition(operator) !== operator) return undefined;

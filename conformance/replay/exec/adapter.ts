@@ -1,6 +1,6 @@
 // Presents an adapter, which is a program in any language, as a running binding. Before a replay,
-// the graph or traces are prepared by completing the arguments of their labels and by learning how
-// to decode the adapter's states.
+// the labels of the graph or traces are completed with "picks", the values that actions choose with
+// `\E`. The model's states also show how to decode the adapter's JSON.
 
 import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
 import type { RunningAction, RunningBinding } from '../../binding/runningBinding.ts';
@@ -28,7 +28,7 @@ import { StateShape } from './stateShape.ts';
 interface Prepared {
   readonly target: ReplayTarget;
   readonly replies: ReplyDecoder;
-  readonly offerable?: readonly Int32Array[];
+  readonly callableLabels?: readonly Int32Array[];
 }
 
 interface PrepareOptions {
@@ -70,12 +70,12 @@ async function prepareGraph(original: ReplayTarget, options: PrepareOptions): Pr
   const replies = createReplyDecoder(original, { ...model, rows: [model.states] }, options);
   if (options.picks === undefined) return { target: original, replies };
   const labels = new PickedLabels(options.picks, model.values, model.variables);
-  const { graph, offerable } = await labels.relabelGraph(
+  const { graph, callableLabels } = await labels.relabelGraph(
     model,
     facts.boundedLeaves,
     options.signal,
   );
-  return { target: { ...original, graph }, replies, offerable };
+  return { target: { ...original, graph }, replies, callableLabels };
 }
 
 function prepareTraces(original: ReplayTarget, options: PrepareOptions): Prepared {
@@ -192,15 +192,18 @@ export class Adapter {
   }
 
   /** The labels whose arguments exist at a node; undefined if all do. */
-  offerable(node: number): Int32Array | undefined {
-    return this.prepared?.offerable?.[node];
+  callableLabels(node: number): Int32Array | undefined {
+    return this.prepared?.callableLabels?.[node];
   }
 
-  /** Queues the disabled calls that will be offered next, and then the step, if there is one. */
-  announce<S>(subject: ExecSubject, offers: readonly Call<S>[], step?: Call<S>): void {
+  /**
+   * Queues the calls of disabled actions that replay will make next, and then the step, if there is
+   * one.
+   */
+  announce<S>(subject: ExecSubject, disabledCalls: readonly Call<S>[], step?: Call<S>): void {
     const add = ({ label, args }: Call<S>, isBrief: boolean): void =>
       subject.announce(this.stepOf(this.outcomes.get(label.action)!, args), isBrief);
-    offers.forEach((call, i) => add(call, i < offers.length - 1));
+    disabledCalls.forEach((call, i) => add(call, i < disabledCalls.length - 1));
     if (step !== undefined) add(step, false);
   }
 

@@ -29,7 +29,7 @@ export class AdapterDriver<S> extends RunningDriver<S> {
    * An adapter is never called with an argument that may not exist, such as a message never sent.
    */
   override callableLabels(nodes: Nodes): Iterable<number> {
-    const [first, ...others] = nodes.map((node) => this.#adapter.offerable(node));
+    const [first, ...others] = nodes.map((node) => this.#adapter.callableLabels(node));
     if (first === undefined) return super.callableLabels(nodes);
     return first.filter((label) => others.every((labels) => labels!.includes(label)));
   }

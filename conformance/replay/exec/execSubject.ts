@@ -146,8 +146,8 @@ export class ExecSubject {
   }
 
   /**
-   * Whether this refusal omits the state, and the next reported state shows that a refusal changed
-   * it.
+   * Whether this result is a refusal without a state, while a later refusal in the same series
+   * reports a changed state. One of those refused calls must then have changed the state.
    */
   private hidesChange(index: number): boolean {
     const { results } = this;

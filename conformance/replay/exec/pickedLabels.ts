@@ -20,8 +20,11 @@ const nodesPerYield = 500;
 
 export interface PickedGraph {
   readonly graph: StateGraph;
-  /** For each node, the labels whose arguments exist there, whether or not they are enabled. */
-  readonly offerable: readonly Int32Array[];
+  /**
+   * For each node, the labels whose arguments exist there, whether or not they are enabled. Only
+   * these may be sent to the adapter.
+   */
+  readonly callableLabels: readonly Int32Array[];
 }
 
 /** A call that an action can make in one state, and the states to which it leads. */
@@ -32,7 +35,7 @@ interface Choice {
 
 export class PickedLabels {
   private readonly labels: EdgeLabel[] = [];
-  private readonly numbers = new Map<string, number>();
+  private readonly labelIndexes = new Map<string, number>();
   private readonly ids: ValueIds;
   /** For each of the engine's variables, its column in a state row. */
   private readonly columns: readonly number[];
@@ -53,7 +56,7 @@ export class PickedLabels {
   ): Promise<PickedGraph> {
     const edgeOffset = new Int32Array(original.nodeCount + 1);
     const edges: { readonly label: number; readonly target: number }[] = [];
-    const offerable: Int32Array[] = [];
+    const callableLabels: Int32Array[] = [];
     for (let node = 0; node < original.nodeCount; node += 1) {
       if (node % nodesPerYield === 0) await setImmediate();
       if (signal.aborted) throw new ModelUndecided('interrupted');
@@ -65,9 +68,9 @@ export class PickedLabels {
       // there.
       const labels = hasLeaves && first === end ? [] : original.labels;
       const found = labels.flatMap((label, i) => this.edgesOf(original, node, label, targets[i]!));
-      offerable.push(Int32Array.from(found, ({ label }) => label));
-      for (const { label, leads } of found)
-        for (const target of leads) edges.push({ label, target });
+      callableLabels.push(Int32Array.from(found, ({ label }) => label));
+      for (const { label, targetNodes } of found)
+        for (const target of targetNodes) edges.push({ label, target });
       edgeOffset[node + 1] = edges.length;
     }
     const relabelled: StateGraph = {
@@ -79,7 +82,7 @@ export class PickedLabels {
       edgeCount: edges.length,
       rawEdgeCount: edges.length,
     };
-    return { graph: relabelled, offerable };
+    return { graph: relabelled, callableLabels };
   }
 
   /**
@@ -116,7 +119,10 @@ export class PickedLabels {
     return Object.hasOwn(this.picks.names, action);
   }
 
-  /** Every completion of a picking label in one state, and the states to which it leads. */
+  /**
+   * Returns each way to complete the label with picked values in one state, and the states to which
+   * that call leads.
+   */
   completions(base: EdgeLabel, row: Int32Array): { label: EdgeLabel; rows: Int32Array[] }[] {
     return this.choices(base, row).map(({ label, successors }) => ({
       label: this.labels[label]!,
@@ -130,16 +136,16 @@ export class PickedLabels {
     node: number,
     label: EdgeLabel,
     targets: readonly number[],
-  ): { readonly label: number; readonly leads: readonly number[] }[] {
-    if (!this.isPicking(label)) return [{ label: this.numberOf(label, []), leads: targets }];
+  ): { readonly label: number; readonly targetNodes: readonly number[] }[] {
+    if (!this.isPicking(label)) return [{ label: this.numberOf(label, []), targetNodes: targets }];
     const found = this.choices(label, this.row(states, node)).map((choice) => {
-      const leads = choice
+      const targetNodes = choice
         .successors()
         .map((row) => targets.find((target) => isSame(row, this.row(states, target))) ?? -1);
-      return { label: choice.label, leads: [...new Set(leads)] };
+      return { label: choice.label, targetNodes: [...new Set(targetNodes)] };
     });
-    const reached = new Set(found.flatMap(({ leads }) => leads));
-    if (!reached.has(-1) && reached.size === targets.length) return found;
+    const reachedTargets = new Set(found.flatMap(({ targetNodes }) => targetNodes));
+    if (!reachedTargets.has(-1) && reachedTargets.size === targets.length) return found;
     const message = `the arguments of ${label.action} cannot be determined: Bisim's evaluator and TLC find different steps`;
     throw new UsageError('exec-picks', message, choosesAdvice);
   }
@@ -166,13 +172,13 @@ export class PickedLabels {
     const { values, labels } = this;
     const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.ids.of(v))];
     const key = `${action} ${ids.join(' ')}`;
-    const known = this.numbers.get(key);
+    const known = this.labelIndexes.get(key);
     if (known !== undefined) return known;
     if (labels.length >= labelsMax) {
       const message = `${action} picks among too many values: the model has over ${labelsMax} different calls`;
       throw new UsageError('exec-picks', message, choosesAdvice);
     }
-    this.numbers.set(key, labels.length);
+    this.labelIndexes.set(key, labels.length);
     return labels.push({ action, args: ids.map((id) => values.value(id)) }) - 1;
   }
 

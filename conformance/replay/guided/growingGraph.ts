@@ -1,7 +1,8 @@
 /**
  * The part of a state graph that one walk has seen: its path, and the successors of the states on
  * that path. It is a valid `StateGraph` at every moment, so walks share the comparison and the
- * failure reports of ordinary replay. A node has no outgoing edges until the walk enters it.
+ * failure reports of ordinary replay. A node has no outgoing edges until the walk enters it, that
+ * is, moves to its state and adds the steps from there.
  */
 import { ValueIds } from '../../engine/valueIds.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';

@@ -16,11 +16,11 @@ import { EnvironmentError } from '../../tlc/environmentError.ts';
 export interface GuidedModel {
   readonly source: SpecSource;
   readonly cfgText: string;
-  /** The binding's action names. */
+  /** The names of the spec actions that the binding implements. */
   readonly bound: readonly string[] | undefined;
   readonly prepared: PreparedModel;
   readonly facts: ModelFacts;
-  /** Limits the evaluation of one state. */
+  /** The time and memory limits for evaluating one state. */
   readonly allowance: Allowance;
 }
 
@@ -52,8 +52,9 @@ export async function loadGuidedModel(
   const facts = {
     constants: runArguments.constants,
     parameterNames: Object.fromEntries(spec.actions.map(({ name, params }) => [name, params])),
-    // Walks track the model's bounds themselves. In the graphs that they build, a node without
-    // edges has not been entered yet, and need not lie on a bound.
+    // This flag would make replay treat a node without edges as lying on the model's bound (where
+    // an ACTION_CONSTRAINT cuts off all steps). In the graph of a walk, such a node has merely not
+    // been entered yet, so walks track the bounds themselves.
     boundedLeaves: false,
     warnings: runArguments.warnings ?? [],
   };

@@ -1,6 +1,7 @@
 // One run of guided walks. After the walks, it shrinks the failure if there is one, and otherwise
-// runs the negative controls. Shrinking drops some steps and re-evaluates the remaining ones in the
-// model, so every shrunk path is a behaviour of the model, and has failed when run on its own.
+// runs the negative controls (`knownBad`: deliberately wrong cases that the check must reject).
+// Shrinking drops some steps and re-evaluates the remaining ones in the model, so every shrunk path
+// is a behaviour of the model, and has failed when run on its own.
 
 import { isRunning } from '../../binding/loadBinding.ts';
 import { EvaluationError, LimitReached, UnsupportedError } from '../../engine/errors.ts';
@@ -50,7 +51,7 @@ function extendPath(model: SteppedModel, prefix: Path, steps: Path): Path {
   const path = [...prefix];
   for (const original of steps) {
     const from = path.at(-1)!;
-    if (!from.isInside) break;
+    if (!from.isWithinConstraints) break;
     const candidates = model.successors(from, original.label).steps;
     const score = (each: Visit): number =>
       similarity(each, original) + (each.branch === original.branch ? original.state.length : 0);
@@ -60,9 +61,13 @@ function extendPath(model: SteppedModel, prefix: Path, steps: Path): Path {
   return path;
 }
 
-async function shrinkPath(setting: WalkSetting, found: Path, reproduce: Reproducer): Promise<Path> {
+async function shrinkPath(
+  setting: WalkSetting,
+  failingPath: Path,
+  reproduce: Reproducer,
+): Promise<Path> {
   const shrinker = new Shrinker(
-    found,
+    failingPath,
     { runsMax: 2_000, signal: setting.options.signal },
     reproduce,
   );
@@ -80,9 +85,9 @@ interface PathGraph {
 }
 
 /**
- * Builds a graph in which the path can be replayed. Running code may take a different step from the
- * requested one, and with hidden variables it may be in any state that has the same view. `withAlternatives`
- * adds all these alternatives to the graph.
+ * Builds a graph in which the path can be replayed. Running (stateful) code may take a different
+ * step from the requested one, and with hidden variables it may be in any state that agrees on the
+ * visible ones. `withAlternatives` adds all these alternatives to the graph.
  */
 function graphForPath(setting: WalkSetting, path: Path, withAlternatives: boolean): PathGraph {
   const { model, binding } = setting;
@@ -110,24 +115,29 @@ function graphForPath(setting: WalkSetting, path: Path, withAlternatives: boolea
       step,
       sameLabel.map((edge) => graph.stepOf(edge)),
     );
-    const entering = targets.map((target) =>
+    const edgesByTarget = targets.map((target) =>
       sameLabel.filter((edge) => isSameState(graph.stepOf(edge), target)),
     );
-    nodes = entering.map((same, n) => graph.enter(same, stepsFrom(targets[n]!, i + 1)));
-    return entering[0]![0]!;
+    nodes = edgesByTarget.map((edgesToTarget, n) =>
+      graph.enter(edgesToTarget, stepsFrom(targets[n]!, i + 1)),
+    );
+    return edgesByTarget[0]![0]!;
   });
   return { graph, failing: { start, edges } };
 }
 
-async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Promise<ShardFailure> {
-  const { failure: original, path, probe } = found;
+async function shrinkMismatch(setting: WalkSetting, mismatch: Mismatch): Promise<ShardFailure> {
+  const { failure: original, path, probe } = mismatch;
   const { binding, options } = setting;
   const isStopped = (): boolean => options.signal?.aborted === true;
   if (path === undefined || isStopped()) return { failure: original };
-  let last: (PathGraph & { readonly failure: Failure }) | undefined;
+  let lastReproduction: (PathGraph & { readonly failure: Failure }) | undefined;
   const reproduce: Reproducer = async (candidate) => {
     const end = candidate.at(-1)!;
-    if (probe !== undefined && (!end.isInside || setting.model.successors(end).isBound))
+    if (
+      probe !== undefined &&
+      (!end.isWithinConstraints || setting.model.successors(end).isAtModelBound)
+    )
       return undefined;
     const pathGraph = graphForPath(setting, candidate, isRunning(binding));
     const failing = { ...pathGraph.failing, ...(probe !== undefined && { probe }) };
@@ -136,26 +146,33 @@ async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Promise<Sh
     const { step = Infinity } = failure;
     if (probe !== undefined && step < candidate.length) return undefined;
     if (step < failing.edges.length) return reproduce(candidate.slice(0, step + 1));
-    last = { graph: pathGraph.graph, failing, failure };
+    lastReproduction = { graph: pathGraph.graph, failing, failure };
     return candidate;
   };
   const confirmed = await reproduce(path);
   if (confirmed === undefined)
     return { failure: isStopped() ? original : withNotReproducedHint(original) };
   await shrinkPath(setting, confirmed, reproduce);
-  return toSavedFailure({ graph: last!.graph, binding, options }, last!, path.length - 1);
+  return toSavedFailure(
+    { graph: lastReproduction!.graph, binding, options },
+    lastReproduction!,
+    path.length - 1,
+  );
 }
 
 /**
  * Shrinks a violation of the model itself. No code is involved, so hidden variables are shown too.
  */
-async function shrinkViolation(setting: WalkSetting, found: ModelViolation): Promise<ShardFailure> {
+async function shrinkViolation(
+  setting: WalkSetting,
+  violation: ModelViolation,
+): Promise<ShardFailure> {
   const { model } = setting;
-  const { property, visit } = found;
+  const { property, visit } = violation;
   const reproduce: Reproducer = (path) => {
     const end = path.at(-1)!;
     if (property === undefined)
-      return end.isInside && model.successors(end).isDeadlock ? path : undefined;
+      return end.isWithinConstraints && model.successors(end).isDeadlock ? path : undefined;
     const at = path.findIndex((each) => model.violation(each) !== undefined);
     return at >= 0 && model.violation(path[at]!) === property ? path.slice(0, at + 1) : undefined;
   };

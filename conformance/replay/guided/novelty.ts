@@ -114,7 +114,10 @@ export interface Scored {
 }
 
 const sizeMax = 20_000;
-/** An entry that retains this fraction of its score stays on top, which saves most rescoring. */
+/**
+ * Scores in the heap go stale. If the top entry's current score is at least this fraction of its
+ * stored score, it stays on top, which saves most rescoring.
+ */
 const tolerance = 0.9;
 
 /** The best steps that no walk has taken yet: a bounded priority queue whose scores never rise. */
@@ -180,7 +183,10 @@ interface Candidate {
   readonly visit: Visit;
   readonly key: number;
   readonly groups: readonly FeatureGroup[];
-  /** Set by the lookahead. */
+  /**
+   * The features that checking the target state would exercise. Set by the lookahead, which
+   * previews that state.
+   */
   checks?: FeatureGroup;
   /** A factor slightly above 1 that breaks ties, differently for each seed. */
   readonly jitter: number;
@@ -223,8 +229,10 @@ export class NoveltyStrategy implements Strategy {
     this.#random = random;
     this.#isRunning = isRunning;
     this.#features = new Features(model);
-    const inside = random.shuffled(starts.filter(({ isInside }) => isInside));
-    for (const start of inside.slice(0, startsMax))
+    const startsWithinConstraints = random.shuffled(
+      starts.filter(({ isWithinConstraints: isInside }) => isInside),
+    );
+    for (const start of startsWithinConstraints.slice(0, startsMax))
       this.#frontier.add(this.#createCandidate(start));
   }
 
@@ -235,10 +243,10 @@ export class NoveltyStrategy implements Strategy {
     return best && this.#choose(best);
   }
 
-  next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined {
-    if (this.#isUniform) return uniformStrategy(this.#random).next(at, successors, options);
+  next(at: Visit, successors: Successors, availableSteps: readonly Visit[]): Visit | undefined {
+    if (this.#isUniform) return uniformStrategy(this.#random).next(at, successors, availableSteps);
     this.#count(this.#chosenChecks ?? this.#features.ofChecks({ ...successors, nearMisses: [] }));
-    const candidates = options
+    const candidates = availableSteps
       .filter((step) => !this.#visited.has(this.#keyOf(step)))
       .map((step) => this.#createCandidate(step));
     this.#lookaheadBudget += lookahead.perStep;

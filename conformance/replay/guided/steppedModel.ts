@@ -29,8 +29,11 @@ export interface Visit {
   /** A hash of the guard outcomes that led to the last step. */
   readonly branch: number;
   readonly depth: number;
-  /** False beyond a CONSTRAINT or an ACTION_CONSTRAINT: the step is compared, but not followed. */
-  readonly isInside: boolean;
+  /**
+   * False if the state violates a CONSTRAINT, or the step an ACTION_CONSTRAINT. The step is then
+   * compared with the code, but the walk does not continue from it.
+   */
+  readonly isWithinConstraints: boolean;
   /** Set once the code has taken the last step: its choice, and the resulting state of pure code. */
   taken?: { readonly state?: unknown; readonly choice?: unknown; readonly choiceIndex?: number };
 }
@@ -38,7 +41,7 @@ export interface Visit {
 export interface Successors {
   readonly steps: readonly Visit[];
   /** An ACTION_CONSTRAINT forbids every step, so the code cannot be checked in this state. */
-  readonly isBound: boolean;
+  readonly isAtModelBound: boolean;
   readonly isDeadlock: boolean;
   /** The distinct guard outcomes in this state: twice the guard's index, plus 1 if it was true. */
   readonly outcomes: readonly number[];
@@ -112,7 +115,7 @@ export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel
     fixedTable(actions),
     { withChecks: true },
   );
-  const [unsupported] = system.program.behaviour.beyond;
+  const [unsupported] = system.program.behaviour.unsupportedFeatures;
   if (unsupported !== undefined) throw new UnsupportedError(`${unsupported}, which the cfg names`);
   return new SteppedModel(system, actions, model);
 }
@@ -126,10 +129,13 @@ class GuardTrail {
   /** The last position of each guard in the trail. */
   readonly #positions: number[] = [];
   /** The position of the false guard that was waived, or -1. */
-  #waived = -1;
+  #waivedPosition = -1;
 
-  /** With `waives`, one false guard per step counts as true. The steps then include those that are nearly enabled. */
-  constructor(private readonly waives: boolean) {}
+  /**
+   * If the flag is set, one false guard per step is waived, that is, treated as true. The steps
+   * then include those that are nearly enabled.
+   */
+  constructor(private readonly waivesOneGuard: boolean) {}
 
   /** A hash of the branch of the action that led to the step just found. */
   get branch(): number {
@@ -140,12 +146,12 @@ class GuardTrail {
 
   /** The false guard that was waived to reach the step just found, if any. */
   get waivedGuard(): number | undefined {
-    return this.#waived < 0 ? undefined : this.#trail[this.#waived]! >> 1;
+    return this.#waivedPosition < 0 ? undefined : this.#trail[this.#waivedPosition]! >> 1;
   }
 
   beginAction(): void {
     this.#trail.length = 0;
-    this.#waived = -1;
+    this.#waivedPosition = -1;
   }
 
   /** Records a guard's outcome. Returns the value with which the evaluation continues. */
@@ -155,14 +161,14 @@ class GuardTrail {
     // If a guard recurs, the search has backtracked to it to try the next element of a set.
     if (position < trail.length && trail[position]! >> 1 === guard) {
       trail.length = position;
-      if (this.#waived >= position) this.#waived = -1;
+      if (this.#waivedPosition >= position) this.#waivedPosition = -1;
     }
     const outcome = 2 * guard + Number(holds);
     this.#positions[guard] = trail.push(outcome) - 1;
-    if (this.#waived >= 0) return holds;
+    if (this.#waivedPosition >= 0) return holds;
     this.outcomes.add(outcome);
-    if (holds || isBranch || !this.waives) return holds;
-    this.#waived = trail.length - 1;
+    if (holds || isBranch || !this.waivesOneGuard) return holds;
+    this.#waivedPosition = trail.length - 1;
     return true;
   }
 }
@@ -175,7 +181,8 @@ export class SteppedModel {
   readonly #system: EngineSystem;
   /**
    * For each label, one search per disjunct of Next in which it appears. After the entries for
-   * `labels` come the unbound actions, which only keep a finished model from deadlocking.
+   * `labels` come the actions that the binding does not implement, which only keep a finished model
+   * from deadlocking.
    */
   readonly #searches: readonly (readonly Search[])[];
   readonly #checksDeadlock: boolean;
@@ -189,13 +196,13 @@ export class SteppedModel {
   ) {
     const { program } = system;
     const { spec, cfg, arguments: run } = prepared;
-    const isBound = ({ action }: ActionInstance): boolean =>
+    const isImplemented = ({ action }: ActionInstance): boolean =>
       spec.actions.some(({ name }) => name === action);
     this.variables = program.variables;
-    this.labels = run.instances.filter(isBound);
+    this.labels = run.instances.filter(isImplemented);
     this.guards = program.guards;
     this.#system = system;
-    this.#searches = [...this.labels, ...run.instances.filter((each) => !isBound(each))].map(
+    this.#searches = [...this.labels, ...run.instances.filter((each) => !isImplemented(each))].map(
       ({ action, args }) =>
         disjuncts
           .filter((_, i) => spec.disjuncts[i]!.action === action)
@@ -210,8 +217,8 @@ export class SteppedModel {
 
   /** The names of the cfg's invariants and properties that `violation` checks. */
   get checked(): string[] {
-    const { invariants, beginnings, steps } = this.#system.program;
-    const names = new Set([...invariants, ...beginnings, ...steps].map(({ name }) => name));
+    const { invariants, initialProperties, steps } = this.#system.program;
+    const names = new Set([...invariants, ...initialProperties, ...steps].map(({ name }) => name));
     return [...names].filter((name) => !this.unchecked.includes(name));
   }
 
@@ -240,8 +247,8 @@ export class SteppedModel {
     });
   }
 
-  /** Returns all steps from a state, or just the steps with the label `only`. */
-  successors(from: Visit, only?: number): Successors {
+  /** Returns all steps from a state or, if a label is given, just the steps with that label. */
+  successors(from: Visit, onlyLabel?: number): Successors {
     return this.#evaluate((program) => {
       const { stepConstraints } = program;
       const trail = (this.#trail = new GuardTrail(false));
@@ -256,8 +263,8 @@ export class SteppedModel {
         for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
         steps.push(step);
       };
-      const end = only === undefined ? this.#searches.length : only + 1;
-      for (label = only ?? 0; label < end; label++) {
+      const end = onlyLabel === undefined ? this.#searches.length : onlyLabel + 1;
+      for (label = onlyLabel ?? 0; label < end; label++) {
         first = steps.length;
         for (const search of this.#searches[label]!) {
           trail.beginAction();
@@ -266,7 +273,7 @@ export class SteppedModel {
       }
       return {
         steps,
-        isBound: stepConstraints.length > 0 && allowed === 0,
+        isAtModelBound: stepConstraints.length > 0 && allowed === 0,
         isDeadlock: this.#checksDeadlock && found === 0,
         outcomes: [...trail.outcomes],
       };
@@ -313,7 +320,10 @@ export class SteppedModel {
   /** The name of an invariant or action property that the state or its last step violates. */
   violation({ state, parent }: Visit): string | undefined {
     return this.#evaluate((program) => {
-      const properties = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
+      const properties = [
+        ...program.invariants,
+        ...(parent ? program.steps : program.initialProperties),
+      ];
       program.setStep(parent?.state ?? state, state);
       return properties.find(({ holds }) => !holds())?.name;
     });
@@ -326,11 +336,19 @@ export class SteppedModel {
     label: number,
     isAllowed: boolean,
   ): Visit {
-    const isInside = isAllowed && program.constraints.every(({ holds }) => holds());
+    const isWithinConstraints = isAllowed && program.constraints.every(({ holds }) => holds());
     const state = [...program.next];
     const branch = parent ? this.#trail.branch : 0;
     const depth = parent ? parent.depth + 1 : 0;
-    return { state, fingerprint: fingerprintOf(state), parent, label, branch, depth, isInside };
+    return {
+      state,
+      fingerprint: fingerprintOf(state),
+      parent,
+      label,
+      branch,
+      depth,
+      isWithinConstraints,
+    };
   }
 
   #evaluate<T>(work: Evaluation<T>): T {

@@ -5,12 +5,16 @@ import type { Successors, Visit } from './steppedModel.ts';
 export interface Strategy {
   /** The state from which the next walk resumes, or undefined to start from an initial state. */
   resume(): Visit | undefined;
-  /** Called once `at` has been checked. Returns one of `options`, or undefined to end the walk. */
-  next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined;
+  /**
+   * Called once the state `at` has been checked. Returns one of the available steps, or undefined
+   * to end the walk.
+   */
+  next(at: Visit, successors: Successors, availableSteps: readonly Visit[]): Visit | undefined;
 }
 
 /** Takes each enabled step with equal probability: the baseline for guidance. */
 export const uniformStrategy = (random: Random): Strategy => ({
   resume: () => undefined,
-  next: (_at, _successors, options) => (options.length === 0 ? undefined : random.pick(options)),
+  next: (_at, _successors, availableSteps) =>
+    availableSteps.length === 0 ? undefined : random.pick(availableSteps),
 });

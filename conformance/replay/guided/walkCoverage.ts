@@ -13,14 +13,14 @@ export class WalkCoverage {
   readonly #model: SteppedModel;
   readonly #states = new Set<number>();
   /** The number of steps taken with each label. */
-  readonly #taken: Float64Array;
+  readonly #stepsByLabel: Float64Array;
   /** 1 for each guard outcome that has occurred, indexed as in `Successors.outcomes`. */
   readonly #outcomes: Uint8Array;
   #depth = 0;
 
   constructor(model: SteppedModel) {
     this.#model = model;
-    this.#taken = new Float64Array(model.labels.length);
+    this.#stepsByLabel = new Float64Array(model.labels.length);
     this.#outcomes = new Uint8Array(2 * model.guards.length);
   }
 
@@ -32,14 +32,14 @@ export class WalkCoverage {
 
   /** Records that the code took a step with this label, and that the result matched the model's. */
   recordStep(label: number): void {
-    this.#taken[label]! += 1;
+    this.#stepsByLabel[label]! += 1;
   }
 
   report(ignored: readonly string[] = []): Omit<GuidedCoverage, 'endedBy'> {
     const { labels, guards, checked, unchecked } = this.#model;
     const taken = new Map<string, number>();
     labels.forEach(({ action }, i) =>
-      taken.set(action, (taken.get(action) ?? 0) + this.#taken[i]!),
+      taken.set(action, (taken.get(action) ?? 0) + this.#stepsByLabel[i]!),
     );
     return {
       exhaustive: false,

@@ -60,8 +60,11 @@ export class Walker {
   readonly coverage: WalkCoverage;
   walks = 0;
   steps = 0;
-  /** A step that the code took and that visibly changed its state, for the negative controls. */
-  witness: Visit | undefined;
+  /**
+   * A step that the code took and that visibly changed its state. The negative controls corrupt
+   * this step, and expect the comparison to fail.
+   */
+  stateChangingStep: Visit | undefined;
   readonly #startNumbers: ReadonlyMap<Visit, number>;
   readonly #deadline: number;
   #driver: Driver | undefined;
@@ -134,8 +137,8 @@ export class Walker {
   recordStep(step: Visit): void {
     const { model, binding } = this.setting;
     this.coverage.recordStep(step.label);
-    if (this.witness === undefined && !hasSameView(model, binding, step, step.parent!))
-      this.witness = step;
+    if (this.stateChangingStep === undefined && !hasSameView(model, binding, step, step.parent!))
+      this.stateChangingStep = step;
   }
 }
 
@@ -165,6 +168,7 @@ class Walk {
     const skipsScript = execution.continueWith !== undefined && this.script.length > 0;
     let violation = skipsScript ? this.#skipScript(start) : await this.#enterInitialStates();
     while (violation === undefined && this.#isWithinBounds()) {
+      // `offers`: also call the disabled actions, to check that the code refuses them.
       if (this.script.length === 0 && this.driver.offers) await execution.checkDisabled();
       this.#recordBranches();
       const edges = walker.isFinished ? undefined : await this.#step();
@@ -218,19 +222,27 @@ class Walk {
     const graph = this.#graph;
     const groups: number[][] = [];
     for (const edge of edges) {
-      const same = groups.find(([other]) => isSameState(graph.stepOf(other!), graph.stepOf(edge)));
-      if (same === undefined) groups.push([edge]);
-      else same.push(edge);
+      const edgesToSameState = groups.find(([other]) =>
+        isSameState(graph.stepOf(other!), graph.stepOf(edge)),
+      );
+      if (edgesToSameState === undefined) groups.push([edge]);
+      else edgesToSameState.push(edge);
     }
     this.walker.steps += 1;
     return this.#enter(
-      groups.map((same) => [graph.stepOf(same[0]!), (steps) => graph.enter(same, steps)]),
+      groups.map((edgesToSameState) => [
+        graph.stepOf(edgesToSameState[0]!),
+        (steps) => graph.enter(edgesToSameState, steps),
+      ]),
     );
   }
 
   #enter(states: readonly Arrival[]): ModelViolation | undefined {
     this.#possibleStates = new Map();
-    if (states.length > possibleStatesMax || states.some(([{ isInside }]) => !isInside))
+    if (
+      states.length > possibleStatesMax ||
+      states.some(([{ isWithinConstraints: isInside }]) => !isInside)
+    )
       return undefined;
     for (const [visit, enter] of states) {
       const successors = this.walker.expand(visit);
@@ -244,24 +256,24 @@ class Walk {
   #isWithinBounds(): boolean {
     return (
       this.#possibleStates.size > 0 &&
-      [...this.#possibleStates.values()].every(({ isBound }) => !isBound)
+      [...this.#possibleStates.values()].every(({ isAtModelBound }) => !isAtModelBound)
     );
   }
 
   /** Takes one step. Returns the edges that match it, or undefined if the walk ends here. */
   async #step(): Promise<readonly number[] | undefined> {
     const { edgeLabel } = this.#graph;
-    const refused = new Set<number>();
+    const refusedLabels = new Set<number>();
     for (;;) {
       const edges = edgesOf(this.driver, this.execution.nodes).filter(
-        (edge) => this.#ignored[edgeLabel[edge]!] !== 1 && !refused.has(edgeLabel[edge]!),
+        (edge) => this.#ignored[edgeLabel[edge]!] !== 1 && !refusedLabels.has(edgeLabel[edge]!),
       );
       const scripted = this.script.shift();
       const edge = this.#findScriptedEdge(scripted, edges) ?? this.#chooseEdge(edges);
       if (edge === undefined) return undefined;
       const taken = await this.#take(edge, scripted?.taken?.choiceIndex);
       if (taken !== undefined) return taken;
-      refused.add(edgeLabel[edge]!);
+      refusedLabels.add(edgeLabel[edge]!);
     }
   }
 
@@ -279,7 +291,8 @@ class Walk {
     const node = this.execution.nodes[0]!;
     const at = this.#graph.visitAt(node);
     const steps = edges.map((edge) => this.#graph.stepOf(edge));
-    const options = at.depth < limits.depth ? steps.filter(({ isInside }) => isInside) : [];
+    const options =
+      at.depth < limits.depth ? steps.filter(({ isWithinConstraints: isInside }) => isInside) : [];
     const chosen = strategy.next(at, this.#possibleStates.get(node)!, options);
     return chosen && edges[steps.indexOf(chosen)];
   }

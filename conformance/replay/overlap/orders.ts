@@ -9,9 +9,9 @@ export interface CallResult {
   readonly label: number;
   readonly taken: boolean;
   /**
-   * How far the result can be trusted to come from the code. A guard in the binding can read
-   * bookkeeping that an earlier call has yet to update, and then refuse wrongly or report a step
-   * that did nothing.
+   * How far the result can be trusted to come from the code. A binding may guard an action with its
+   * own bookkeeping. If an overlapping call has not updated that bookkeeping yet, the guard may
+   * refuse wrongly, or report a step that did nothing.
    *
    * - `strict`: the binding has no such guards.
    * - `awaited`: the action returned a value after awaiting something.
@@ -20,20 +20,20 @@ export interface CallResult {
    */
   readonly trust: 'strict' | 'awaited' | 'void' | 'unconfirmed';
   /** The calls that must precede this call, because they returned before it started. */
-  readonly after: readonly number[];
+  readonly precedingCalls: readonly number[];
 }
 
 export interface Order {
   /** Each call by its index in the group, with its edge if it took a step. */
   readonly steps: readonly { readonly call: number; readonly edge?: number }[];
-  readonly end: number;
+  readonly endNode: number;
 }
 
 /** The edges that a call may take from a node; undefined stands for no step. */
 type MoveGenerator = (
   call: number,
   node: number,
-  before: Order['steps'],
+  earlierSteps: Order['steps'],
 ) => readonly (number | undefined)[];
 
 function enumerateOrders<S>(
@@ -42,16 +42,16 @@ function enumerateOrders<S>(
   size: number,
   moves: MoveGenerator,
 ): Order[] {
-  let orders: Order[] = nodes.map((end) => ({ steps: [], end }));
+  let orders: Order[] = nodes.map((endNode) => ({ steps: [], endNode }));
   const calls = Array.from({ length: size }, (_, call) => call);
   for (let length = 0; length < size; length += 1) {
-    orders = orders.flatMap(({ steps, end }) =>
+    orders = orders.flatMap(({ steps, endNode }) =>
       calls
         .filter((call) => steps.every((step) => step.call !== call))
         .flatMap((call) =>
-          moves(call, end, steps).map((edge): Order => {
-            if (edge === undefined) return { steps: [...steps, { call }], end };
-            return { steps: [...steps, { call, edge }], end: driver.graph.edgeTarget[edge]! };
+          moves(call, endNode, steps).map((edge): Order => {
+            if (edge === undefined) return { steps: [...steps, { call }], endNode };
+            return { steps: [...steps, { call, edge }], endNode: driver.graph.edgeTarget[edge]! };
           }),
         ),
     );
@@ -79,14 +79,15 @@ export function consistentOrders<S>(
 ): Order[] {
   const actionOf = (call: number): string => driver.graph.labels[results[call]!.label]!.action;
   const anyTaken = results.some(({ taken }) => taken);
-  return enumerateOrders(driver, nodes, results.length, (call, node, before) => {
-    const { label, taken, trust, after } = results[call]!;
-    if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
+  return enumerateOrders(driver, nodes, results.length, (call, node, earlierSteps) => {
+    const { label, taken, trust, precedingCalls } = results[call]!;
+    if (!precedingCalls.every((earlier) => earlierSteps.some((step) => step.call === earlier)))
+      return [];
     const edges = edgesOf(driver, [node], label);
     if (taken) {
       // A call that another action preempted may have done nothing. This does not apply to two
       // calls of the same action: if both succeed, that is the classic race.
-      const wasPreempted = before.some(
+      const wasPreempted = earlierSteps.some(
         (step) => step.call < call && actionOf(step.call) !== actionOf(call),
       );
       const mayBeNoOp = trust === 'unconfirmed' || (trust === 'void' && wasPreempted);

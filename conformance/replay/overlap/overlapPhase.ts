@@ -65,7 +65,7 @@ async function runCases<S>(
     const actions = plan.actionsOf(testCase.edges);
     if ((blockedCounts.get(actions) ?? 0) >= blockedRunsMax && plan.isContested(testCase)) continue;
     const outcome = await runner.run(testCase);
-    if (outcome === 'skipped' && sockets.seen)
+    if (outcome === 'skipped' && sockets.hasSeenSocket)
       return { ...result('ok'), warning: socketsWarning, skipped: true };
     if (outcome === 'skipped') continue;
     if (outcome === 'blocked' && !usesVirtualTime(driver.binding))
@@ -81,7 +81,7 @@ async function runCases<S>(
     const failure =
       outcome.overlap === undefined
         ? outcome
-        : await shrinkOverlap({ given: testCase, failure: outcome }, runner, plan);
+        : await shrinkOverlap({ testCase, failure: outcome }, runner, plan);
     return { ...counts, failures: [{ failure }] };
   }
   if (driver.isStopped)
@@ -99,9 +99,12 @@ function usesVirtualTime<S>({ deterministic = false }: RunningDriver<S>['binding
   return typeof deterministic === 'object' ? deterministic.autoAdvance !== false : deterministic;
 }
 
-/** Shrinks a failing case to fewer calls, a shorter follow-up, an earlier state and no gap. */
+/**
+ * Shrinks a failing case: fewer calls, fewer follow-up steps, an earlier state, and no delay
+ * between the starts of the calls.
+ */
 async function shrinkOverlap<S>(
-  found: { readonly given: OverlapCase; readonly failure: Failure },
+  found: { readonly testCase: OverlapCase; readonly failure: Failure },
   runner: OverlapRunner<S>,
   plan: OverlapPlan<S>,
 ): Promise<Failure> {
@@ -109,14 +112,14 @@ async function shrinkOverlap<S>(
   if (found.failure.kind === 'no-answer') return found.failure;
   const length = ({ path = [] }: Failure): number => path.length;
   let { failure } = found;
-  const shrinker = new Shrinker(found.given, { runsMax: 300 }, async (testCase) => {
+  const shrinker = new Shrinker(found.testCase, { runsMax: 300 }, async (testCase) => {
     const result = await runner.run(testCase);
     if (typeof result !== 'object' || result.kind !== failure.kind) return undefined;
     if (result.overlap === undefined || length(result) > length(failure)) return undefined;
     failure = result;
     return testCase;
   });
-  if (!(await shrinker.adopt(found.given))) return withNotReproducedHint(failure);
+  if (!(await shrinker.adopt(found.testCase))) return withNotReproducedHint(failure);
   await shrinker.adoptFirst(withoutOneCall(shrinker.best));
   await shrinker.adoptFirst(withShorterFollowUp(shrinker.best, failure));
   const { best } = shrinker;
@@ -132,10 +135,10 @@ function withoutOneCall(testCase: OverlapCase): OverlapCase[] {
 
 /** The seed picks the follow-up's steps, so other seeds may fail sooner. */
 function withShorterFollowUp(testCase: OverlapCase, { step = 0, overlap }: Failure): OverlapCase[] {
-  const taken = step - (overlap?.step ?? step) - testCase.edges.length;
-  return Array.from({ length: Math.max(0, taken) * seedsPerFollowUp }, (_, i) => ({
+  const followUpSteps = step - (overlap?.step ?? step) - testCase.edges.length;
+  return Array.from({ length: Math.max(0, followUpSteps) * seedsPerFollowUp }, (_, i) => ({
     ...testCase,
-    followUp: 1 + Math.floor(i / seedsPerFollowUp),
+    followUpSteps: 1 + Math.floor(i / seedsPerFollowUp),
     seed: testCase.seed + (i % seedsPerFollowUp),
   }));
 }

@@ -32,7 +32,7 @@ import type { Gap, OverlapCase, OverlapPolicy, SocketWatch } from './plan.ts';
 interface PlannedCall {
   readonly label: number;
   /** Returns the index of the call's choice among the current choices, or -1 if it is gone. */
-  readonly find: (choices: readonly unknown[]) => number;
+  readonly findChoiceIndex: (choices: readonly unknown[]) => number;
   /** Another call of the group can disable this call, so it may block. */
   readonly contested: boolean;
 }
@@ -42,7 +42,7 @@ interface StartedCall extends OpenCall {
   readonly choice: unknown;
   readonly contested: boolean;
   /** The calls that had returned an awaited result before this call started. */
-  readonly after: readonly number[];
+  readonly precedingCalls: readonly number[];
 }
 
 /** How long a contested call may outlast the others before it counts as blocked. */
@@ -65,20 +65,24 @@ async function startConcurrently<S>(
   const { runtime } = session.instance;
   const horizon = (runtime?.now ?? 0) + virtualMs;
   const started: StartedCall[] = [];
-  for (const { label, find, contested } of planned) {
+  for (const { label, findChoiceIndex, contested } of planned) {
     for (let i = 0; started.length > 0 && i < gap.count; i += 1)
       await (gap.unit === 'microtask'
         ? undefined
-        : new Promise((performedLabel) => realTimers.setImmediate(performedLabel)));
+        : new Promise((resolve) => realTimers.setImmediate(resolve)));
     const call = session.driver.call(label);
     // An earlier call may have consumed the choice or changed its position.
     const available = session.instance.choices(call);
     const choices = isPromise(available) ? await available : available;
-    const position = find(choices);
+    const position = findChoiceIndex(choices);
     if (position < 0) continue;
-    const after = started.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
+    const precedingCalls = started.flatMap(({ result, immediate }, i) =>
+      result && !immediate ? [i] : [],
+    );
     const choice = choices[position];
-    started.push(Object.assign(session.begin(label, choice), { label, choice, contested, after }));
+    started.push(
+      Object.assign(session.begin(label, choice), { label, choice, contested, precedingCalls }),
+    );
   }
   const completions = started.map(({ ended }) => ended);
   // Until some call has taken a step, none can have been disabled.
@@ -92,13 +96,13 @@ async function startConcurrently<S>(
   waits.push(new Promise((resolve) => (timer = realTimers.setTimeout(resolve, graceMs))));
   if (runtime !== undefined) {
     // A blocked call that polls must not advance time so far that, say, the winner's lease expires.
-    runtime.horizon = horizon;
+    runtime.autoAdvanceLimit = horizon;
     // An exception from a timer also rejects the calls, which report it.
     if (runtime.autoAdvance) waits.push(runtime.settle().catch(() => undefined));
   }
   await Promise.race(waits);
   realTimers.clearTimeout(timer);
-  if (runtime !== undefined) runtime.horizon = Infinity;
+  if (runtime !== undefined) runtime.autoAdvanceLimit = Infinity;
   return started;
 }
 
@@ -147,22 +151,25 @@ function followUpFailure<S>(
   orders: readonly Order[],
   rejection: Rejection,
 ): Failure {
-  const { session, calls, path: before } = group;
+  const { session, calls, path: pathBefore } = group;
   const { driver } = session;
   const node = session.nodes[0]!;
-  const after = session.pathTo(node);
-  const resumed = after[0] === undefined ? node : edgeSource(driver.graph, after[0].edge);
-  const during = (orders.find(({ end }) => end === resumed) ?? orders[0]!).steps.flatMap(
-    ({ call, edge }) => (edge === undefined ? [] : [{ edge, choice: calls[call]!.choice }]),
+  const pathAfter = session.pathTo(node);
+  const nodeAfterGroup =
+    pathAfter[0] === undefined ? node : edgeSource(driver.graph, pathAfter[0].edge);
+  const groupPath = (
+    orders.find(({ endNode }) => endNode === nodeAfterGroup) ?? orders[0]!
+  ).steps.flatMap(({ call, edge }) =>
+    edge === undefined ? [] : [{ edge, choice: calls[call]!.choice }],
   );
-  const path = [...before, ...during, ...after];
-  const { text: _, ...plain } = Session.failure(driver, session, rejection);
+  const path = [...pathBefore, ...groupPath, ...pathAfter];
+  const { text: _, ...baseFailure } = Session.failure(driver, session, rejection);
   const { failing: __, ...report }: FailureReport = {
-    ...plain,
+    ...baseFailure,
     ...driver.locator.describeNode(node, path),
-    summary: `after ${formatCallNames(group)} overlapped, ${plain.summary}`,
+    summary: `after ${formatCallNames(group)} overlapped, ${baseFailure.summary}`,
     step: path.length + 1,
-    overlap: toOverlapReport(group, before.length + 1),
+    overlap: toOverlapReport(group, pathBefore.length + 1),
   };
   return withText(report);
 }
@@ -175,16 +182,18 @@ type FailureDetails = Pick<
 function describeMismatch<S>(
   group: Group<S>,
   { row, consistent }: Extract<Problem, { row: Int32Array }>,
-  all: readonly Order[],
+  allOrders: readonly Order[],
 ): FailureDetails {
   const { locator } = group.session.driver;
-  const completions = (consistent.length > 0 ? consistent : all).map(({ end }) => locator.row(end));
+  const finalRows = (consistent.length > 0 ? consistent : allOrders).map(({ endNode }) =>
+    locator.row(endNode),
+  );
   const clause = consistent.length > 0 ? 'reaches this state' : 'gives these results';
   return {
     kind: 'forbidden',
     summary: `${formatCallNames(group)} overlapped, and no order of them in the model ${clause}`,
     after: locator.view(row),
-    differences: locator.differences(row, locator.nearest(row, completions)!),
+    differences: locator.differences(row, locator.nearest(row, finalRows)!),
     comparedWith: 'the closest order',
   };
 }
@@ -210,11 +219,11 @@ function toOverlapReport<S>({ session, calls, gap }: Group<S>, step: number): Ov
   const { graph, locator } = session.driver;
   return {
     step,
-    calls: calls.map(({ label, choice, result, after }) => ({
+    calls: calls.map(({ label, choice, result, precedingCalls }) => ({
       label: labelText(graph, label),
       ...(choice !== undefined && { choice: locator.choice(choice) }),
       result: resultText(result),
-      ...(after.length > 0 && { after: after.map((i) => i + 1) }),
+      ...(precedingCalls.length > 0 && { after: precedingCalls.map((i) => i + 1) }),
     })),
     ...(gap.count > 0 && { gap: `${gap.count} ${gap.unit}${gap.count > 1 ? 's' : ''}` }),
   };
@@ -240,12 +249,15 @@ function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
 
 /**
  * - `skipped`: the code did not reach the state, or not all calls could be started.
- * - `blocked` and `reportException`: a call that another call can disable blocked or threw. That is legal,
- *   and leaves nothing to compare.
+ * - `blocked` and `threw`: a contested call (one that another call can disable) blocked or threw.
+ *   That is legal, and leaves nothing to compare.
  */
 export type CaseResult = 'matched' | 'skipped' | 'blocked' | 'threw' | Failure;
 
-/** The state after the calls, and the orders that are consistent with it and with their results. */
+/**
+ * The state after the calls, as a row of value IDs with one per variable, and the orders that are
+ * consistent with it and with the calls' results.
+ */
 interface Match {
   readonly row: Int32Array;
   readonly orders: readonly Order[];
@@ -362,7 +374,8 @@ export class OverlapRunner<S> {
   private async takeRandomSteps(session: Session<S>, random: Random, count: number): Promise<void> {
     const { driver } = this;
     for (let i = 0; i < count && !session.nodes.some((node) => driver.isLeaf(node)); i += 1) {
-      if (driver.offers && !(await session.checkDisabled(false))) await session.rejectRefusals();
+      if (driver.offers && !(await session.checkDisabled(false)))
+        await session.rejectChangeAfterRefusals();
       const { nodes } = session;
       const edges = edgesOf(driver, nodes.slice(0, 1)).filter((edge) => {
         const label = driver.graph.edgeLabel[edge]!;
@@ -383,9 +396,9 @@ export class OverlapRunner<S> {
   private async runOverlap(session: Session<S>, testCase: OverlapCase): Promise<CaseResult> {
     const { driver, soloRuns } = this;
     const planned = this.planCalls(session, testCase);
-    if (planned === undefined || this.sockets.seen) return 'skipped';
+    if (planned === undefined || this.sockets.hasSeenSocket) return 'skipped';
     const { runtime } = session.instance;
-    const advances = runtime?.advances;
+    const advances = runtime?.advanceCount;
     const virtualMs = testCase.edges.reduce((ms, edge) => ms + soloRuns.get(edge)!.virtualMs, 0);
     const calls = await startConcurrently(session, planned, { gap: testCase.gap, virtualMs });
     this.steps += calls.length;
@@ -398,8 +411,11 @@ export class OverlapRunner<S> {
       return this.reportException(group, faultResult.error);
     if (calls.some(({ result }) => result === undefined)) return 'blocked';
     if (calls.some(({ result }) => 'error' in result!)) return 'threw';
-    // If a call advanced time, the guards before that ran before the other calls took effect.
-    const results = calls.map((call) => this.toCallResult(call, runtime?.advances === advances));
+    // If a call advanced virtual time, the binding's guards were evaluated before the other calls
+    // took effect, so the results count as unconfirmed.
+    const results = calls.map((call) =>
+      this.toCallResult(call, runtime?.advanceCount === advances),
+    );
     const consistent = consistentOrders(driver, session.nodes, results);
     let match: Match;
     try {
@@ -425,7 +441,7 @@ export class OverlapRunner<S> {
     return labels.map((label, i) => ({
       label,
       contested: isContested(orders, i),
-      find: (available) =>
+      findChoiceIndex: (available) =>
         available.findIndex((choice, at) => choiceKey(driver.graph.values, choice, at) === keys[i]),
     }));
   }
@@ -434,7 +450,8 @@ export class OverlapRunner<S> {
     if (result === undefined || !('error' in result)) return false;
     if (!contested || this.policy.strict || result.error instanceof RunEnded) return true;
     if (calls.some(isTaken)) return false;
-    // No call succeeded. Refining code may refuse them all, but it must not deadlock.
+    // No call succeeded. Code that only refines the spec may refuse them all, but it must not
+    // deadlock.
     return this.driver.binding.refines !== true || result.error instanceof NoAnswer;
   }
 
@@ -444,7 +461,7 @@ export class OverlapRunner<S> {
   }
 
   private toCallResult(
-    { label, result, immediate, isVoid, after }: StartedCall,
+    { label, result, immediate, isVoid, precedingCalls }: StartedCall,
     isClockUnchanged: boolean,
   ): CallResult {
     const { driver } = this;
@@ -458,14 +475,14 @@ export class OverlapRunner<S> {
     const taken = answer !== false;
     // By default an action may return before its effect, so real time does not order the calls.
     return this.policy.strict
-      ? { label: performedLabel, taken, trust: 'strict', after }
-      : { label: performedLabel, taken, trust, after: [] };
+      ? { label: performedLabel, taken, trust: 'strict', precedingCalls }
+      : { label: performedLabel, taken, trust, precedingCalls: [] };
   }
 
   private async findMatchingOrders(session: Session<S>, orders: readonly Order[]): Promise<Match> {
     const observe = async (): Promise<Match> => {
       const row = await session.observe();
-      return { row, orders: orders.filter(({ end }) => this.driver.matchesNode(row, end)) };
+      return { row, orders: orders.filter(({ endNode }) => this.driver.matchesNode(row, endNode)) };
     };
     let found = await observe();
     if (orders.length === 0 || session.instance.runtime?.autoAdvance === true) return found;
@@ -480,7 +497,7 @@ export class OverlapRunner<S> {
   private async runFollowUp(
     group: Group<S>,
     { orders, row, consistent }: Match & { readonly consistent: readonly Order[] },
-    { seed, followUp }: OverlapCase,
+    { seed, followUpSteps }: OverlapCase,
   ): Promise<Failure | undefined> {
     const { session, calls } = group;
     // A call that ran where the model disables it may have left the binding's bookkeeping wrong.
@@ -490,10 +507,10 @@ export class OverlapRunner<S> {
     describeUncaught((rejection) => followUpFailure(group, orders, rejection));
     // No single edge describes the group, so the session's path starts again after it.
     session.steps.length = 0;
-    session.nodes = [...new Set(orders.map(({ end }) => end))];
+    session.nodes = [...new Set(orders.map(({ endNode }) => endNode))];
     session.row.set(row);
     try {
-      await this.takeRandomSteps(session, new Random(seed), followUp);
+      await this.takeRandomSteps(session, new Random(seed), followUpSteps);
       return undefined;
     } catch (error) {
       if (error instanceof RunEnded) return undefined;
@@ -501,7 +518,7 @@ export class OverlapRunner<S> {
       // The late effect of one call may turn the result of one legal order into that of another.
       const [observed] = rejection.kind === 'mutated' ? (rejection.rows ?? []) : [];
       const isLegal =
-        observed && consistent.some(({ end }) => this.driver.matchesNode(observed, end));
+        observed && consistent.some(({ endNode }) => this.driver.matchesNode(observed, endNode));
       if (isLegal && session.steps.length === 0) return undefined;
       return followUpFailure(group, orders, rejection);
     }

@@ -42,18 +42,18 @@ export class OverlapPolicy<S> {
         `the actions are ${actions.join(', ')}`,
       );
     }
-    const isEnvironment = (action: string): boolean =>
+    const isExcludedByName = (action: string): boolean =>
       words(action).some((word) => lifecycleWord.test(word)) ||
       (deterministic === false && passesTime(action));
     this.strict = strict;
     this.excludedByName =
       except === undefined
-        ? actions.filter((action) => isEnvironment(action) && !ignored.includes(action))
+        ? actions.filter((action) => isExcludedByName(action) && !ignored.includes(action))
         : [];
     this.excluded = new Set([...ignored, ...(except ?? this.excludedByName)]);
   }
 
-  admits(label: number): boolean {
+  mayOverlap(label: number): boolean {
     return !this.excluded.has(this.driver.graph.labels[label]!.action);
   }
 
@@ -65,9 +65,11 @@ export class OverlapPolicy<S> {
     const timed = labels.filter((label) => passesTime(driver.graph.labels[label]!.action));
     if (timed.length > 1 && !this.strict) return false;
     if (!labels.some((_, call) => isContested(orders, call))) return true;
-    // If disabled actions are not probed, the code must never get a call that may be disabled.
+    // `offers` means that replay calls disabled actions, to check that the code refuses them.
+    // Without it, the code must never get a call that may be disabled.
     if (!driver.offers) return false;
-    // A binding often checks on the caller's behalf that a call is legal, and then awaits it.
+    // A binding often checks on a caller's behalf that a call is legal, and then awaits it. Two
+    // contested calls of the same caller would race in that check, so only strict mode allows them.
     const callers = labels
       .filter((label) => driver.call(label).choices === undefined)
       .map((label) => this.callerOf(label));
@@ -87,12 +89,12 @@ export class OverlapPolicy<S> {
 
 const socketResource = /^(TCP|UDP|HTTPCLIENT|HTTP2)/;
 
-/** Detects sockets, over which a failure may not repeat. */
+/** Detects whether the code opens real sockets, whose timing makes failures hard to reproduce. */
 export class SocketWatch {
-  seen = false;
+  hasSeenSocket = false;
   private readonly hook: AsyncHook = createHook({
     init: (_id, type) => {
-      this.seen ||= socketResource.test(type);
+      this.hasSeenSocket ||= socketResource.test(type);
     },
   });
 
@@ -121,7 +123,7 @@ export interface OverlapCase extends Pair {
   readonly gap: Gap;
   readonly seed: number;
   /** How many sequential steps follow, to expose damage that the state does not show. */
-  readonly followUp: number;
+  readonly followUpSteps: number;
 }
 
 export const noGap: Gap = { unit: 'microtask', count: 0 };
@@ -133,7 +135,7 @@ const shallowNodes = 200;
 const sampledNodes = 400;
 const edgesPerNode = 16;
 const roundsMax = 64;
-const followUp = 6;
+const followUpSteps = 6;
 
 export class OverlapPlan<S> {
   /** The equivalence classes of pairs. Each lists its pairs in order of depth. */
@@ -166,12 +168,12 @@ export class OverlapPlan<S> {
     for (let round = 0; round < roundsMax; round += 1) {
       for (const pairs of random.shuffled(this.classes)) {
         const pair = round === 0 ? pairs[0]! : random.pick(pairs);
-        const { node, edges } = round % 4 === 3 ? this.withThird(pair) : pair;
+        const { node, edges } = round % 4 === 3 ? this.withThirdCall(pair) : pair;
         const gap = round === 0 ? noGap : random.pick(gaps);
         const key = `${edges.join()} ${gap.count} ${gap.unit}`;
         if (seen.has(key) && !isSeeded) continue;
         seen.add(key);
-        yield { node, edges, gap, seed: random.below(2 ** 31), followUp };
+        yield { node, edges, gap, seed: random.below(2 ** 31), followUpSteps };
       }
     }
   }
@@ -221,7 +223,7 @@ export class OverlapPlan<S> {
     const { edgeLabel } = driver.graph;
     return edgesOf(driver, [node]).filter((edge, i, edges) => {
       const label = edgeLabel[edge]!;
-      if (!this.policy.admits(label)) return false;
+      if (!this.policy.mayOverlap(label)) return false;
       const isFirst = edges.findIndex((other) => edgeLabel[other] === label) === i;
       return isFirst || driver.call(label).choices !== undefined;
     });
@@ -236,7 +238,7 @@ export class OverlapPlan<S> {
     return !repeatsChoice && this.policy.allows([node], labels);
   }
 
-  private withThird(pair: Pair): Pair {
+  private withThirdCall(pair: Pair): Pair {
     const third = this.random.pick(this.callableEdges(pair.node));
     const triple = { node: pair.node, edges: [...pair.edges, third] };
     return this.allows(triple) ? triple : pair;

@@ -64,7 +64,7 @@ export function tracePrefix(trace: Trace, steps: number, ignored: readonly strin
 
 interface Step<S> {
   readonly label: EdgeLabel;
-  readonly number: number;
+  readonly labelIndex: number;
   readonly state: S;
   readonly choice: unknown;
 }
@@ -117,22 +117,25 @@ export class BehaviourRunner<S> {
    */
   runTour(graph: StateGraph, path: Path): BehaviourResult {
     const tree = pathTree(graph);
-    const shared = [path.start];
+    const shortestPrefix = [path.start];
     for (const edge of path.edges) {
       const target = graph.edgeTarget[edge]!;
       if (tree.edge[target] !== edge) break;
-      shared.push(target);
+      shortestPrefix.push(target);
     }
-    return this.follow(traceOf(graph, path), shared);
+    return this.follow(traceOf(graph, path), shortestPrefix);
   }
 
-  /** `shared` lists the nodes of the longest prefix of the trace that is a shortest path. */
-  private follow(trace: Trace, shared: readonly number[], probe?: Probe): BehaviourResult {
+  /**
+   * `shortestPrefix` lists the nodes of the longest prefix of the trace that is a shortest path. Other
+   * tours share this prefix, so checkpoints are saved and resumed along it.
+   */
+  private follow(trace: Trace, shortestPrefix: readonly number[], probe?: Probe): BehaviourResult {
     if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
       throw new TypeError('the trace and the runner have different variables or value tables');
     const { checkpoints } = this;
-    let at = shared.findLastIndex((node) => checkpoints.has(node));
-    const checkpoint = at < 0 ? undefined : checkpoints.get(shared[at]!);
+    let at = shortestPrefix.findLastIndex((node) => checkpoints.has(node));
+    const checkpoint = at < 0 ? undefined : checkpoints.get(shortestPrefix[at]!);
     const events = [...(checkpoint?.events ?? [])];
     try {
       let state = checkpoint === undefined ? this.start(trace) : checkpoint.state;
@@ -140,7 +143,7 @@ export class BehaviourRunner<S> {
         const step = this.takeStep(trace, at, state);
         this.recordHistory(step, state, events);
         state = step.state;
-        const node = shared[at + 1];
+        const node = shortestPrefix[at + 1];
         // A state that cannot be frozen might be changed by a later step.
         if (node !== undefined && checkpoints.size < checkpointsMax && seal(state))
           checkpoints.set(node, { state, events: [...events] });
@@ -178,20 +181,23 @@ export class BehaviourRunner<S> {
     seal(state);
     const traceLabel = trace.labels[at];
     let found: Step<S> | undefined;
-    const others: Int32Array[] = [];
+    const mismatchedRows: Int32Array[] = [];
     for (const label of this.candidateLabels(traceLabel)) {
       const labelIndex = this.invoker.numberOf(label);
       this.invoker.visit(state, labelIndex, (result, choice) => {
         if (this.matchesTrace(result, trace, at + 1))
-          found = { label, number: labelIndex, state: result, choice };
-        else others.push(this.row.slice());
+          found = { label, labelIndex, state: result, choice };
+        else mismatchedRows.push(this.row.slice());
         return found !== undefined;
       });
       if (found !== undefined) break;
     }
     found ??= this.stutter(trace, at, state);
     if (found === undefined)
-      throw new RejectionError({ ...missingStep(trace, traceLabel, others), expected: at + 1 });
+      throw new RejectionError({
+        ...missingStep(trace, traceLabel, mismatchedRows),
+        expected: at + 1,
+      });
     this.reader.useBase(this.view, this.row);
     return found;
   }
@@ -203,7 +209,7 @@ export class BehaviourRunner<S> {
     const isStep = this.reader.isControlOnly(trace.states, at * width, (at + 1) * width);
     if (label === undefined || !isStep || !this.matchesTrace(state, trace, at + 1))
       return undefined;
-    return { label, number: this.invoker.numberOf(label), state, choice: undefined };
+    return { label, labelIndex: this.invoker.numberOf(label), state, choice: undefined };
   }
 
   private runProbe(state: S, { label, allowed }: Probe): void {
@@ -243,14 +249,14 @@ export class BehaviourRunner<S> {
     return this.reader.equal(this.row, trace.states, at * this.variables.length);
   }
 
-  /** Reads the view of `state` into `view` and `row`. */
+  /** Reads the view of `state` into `view`, and its value IDs, one per variable, into `row`. */
   private read(state: S): void {
     this.view = callBinding('view', () => this.binding.view(state));
     this.reader.read(this.view, this.row);
   }
 
   private recordHistory(
-    { label, number: labelIndex, state, choice }: Step<S>,
+    { label, labelIndex, state, choice }: Step<S>,
     before: S,
     events: HistoryEvent[],
   ): void {
@@ -277,7 +283,7 @@ export class BehaviourRunner<S> {
       failing: ___,
       ...path
     } = trace.length === 0 ? {} : locator.describeNode(node);
-    const position = { place: { step: at + 1, ...path }, nodes: [], row: locator.row(node) };
+    const position = { location: { step: at + 1, ...path }, nodes: [], row: locator.row(node) };
     return withText(reportOf(locator, position, rejection));
   }
 }

@@ -1,10 +1,11 @@
 /**
  * Expands one code state at one node of the graph: calls every action, and compares the results
- * with the node's edges. This is the hot loop of replay, so scratch arrays are reused.
+ * with the node's edges. States are compared as rows: arrays with one interned value ID per
+ * variable. This is the hot loop of replay, so scratch arrays are reused.
  *
  * Invariants:
- * - Every result matches an edge with the same label. Otherwise the failure is `reportForbidden`.
- * - Every edge is matched by a result. Otherwise the failure is `reportMissing`.
+ * - Every result matches an edge with the same label. Otherwise the failure is `forbidden`.
+ * - Every edge is matched by a result. Otherwise the failure is `missing`.
  * - The actions leave the input state unchanged.
  */
 import { serialize } from 'node:v8';
@@ -65,7 +66,8 @@ export class Expansion<S> {
   }
 
   /**
-   * `state` must correspond to `node`, and the caller must have read its view as the reader's base.
+   * `state` must correspond to `node`. The caller must have read its view as the row reader's base,
+   * the view that the reader compares results with to skip unchanged variables.
    */
   expand(state: S, node: number, location: LazyLocation): void {
     const { context } = this;
@@ -208,7 +210,7 @@ export class Expansion<S> {
     log.add(kind, this.graph.labels[label]!.action, () =>
       reportOf(
         locator,
-        { place: this.location(), nodes: [node], row: locator.row(node) },
+        { location: this.location(), nodes: [node], row: locator.row(node) },
         rejection(),
       ),
     );
@@ -218,7 +220,8 @@ export class Expansion<S> {
     const { context, graph } = this;
     const label = graph.edgeLabel[edge]!;
     const rows = this.resultRows(state, label);
-    // If this second call reaches the target that the first call missed, the code is unstable.
+    // If this second call reaches the target that the first call missed, the code is
+    // nondeterministic, which is reported as `unstable`.
     if (rows.some((row) => context.matchesNode(row, graph.edgeTarget[edge]!))) {
       this.label = label;
       this.reportUnstable();

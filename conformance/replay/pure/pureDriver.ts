@@ -20,6 +20,7 @@ import { PureReplayContext } from './pureReplayContext.ts';
 
 export class PureDriver implements Driver {
   readonly instancesMax = 1;
+  /** Pure code is always called with the disabled actions too, which it must refuse. */
   readonly offers = true;
   readonly hasImmutableStates = true;
   readonly isBroken = false;

@@ -66,7 +66,7 @@ export class PureReplayContext<S> {
   readonly width: number;
   /** 1 for each label whose action the binding ignores. */
   readonly ignored: Uint8Array;
-  leaves = 0;
+  leafCount = 0;
   /** Whether the time limit has ended the replay. */
   isTimedOut = false;
   readonly #startedAt = performance.now();
@@ -131,10 +131,11 @@ export class PureReplayContext<S> {
   }
 
   /**
-   * Reads a state's view into `row`. With `base`, the view also becomes the reader's base for that
-   * node. If the view throws or is invalid, logs a failure and returns false.
+   * Reads a state's view into `row`, as one value ID per variable. If a base node is given, the
+   * reader also remembers the view as that node's, to skip unchanged variables in later reads. If
+   * the view throws or is invalid, logs a failure and returns false.
    */
-  readRow(state: S, row: Int32Array, location: LazyLocation, base = -1): boolean {
+  readRow(state: S, row: Int32Array, location: LazyLocation, baseNode = -1): boolean {
     let view: CodeView;
     try {
       view = this.binding.view(state);
@@ -143,7 +144,7 @@ export class PureReplayContext<S> {
       return false;
     }
     try {
-      if (base >= 0) this.reader.readBase(view, row, this.graph.states, base * this.width);
+      if (baseNode >= 0) this.reader.readBase(view, row, this.graph.states, baseNode * this.width);
       else this.reader.read(view, row);
       return true;
     } catch (error) {

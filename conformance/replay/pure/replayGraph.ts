@@ -117,7 +117,7 @@ class PairReplay<S> {
     if (!this.isNew(key, state)) return;
     if (this.isNodeReached[node] === 0) {
       this.isNodeReached[node] = 1;
-      if (this.context.isLeaf(node)) this.context.leaves += 1;
+      if (this.context.isLeaf(node)) this.context.leafCount += 1;
     }
     this.nodes.push(node);
     this.states.push(state);
@@ -283,7 +283,7 @@ function replayNodes<S>(context: PureReplayContext<S>): Exploration {
     if (done % progressEvery === 0) options.onProgress?.(done, order.length);
     if (state === undefined || !context.readRow(state, row, location, node)) continue;
     if (!context.matchesNode(row, node)) reportViewMismatch(context, node, row);
-    else if (context.isLeaf(node)) context.leaves += 1;
+    else if (context.isLeaf(node)) context.leafCount += 1;
     else expansion.expand(state, node, location);
   }
   options.onProgress?.(done, graph.nodeCount);
@@ -334,7 +334,7 @@ export function buildReplayResult<S>(
     replayed: coverage.replayed,
     ignored: coverage.ignoredEdges,
     nodes: graph.nodeCount,
-    leaves: context.leaves,
+    leaves: context.leafCount,
     pairs: exploration.pairs,
     calls: invoker.count,
     perAction: coverage.actions(Object.keys(options.parameterNames)),

@@ -13,10 +13,11 @@ import type { BindingPhase } from '../actionInvoker.ts';
 export type Awaitable<T> = T | PromiseLike<T>;
 
 export const defaultStepMs = 5_000;
-const ticksPerLimit = 10;
+const ticksPerTimeLimit = 10;
 
 /** A call to the code under test timed out. */
 export class NoAnswer extends Error {
+  /** The function of the binding that was running. */
   readonly during: BindingPhase;
 
   constructor(during: BindingPhase, ms: number) {
@@ -32,7 +33,7 @@ export class RunEnded extends Error {
 }
 
 interface PendingCall {
-  readonly since: number;
+  readonly startTick: number;
   readonly during: BindingPhase;
   readonly reject: (reason: Error) => void;
 }
@@ -52,15 +53,15 @@ export class CallTimeLimit {
   /**
    * Applies the time limit to a call's result. A result that is not a promise is returned as is.
    */
-  within<T>(during: BindingPhase, result: Awaitable<T>): Awaitable<T> {
+  enforce<T>(during: BindingPhase, result: Awaitable<T>): Awaitable<T> {
     if (!isPromise(result)) return result;
     if ((this.ended || this.signal?.aborted === true) && during !== 'stop')
       return rejectAsEnded(result);
     return new Promise<T>((resolve, reject) => {
-      const entry: PendingCall = { since: this.tick, during, reject };
+      const entry: PendingCall = { startTick: this.tick, during, reject };
       this.pending.add(entry);
       if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
-      this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerLimit));
+      this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerTimeLimit));
       this.timer.ref();
       result.then(
         (value) => {
@@ -95,7 +96,7 @@ export class CallTimeLimit {
   private onTick(): void {
     this.tick += 1;
     for (const entry of this.pending) {
-      if (this.tick - entry.since <= ticksPerLimit) continue;
+      if (this.tick - entry.startTick <= ticksPerTimeLimit) continue;
       this.pending.delete(entry);
       entry.reject(new NoAnswer(entry.during, this.ms));
     }

@@ -83,14 +83,14 @@ export class InstanceFactory<S> {
         runtime === undefined
           ? binding.start(constants, initial, noRuntime)
           : runtime.run(() => binding.start(constants, initial, runtime.api));
-      return new Instance(this, await limit.within('start', starting), runtime);
+      return new Instance(this, await limit.enforce('start', starting), runtime);
     } catch (error) {
       runtime?.close();
       const isAbandoned = error instanceof NoAnswer || error instanceof RunEnded;
       // The instance may still come up later, and must then be stopped.
       if (isAbandoned && isPromise(starting))
         starting.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
-      throw asThrown('start', error);
+      throw toCallError('start', error);
     }
   }
 
@@ -161,16 +161,17 @@ export class Instance<S> {
 
   /** Like `perform`, but returns without waiting for the result. */
   begin(call: Call<S>, choice: unknown): OpenCall {
-    const open: Omit<OpenCall, 'ended'> = { immediate: true };
+    const openCall: Omit<OpenCall, 'ended'> = { immediate: true };
     const action: Call<S>['action'] = (...args) => {
       const result = call.action!(...args);
-      if (isPromise(result)) open.immediate = false;
+      if (isPromise(result)) openCall.immediate = false;
       if (result instanceof Promise) {
-        // The callback of a promise that is already resolved is queued ahead of the marker.
+        // Detects whether the promise is already resolved: if so, its callback runs before the
+        // marker microtask that is queued below.
         let hasMarkerRun = false;
         const onSettled = (value: unknown): void => {
-          open.immediate = !hasMarkerRun;
-          open.isVoid = value === undefined;
+          openCall.immediate = !hasMarkerRun;
+          openCall.isVoid = value === undefined;
         };
         result.then(onSettled, onSettled);
         void Promise.resolve().then(() => (hasMarkerRun = true));
@@ -179,12 +180,12 @@ export class Instance<S> {
     };
     const perform = async (): Promise<void> => {
       try {
-        open.result = { answer: await this.perform({ ...call, action }, choice) };
+        openCall.result = { answer: await this.perform({ ...call, action }, choice) };
       } catch (error) {
-        open.result = { error };
+        openCall.result = { error };
       }
     };
-    return Object.assign(open, { ended: perform() });
+    return Object.assign(openCall, { ended: perform() });
   }
 
   async stop(): Promise<void> {
@@ -196,50 +197,46 @@ export class Instance<S> {
     }
   }
 
-  private invoke<T>(
-    during: BindingPhase,
-    call: () => Awaitable<T>,
-    choice?: unknown,
-  ): Awaitable<T> {
+  private invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
     const { runtime } = this;
     return this.withTimeLimit(
-      during,
+      phase,
       runtime === undefined ? call : () => runtime.run(call),
       choice,
     );
   }
 
   private withTimeLimit<T>(
-    during: BindingPhase,
+    phase: BindingPhase,
     call: () => Awaitable<T>,
     choice?: unknown,
   ): Awaitable<T> {
     let result: Awaitable<T>;
     try {
-      result = this.factory.limit.within(during, call());
+      result = this.factory.limit.enforce(phase, call());
     } catch (error) {
-      throw asThrown(during, error, choice);
+      throw toCallError(phase, error, choice);
     }
     if (!isPromise(result)) return result;
     return result.then(undefined, (error: unknown) => {
-      throw asThrown(during, error, choice);
+      throw toCallError(phase, error, choice);
     });
   }
 }
 
 const toStepResult = (result: unknown): boolean | string => outcomeOf(result) ?? result !== false;
 
-function asThrown(during: BindingPhase, error: unknown, choice?: unknown): Error {
+function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Error {
   if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof BindingCallError)
     return error;
-  return new BindingCallError(during, error, choice);
+  return new BindingCallError(phase, error, choice);
 }
 
 export async function closeBinding(binding: CodeBinding): Promise<void> {
   if (!isRunning(binding) || binding.close === undefined) return;
   const limit = new CallTimeLimit(binding.stepMs);
   try {
-    await limit.within('stop', binding.close());
+    await limit.enforce('stop', binding.close());
   } catch (error) {
     const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
     const next = 'close must release shared resources and return within stepMs.';

@@ -14,6 +14,7 @@ export interface Origin {
   session?: Session<unknown>;
   /** Builds the failure when the session's steps alone do not describe it, as in an overlap. */
   describe?: (rejection: Rejection) => Failure;
+  /** When the path ended, as a value of `performance.now()`. */
   endedAt?: number;
   onEnded?: () => void;
 }

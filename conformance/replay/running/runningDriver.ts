@@ -2,6 +2,10 @@
 // instance, which is observed after every step. If an action has choices, the driver finds the one
 // that follows the path by trial: it stops an instance that took another legal step, and brings a
 // new one to the same state.
+//
+// To "offer" is to call the actions that the model disables in a state, to check that the code
+// refuses them. A "probe" is one extra call after the last step of a path. A "row" is a state as an
+// array with one value ID per variable.
 
 import { BindingError, checkBinding } from '../../binding/binding.ts';
 import { checkSubjects } from '../../binding/fields.ts';
@@ -40,13 +44,13 @@ class PathRun<S> {
   private readonly deviationCounts = new Map<number, Map<string, number>>();
   private readonly deviatingRows = new Map<number, Int32Array[]>();
   /** The keys of the probe's choices that the code has already taken with an allowed result. */
-  private readonly probed = new Set<string>();
+  private readonly probedChoices = new Set<string>();
   /**
    * The step before which the code is observed after each refusal, to find one that changes state.
    */
-  private observeEachAt = -1;
+  private refusalCheckStep = -1;
   /** For a remote instance: whether the disabled actions are called, for each announced step. */
-  private announced: boolean[] = [];
+  private offersAtAnnouncedStep: boolean[] = [];
   private readonly announcedNodes = new Set<number>();
 
   constructor(
@@ -71,7 +75,7 @@ class PathRun<S> {
   private async runOnce(session: Session<S>): Promise<Progress> {
     const { driver, path } = this;
     if (driver.isRemote) {
-      this.announced = [];
+      this.offersAtAnnouncedStep = [];
       this.announcedNodes.clear();
       const starts = Array.from(driver.graph.initial);
       this.announce(
@@ -91,52 +95,53 @@ class PathRun<S> {
   }
 
   /**
-   * Announces the upcoming steps to a remote instance. This also fixes the steps at which the
-   * disabled actions are called, so that the announcement is exact.
+   * Announces the upcoming steps to a remote instance, so that its calls can be sent in advance.
+   * This also decides at which steps the disabled actions are called, so that the announcement is
+   * exact.
    */
   private announce(session: Session<S>, from: Nodes): void {
-    const { driver, announced, announcedNodes } = this;
+    const { driver, offersAtAnnouncedStep, announcedNodes } = this;
     const isNew = (node: number): boolean =>
       driver.offered[node] !== 1 && !announcedNodes.has(node);
     for (let nodes: Nodes | undefined = from; nodes !== undefined;) {
-      const edge = this.path.edges[announced.length] ?? -1;
+      const edge = this.path.edges[offersAtAnnouncedStep.length] ?? -1;
       const offers: boolean =
         driver.offers && nodes.some(isNew) && !nodes.some((node) => driver.isLeaf(node));
       if (offers) for (const node of nodes) announcedNodes.add(node);
-      announced.push(offers);
+      offersAtAnnouncedStep.push(offers);
       nodes = driver.announce(session, nodes, { offers, edge });
     }
   }
 
   /** Calls the disabled actions, once per node. Returns false if the path must be run again. */
   private async checkDisabledAt(session: Session<S>, at: number): Promise<boolean> {
-    const { driver, observeEachAt } = this;
+    const { driver, refusalCheckStep } = this;
     const { nodes } = session;
-    if (driver.isRemote && at === this.announced.length) this.announce(session, nodes);
+    if (driver.isRemote && at === this.offersAtAnnouncedStep.length) this.announce(session, nodes);
     const needsCheck =
-      this.announced[at] ??
-      (observeEachAt === at || nodes.some((node) => driver.offered[node] !== 1));
+      this.offersAtAnnouncedStep[at] ??
+      (refusalCheckStep === at || nodes.some((node) => driver.offered[node] !== 1));
     if (!driver.offers || !needsCheck || nodes.some((node) => driver.isLeaf(node))) return true;
     for (const node of nodes) driver.offered[node] = 1;
     // Observing a remote instance costs nothing, because its state comes with each reply.
-    if (await session.checkDisabled(observeEachAt === at || driver.isRemote)) return true;
-    if (observeEachAt === at) await session.rejectRefusals();
-    this.observeEachAt = at;
+    if (await session.checkDisabled(refusalCheckStep === at || driver.isRemote)) return true;
+    if (refusalCheckStep === at) await session.rejectChangeAfterRefusals();
+    this.refusalCheckStep = at;
     return false;
   }
 
   /** Calls the probe with every choice. Returns false if the remaining ones need a new instance. */
   private async callProbe(session: Session<S>): Promise<boolean> {
-    const { driver, probe, probed } = this;
+    const { driver, probe, probedChoices } = this;
     if (probe === undefined) return true;
     const { allowed } = probe;
     const call = driver.instances.call(probe.label);
     for (const [i, choice] of (await session.instance.choices(call)).entries()) {
       const key = choiceKey(driver.graph.values, choice, i);
-      if (probed.has(key)) continue;
+      if (probedChoices.has(key)) continue;
       const taken = await session.perform(call, choice);
       const observed = await session.observe();
-      const { label } = session.performed!;
+      const { label } = session.performedCall!;
       // A refusal, or another outcome of the same call, is the right response to a disabled action.
       const isOtherOutcome = label.action !== call.label.action;
       if ((!taken || (isOtherOutcome && allowed.length === 0)) && session.isUnchanged()) continue;
@@ -147,7 +152,7 @@ class PathRun<S> {
           taken,
           driver.isFullGraph || isOtherOutcome ? undefined : allowed,
         );
-      probed.add(key);
+      probedChoices.add(key);
       return false;
     }
     return true;
@@ -185,7 +190,7 @@ class PathRun<S> {
   private async isOnPath(session: Session<S>, at: number, attempt: Attempt<S>): Promise<boolean> {
     const { driver, path } = this;
     const { choice, key } = attempt;
-    const call = session.performed!;
+    const call = session.performedCall!;
     const edge = path.edges[at]!;
     const observed = await session.observe();
     const edges = session.matchingEdges(

@@ -50,7 +50,7 @@ export class Session<S> implements Execution {
   /** For each step taken: the edges that are consistent with it, and its choice. */
   readonly steps: { readonly edges: readonly number[]; readonly choice: unknown }[] = [];
   readonly events: HistoryEvent[] = [];
-  /** The state after the last step. Hidden columns stay -1. */
+  /** The state after the last step, as one value ID per variable. Hidden variables stay -1. */
   readonly row: Int32Array;
   nodes: Nodes = [];
   /** The most recent call since the last step, for failure reports. */
@@ -58,7 +58,7 @@ export class Session<S> implements Execution {
   /**
    * The call that the code last performed. With several outcomes, it may not be the requested one.
    */
-  performed: Call<S> | undefined;
+  performedCall: Call<S> | undefined;
   /** The latest observation. */
   private readonly observedRow: Int32Array;
 
@@ -92,7 +92,7 @@ export class Session<S> implements Execution {
   ): Failure {
     const { nodes = [], row } = session ?? {};
     if (session === undefined || nodes[0] === undefined)
-      return withText(reportOf(locator, { place: {}, nodes, row }, rejection));
+      return withText(reportOf(locator, { location: {}, nodes, row }, rejection));
     const {
       enabled: _,
       failing,
@@ -104,10 +104,13 @@ export class Session<S> implements Execution {
       ...(failing && { failing }),
     };
     const location = { step: session.steps.length + 1, ...path, ...graphDetails };
-    return withText(reportOf(locator, { place: location, nodes, row }, rejection));
+    return withText(reportOf(locator, { location, nodes, row }, rejection));
   }
 
-  /** A trace must be followed exactly, even by refining code. */
+  /**
+   * Whether the code may refuse a step that the model allows. A binding with `refines` may, except
+   * on a trace, which must be followed exactly.
+   */
   get mayDecline(): boolean {
     return this.driver.isFullGraph && this.driver.binding.refines === true;
   }
@@ -154,9 +157,9 @@ export class Session<S> implements Execution {
         if (!taken && !observesEach) continue;
         await this.observe();
         // A step that the code reports needs an edge, even if it leaves the state unchanged.
-        const lacksEdge = taken && this.matchingEdges(this.performed!.label).length === 0;
+        const lacksEdge = taken && this.matchingEdges(this.performedCall!.label).length === 0;
         if (lacksEdge || !this.isUnchanged())
-          this.rejectAsForbidden(this.performed!.label, choice, taken);
+          this.rejectAsForbidden(this.performedCall!.label, choice, taken);
       }
     }
     if (hasCalled && !observesEach) await this.observe();
@@ -165,7 +168,7 @@ export class Session<S> implements Execution {
   }
 
   /** Fails when `checkDisabled` returned false and the call at fault cannot be identified. */
-  async rejectRefusals(): Promise<never> {
+  async rejectChangeAfterRefusals(): Promise<never> {
     const summary = 'the code refused every disabled action here, but its state changed';
     throw new RejectionError({ kind: 'mutated', summary, rows: [(await this.observe()).slice()] });
   }
@@ -237,9 +240,9 @@ export class Session<S> implements Execution {
   async attempt(call: Call<S>, choice: unknown): Promise<number[] | undefined> {
     if (!(await this.perform(call, choice))) return undefined;
     await this.observe();
-    const edges = this.matchingEdges(this.performed!.label);
-    if (edges.length === 0) this.rejectAsForbidden(this.performed!.label, choice, true);
-    this.recordStep(edges, this.performed!, choice);
+    const edges = this.matchingEdges(this.performedCall!.label);
+    if (edges.length === 0) this.rejectAsForbidden(this.performedCall!.label, choice, true);
+    this.recordStep(edges, this.performedCall!, choice);
     return edges;
   }
 
@@ -270,7 +273,7 @@ export class Session<S> implements Execution {
   }
 
   private recordResult(call: Call<S>, result: boolean | string): boolean {
-    this.performed = typeof result === 'string' ? this.driver.outcome(call, result) : call;
+    this.performedCall = typeof result === 'string' ? this.driver.outcome(call, result) : call;
     return result !== false;
   }
 
@@ -348,7 +351,10 @@ export class Session<S> implements Execution {
     const { graph } = this.driver;
     const successors = allowed ?? edgesOf(this.driver, this.nodes, graph.labels.indexOf(label));
     const step = { choice, row: this.observedRow, isEnabled: successors.length > 0 };
-    const forbidden = forbiddenStep(graph, label, { ...step, isIdle: this.isUnchanged() });
+    const forbidden = forbiddenStep(graph, label, {
+      ...step,
+      isStateUnchanged: this.isUnchanged(),
+    });
     const summary = `the code refused ${callText(graph, label)} here, but its state changed`;
     throw new RejectionError({
       ...forbidden,

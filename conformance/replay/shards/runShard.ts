@@ -77,16 +77,16 @@ export class UncaughtErrors {
     return withOrigins(async () => {
       const wanted = new Set(this.errors.keys());
       const found = new Map<string, LocatedError>();
-      const complete = new AbortController();
+      const allLocated = new AbortController();
       this.onLocated = (message, located) => {
         if (!wanted.delete(message)) return;
         found.set(message, located);
         if (wanted.size > 0) return;
         // Stopping at once would drop the step that raised the error.
-        if (located.origin.endedAt === undefined) located.origin.onEnded = () => complete.abort();
-        else complete.abort();
+        if (located.origin.endedAt === undefined) located.origin.onEnded = () => allLocated.abort();
+        else allLocated.abort();
       };
-      const stopSignal = AbortSignal.any([signal, complete.signal]);
+      const stopSignal = AbortSignal.any([signal, allLocated.signal]);
       await rerun(stopSignal);
       await wait(lingerMsMax, stopSignal);
       const failures: ShardFailure[] = [];
@@ -208,6 +208,7 @@ function createContext(
     offers,
     maxFailures,
     signal,
+    // `subjects` is the number of instances that may exist at once, and so of concurrent paths.
     ...(subjects !== undefined && { lanes: subjects }),
     ...(onProgress && { onProgress: (done: number) => onProgress(done, traces?.length) }),
     ...(part?.offered && { offered: part.offered }),

@@ -20,7 +20,8 @@ export interface WorkerShard {
   readonly job: ShardJob;
   readonly graph: PackedGraph | undefined;
   readonly path: string;
-  readonly cells: Int32Array;
+  /** Two shared integers that the worker updates: its current activity, and its number of calls. */
+  readonly activityCounters: Int32Array;
 }
 
 export type ShardMessage =
@@ -78,8 +79,11 @@ class ShardRun {
   isTimedOut = false;
   readonly #stopRequest = new AbortController();
   readonly #requestStop = (): void => this.#stopRequest.abort();
-  readonly #cells: readonly Int32Array[];
-  /** For each unfinished shard, the activity descriptions that its shared cell indexes. */
+  readonly #activityCounters: readonly Int32Array[];
+  /**
+   * For each unfinished shard, the descriptions of what its code can be doing. The shard's first
+   * shared integer is an index into this list.
+   */
   readonly #unfinished: Map<number, readonly string[]>;
   #timer: NodeJS.Timeout | undefined;
 
@@ -88,7 +92,7 @@ class ShardRun {
     private readonly options: PoolOptions,
     limitsEachCall: boolean,
   ) {
-    this.#cells = jobs.map(activityCells);
+    this.#activityCounters = jobs.map(activityCells);
     this.#unfinished = new Map(jobs.map((_, i) => [i, ['while the binding was loaded']]));
     if (options.signal.aborted) this.#requestStop();
     options.signal.addEventListener('abort', this.#requestStop, { once: true });
@@ -97,7 +101,11 @@ class ShardRun {
     let [calls, ticks] = [0, 0];
     const tick = (): void => {
       const before = calls;
-      if (limitsEachCall) calls = this.#cells.reduce((sum, cells) => sum + cells[1]!, 0);
+      if (limitsEachCall)
+        calls = this.#activityCounters.reduce(
+          (sum, activityCounters) => sum + activityCounters[1]!,
+          0,
+        );
       ticks = calls === before ? ticks + 1 : 0;
       this.isTimedOut = ticks >= ticksMax;
       if (this.isTimedOut) this.#requestStop();
@@ -177,7 +185,7 @@ class ShardRun {
         job: { ...job, graph: undefined },
         graph: packed,
         path: path!,
-        cells: this.#cells[i]!,
+        activityCounters: this.#activityCounters[i]!,
       };
       const result = await pool.run(shard, {
         cancel: stopRequested,
@@ -192,7 +200,9 @@ class ShardRun {
     } catch (error) {
       if (!terminate.signal.aborted) throw error;
       const activities = new Set(
-        [...this.#unfinished].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
+        [...this.#unfinished].map(
+          ([i, texts]) => texts[this.#activityCounters[i]![0]!] ?? texts[0],
+        ),
       );
       return [
         this.#stoppedResult(blockedReason(this.options.timeoutMs, [...activities].join('; '))),
@@ -202,8 +212,8 @@ class ShardRun {
     }
   }
 
-  #stoppedResult(blocked: string): ShardResult {
-    const reason = this.options.signal.aborted ? 'interrupted' : blocked;
+  #stoppedResult(blockedMessage: string): ShardResult {
+    const reason = this.options.signal.aborted ? 'interrupted' : blockedMessage;
     return { ...emptyResult, verdict: 'unknown', reason };
   }
 }

@@ -21,7 +21,7 @@ process.exit = (code): never => {
 
 export const run = createJobHandler<WorkerShard, ShardResult, ShardMessage>(
   'replay',
-  async ({ job, graph, path, cells }, { signal, report: send }) => {
+  async ({ job, graph, path, activityCounters }, { signal, report: send }) => {
     const uncaught = new UncaughtErrors();
     process.on('uncaughtException', uncaught.add).on('unhandledRejection', uncaught.add);
     let reportedAt = 0;
@@ -32,7 +32,7 @@ export const run = createJobHandler<WorkerShard, ShardResult, ShardMessage>(
       send({ done, total });
     };
     try {
-      const binding = withActivity(await loadAnyBinding(path, job.transpiled), cells);
+      const binding = withActivity(await loadAnyBinding(path, job.transpiled), activityCounters);
       send({ activities: activitiesOf(binding) });
       const unpackedJob = { ...job, graph: graph && unpackGraph(graph) };
       const shardOptions = { signal, onProgress, uncaught };

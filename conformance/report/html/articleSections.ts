@@ -19,8 +19,8 @@ import { Markup, markup, noMarkup, truncateText } from './markup.ts';
 import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';
 
-/** Worst first: a cell with several obligations shows the first mark that applies. */
-const marks = [
+/** Worst first: a cell with several obligations shows the first symbol that applies. */
+const statusSymbols = [
   { label: 'refuted', symbol: '✗', tone: 'bad' },
   { label: 'undecided', symbol: '?', tone: 'warn' },
   { label: 'skipped', symbol: '–', tone: 'dull' },
@@ -33,10 +33,12 @@ function labelOf({ status, queries }: ObligationReport): string {
 }
 
 function obligationCell(obligations: readonly ObligationReport[]): Markup {
-  const mark = marks.find(({ label }) => obligations.some((each) => labelOf(each) === label));
-  if (mark === undefined) return markup`<td></td>`;
+  const statusSymbol = statusSymbols.find(({ label }) =>
+    obligations.some((each) => labelOf(each) === label),
+  );
+  if (statusSymbol === undefined) return markup`<td></td>`;
   const title = obligations.map((each) => `${obligationTitle(each)}: ${labelOf(each)}`).join('\n');
-  return markup`<td class="${mark.tone}" title="${title}" aria-label="${mark.label}">${mark.symbol}</td>`;
+  return markup`<td class="${statusSymbol.tone}" title="${title}" aria-label="${statusSymbol.label}">${statusSymbol.symbol}</td>`;
 }
 
 function obligationGrid({ obligations, lemmas, properties, satisfiability }: ProofView): Markup {
@@ -58,7 +60,7 @@ function obligationGrid({ obligations, lemmas, properties, satisfiability }: Pro
       answer === 'sat' ? noMarkup : markup` <span class="badge warn">${finding}</span>`;
     return markup`<tr><th scope="row" class="code">${row}${warning}</th>${cells}</tr>\n`;
   });
-  const legend = marks.map(
+  const legend = statusSymbols.map(
     ({ label, symbol, tone }) =>
       markup`<span><span class="badge ${tone}">${symbol}</span> ${label}</span>`,
   );
@@ -82,7 +84,7 @@ function proofArticle(proof: ProofView): Markup {
 /** Shows each proof as a grid, with a row per action and a column per lemma or property. */
 export function proofSection(proofs: readonly ProofView[]): Section {
   const pieces = proofs.map(proofArticle);
-  return { id: 'proofs', title: 'Proofs', count: proofs.length, pieces, unit: 'proofs' };
+  return { id: 'proofs', title: 'Proofs', count: proofs.length, pieces, pluralNoun: 'proofs' };
 }
 
 function tupleList(title: string, coverage: TupleCoverage): Markup {
@@ -112,7 +114,7 @@ ${tupleList('Pairs', report.pairs)}${tupleList('Triples', report.triples)}
 export function combinationsSection(reports: readonly CombinationsReport[]): Section {
   const pieces = reports.map(combinationsArticle);
   const count = reports.length;
-  return { id: 'combinations', title: 'Combinations', count, pieces, unit: 'entries' };
+  return { id: 'combinations', title: 'Combinations', count, pieces, pluralNoun: 'entries' };
 }
 
 function deviationList({ deviations }: HarnessReport): Markup {
@@ -132,7 +134,7 @@ function harnessArticle(report: HarnessReport): Markup {
 /** Shows each harness's runs, their coverage, and the behaviours that the system did not follow. */
 export function harnessSection(reports: readonly HarnessReport[]): Section {
   const [pieces, count] = [reports.map(harnessArticle), reports.length];
-  return { id: 'harnesses', title: 'Whole system', count, pieces, unit: 'harnesses' };
+  return { id: 'harnesses', title: 'Whole system', count, pieces, pluralNoun: 'harnesses' };
 }
 
 /**
@@ -164,5 +166,5 @@ ${timeline === '' ? noMarkup : embed(timeline)}</article>
 `;
   });
   const [id, title] = ['histories', 'Histories'];
-  return { id, title, count: histories.length, pieces, unit: 'histories' };
+  return { id, title, count: histories.length, pieces, pluralNoun: 'histories' };
 }

@@ -16,7 +16,7 @@ export async function graphSection(graphs: readonly GraphView[]): Promise<Sectio
   for (const [index, graph] of graphs.entries())
     pieces.push(await graphArticle(graph, `g${index}`));
   const [id, title] = ['graph', 'State graph'];
-  return { id, title, count: graphs.length, pieces, unit: 'graphs' };
+  return { id, title, count: graphs.length, pieces, pluralNoun: 'graphs' };
 }
 
 async function graphArticle(graph: GraphView, id: string): Promise<Markup> {

@@ -14,14 +14,14 @@ export interface Section {
   /** Wraps the pieces that fit. By default they are concatenated. */
   readonly frame?: (pieces: readonly Markup[]) => Markup;
   /** The plural noun for the pieces, used in the note about omitted ones. */
-  readonly unit: string;
+  readonly pluralNoun: string;
 }
 
 /** Renders a section with as many of its pieces as fit in `budget` bytes. */
 export function renderWithinBudget(
-  { id, title, count, pieces, frame, unit }: Section,
+  { id, title, count, pieces, frame, pluralNoun }: Section,
   budget: number,
-): { readonly html: Markup; readonly bytes: number; readonly leftOut: number } {
+): { readonly html: Markup; readonly bytes: number; readonly omittedCount: number } {
   let bytes = 0;
   const included: Markup[] = [];
   for (const piece of pieces) {
@@ -29,15 +29,15 @@ export function renderWithinBudget(
     bytes += piece.bytes;
     included.push(piece);
   }
-  const leftOut = pieces.length - included.length;
+  const omittedCount = pieces.length - included.length;
   const note =
-    leftOut === 0
+    omittedCount === 0
       ? undefined
-      : markup`<p class="cut">${leftOut} of ${pieces.length} ${unit} left out: this file is capped in size. The JSON report has them all.</p>`;
+      : markup`<p class="cut">${omittedCount} of ${pieces.length} ${pluralNoun} left out: this file is capped in size. The JSON report has them all.</p>`;
   const html = markup`<section id="${id}" aria-labelledby="${id}-title">
 <h2 id="${id}-title">${title} <span class="count">${count}</span></h2>
-${included.length === 0 && leftOut > 0 ? undefined : (frame?.(included) ?? included)}${note}
+${included.length === 0 && omittedCount > 0 ? undefined : (frame?.(included) ?? included)}${note}
 </section>
 `;
-  return { html, bytes: html.bytes, leftOut };
+  return { html, bytes: html.bytes, omittedCount };
 }

@@ -47,7 +47,14 @@ export function modelSection(models: readonly ModelRow[]): Section {
 `,
   );
   const frame = (rows: readonly Markup[]): Markup => table(head, rows, 'models');
-  return { id: 'models', title: 'Models', count: models.length, pieces, frame, unit: 'models' };
+  return {
+    id: 'models',
+    title: 'Models',
+    count: models.length,
+    pieces,
+    frame,
+    pluralNoun: 'models',
+  };
 }
 
 /**
@@ -71,7 +78,7 @@ ${table(['Action', 'Reached', 'Edges', 'Share'], lines, 'coverage')}</div>
   });
   const frame = (parts: readonly Markup[]): Markup => markup`<div class="groups">${parts}</div>`;
   const count = rows.length;
-  return { id: 'coverage', title: 'Coverage', count, pieces, frame, unit: 'groups' };
+  return { id: 'coverage', title: 'Coverage', count, pieces, frame, pluralNoun: 'groups' };
 }
 
 function coverageRow({ action, edges, reached }: CoverageRow): Markup {
@@ -92,7 +99,7 @@ export function mutantSection(mutants: readonly MutantView[]): Section {
     (
       row,
     ) => markup`<tr data-verdict="${row.verdict}"><th scope="row">${row.id}</th><td>${badge(row.verdict)}</td>
-<td>${truncateText(row.what, 400)}<span class="path">${row.file}</span></td><td>${row.by}</td><td class="why">${truncateText(row.reason, 600)}</td></tr>
+<td>${truncateText(row.description, 400)}<span class="path">${row.file}</span></td><td>${row.by}</td><td class="why">${truncateText(row.reason, 600)}</td></tr>
 `,
   );
   const filterButtons = worstFirst.flatMap((verdict) => {
@@ -108,7 +115,7 @@ export function mutantSection(mutants: readonly MutantView[]): Section {
 <p class="score">${bar(killed, mutants.length)}<span>${killed} of ${mutants.length} killed</span></p>
 ${table(head, rows, 'mutants')}`;
   const count = mutants.length;
-  return { id: 'mutants', title: 'Mutants', count, pieces, frame, unit: 'mutants' };
+  return { id: 'mutants', title: 'Mutants', count, pieces, frame, pluralNoun: 'mutants' };
 }
 
 export function problemSection(problems: NonNullable<ReportPage['problems']>): Section {
@@ -131,7 +138,7 @@ function textSection(id: string, title: string, texts: readonly string[]): Secti
 `;
   });
   const frame = (list: readonly Markup[]): Markup => markup`<ol class="problems">${list}</ol>`;
-  return { id, title, count: texts.length, pieces, frame, unit: id };
+  return { id, title, count: texts.length, pieces, frame, pluralNoun: id };
 }
 
 export function caseSection(cases: readonly ReportCase[]): Section {
@@ -151,7 +158,14 @@ export function caseSection(cases: readonly ReportCase[]): Section {
   });
   const head = ['Verdict', 'Group', 'Check', 'Message', 'Seconds'];
   const frame = (rows: readonly Markup[]): Markup => table(head, rows, 'cases');
-  return { id: 'checks', title: 'Checks', count: cases.length, pieces, frame, unit: 'checks' };
+  return {
+    id: 'checks',
+    title: 'Checks',
+    count: cases.length,
+    pieces,
+    frame,
+    pluralNoun: 'checks',
+  };
 }
 
 const mergedCasesMin = 4;

@@ -7,7 +7,7 @@ import { renderToString } from 'preact-render-to-string';
 import { JsonData } from '../../viewer/pageShell.tsx';
 import { stepTitle } from '../behaviourText.ts';
 import type { BehaviourView, StepView } from '../reportPage.ts';
-import { Ending } from '../trace/stepper.tsx';
+import { LassoNote } from '../trace/stepper.tsx';
 import type { TraceData } from '../trace/traceViewer.tsx';
 import { StaticTrace } from '../trace/traceViewer.tsx';
 import { Markup, truncateText } from './markup.ts';
@@ -24,7 +24,7 @@ export function traceSection(behaviours: readonly BehaviourView[]): Section {
     pieces: behaviours.map((behaviour, index) =>
       Markup.trusted(renderToString(article(behaviour, `b${index}`))),
     ),
-    unit: 'counterexamples',
+    pluralNoun: 'counterexamples',
   };
 }
 
@@ -60,7 +60,10 @@ function article(behaviour: BehaviourView, id: string): VNode {
         <StaticTrace {...data} />
       </div>
       <JsonData id={`${id}-data`} value={data} />
-      <Ending lasso={lasso} by={back?.action && truncateText(stepTitle(back), valueMax)} />
+      <LassoNote
+        lasso={lasso}
+        loopAction={back?.action && truncateText(stepTitle(back), valueMax)}
+      />
       {repeat !== undefined && (
         <p class="repeat">
           Repeat: <code>{repeat}</code>

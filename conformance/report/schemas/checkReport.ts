@@ -31,6 +31,7 @@ const checkRun = z.object({
   property: z.string().nullable(),
   message: z.string().nullable(),
   location: location.nullable(),
+  /** The numbers of distinct, generated and initial states. */
   distinct: count,
   generated: count,
   initial: count,

@@ -27,6 +27,7 @@ const generatedModel = z.object({
   cfg: z.string().optional(),
 });
 
+/** The coverage of tuples: pairs or triples of alternative values for different constants. */
 const tupleCoverage = z.object({
   /** The number of tuples, not counting excluded ones. */
   total: count,

@@ -7,6 +7,7 @@ import { z } from 'zod';
 
 const count = z.number().int().nonnegative();
 
+/** The coverage of one call, that is, of an action with specific arguments. */
 const guard = z.object({
   /** The action with its arguments, such as `Accept("r1")`. */
   label: z.string(),

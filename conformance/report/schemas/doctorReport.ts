@@ -7,6 +7,10 @@ export const doctorReportSchema = z.object({
   findings: z.array(
     z.object({
       name: z.string(),
+      /**
+       * `absent`: something optional is not there. `missing`: something required is not there.
+       * `wrong`: the project's files are invalid. `stale`: a generated file is out of date.
+       */
       state: z.enum(['ok', 'absent', 'missing', 'wrong', 'stale']),
       /** A one-line description of the finding. */
       found: z.string(),

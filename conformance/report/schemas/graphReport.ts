@@ -19,6 +19,7 @@ export const graphReportSchema = z.object({
       initial: count,
       edges: count,
       depth: count,
+      /** The out-degrees and in-degrees of the states. */
       out: degrees,
       in: degrees,
       deadlocks: count,

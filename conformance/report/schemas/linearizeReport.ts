@@ -12,8 +12,11 @@ const operation = z.object({
   result: z.unknown().optional(),
   invoke: z.number(),
   return: z.number().nullable(),
+  /** `info` means that the outcome is unknown, as in Jepsen. */
   status: z.enum(['ok', 'fail', 'info']),
+  /** Whether this is an eventually consistent read. */
   eventual: z.boolean().optional(),
+  /** The idempotency token, which retries of one write share. */
   token: z.string().optional(),
   position: z.number().optional(),
 });
@@ -37,12 +40,16 @@ const file = z.object({
   /** The longest legal order that was found, and why each remaining candidate cannot come next. */
   longestPrefix: z
     .object({
-      /** The prefix has `placed` operations. If that is many, only the last are listed. */
+      /** The last operations of the prefix. `placed` is the length of the whole prefix. */
       operations: z.array(operation),
       placed: count,
       /** Descriptions of `operations`, if the user's model provides them. */
       told: z.array(z.string()).optional(),
       state: z.string(),
+      /**
+       * The candidates that cannot come next, each with its description (`told`) and the reason
+       * (`why`).
+       */
       refused: z.array(z.object({ operation, told: z.string().optional(), why: z.string() })),
     })
     .optional(),
@@ -57,7 +64,7 @@ const file = z.object({
   undecided: z
     .array(z.object({ key: z.unknown().optional(), placed: count, of: count }))
     .optional(),
-  /** The limit that was reached. */
+  /** The limit that was reached, if the verdict is `unknown`. */
   spent: z.enum(['steps', 'time', 'memory']).optional(),
 });
 

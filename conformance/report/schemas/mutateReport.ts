@@ -33,6 +33,7 @@ export const mutateReportSchema = z.object({
   /** The number of mutants that could be generated, and the number that were run. */
   possible: count,
   judged: count,
+  /** The numbers of mutants with each verdict. `holes` counts the survivors. */
   killed: count,
   equivalent: count,
   outside: count,

@@ -10,6 +10,7 @@ import { exploreField } from './scenario.ts';
 const count = z.number().int().nonnegative();
 const state = z.record(z.string(), z.string());
 const argument = z.object({ name: z.string(), value: z.string() });
+/** A part of a variable: its path (`at`), and its values in the code and in the model. */
 const part = z.object({
   at: z.string(),
   code: z.string().optional(),
@@ -88,6 +89,7 @@ export const replayReportSchema = z.object({
   verdict: z.enum(['ok', 'violation', 'unknown']),
   reason: z.string().nullable(),
   binding: z.string(),
+  /** The kind of code under test: pure functions, or a stateful (running) instance. */
   subject: z.enum(['pure', 'running']),
   model: z.string(),
   mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided']),

@@ -18,8 +18,10 @@ export const typesReportSchema = z.object({
     .object({
       module: z.string(),
       constants: z.array(typedName),
+      /** `from` is the source of the type, such as the name of an invariant. */
       variables: z.array(typedName.extend({ from: z.string() })),
       actions: z.array(z.object({ name: z.string(), args: z.array(typedName) })),
+      /** One line for each name that could not be typed. */
       unknown: z.array(z.string()),
     })
     .optional(),

@@ -57,6 +57,7 @@ const rejection = z.object({
   lastMatched: event.optional(),
   /** A state of the spec after the last matched event, hidden variables included. */
   state: values.optional(),
+  /** The number of such states that were examined. */
   states: count,
   enabled: z.array(call),
   falseGuard: conjunct

@@ -59,6 +59,7 @@ const verifiedProof = z.object({
   ...proofSchema.shape,
 });
 
+/** The part of the spec that a code mutant violates. */
 const breach = z.object({
   action: z.string(),
   /**

@@ -1,4 +1,7 @@
-/** Draws the visible rows of a space-time diagram. Time runs downwards. */
+/**
+ * Draws the visible rows of a space-time diagram: a vertical lane per process, a row per step, and
+ * an arrow per message. Time runs downwards.
+ */
 import type { VNode } from 'preact';
 import { truncateText } from '../html/markup.ts';
 import type { BehaviourView } from '../reportPage.ts';
@@ -6,7 +9,7 @@ import type { MessageArrow, LaneLayout } from './lanes.ts';
 
 export const rowHeight = 26;
 export const lassoWidth = 14;
-const flightsMax = 500;
+const messageArrowsMax = 500;
 
 export const laneWidth = (name: string): number => Math.min(96, Math.max(30, 7 * name.length + 6));
 
@@ -42,7 +45,7 @@ function arrow([x1, y1]: Point, [x2, y2]: Point): VNode {
 }
 
 export function Diagram({ layout, range, current, lasso }: DiagramProps): VNode {
-  const { lanes, laneOfStep, flights } = layout;
+  const { lanes, laneOfStep, messageArrows } = layout;
   let width = 0;
   const centres = lanes.map((name) => {
     width += laneWidth(name);
@@ -51,7 +54,7 @@ export function Diagram({ layout, range, current, lasso }: DiagramProps): VNode 
   const height = (range.to - range.from) * rowHeight;
   const x = (step: number): number => centres[laneOfStep[step] ?? 0]!;
   const y = (step: number): number => rowHeight * (step - range.from + 0.5);
-  const flight = ({ message, from, to }: MessageArrow): VNode => (
+  const messageArrow = ({ message, from, to }: MessageArrow): VNode => (
     <g class={from === current || to === current ? 'flight now' : 'flight'}>
       <title>{truncateText(message, 500)}</title>
       {to === undefined ? (
@@ -70,10 +73,10 @@ export function Diagram({ layout, range, current, lasso }: DiagramProps): VNode 
   return (
     <svg class="spacetime" width={width + lassoWidth} height={height} aria-hidden="true">
       <path class="lane" d={centres.map((centre) => `M${centre} 0V${height}`).join('')} />
-      {flights
+      {messageArrows
         .filter(({ from, to = from }) => from < range.to && to >= range.from)
-        .slice(-flightsMax)
-        .map(flight)}
+        .slice(-messageArrowsMax)
+        .map(messageArrow)}
       {Array.from({ length: range.to - range.from }, (_, offset) => dot(range.from + offset))}
       {typeof lasso === 'number' && (
         <path

@@ -14,7 +14,7 @@ export interface LaneLayout {
   readonly lanes: readonly string[];
   /** The lane of each step. Undefined for a first state. */
   readonly laneOfStep: readonly (number | undefined)[];
-  readonly flights: readonly MessageArrow[];
+  readonly messageArrows: readonly MessageArrow[];
 }
 
 const receiversMax = 20;
@@ -23,17 +23,19 @@ const unquoted = (text: string): string => /^"([^"\\]+)"$/.exec(text)?.[1] ?? te
 const compact = (text: string): string => text.replace(/\s+/g, '');
 
 export function laneLayout(steps: readonly TraceStep[]): LaneLayout {
-  const named = [...new Set(steps.map(({ process }) => process))]
+  const processNames = [...new Set(steps.map(({ process }) => process))]
     .filter((name) => name !== undefined)
     .sort(naturalOrder);
-  const indexes = new Map<string | undefined, number>(named.map((name, index) => [name, index]));
-  const laneOfStep = steps.map(({ action, process }, index) =>
-    index === 0 && action === undefined ? undefined : (indexes.get(process) ?? named.length),
+  const indexes = new Map<string | undefined, number>(
+    processNames.map((name, index) => [name, index]),
   );
-  const lanes = named.map(unquoted);
-  if (named.length === 0) lanes.push('');
-  else if (laneOfStep.includes(named.length)) lanes.push('other');
-  return { lanes, laneOfStep, flights: findMessageArrows(steps) };
+  const laneOfStep = steps.map(({ action, process }, index) =>
+    index === 0 && action === undefined ? undefined : (indexes.get(process) ?? processNames.length),
+  );
+  const lanes = processNames.map(unquoted);
+  if (processNames.length === 0) lanes.push('');
+  else if (laneOfStep.includes(processNames.length)) lanes.push('other');
+  return { lanes, laneOfStep, messageArrows: findMessageArrows(steps) };
 }
 
 interface MessageKeys {
@@ -44,29 +46,32 @@ interface MessageKeys {
 /** A cache, because a growing trace is laid out again after each step. */
 const keyCache = new WeakMap<TraceStep, MessageKeys>();
 
-/** If a spec never removes messages from the network, the receiving step has one as an argument. */
+/**
+ * The messages that a step sends and receives, without whitespace. Its arguments count as received,
+ * because a spec that never removes messages from the network passes them as arguments.
+ */
 function messageKeys(step: TraceStep): MessageKeys {
   let keys = keyCache.get(step);
   if (keys === undefined) {
     const { args, received = [], sent = [] } = step;
-    const named = [...received, ...args.map(({ value }) => value)];
-    keys = { sent: sent.map(compact), received: [...new Set(named.map(compact))] };
+    const candidates = [...received, ...args.map(({ value }) => value)];
+    keys = { sent: sent.map(compact), received: [...new Set(candidates.map(compact))] };
     keyCache.set(step, keys);
   }
   return keys;
 }
 
 function findMessageArrows(steps: readonly TraceStep[]): MessageArrow[] {
-  const flights: MessageArrow[] = [];
-  /** The latest send of each message: its index in `flights`, and how often it was received. */
+  const messageArrows: MessageArrow[] = [];
+  /** The latest send of each message: its index in `messageArrows`, and how often it was received. */
   const latest = new Map<string, { readonly index: number; receivers: number }>();
   steps.forEach((step, stepIndex) => {
     const { sent, received } = messageKeys(step);
     for (const key of received) {
       const lastSend = latest.get(key);
       if (lastSend === undefined || lastSend.receivers === receiversMax) continue;
-      const { message, from } = flights[lastSend.index]!;
-      flights[lastSend.receivers === 0 ? lastSend.index : flights.length] = {
+      const { message, from } = messageArrows[lastSend.index]!;
+      messageArrows[lastSend.receivers === 0 ? lastSend.index : messageArrows.length] = {
         message,
         from,
         to: stepIndex,
@@ -74,9 +79,9 @@ function findMessageArrows(steps: readonly TraceStep[]): MessageArrow[] {
       lastSend.receivers += 1;
     }
     step.sent?.forEach((message, index) => {
-      latest.set(sent[index]!, { index: flights.length, receivers: 0 });
-      flights.push({ message, from: stepIndex });
+      latest.set(sent[index]!, { index: messageArrows.length, receivers: 0 });
+      messageArrows.push({ message, from: stepIndex });
     });
   });
-  return flights;
+  return messageArrows;
 }

@@ -35,6 +35,7 @@ function headings(...titles: string[]): VNode {
   );
 }
 
+/** Shows a step's `apart` field: the parts of the state in which code and model differ. */
 function Divergence({ model, parts }: NonNullable<StepView['apart']>): VNode {
   const side = (text: string | undefined, other = ''): VNode => (
     <td>

@@ -70,17 +70,17 @@ export function Stepper({ current, first, count, onMove }: StepperProps): VNode 
   );
 }
 
-export function Ending({
+export function LassoNote({
   lasso,
-  by,
+  loopAction,
 }: {
   readonly lasso: BehaviourView['lasso'];
-  readonly by?: string | undefined;
+  readonly loopAction?: string | undefined;
 }): VNode | null {
   if (lasso === undefined) return null;
   const ending =
     lasso === 'stuttering'
       ? 'stutters: the state repeats'
-      : `goes back to step ${lasso}${by === undefined ? '' : ` by ${by}`} and repeats`;
+      : `goes back to step ${lasso}${loopAction === undefined ? '' : ` by ${loopAction}`} and repeats`;
   return <p class="ending">After the last step the behaviour {ending} for ever.</p>;
 }

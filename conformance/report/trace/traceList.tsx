@@ -92,6 +92,7 @@ export function TraceList(props: TraceListProps): VNode {
   useEffect(() => onRange?.({ from, to }), [from, to]);
 
   const indent = layout.lanes.reduce((sum, name) => sum + laneWidth(name), lassoWidth);
+  // A step fails if it has a `problem`, or if code and model diverge there (`apart`).
   const row = (step: TraceStep, index: number): VNode => (
     <div
       key={index}

@@ -93,12 +93,12 @@ export function checkedOn<T>(
 }
 
 const quantifier =
-  (over: typeof every): Rule =>
+  (quantify: typeof every): Rule =>
   (e, [body], whole) => {
     const nested = ([bound, ...others]: readonly Bound[], inner: Closure): Expr =>
       bound === undefined
         ? e.boolean(inner)
-        : over(bound.set, (element, part) =>
+        : quantify(bound.set, (element, part) =>
             e.definedness.under(part, () => nested(others, bound.bind(inner, element))),
           );
     return scalar(nested(boundsOf(e, whole), body!));
@@ -135,7 +135,9 @@ const recursiveFunction: Rule = (e, [body], whole) => {
   const evaluate = (key: Value): Value =>
     limitRecursion(self.name, () => e.value(withName(bound.bind(body!, key), self, f)));
   const valueAt = memoized((key) => e.definedness.unchecked(() => evaluate(key)));
-  // A key such as `S \ {CHOOSE x \in S : TRUE}` is known to shrink, but not to differ from `S`.
+  // A recursive call on a key such as `S \ {CHOOSE x \in S : TRUE}` is evaluated directly, because
+  // its size bound shrinks and ends the recursion. Matching it against the fixed keys would not
+  // end, because the translator cannot tell that it differs from `S`.
   const at = (key: Value): Value =>
     key.kind === 'set' && key.maxSize !== undefined
       ? valueAt(key)

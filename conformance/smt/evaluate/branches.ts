@@ -65,7 +65,7 @@ const unchangedOf = ({ term, scope }: Closure): Closure => ({
   scope,
 });
 
-/** Returns symbolic witnesses that together cover all elements of a set. */
+/** Returns symbolic values (witnesses) that together can stand for any element of a set. */
 type Witnesses = (set: SetValue, name: string) => readonly Part[];
 
 /**
@@ -80,10 +80,14 @@ export const skolemWitnesses =
       const value = arbitrary(set, slot);
       return [listedPart(value, set.has(value))];
     }
-    // The guard of a table's row is much simpler than the test that some row equals it.
+    // Otherwise each part of the set gets its own witness, because the part's guard is much simpler
+    // for the solver than a membership test on the whole set.
     return parts.map((part, i) => {
-      const by = unknownsFor(part, slot.child(i));
-      return listedPart(substituteValue(part.value, by), substitute(part.guard, by));
+      const substitution = unknownsFor(part, slot.child(i));
+      return listedPart(
+        substituteValue(part.value, substitution),
+        substitute(part.guard, substitution),
+      );
     });
   };
 
@@ -270,7 +274,7 @@ function assign(branch: Branch, name: string, value: Value): Branch {
 function renamesOnly({ names }: Environment, { scope }: Closure): boolean {
   const targets = [...scope.instance.substitutions]
     .filter(([id]) => names.isVariable(id))
-    .map(([, by]) => names.resolve(by).term)
+    .map(([, replacement]) => names.resolve(replacement).term)
     .map((term) => (term.kind === 'variable' ? term.name : undefined));
   return !targets.includes(undefined) && new Set(targets).size === targets.length;
 }

@@ -210,12 +210,12 @@ function shortCircuit(
   continues: (operand: Expr) => Expr,
 ): readonly Expr[] {
   const results: Expr[] = [];
-  let reached = TRUE;
+  let reachCondition = TRUE;
   for (const operand of operands) {
-    if (reached === FALSE) break;
-    const result = e.when(reached, () => e.boolean(operand));
+    if (reachCondition === FALSE) break;
+    const result = e.when(reachCondition, () => e.boolean(operand));
     results.push(result);
-    reached = and(reached, continues(result));
+    reachCondition = and(reachCondition, continues(result));
   }
   return results;
 }
@@ -288,16 +288,17 @@ function fields<T>(e: Evaluator, pairs: readonly Closure[], read: (of: Closure) 
 }
 
 const except: Rule = (e, [f, ...changes], whole) => {
-  const change = (old: Value, [key, ...path]: readonly Value[], by: Closure): Value => {
-    if (key === undefined) return e.value({ term: by.term, scope: bind(by.scope, [['@', old]]) });
+  const change = (old: Value, [key, ...path]: readonly Value[], replacement: Closure): Value => {
+    if (key === undefined)
+      return e.value({ term: replacement.term, scope: bind(replacement.scope, [['@', old]]) });
     const isChanged = isInDomain(requireFunction(e, whole, old), key);
     if (isChanged === FALSE) return old;
-    const value = e.when(isChanged, () => change(apply(old, key), path, by));
+    const value = e.when(isChanged, () => change(apply(old, key), path, replacement));
     return update(old, key, value);
   };
-  return changes.map(operandsOf).reduce((old, [path, by]) => {
+  return changes.map(operandsOf).reduce((old, [path, replacement]) => {
     const keys = operandsOf(path!).map((each) => e.value(each));
-    return change(old, keys, by!);
+    return change(old, keys, replacement!);
   }, e.value(f!));
 };
 

@@ -69,9 +69,9 @@ export class Definedness {
   under<T>({ guard, variables = [] }: Context, evaluate: () => T): T {
     if (!this.isCollecting) return evaluate();
     const { result, conditions } = this.collect(evaluate);
-    const relative = (formula: Expr): Expr =>
+    const guarded = (formula: Expr): Expr =>
       forall(variables, implies(guard, assuming(guard, formula)));
-    this.add(conditions.map((each) => ({ ...each, formula: relative(each.formula) })));
+    this.add(conditions.map((each) => ({ ...each, formula: guarded(each.formula) })));
     return result;
   }
 

@@ -175,7 +175,10 @@ export class Evaluator {
     return asSequence(value);
   }
 
-  /** The conditions of a definition are required again at each use, under the guards there. */
+  /**
+   * Evaluates a definition once. Its definedness conditions are added again at each use, because
+   * each use has different guards.
+   */
   #cached(closure: Closure): Value {
     const { definedness } = this;
     let entry = this.#cache.get(closure);

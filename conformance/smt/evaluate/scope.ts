@@ -93,7 +93,10 @@ export class Names {
   ) {}
 
   closureOf({ term, instances }: Part): Closure {
-    const scope = instances.reduce((outer, { given }) => enterInstance(given, outer), this.root);
+    const scope = instances.reduce(
+      (outer, { substitutions: given }) => enterInstance(given, outer),
+      this.root,
+    );
     return { term, scope };
   }
 
@@ -103,7 +106,7 @@ export class Names {
     const { term, scope } = closure;
     if (term.kind === 'let') return { term: term.body, scope: enterLet(term.operators, scope) };
     if (term.kind === 'instance')
-      return { term: term.body, scope: enterInstance(term.given, scope) };
+      return { term: term.body, scope: enterInstance(term.substitutions, scope) };
     if (term.kind !== 'call' && !('id' in term)) return undefined;
     const id = term.kind === 'call' ? term.operator.id : term.id;
     const bound = scope.names.get(id) ?? scope.instance.substitutions.get(id);

@@ -81,7 +81,8 @@ function quantify(op: 'forall' | 'exists', variables: readonly Expr[], body: Exp
   if (used.length === 0) return body;
   const bound = used.map(({ sort }, i) => canonicalVariable('bound', sort, body.height + i + 1));
   const renamed = substitute(body, new Map(used.map((each, i) => [each, bound[i]!])));
-  // Merged with a directly nested quantifier, the variables get more selective triggers.
+  // A directly nested quantifier of the same kind is merged into this one, which lets the solver
+  // choose more selective triggers.
   const [junction, join] = op === 'forall' ? ['or', anyOf] : ['and', allOf];
   const operands = renamed.op === junction ? renamed.args : [renamed];
   const nested = operands.findLast((each) => each.op === op);

@@ -5,9 +5,9 @@ import { freshVariable, isQuantifier, type Expr, type SmtSymbol, type Sort } fro
 import { forall, substitute } from './rewrite.ts';
 
 /**
- * The membership tests in a quantifier's body that should not serve as triggers. Instantiating
- * `\A x \in S : P` for every known element of an open set S tends to loop, and is needless when P has
- * more selective terms to match.
+ * The membership tests in a quantifier's body that should not serve as triggers. Instantiating `\A
+ * x \in S : P` for every known element of an open set S (a constant set of unspecified size) tends
+ * to loop, and is needless when P has more selective terms to match.
  */
 function excludedTriggers({ args: [body, ...bound] }: Expr): readonly Expr[] {
   const terms = new Set([body!]);
@@ -33,12 +33,12 @@ export const applicationText = (name: string, args: readonly string[]): string =
 function axiomsOf(roots: readonly Expr[]): readonly Expr[] {
   const seen = new Set<Expr>();
   const axioms = new Map<Expr, SmtSymbol['axiom']>();
-  const visit = (expr: Expr, within: SmtSymbol['axiom']): void => {
+  const visit = (expr: Expr, enclosingAxiom: SmtSymbol['axiom']): void => {
     if (seen.has(expr)) return;
     seen.add(expr);
-    for (const each of expr.args) visit(each, within);
+    for (const each of expr.args) visit(each, enclosingAxiom);
     const axiom = expr.symbol?.axiom;
-    if (axiom === undefined || axiom === within) return;
+    if (axiom === undefined || axiom === enclosingAxiom) return;
     const renamed = new Map(expr.free.map((each) => [each, freshVariable(each.sort)]));
     axioms.set(forall([...renamed.values()], axiom(substitute(expr, renamed).args)), axiom);
   };
@@ -58,11 +58,14 @@ export class Script {
   readonly #lines: string[] = [];
   #names = 0;
 
-  /** `mentioned` expressions are not asserted, but later commands may use them. */
+  /**
+   * `mentioned` expressions are not asserted, but later commands may use them. The last argument
+   * tells the solver not to use the `excludedTriggers` of each quantifier.
+   */
   constructor(
     assertions: readonly Expr[],
     mentioned: readonly Expr[] = [],
-    readonly isSelective = false,
+    readonly restrictsTriggers = false,
   ) {
     const asserted = [...assertions, ...axiomsOf([...assertions, ...mentioned])];
     for (const each of [...asserted, ...mentioned]) {
@@ -110,7 +113,7 @@ export class Script {
 
   #body(quantifier: Expr): string {
     const body = this.textOf(quantifier.args[0]!);
-    if (!this.isSelective) return body;
+    if (!this.restrictsTriggers) return body;
     const hints = excludedTriggers(quantifier).map((each) => `:no-pattern ${this.textOf(each)}`);
     return hints.length === 0 ? body : applicationText('!', [body, ...hints]);
   }

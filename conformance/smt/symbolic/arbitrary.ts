@@ -189,7 +189,7 @@ function arbitrarySubset(set: SetValue, slot: Slot): SetValue {
   const { maxSize } = slot.unknowns;
   if (!isListed(stableParts(set))) {
     if (maxSize !== undefined) return boundedSubset(set, slot, maxSize);
-    if (elementLayouts(set) === undefined) return rowTable(set, slot);
+    if (elementLayouts(set) === undefined) return subsetByRowIds(set, slot);
   }
   const flag = (each: Slot): Value => scalar(each.unknown('Bool'));
   const constants = constantElements(set, maxTableSize);
@@ -206,9 +206,13 @@ function arbitrarySubset(set: SetValue, slot: Slot): SetValue {
   return filter(set, (value) => asSort(isMember(value), 'Bool'));
 }
 
-/** Elements that contain sets or sequences are the rows of a table with opaque row names. */
-function rowTable(set: SetValue, slot: Slot): SetValue {
-  // A shared sort would make the solver instantiate each table with the rows of all others.
+/**
+ * An arbitrary subset whose elements contain sets or sequences. Such elements cannot be arguments
+ * of SMT functions, so each is identified by a row ID of an uninterpreted sort.
+ */
+function subsetByRowIds(set: SetValue, slot: Slot): SetValue {
+  // Each subset has its own sort of row IDs. With a shared sort, the solver would instantiate the
+  // quantifiers over one subset with the rows of all others.
   const sort = `Row${slot.name.replace(/\W/g, '')}`;
   const cell = (name: string, row: Value): Slot => slot.child(name, [asSort(row, sort)]);
   const rows = filter(wholeSort(sort), (row) => cell('has', row).unknown('Bool'));

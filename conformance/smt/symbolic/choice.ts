@@ -32,7 +32,10 @@ import {
 
 /** `value` is an element of the set exactly if `variables` satisfy `guard`. */
 interface Candidate extends Part {
-  /** Determines `value` as a function of `variables`. */
+  /**
+   * Identifies the encoding: candidates with the same key compute `value` from `variables` in the
+   * same way.
+   */
   readonly key: string;
   /**
    * True if the set is not empty. This must imply that `guard` has a solution even where the set is
@@ -88,11 +91,11 @@ function abstract(
   formula: Expr,
   results: ReadonlyMap<Expr, Expr>,
 ): { readonly template: Expr; readonly parameters: ReadonlyMap<Expr, Expr> } {
-  const outside = new Set(formula.free.filter((each) => !results.has(each)));
+  const outerVariables = new Set(formula.free.filter((each) => !results.has(each)));
   const parameters = new Map<Expr, Expr>();
   const template = rewrite(formula, (expr) => {
     if (expr.literal !== undefined) return expr;
-    if (!expr.free.every((each) => outside.has(each))) return results.get(expr);
+    if (!expr.free.every((each) => outerVariables.has(each))) return results.get(expr);
     // Solvers handle quantifiers poorly within the arguments of a function.
     if (expr.height > 0) return undefined;
     const parameter = canonicalVariable(`parameter ${parameters.size}`, expr.sort);

@@ -48,42 +48,73 @@ export function cardinality(set: SetValue): Expr {
   }, integer(0));
 }
 
-function replaceInSet(set: SetValue, by: Substitution, inward: Substitution): SetValue {
-  if (set.range) return range(substitute(set.range.low, by), substitute(set.range.high, by));
+function replaceInSet(
+  set: SetValue,
+  substitution: Substitution,
+  argumentSubstitution: Substitution,
+): SetValue {
+  if (set.range)
+    return range(substitute(set.range.low, substitution), substitute(set.range.high, substitution));
   return makeSet({
-    has: (value) => substitute(set.has(replaceIn(value, inward, inward)), by),
+    has: (value) =>
+      substitute(
+        set.has(replaceIn(value, argumentSubstitution, argumentSubstitution)),
+        substitution,
+      ),
     parts: (limit) =>
       set.parts(limit).map(({ variables, guard, value }) => ({
         variables,
-        guard: substitute(guard, by),
-        value: replaceIn(value, by, inward),
+        guard: substitute(guard, substitution),
+        value: replaceIn(value, substitution, argumentSubstitution),
       })),
   });
 }
 
-/** `inward` is applied to the arguments of sets and functions, and `by` to their results. */
-function replaceIn(value: Value, by: Substitution, inward: Substitution): Value {
-  if (by.size === 0) return value;
+/**
+ * Sets and functions are evaluated on demand, so `argumentSubstitution` is applied to their arguments, and `substitution`
+ * to their results.
+ */
+function replaceIn(
+  value: Value,
+  substitution: Substitution,
+  argumentSubstitution: Substitution,
+): Value {
+  if (substitution.size === 0) return value;
   switch (value.kind) {
     case 'scalar':
-      return scalar(substitute(value.expr, by));
+      return scalar(substitute(value.expr, substitution));
     case 'set':
-      return replaceInSet(value, by, inward);
+      return replaceInSet(value, substitution, argumentSubstitution);
     case 'table':
-      return mapTable(value, (each) => replaceIn(each.value, by, inward));
+      return mapTable(value, (each) => replaceIn(each.value, substitution, argumentSubstitution));
     case 'sequence': {
-      const at = (index: Expr): Value => replaceIn(value.at(substitute(index, inward)), by, inward);
-      return { kind: 'sequence', length: substitute(value.length, by), at };
+      const at = (index: Expr): Value =>
+        replaceIn(
+          value.at(substitute(index, argumentSubstitution)),
+          substitution,
+          argumentSubstitution,
+        );
+      return { kind: 'sequence', length: substitute(value.length, substitution), at };
     }
     case 'function': {
-      const at = memoized((key) => replaceIn(value.at(replaceIn(key, inward, inward)), by, inward));
-      return { kind: 'function', domain: replaceInSet(value.domain, by, inward), at };
+      const at = memoized((key) =>
+        replaceIn(
+          value.at(replaceIn(key, argumentSubstitution, argumentSubstitution)),
+          substitution,
+          argumentSubstitution,
+        ),
+      );
+      return {
+        kind: 'function',
+        domain: replaceInSet(value.domain, substitution, argumentSubstitution),
+        at,
+      };
     }
     case 'variant':
       return firstMatch(
         value.cases,
-        ({ guard }) => substitute(guard, by),
-        (each) => replaceIn(each.value, by, inward),
+        ({ guard }) => substitute(guard, substitution),
+        (each) => replaceIn(each.value, substitution, argumentSubstitution),
       );
   }
 }
@@ -92,12 +123,12 @@ function replaceIn(value: Value, by: Substitution, inward: Substitution): Value 
  * Sets and functions are evaluated on demand, possibly on arguments that contain the substituted
  * variables. Swapping these variables with fresh ones keeps the substitution from capturing them.
  */
-export function substituteValue(value: Value, by: Substitution): Value {
-  const [swap, outward] = [new Map<Expr, Expr>(), new Map<Expr, Expr>()];
-  for (const [variable, replacement] of by) {
+export function substituteValue(value: Value, substitution: Substitution): Value {
+  const [swap, freshToReplacement] = [new Map<Expr, Expr>(), new Map<Expr, Expr>()];
+  for (const [variable, replacement] of substitution) {
     const fresh = freshVariable(variable.sort);
     swap.set(variable, fresh).set(fresh, variable);
-    outward.set(fresh, replacement);
+    freshToReplacement.set(fresh, replacement);
   }
-  return replaceIn(replaceIn(value, swap, swap), outward, new Map());
+  return replaceIn(replaceIn(value, swap, swap), freshToReplacement, new Map());
 }

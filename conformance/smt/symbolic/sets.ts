@@ -113,7 +113,7 @@ export function union(sets: readonly SetValue[]): SetValue {
   });
 }
 
-/** Every combination of a part of `outer` with a part that depends on its value. */
+/** Every combination of a part of `outer` with a part that `inner` returns for its value. */
 export function nestParts(
   outer: readonly Part[],
   inner: (value: Value) => readonly Part[],

@@ -21,7 +21,10 @@ import {
   type Uniform,
 } from './value.ts';
 
-/** `list` returns undefined if there are too many elements. A quantifier then ranges over them. */
+/**
+ * `list` enumerates the elements, or returns undefined if there are too many. The set is then
+ * described by one part with quantified variables.
+ */
 function typeSet(
   superset: Superset,
   has: (value: Uniform) => Expr,
@@ -81,17 +84,17 @@ export function functionSet(domain: SetValue, range: SetValue): SetValue {
   );
 }
 
-export function sequenceSet(of: SetValue): SetValue {
-  return typeSet({ kind: 'sequences', of }, (sequence) =>
+export function sequenceSet(elementSet: SetValue): SetValue {
+  return typeSet({ kind: 'sequences', of: elementSet }, (sequence) =>
     and(isSequence(sequence), () =>
-      every(domainOf(sequence), (index) => of.has(apply(sequence, index))),
+      every(domainOf(sequence), (index) => elementSet.has(apply(sequence, index))),
     ),
   );
 }
 
-export function powerSet(of: SetValue): SetValue {
+export function powerSet(elementSet: SetValue): SetValue {
   const list = (limit: number): readonly Part[] | undefined => {
-    const parts = of.parts(limit);
+    const parts = elementSet.parts(limit);
     if (!isListed(parts) || 2 ** parts.length > limit) return undefined;
     return Array.from({ length: 2 ** parts.length }, (_, bits) => {
       const chosen = parts.filter((_part, i) => (bits >> i) & 1);
@@ -99,6 +102,7 @@ export function powerSet(of: SetValue): SetValue {
       return listedPart(listedSet(chosen.map(({ value }) => value)), guard);
     });
   };
-  const has = (value: Uniform): Expr => (value.kind === 'set' ? isSubset(value, of) : FALSE);
-  return typeSet({ kind: 'subsets', of }, has, list);
+  const has = (value: Uniform): Expr =>
+    value.kind === 'set' ? isSubset(value, elementSet) : FALSE;
+  return typeSet({ kind: 'subsets', of: elementSet }, has, list);
 }

@@ -42,7 +42,10 @@ export interface Case {
   readonly value: Value;
 }
 
-/** The values that `value` takes for all `variables` that satisfy `guard`. */
+/**
+ * A subset of a symbolic set: the values that `value` takes for all `variables` that satisfy
+ * `guard`. A part without variables is "listed", and holds at most one element.
+ */
 export interface Part extends Case {
   readonly variables: readonly Expr[];
 }
@@ -69,6 +72,7 @@ export interface SetValue {
   readonly maxSize?: number;
 }
 
+/** A value with a single representation, as opposed to a `Variant`. */
 export type Uniform = Scalar | Table | Sequence | FunctionValue | SetValue;
 
 /** A value of one of several representations. Exactly one guard holds if the value is defined. */

@@ -1,5 +1,6 @@
-// Generates stand-ins for the proof library and I/O modules that a spec imports, so that it can be checked without
-// installing them. A module that the user provides always takes precedence.
+// Generates stand-ins (substitute modules) for the TLAPS proof library and the I/O modules that a
+// spec imports, so that the spec can be checked without installing them. A module that the user
+// provides always takes precedence.
 
 import { withoutComments } from '../../sources/specText.ts';
 import { ioModules } from '../ioModules.ts';

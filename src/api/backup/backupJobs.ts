@@ -1,5 +1,7 @@
 /**
- * Background jobs that write backups and load restored tables.
+ * Background jobs that write backups and load restored tables. A table's record lists its
+ * unfinished backups in `backingUp`, and has `restored.isFilling` set while a restore is loading
+ * its items.
  *
  * Invariants:
  * - Any endpoint can restart either kind of job from the beginning.

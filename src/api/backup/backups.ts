@@ -21,9 +21,7 @@ import { isServed } from '../table/tables.ts';
 export type FoundBackup = Backup & Partial<BackupContent>;
 
 const archivePollMs = 500;
-/**
- * The limit on polls of the archive. After half as many, the table's groups are written to again.
- */
+/** The limit on polls of the archive. After half as many, `triggerArchiving` is called once. */
 const archivePollsMax = 40;
 const backupIdPattern = /^\d{14}-[0-9a-f]{8}$/;
 

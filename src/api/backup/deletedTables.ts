@@ -1,9 +1,10 @@
 /**
  * Preserves the data that outlives a deleted table: its streams for one day and, if it had
- * point-in-time recovery, a system backup for 35 days.
+ * point-in-time recovery, a system backup for 35 days. `isKept` is set on a stream once its records
+ * are in the archive.
  *
  * Invariants:
- * - Both contain every write that the table accepted.
+ * - The archived streams and the backup contain every write that the table accepted.
  * - The table keeps its groups until both have been saved.
  */
 import { retainStream } from '../../services/backup/retainedStream.ts';
@@ -53,8 +54,9 @@ async function newSystemBackup(context: Context, table: Table): Promise<Backup> 
  */
 async function sealAndArchive(context: Context, table: Table): Promise<readonly Backup[]> {
   try {
-    // After these steps, every transaction that committed in another table has committed in this
-    // one too, and none is still prepared.
+    // A fence is the lowest table version whose writes a group accepts. After these steps, every
+    // transaction that committed in another table has committed in this one too, and none is still
+    // prepared.
     await raiseFence(context.items, table.id, finalTableVersion(table));
     await context.transactions.sweep.finishAllOnTable(table.id);
     await raiseFence(context.items, table.id, deletedFence);

@@ -1,8 +1,9 @@
 /**
  * The initial load of a table by a restore or an import, before the table is served.
  *
- * Invariant: the loader writes with the table version that precedes the real one. Raising the fence
- * at the end of the load therefore makes every group reject delayed writes from a loader.
+ * Invariant: the loader writes with the table version that precedes the real one. At the end of the
+ * load, each group's fence (the lowest table version whose writes it accepts) is raised to the real
+ * version, so every group rejects delayed writes from a loader.
  */
 import { encodeChange } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
@@ -50,8 +51,8 @@ export async function finishInitialLoad(
 ): Promise<void> {
   await raiseFence(items, table.id, table.version!);
   for (const group of table.global === undefined ? [] : items.groupsOf(table.id)) {
-    const marks = { ...marksRange, group, isEventual: false, itemsMax: 1 };
-    while (!signal.aborted && (await items.range(marks)).items.length > 0) {
+    const pendingIndexUpdates = { ...marksRange, group, isEventual: false, itemsMax: 1 };
+    while (!signal.aborted && (await items.range(pendingIndexUpdates)).items.length > 0) {
       if ((await tables.findById(table.name, table.id, true)) === undefined) return;
       await sleep(clock, pollIntervalMs, signal);
     }

@@ -35,7 +35,7 @@ function selectIndexes(
   return params
     .nestedList(parameter)
     .map(readIndex)
-    .map(({ name, schema, projection, included, units, limits }) => {
+    .map(({ name, schema, projection, included, throughput: units, limits }) => {
       const index = remaining.get(name);
       remaining.delete(name);
       if (
@@ -157,7 +157,8 @@ export async function startRestore(
   };
   if (!(await context.tables.create(table)))
     throw dynamoDbError('TableAlreadyExistsException', `Table already exists: ${table.name}`);
-  // The new record now prevents the source from being dropped, so check that it still exists.
+  // From now on, the target's record prevents the source from being dropped. The source may have
+  // been dropped just before, so check that it still exists.
   await checkSourceExists(context, source, restored.from).catch(async (error: unknown) => {
     await context.tables.update(table.name, (latest) =>
       latest.id === table.id ? { ...latest, status: 'DELETING' } : latest,

@@ -1,4 +1,7 @@
-/** Raises the `WarmThroughput` of on-demand tables and indexes to the rates that they have reached. */
+/**
+ * Raises the `WarmThroughput` of on-demand tables and indexes to the highest request rates that
+ * they have served. Those rates are stored in the `reached` field of the table or index.
+ */
 import type { ReachedRate } from '../../services/admission/admissionClient.ts';
 import { sleep } from '../../platform/clock.ts';
 import type { Context } from '../context.ts';

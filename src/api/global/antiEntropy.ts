@@ -1,6 +1,8 @@
 /**
  * Anti-entropy for global tables: compares the items of two replicas by checksum, one key range at
- * a time, and repairs the differences.
+ * a time, and repairs the differences. Items are identified by key suffix, the part of the key
+ * after the table id, which records and calls store in the field `end`. The repair call is named
+ * `mend` on the wire.
  *
  * Invariants:
  * - A write that is still being replicated does not count as a difference.
@@ -56,10 +58,10 @@ export async function handleCompare(
   { table }: ReplicaPair,
   request: MemberCalls['compare'][0],
 ): Promise<MemberCalls['compare'][1]> {
-  const { found, until } = await readDigests(context, table, request);
-  const checksum = checksumOf(found.map(({ digest }) => digest));
+  const { records, until } = await readDigests(context, table, request);
+  const checksum = checksumOf(records.map(({ digest }) => digest));
   if (until === request.until && checksum === request.checksum) return { until };
-  return { until, digests: found.map(({ end: keySuffix, digest }) => [keySuffix, digest]) };
+  return { until, digests: records.map(({ end: keySuffix, digest }) => [keySuffix, digest]) };
 }
 
 /**
@@ -73,7 +75,7 @@ async function readCopyUnlessPending(
 ): Promise<ItemCopy | null> {
   if (needsBackfill({ table, to })) return null;
   const step = { is: 'copy', to: to.id } as const;
-  const { copy, isMarked } = await runReplicaStep(context, table, { end: keySuffix, step });
+  const { copy, isMarked } = await runReplicaStep(context, table, { keySuffix, step });
   return isMarked ? null : copy;
 }
 
@@ -135,14 +137,14 @@ async function compareNextRange(
   from: string,
 ): Promise<RangeDigests> {
   const page = await readDigests(context, pair.table, { ...allKeys, from });
-  const checksum = checksumOf(page.found.map(({ digest }) => digest));
+  const checksum = checksumOf(page.records.map(({ digest }) => digest));
   const request = { from, until: page.until, checksum };
   const { until, digests } = await context.regions.callMember(pair, 'compare', request);
   // Keys are ordered by their UTF-8 bytes.
   const isBefore = ({ end: keySuffix }: ItemDigest): boolean =>
     Buffer.from(keySuffix).compare(Buffer.from(until)) < 0;
   const local = new Map(
-    page.found.filter(isBefore).map(({ end: keySuffix, digest }) => [keySuffix, digest]),
+    page.records.filter(isBefore).map(({ end: keySuffix, digest }) => [keySuffix, digest]),
   );
   return { local, remote: digests === undefined ? local : new Map(digests), until };
 }

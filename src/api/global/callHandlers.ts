@@ -1,8 +1,13 @@
 /**
  * Handles calls from other regions. The HTTP layer has already verified their signatures.
  *
- * Invariant: only a member of the global table that this replica knows, and that is not gone, can
- * change an item or obtain a vote.
+ * The names of calls and fields are a wire format, described in src/api/global/calls.ts. A call's
+ * `is` is its name and `asked` is its request. `greet` is a heartbeat, `mend` repairs an item,
+ * `open` lists the items that the caller may have stale, `look` describes a table, and `end` is an
+ * item's key suffix.
+ *
+ * Invariant: only a current member of the global table, as known to this replica, can change an
+ * item or obtain a vote.
  */
 import { z } from 'zod/v3';
 import { regionCallTimeoutMs } from '../../services/global/regionWire.ts';
@@ -34,7 +39,7 @@ type Handlers<Calls extends Record<keyof Calls, readonly [object, unknown]>, Sub
 
 /**
  * A leaving replica accepts writes and votes only from its heir (the member that takes over its
- * data). The heir must receive everything that this replica accepted or helped to choose.
+ * data). The heir must receive every write that this replica accepted or voted for.
  */
 function rejectIfLeaving({ table, to }: ReplicaPair): void {
   const { state, heir } = localMember(table);
@@ -94,10 +99,10 @@ export async function inspectTable(context: Context, name: string): Promise<Tabl
   const table = await context.tables.find(name);
   if (table === undefined) return null;
   if (table.status !== 'ACTIVE' || table.parts === undefined) return { table, isEmpty: false };
-  const { found } = await readRecordPage(context, { ...allKeys, id: table.id }, () => ({
+  const { records } = await readRecordPage(context, { ...allKeys, id: table.id }, () => ({
     end: '',
   }));
-  return { table, isEmpty: found.length === 0 };
+  return { table, isEmpty: records.length === 0 };
 }
 
 const tableHandlers: Handlers<TableCalls, string> = {

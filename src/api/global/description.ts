@@ -1,4 +1,8 @@
-/** Builds the part of a table description that covers its replicas, in AWS's format. */
+/**
+ * Builds the part of a table description that covers its replicas, in AWS's format. A member is
+ * `filling` while it receives its initial copy, `leaving` while it is being deleted, and `parting`
+ * while it is being disassociated into a standalone table.
+ */
 import type { Json } from '../errors.ts';
 import type { Member, SettingValues, Table } from '../table/table.ts';
 import { arnOf, withRegion } from '../table/tableArn.ts';

@@ -1,6 +1,7 @@
 /**
- * Heartbeats between the members of a global table. Every second, each member calls `sendHeartbeat` on the
- * others to exchange its view of the membership and the settings.
+ * Heartbeats between the members of a global table. Every second, each member sends the others a
+ * heartbeat (the `greet` call) to exchange its view of the membership and the settings. A member's
+ * state is `filling` while it is being backfilled, and `gone` once it has left.
  *
  * Invariants:
  * - A member is considered gone only when its region says so, never because it fails to respond.
@@ -20,7 +21,9 @@ import { localMember, mergeMembers, withMemberState } from '../table/replication
 import type { Replica } from '../table/replication.ts';
 import { withRemoteSettings } from './settings.ts';
 
-/** How long a planned member may take to be created. */
+/**
+ * How long the creation of a member may take. Until it is created, its state version `nth` is 0.
+ */
 const creationTimeoutMs = 60_000;
 
 export const gossipOf = ({ replication: { members, settings } }: Replica): Gossip => ({
@@ -56,8 +59,9 @@ const findMember = ({ members }: Gossip, id: string | undefined): Member | undef
   members.find((member) => member.id === id);
 
 /**
- * `from` is the id of the sender. An unknown sender is ignored while it is still being backfilled.
- * Past that state, some member has backfilled it and therefore knows it.
+ * `from` is the id of the sender. An unknown sender is ignored while it is still being backfilled,
+ * because its creation may have been aborted. A sender in any later state is accepted, because the
+ * member that backfilled it must have known it.
  */
 export async function handleHeartbeat(
   context: Context,
@@ -71,8 +75,9 @@ export async function handleHeartbeat(
 }
 
 /**
- * Whether the response from `to` shows that the request that created this replica failed and could
- * not roll it back.
+ * Whether the response from `to` shows that this replica was left behind by a failed creation
+ * request. The sponsor is the member that received that request, and would have announced this
+ * replica if the request had succeeded.
  */
 function wasCreationAborted({ table, to }: ReplicaPair, response: Gossip): boolean {
   const { own, sponsor = to.id } = table.replication;
@@ -94,16 +99,16 @@ export async function sendHeartbeat(
   { table, to }: ReplicaPair,
 ): Promise<Replica> {
   // Evaluated before the call, because the response may be processed much later than it was sent.
-  const isLate = isCreationOverdue(context, to);
+  const isOverdue = isCreationOverdue(context, to);
   try {
     const request = { ...gossipOf(table), hasFilled: table.replication.filling[to.id] === null };
     const response = await context.regions.callMember({ table, to }, 'greet', request);
     const after = await applyGossip(context, table, response);
-    return isLate && wasCreationAborted({ table, to }, response)
+    return isOverdue && wasCreationAborted({ table, to }, response)
       ? await updateReplica(context, after, abandonIfBackfilling)
       : after;
   } catch (error) {
-    const mayStillBeCreated = to.nth === 0 && !isLate;
+    const mayStillBeCreated = to.nth === 0 && !isOverdue;
     if (!(error instanceof MemberAbsent) || mayStillBeCreated) throw error;
     return updateReplica(context, table, (latest) =>
       mergeMembers(latest, [{ ...to, state: 'gone' }]),

@@ -1,9 +1,14 @@
 /**
- * Runs the replication steps of src/services/transactions/replicaSteps.ts on the items of the local
- * replica, and lists its items and replication records.
+ * Reads and writes the items of a global table's local replica on behalf of replication. Each
+ * operation is a step that the leader of the item's group executes: see
+ * src/services/transactions/replicaSteps.ts.
  *
- * A leader never assigns a timestamp below the one it replaces, and a TTL deletion gets the
- * smallest winning timestamp so that it loses to a renewal.
+ * An item is identified by its key suffix, the part of its key after the table id, which is the
+ * same in all regions. Stored records and calls between regions name that field `end`.
+ *
+ * Conflicts are resolved by last-writer-wins. A leader stamps each write later than the version
+ * that it replaces. A TTL deletion is stamped only just after the expired version, so any newer
+ * write to the item, in any region, overrides the deletion.
  */
 import { decodeStoredItem } from '../../item/storedText.ts';
 import { copySchema, parseRecordHeader } from '../../services/global/copies.ts';
@@ -24,24 +29,34 @@ export const allKeys: SuffixRange = { from: '', until: '\u007f' };
 /** The smallest key suffix greater than the given one. */
 export const suffixAfter = (keySuffix: string): string => `${keySuffix}\0`;
 
-/** Joins the id of a table or member with a key suffix, which records store as `end`. */
+/** Returns the storage key of a record. `id` is the id of the table or member that owns it. */
 export const storageKey = (id: string, keySuffix: string): string => itemMark + id + keySuffix;
 
-type Unkeyed<S> = S extends unknown ? Omit<S, 'key' | 'shape'> : never;
+type StepArguments<S> = S extends unknown ? Omit<S, 'key' | 'shape'> : never;
 
 /**
- * Throws `Unavailable` if the table's definition has changed. The caller may no longer be a member,
- * and finds that out when it retries.
+ * Runs one step on the item with the given key suffix. The step carries the table's version and
+ * indexes in its `shape` field, so that the leader can reject an outdated definition.
+ *
+ * Throws `Unavailable` if the definition has changed. This replica may then no longer be a member
+ * of the global table, which the caller finds out when it retries.
  */
-export async function runReplicaStep<S extends Unkeyed<ReplicaStep>>(
+export async function runReplicaStep<S extends StepArguments<ReplicaStep>>(
   context: Context,
   table: Replica,
-  { end: keySuffix, step }: { readonly end: string; readonly step: S },
+  { keySuffix, step }: { readonly keySuffix: string; readonly step: S },
 ): Promise<Exclude<Answers[S['is']], { readonly is: 'stale' }>> {
   if (!isGlobal(table)) throw new Unavailable('the table has no other replica any more');
   const key = storageKey(table.id, keySuffix);
-  const shape = { version: table.version ?? 0, indexing: indexingOf(table, key, context.nowMs()) };
-  const answer = await context.transactions.steps.ofItem({ ...step, key, shape });
+  const tableDefinition = {
+    version: table.version ?? 0,
+    indexing: indexingOf(table, key, context.nowMs()),
+  };
+  const answer = await context.transactions.steps.sendItemStep({
+    ...step,
+    key,
+    shape: tableDefinition,
+  });
   if (answer.is !== 'stale') return answer as Exclude<Answers[S['is']], { readonly is: 'stale' }>;
   await reloadReplica(context, table);
   throw new Unavailable(`table ${table.name} has changed`);
@@ -67,17 +82,18 @@ export async function mergeCopy(
   { end: keySuffix, copy, from }: KeyedItemCopy & { readonly from?: string },
 ): Promise<boolean> {
   // In a strongly consistent table, each region forwards every value that it learns: see
-  // src/api/global/strong.ts.
-  const marks = isStrong(table)
+  // src/api/global/strong.ts. For each member in the step's `marks`, the leader records that the
+  // item still has to be sent to that member.
+  const recipientIds = isStrong(table)
     ? remoteMembers(table).flatMap(({ id }) => (id === from ? [] : id))
     : [];
   const answer = await runReplicaStep(context, table, {
-    end: keySuffix,
-    step: { is: 'merge', copy, marks },
+    keySuffix,
+    step: { is: 'merge', copy, marks: recipientIds },
   });
   const key = storageKey(table.id, keySuffix);
   if (table.global !== undefined) context.feed.wake(key);
-  if (marks.length > 0) context.regions.wake(table);
+  if (recipientIds.length > 0) context.regions.wake(table);
   if (answer.is === 'locked')
     context.transactions.sweep.reportLock({ table: table.name, key }, answer.by);
   return answer.is === 'done';
@@ -86,28 +102,31 @@ export async function mergeCopy(
 const pageSize = 500;
 
 export interface Page<T> {
-  readonly found: readonly T[];
+  readonly records: readonly T[];
   /** The page covers all key suffixes before this one. */
   readonly until: string;
 }
 
 /**
- * Reads the first page of a range of the records stored under `id`. `read` parses a record, and
- * must recover its key suffix.
+ * Reads the first page of a range of the records stored under `id`. `parse` parses a record, and
+ * must return its key suffix as `end`.
  */
 export async function readRecordPage<T extends Pick<RecordHeader, 'end'>>(
   { items }: Context,
   { id, from, until }: SuffixRange & { readonly id: string },
-  read: (text: string) => T,
+  parse: (text: string) => T,
 ): Promise<Page<T>> {
   const range = { from: storageKey(id, from), until: storageKey(id, until) };
   const page = await items.range({ ...range, isEventual: false, itemsMax: pageSize });
-  const found = page.items.map(read);
-  const last = page.isCut ? found.at(-1) : undefined;
-  return { found, until: last === undefined ? until : suffixAfter(last.end) };
+  const records = page.items.map(parse);
+  const last = page.isCut ? records.at(-1) : undefined;
+  return { records, until: last === undefined ? until : suffixAfter(last.end) };
 }
 
-/** Reads a page of timestamps, marks or votes. */
+/**
+ * Reads a page of replication metadata. Depending on `id`, the records are item timestamps, Paxos
+ * votes, or marks (records of the items that still have to be sent to a member).
+ */
 export const readMetadataPage = (
   context: Context,
   range: SuffixRange & { readonly id: string },

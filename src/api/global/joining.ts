@@ -28,7 +28,7 @@ import { withAgreedSettings, settingValuesOf } from './settings.ts';
  * Includes former members, which stay listed so that a delayed heartbeat cannot bring them back.
  */
 const membersMax = 256;
-/** How many joins a table remembers that were rolled back before they arrived. */
+/** The most joins that a table remembers as rolled back, in case they are still in flight. */
 const withdrawnMax = 16;
 
 export function checkRegions({ regions }: Context, names: readonly string[]): void {
@@ -97,8 +97,9 @@ export const markCreated = (member: Member): Member => ({
 });
 
 /**
- * Adapts a received replication record for the region in which its member `own` is now being
- * created.
+ * Adapts a received replication record for the new member in this region, whose id is `own`. The
+ * member starts with no fence or backfill in progress, and with disassociation (`mayPart`) not
+ * allowed.
  */
 export function localizeReplication(received: Replication, nowMs: number): Replication {
   const members = received.members.map((member) =>

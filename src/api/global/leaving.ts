@@ -1,6 +1,8 @@
 /**
- * Removes a replica from its global table. A leaving replica first hands its data over to a
- * remaining member, called its heir.
+ * Removes a replica from its global table. A replica in the state `leaving` first hands its data
+ * over to a remaining member, called its heir, and is then deleted. One in the state `parting` is
+ * being disassociated, and keeps its items. `filling` means that a replica is still being
+ * backfilled, and `nth` is the version of a member's state.
  *
  * Invariants:
  * - A replica is deleted only after a remaining member has every write that the replica
@@ -31,9 +33,10 @@ export const replicaProtectedError = (): Error =>
   );
 
 /**
- * Writes received from a third region leave no replication marks, and that region may be gone, so
- * the heir is sent every item. A strongly consistent table marks every value that it learns, and
- * needs no such backfill.
+ * Starts a backfill that sends the heir every item. Normal replication is not enough: it does not
+ * forward writes received from a third region, and that region may be gone. No backfill is needed
+ * if there is no third region, or if the table is strongly consistent and so forwards every value
+ * that it learns.
  */
 function startLeaving(before: Replica, heir: Member): Replica {
   const table = withMemberState(before, 'leaving', heir.id);
@@ -82,8 +85,8 @@ const heirOf = (table: Replica): Member | undefined =>
   remoteMembers(table).find(({ id }) => id === localMember(table).heir);
 
 /**
- * Marks the lost members as gone. A leaving replica whose heir is among them stays and resumes
- * serving.
+ * Marks as gone the members whose regions are permanently lost. A leaving replica whose heir is
+ * among them stays and resumes serving.
  */
 export function withoutLostMembers(before: Replica, lost: readonly Member[]): Replica {
   const table = mergeMembers(
@@ -136,8 +139,8 @@ function isOrphan(table: Replica): boolean {
 }
 
 /**
- * Makes one attempt at the departure that the replica's state calls for, if any. Its groups must
- * already be fenced for that state.
+ * Makes one attempt to delete or disassociate the replica, if its state requires it. Its groups
+ * must already reject writes that were prepared for an earlier state: see `fenceReplica`.
  */
 export async function leaveIfDue(
   context: Context,

@@ -87,8 +87,8 @@ const schemaFingerprint = (table: Table): string =>
   ]);
 
 /**
- * Returns the region's table, or throws if it cannot become a member. `reference` is a current or future
- * member whose schema it must match.
+ * Fetches the region's table with the `look` call, and throws if it cannot become a member.
+ * `reference` is a current or future member whose schema it must match.
  */
 async function findJoinableTable(
   { regions }: Context,

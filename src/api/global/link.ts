@@ -74,7 +74,10 @@ export class ReplicationLink {
     return Math.max(0, Math.round(nowMs - this.replicatedUntilMs));
   }
 
-  /** The link's entry in the endpoint's /health response. */
+  /**
+   * The link's entry in the endpoint's /health response. `away` is the error of the last heartbeat,
+   * and `compared` is the result of the last anti-entropy comparison.
+   */
   healthStatus(nowMs: number): Json {
     const { table, heartbeatError, lastComparison, differences } = this;
     return {

@@ -26,12 +26,12 @@ export function unsweptMemberIds(table: Replica): readonly string[] {
  */
 async function deleteAll({ items }: Context, keys: readonly string[]): Promise<boolean> {
   const groups = new Set(keys.map((key) => items.groupOf(key)));
-  const deleted = [...groups].map((group) => {
+  const results = [...groups].map((group) => {
     const [first, ...others] = keys.filter((key) => items.groupOf(key) === group);
-    const also = others.map((key) => ({ key, value: null }));
-    return items.change(first!, encodeMultiWrite({ value: null, also }), group);
+    const otherDeletes = others.map((key) => ({ key, value: null }));
+    return items.change(first!, encodeMultiWrite({ value: null, also: otherDeletes }), group);
   });
-  return (await Promise.all(deleted)).every(({ isDone }) => isDone);
+  return (await Promise.all(results)).every(({ isDone }) => isDone);
 }
 
 export async function sweepMarks(
@@ -43,8 +43,8 @@ export async function sweepMarks(
   if (!unsweptMemberIds(table).includes(id)) return;
   for (let { from } = allKeys; from !== allKeys.until;) {
     if (signal.aborted) return;
-    const { found, until } = await readMetadataPage(context, { ...allKeys, from, id });
-    const keys = found.map(({ end: keySuffix }) => storageKey(id, keySuffix));
+    const { records, until } = await readMetadataPage(context, { ...allKeys, from, id });
+    const keys = records.map(({ end: keySuffix }) => storageKey(id, keySuffix));
     if (await deleteAll(context, keys)) from = until;
   }
   await updateReplica(context, table, (latest) => {

@@ -1,4 +1,7 @@
-/** Reads, updates and fences the table record of a global table's local replica. */
+/**
+ * Reads and updates the table record of a global table's local replica, and fences the replica
+ * after a membership change.
+ */
 import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
@@ -21,15 +24,15 @@ const isSameReplica = (latest: Table | undefined, before: Replica): latest is Re
   latest.replication.own === before.replication.own;
 
 /**
- * Rereads the replica's record; 'lately' allows a recently cached one. Throws `GroupGone` if the
+ * Rereads the replica's record; 'cached' allows a recently cached one. Throws `GroupGone` if the
  * replica no longer exists.
  */
 export async function reloadReplica(
   { tables }: Context,
   table: Replica,
-  freshness: 'now' | 'lately' = 'now',
+  freshness: 'latest' | 'cached' = 'latest',
 ): Promise<Replica> {
-  const found = await tables.findById(table.name, table.id, freshness === 'now');
+  const found = await tables.findById(table.name, table.id, freshness === 'latest');
   if (!isSameReplica(found, table)) throw new GroupGone(`the replica of ${table.name} is gone`);
   return found;
 }
@@ -48,9 +51,10 @@ export async function updateReplica(
 }
 
 /**
- * Makes all of the table's groups reject writes that were prepared for an earlier membership. If
- * the replica no longer accepts transactions, this also finishes the open ones, because a commit is
- * allowed through any fence.
+ * Makes all of the table's groups reject writes that were prepared for an earlier membership.
+ * `since` is the table version of the last membership change, and `fenced` is the version that all
+ * groups already enforce. If the replica no longer accepts transactions, this also finishes the
+ * open ones, because a commit is allowed through any fence.
  */
 export async function fenceReplica(context: Context, table: Replica): Promise<Replica> {
   if (isFenced(table)) return table;

@@ -1,5 +1,5 @@
 /**
- * An endpoint's client for calls to other regions.
+ * An endpoint's client for calls to other regions. The wire format is in src/api/global/calls.ts.
  *
  * Invariants:
  * - Only regions that the operator has configured are called.
@@ -57,7 +57,7 @@ export class Regions {
   readonly #clock: Clock;
   readonly #pendingCalls = new Map<string, number>();
 
-  /** `transport` is the transport. It is undefined if there are no other regions. */
+  /** `transport` is undefined if there are no other regions. */
   constructor(transport: RegionWire | undefined, clock: Clock) {
     this.#transport = transport;
     this.#clock = clock;

@@ -1,6 +1,10 @@
 /**
  * Implements the part of UpdateTable that creates, updates and removes replicas.
  *
+ * Some stored and wire names used here: the `look` call fetches a table's record from another
+ * region, `own` is the local member's id, `mayPart` means that disassociation is allowed, and
+ * `parting` is the state of a replica that is being disassociated.
+ *
  * Invariant: a request is fully validated, in every region involved, before anything is changed.
  */
 import type { Context } from '../context.ts';
@@ -369,6 +373,7 @@ export async function updateReplicas(
   if (before.status !== 'ACTIVE' || !isGlobal(before) || !deletesOnlyLostRegions(context, updates))
     requireActive(before);
   const table = await applyUpdates(context, before, updates).catch(rethrowRegionError);
-  // If a group is unavailable, the background worker completes the fence.
+  // Make the groups enforce the new membership. If one is unavailable, the background worker
+  // finishes this later.
   return isGlobal(table) ? fenceReplica(context, table).catch(() => table) : table;
 }

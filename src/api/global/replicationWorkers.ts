@@ -73,8 +73,8 @@ async function heartbeatStep({ context, link, signal }: LinkJob, pair: ReplicaPa
 
 async function replicateStep({ context, link, signal }: LinkJob, pair: ReplicaPair): Promise<void> {
   const startedMs = context.nowMs();
-  // Until the table is fenced, a write that is unaware of the other regions may still change an
-  // item without updating its timestamp.
+  // Until the table is fenced (all its groups enforce the current membership), a write that is
+  // unaware of the other regions may still change an item without updating its timestamp.
   if (isFenced(pair.table) && (await replicateChanges(context, pair, signal)))
     link.replicatedUntilMs = startedMs;
   await link.waitForWrites(context.clock, changePollMs);
@@ -110,7 +110,7 @@ function newCompareStep({ context, link, signal }: LinkJob): (pair: ReplicaPair)
 async function runLink(job: LinkJob, table: Replica): Promise<void> {
   const { context, link, signal } = job;
   const loopWithPair = (
-    freshness: 'now' | 'lately',
+    freshness: 'latest' | 'cached',
     step: (pair: ReplicaPair) => Promise<void>,
   ): Promise<void> =>
     runLoop(job, async () => {
@@ -126,10 +126,10 @@ async function runLink(job: LinkJob, table: Replica): Promise<void> {
     link.wake();
   });
   await Promise.all([
-    loopWithPair('now', (pair) => heartbeatStep(job, pair)),
-    loopWithPair('lately', (pair) => replicateStep(job, pair)),
-    loopWithPair('lately', (pair) => backfillStep(job, pair)),
-    loopWithPair('lately', newCompareStep(job)),
+    loopWithPair('latest', (pair) => heartbeatStep(job, pair)),
+    loopWithPair('cached', (pair) => replicateStep(job, pair)),
+    loopWithPair('cached', (pair) => backfillStep(job, pair)),
+    loopWithPair('cached', newCompareStep(job)),
   ]);
 }
 

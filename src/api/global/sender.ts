@@ -1,7 +1,7 @@
 /**
  * Sends local writes to a replica in another region. Each write leaves a mark for every other
- * member, which records that the item still has to be sent there. Spec:
- * specs/global/GlobalTable.tla.
+ * member, which records that the item still has to be sent there. Records and calls identify an
+ * item by `end`, the suffix of its key after the table id. Spec: specs/global/GlobalTable.tla.
  *
  * Invariants:
  * - A mark is removed only after the remote replica has the local version of the item.
@@ -34,11 +34,14 @@ export interface ReplicaPair {
   readonly to: Member;
 }
 
-/** Whether the remote member still needs a backfill of the items that have no marks. */
+/**
+ * Whether the remote member still needs a backfill of the items that have no marks. `filling` holds
+ * the key at which each backfill resumes: '' before it starts, and null once it is complete.
+ */
 export const needsBackfill = ({ table, to }: ReplicaPair): boolean =>
   typeof table.replication.filling[to.id] === 'string';
 
-/** A batch ends with the item that brings it to this length. */
+/** Items are added to a batch until their total length reaches this limit. */
 const batchLengthMax = 1 << 20;
 /** How often an endpoint checkpoints the progress of a backfill. */
 const checkpointIntervalMs = 1_000;
@@ -68,7 +71,7 @@ async function deliverBatch(
   const applied = await context.regions.callMember(pair, 'merge', { copies });
   const unmark = ({ end: keySuffix, copy: { time, region } }: KeyedItemCopy): Promise<unknown> => {
     const step = { is: 'unmark', to: pair.to.id, sent: { time, region } } as const;
-    return runReplicaStep(context, pair.table, { end: keySuffix, step });
+    return runReplicaStep(context, pair.table, { keySuffix, step });
   };
   await Promise.all(copies.filter((_, i) => applied[i]).map(unmark));
   return applied.every((isApplied) => isApplied);
@@ -81,19 +84,19 @@ async function deliverBatch(
 async function sendItems(
   context: Context,
   pair: ReplicaPair,
-  listed: readonly RecordHeader[],
+  headers: readonly RecordHeader[],
 ): Promise<boolean> {
   const read = async ({ end: keySuffix }: RecordHeader): Promise<KeyedItemCopy> => {
     const step = { is: 'copy', to: pair.to.id } as const;
     return {
       end: keySuffix,
-      copy: (await runReplicaStep(context, pair.table, { end: keySuffix, step })).copy,
+      copy: (await runReplicaStep(context, pair.table, { keySuffix, step })).copy,
     };
   };
   let allApplied = true;
-  for (const listedBatch of splitIntoBatches(listed, ({ length }) => length)) {
+  for (const headerBatch of splitIntoBatches(headers, ({ length }) => length)) {
     // The items may have grown since they were listed, so they are split into batches again.
-    const copies = await Promise.all(listedBatch.map(read));
+    const copies = await Promise.all(headerBatch.map(read));
     for (const batch of splitIntoBatches(copies, ({ copy }) => copy.value?.length ?? 0))
       if (!(await deliverBatch(context, pair, batch))) allApplied = false;
   }
@@ -109,7 +112,7 @@ async function replicateRange(
   for (let { from } = request; from !== until;) {
     if (signal.aborted) return false;
     const page = await readMetadataPage(context, { from, until, id: request.to.id });
-    if (!(await sendItems(context, request, page.found))) allApplied = false;
+    if (!(await sendItems(context, request, page.records))) allApplied = false;
     from = page.until;
   }
   return allApplied;
@@ -150,8 +153,8 @@ async function readBackfillPage(
 ): Promise<Page<RecordHeader>> {
   const range = { ...allKeys, from: keySuffix(key), id: tableOfKey(key) };
   if (range.id !== table.id) {
-    const { found, until } = await readMetadataPage(context, range);
-    return { found: found.filter(({ length }) => length === 0), until };
+    const { records, until } = await readMetadataPage(context, range);
+    return { records: records.filter(({ length }) => length === 0), until };
   }
   return readRecordPage(context, range, (text) => ({
     end: keySuffix(keyOfItem(table, decodeStoredItem(text))),
@@ -168,8 +171,8 @@ function nextBackfillKey(table: Replica, key: string, until: string): string | n
 }
 
 /**
- * Sends every item to a new member, or to the heir that takes over from this replica. All groups
- * must already be leaving marks for that member.
+ * Sends every item to a new member, or to the member that takes over from this replica when it
+ * leaves. All groups must already be writing marks for that member.
  */
 export async function backfillMember(
   context: Context,
@@ -188,7 +191,7 @@ export async function backfillMember(
     key && !signal.aborted;
   ) {
     const page = await readBackfillPage(context, table, key);
-    if (!(await sendItems(context, { table, to }, page.found)))
+    if (!(await sendItems(context, { table, to }, page.records)))
       throw new Unavailable(`${to.region} cannot accept an item of ${table.name} now`);
     const next = nextBackfillKey(table, key, page.until);
     key = next;

@@ -97,7 +97,8 @@ function valuesForIndex({ name, vector }: Index, values: SettingValues): Setting
 }
 
 /**
- * Creates and deletes indexes to match the settings, as if a client had requested it here: see
+ * Creates and deletes indexes to match the settings, as if a client had requested it here. A new
+ * index starts in the phase `made`, and a deleted one enters the phase `gone`: see
  * src/api/indexes/indexWork.ts.
  */
 function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Generators): Table {
@@ -175,8 +176,8 @@ export function withLocalChanges(table: Replica, generators: Generators): Replic
 }
 
 /**
- * For operations that change settings. A heartbeat would also detect the change, but might
- * timestamp it days later.
+ * Timestamps local changes immediately. Operations that change settings call this, because a
+ * heartbeat would also detect the change but might timestamp it days later.
  */
 export const withChangesStamped = (table: Table, generators: Generators): Table =>
   isGlobal(table) ? withLocalChanges(table, generators) : table;

@@ -1,6 +1,7 @@
 /**
  * Reads and writes of a global table that is strongly consistent across three regions, using Paxos
- * for each item. Spec: specs/global/StrongTable.tla.
+ * for each item. Records and calls identify an item by `end`, the suffix of its key after the table
+ * id. Spec: specs/global/StrongTable.tla.
  *
  * Invariant: a consistent read is an ordinary local read, made after this region has learned every
  * value that was chosen before the read began.
@@ -34,7 +35,7 @@ export const vote = (
   table: Replica,
   { end: keySuffix, ballot, proposal }: VoteRequest & { readonly end: string },
 ): Promise<VoteReply> =>
-  runReplicaStep(context, table, { end: keySuffix, step: { is: 'vote', ballot, proposal } });
+  runReplicaStep(context, table, { keySuffix, step: { is: 'vote', ballot, proposal } });
 
 function proposerOf(context: Context, table: Replica, keySuffix: string): Proposer {
   const { regions, clock, nowMs } = context;
@@ -101,10 +102,11 @@ export function applyStrongChange(context: Context, options: StrongChange): Prom
     return outcome.item === undefined ? null : encodeStoredItem(outcome.item);
   };
   return enqueueWrite(context, options.key, async () => {
-    // Until the table is fenced, a leader may accept writes on which no other region has voted.
+    // Until the table is fenced (all its groups enforce the current membership), a leader may
+    // accept writes on which no other region has voted.
     const table = await fenceReplica(
       context,
-      await reloadReplica(context, options.table, 'lately'),
+      await reloadReplica(context, options.table, 'cached'),
     );
     if (transitionalStatus(table) !== undefined) throw resourceNotFound();
     try {
@@ -123,10 +125,13 @@ export const learnItem = (context: Context, table: Replica, key: string): Promis
   proposerOf(context, table, keySuffix(key)).read();
 
 /**
- * Lists the items in a range of which the caller may lack the latest value. If the caller has not
- * accepted an acknowledged write, both other regions have. There the write is either still
- * accepted, or learned and marked as unsent until it reaches the caller. It moves only from the
- * first state to the second, so they are scanned in that order.
+ * Handles the `open` call: lists the key suffixes of the items in a range whose latest value the
+ * caller may lack.
+ *
+ * If the caller has not accepted an acknowledged write, both other regions have. In each of them,
+ * the write is either still recorded as accepted, or has been learned and is marked as not yet sent
+ * to the caller. A write moves only from the first state to the second, so scanning the records in
+ * that order cannot miss it.
  */
 export async function handleListUnsettled(
   context: Context,
@@ -136,7 +141,9 @@ export async function handleListUnsettled(
   const id = companionTableIds(table.replication.own).accepted;
   const accepted = await readMetadataPage(context, { from, until, id });
   const marked = await readMetadataPage(context, { from, until: accepted.until, id: to.id });
-  const keySuffixes = [...accepted.found, ...marked.found].map(({ end: keySuffix }) => keySuffix);
+  const keySuffixes = [...accepted.records, ...marked.records].map(
+    ({ end: keySuffix }) => keySuffix,
+  );
   return { until: marked.until, ends: keySuffixes };
 }
 
@@ -156,7 +163,7 @@ export async function learnSuffixRange(
       throw new Unavailable('no other region of the table answers', { cause });
     });
     const keySuffixes = [
-      ...new Set([...local.found.map(({ end: keySuffix }) => keySuffix), ...remote.ends]),
+      ...new Set([...local.records.map(({ end: keySuffix }) => keySuffix), ...remote.ends]),
     ];
     while (keySuffixes.length > 0)
       await Promise.all(

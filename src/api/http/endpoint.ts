@@ -49,14 +49,14 @@ const defaultLimits = {
   /** The total size of large request bodies. */
   bodiesBytesMax: 256 << 20,
   /** The total size of large responses that have not been sent yet. */
-  answersBytesMax: 256 << 20,
+  responsesBytesMax: 256 << 20,
   /** A large body that takes longer than this to arrive may be dropped when memory is short. */
-  bodyMs: 1_000,
+  bodyGracePeriodMs: 1_000,
   /**
    * The same grace period for a response. A client with many concurrent requests needs seconds to
    * read them all.
    */
-  unreadMs: 15_000,
+  responseGracePeriodMs: 15_000,
   headersMs: 10_000,
   requestMs: 60_000,
   /** A connection that makes no progress in sending a response for this long is closed. */
@@ -91,7 +91,7 @@ export interface EndpointOptions {
   /** Secret keys by access key id. If undefined, requests are not authenticated. */
   readonly secrets?: Secrets;
   /** Called with the error of each request that fails authentication. */
-  readonly authFailed?: ((error: unknown) => void) | undefined;
+  readonly onAuthFailure?: ((error: unknown) => void) | undefined;
   /** The keys that `client` uses. /health reports when they need attention. */
   readonly regionKeys?: KeyRing | undefined;
   /** If set, the endpoint serves HTTPS. It is reread for each connection. */
@@ -139,17 +139,20 @@ class RequestHandler {
   constructor(options: EndpointOptions) {
     this.#options = options;
     this.#signatures = options.secrets && new SignatureVerifier(options.secrets);
-    const { bodiesBytesMax: bytesMax, bodyMs: gracePeriodMs } = {
+    const { bodiesBytesMax: bytesMax, bodyGracePeriodMs: gracePeriodMs } = {
       ...defaultLimits,
       ...options.limits,
     };
     this.#bodyReader = new BodyReader({ bytesMax, gracePeriodMs, nowMs: () => realClock.nowMs() });
-    const { answersBytesMax, stallTimeoutMs, unreadMs } = { ...defaultLimits, ...options.limits };
+    const { responsesBytesMax, stallTimeoutMs, responseGracePeriodMs } = {
+      ...defaultLimits,
+      ...options.limits,
+    };
     this.pendingResponses = new PendingResponses({
       clock: realClock,
-      bytesMax: answersBytesMax,
+      bytesMax: responsesBytesMax,
       stallTimeoutMs,
-      gracePeriodMs: unreadMs,
+      gracePeriodMs: responseGracePeriodMs,
     });
     this.service = new TableService({
       ...options,
@@ -163,7 +166,7 @@ class RequestHandler {
     try {
       return this.#signatures?.check({ path, headers, body, nowMs: this.#options.nowMs() });
     } catch (thrown) {
-      this.#options.authFailed?.(thrown);
+      this.#options.onAuthFailure?.(thrown);
       return this.#reject(headers, thrown);
     }
   }
@@ -183,7 +186,8 @@ class RequestHandler {
   #handleBody(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
     const { headers, body } = request;
     const isCompressed = isGzipped(headers);
-    // AWS reports malformed JSON first, but an unauthenticated body is not worth much work.
+    // AWS reports malformed JSON before a bad signature, so small bodies are parsed first. Large
+    // and compressed bodies are costly to parse, so they are authenticated first.
     const verifiedSigner =
       isCompressed || body.length > smallBytesMax ? this.#authenticate(request) : undefined;
     if (!isCompressed) return this.#dispatch(request, body, verifiedSigner);

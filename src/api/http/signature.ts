@@ -186,7 +186,7 @@ interface SigningContext {
   readonly date: string;
   readonly dateMs: number;
   readonly secret: string;
-  readonly signedBy: Authorization;
+  readonly parsedHeader: Authorization;
   readonly key: Buffer;
   /** The string to sign, up to the hash of the canonical request. */
   readonly stringToSignPrefix: string;
@@ -233,9 +233,9 @@ export class SignatureVerifier {
     return secret;
   }
 
-  #newSigningContext(signedBy: Authorization, date: string, secret: string): SigningContext {
+  #newSigningContext(parsedHeader: Authorization, date: string, secret: string): SigningContext {
     const dateMs = parseAmzDate(date);
-    const scope = `${date.slice(0, dayLength)}/${signedBy.region}/${signedBy.service}/${terminator}`;
+    const scope = `${date.slice(0, dayLength)}/${parsedHeader.region}/${parsedHeader.service}/${terminator}`;
     const cacheKey = `${scope} ${secret}`;
     const key =
       this.#signingKeys.get(cacheKey) ??
@@ -244,7 +244,7 @@ export class SignatureVerifier {
       date,
       dateMs,
       secret,
-      signedBy,
+      parsedHeader,
       key,
       stringToSignPrefix: `${algorithm}\n${date}\n${scope}\n`,
     };
@@ -260,12 +260,17 @@ export class SignatureVerifier {
       dateText !== undefined && hexPattern.test(trailingSignature)
         ? this.#signingContexts.get(headerPrefix)
         : undefined;
-    const signedBy = cached?.signedBy ?? parseAuthorization(authorization, dateText !== undefined);
-    const { keyId } = signedBy;
+    const parsedHeader =
+      cached?.parsedHeader ?? parseAuthorization(authorization, dateText !== undefined);
+    const { keyId } = parsedHeader;
     const [date, secret] = [String(dateText), this.#secretOf(keyId)];
     const isCacheValid = cached?.date === date && cached.secret === secret;
-    const signing = isCacheValid ? cached : this.#newSigningContext(signedBy, date, secret);
-    checkSignature(request, signing, cached === undefined ? signedBy.signature : trailingSignature);
+    const signing = isCacheValid ? cached : this.#newSigningContext(parsedHeader, date, secret);
+    checkSignature(
+      request,
+      signing,
+      cached === undefined ? parsedHeader.signature : trailingSignature,
+    );
     const isCurrent = request.nowMs - signing.dateMs <= lifetimeMs;
     if (!isCurrent)
       throw invalidSignature(`Signature expired: X-Amz-Expires has passed since ${date}`);
@@ -282,14 +287,17 @@ export class SignatureVerifier {
 }
 
 function checkSignature(request: SignedRequest, signing: SigningContext, signature: string): void {
-  const { date, dateMs, signedBy, key, stringToSignPrefix } = signing;
+  const { date, dateMs, parsedHeader, key, stringToSignPrefix } = signing;
   checkDate(date, dateMs, request.nowMs);
   const bodyHash = hash('sha256', request.body);
   const isBodyHashValid = (request.headers['x-amz-content-sha256'] ?? bodyHash) === bodyHash;
-  if (!isBodyHashValid || !requiredSignedHeaders.every((name) => signedBy.headers.includes(name)))
+  if (
+    !isBodyHashValid ||
+    !requiredSignedHeaders.every((name) => parsedHeader.headers.includes(name))
+  )
     throw invalidSignature();
   const stringToSign =
-    stringToSignPrefix + hash('sha256', canonicalRequest(request, signedBy, bodyHash));
+    stringToSignPrefix + hash('sha256', canonicalRequest(request, parsedHeader, bodyHash));
   const expected = createHmac('sha256', key).update(stringToSign).digest('hex');
   const [a, b] = [Buffer.from(expected), Buffer.from(signature)];
   if (a.length !== b.length || !timingSafeEqual(a, b)) throw invalidSignature();

@@ -1,6 +1,11 @@
 /**
  * Builds the keys of index entries, and the description of an item's indexes that is sent to the
  * leader with each write.
+ *
+ * The field names of that description are a wire format: `held` lists the attributes that an index
+ * projects, `more` has the further attributes of multi-attribute keys, `end` is the item's key
+ * after the table id, and `marks` is the key prefix under which the leader records pending index
+ * updates.
  */
 import {
   typedAttributesOf,

@@ -33,7 +33,7 @@ import type { GroupOutage } from './unavailableGroups.ts';
 import { entryKey, marksRange } from './entries.ts';
 
 const markBatchSize = 50;
-/** A write to an index ends with the entry that brings it to this length. */
+/** Entries are added to an index write until their total length reaches this limit. */
 const writeLengthMax = 1 << 18;
 /** How often to poll for marks left by writes through other endpoints. */
 const pollIntervalMs = 1_000;
@@ -46,6 +46,7 @@ type Write = MultiWrite['also'][number];
 
 /**
  * Returns the writes that make the index entries named by one item's marks match the stored item.
+ * An index's `held` lists the attributes that it projects.
  */
 function entryWritesFor(marks: readonly Mark[], stored: string | null): readonly Write[] {
   const item = stored === null ? undefined : decodeStoredItem(stored);
@@ -94,7 +95,10 @@ function splitIntoBatches(writes: readonly Write[]): readonly (readonly Write[])
   return batches;
 }
 
-type Items = Pick<ItemClient, 'groupOf' | 'rootOf' | 'get' | 'change' | 'range' | 'placeWith'>;
+type Items = Pick<
+  ItemClient,
+  'groupOf' | 'rootOf' | 'get' | 'change' | 'range' | 'routeIndexWithTable'
+>;
 
 /** How far a feeder has skipped past marks that wait for unavailable groups. */
 interface SkipCursor {
@@ -110,7 +114,7 @@ export class IndexFeed {
   readonly #items: Items;
   readonly #clock: Clock;
   readonly #newVersion: () => string;
-  readonly #unavailable: UnavailableGroups;
+  readonly #unavailableGroups: UnavailableGroups;
   /**
    * By group. Marks accumulate during an outage, and this cursor avoids rereading them on every
    * step.
@@ -119,11 +123,11 @@ export class IndexFeed {
   readonly #keyCache = new Map<string, string>();
   /** The time of the oldest write that still has a mark, by group. */
   readonly #oldestMarkMs = new Map<number, number>();
-  readonly #wakeUps = new Map<number, () => void>();
-  readonly #woken = new Set<number>();
+  readonly #wakeCallbacks = new Map<number, () => void>();
+  readonly #groupsWithNewWrites = new Set<number>();
   /**
-   * Serializes the writes from each source, because one of two concurrent writes would have to
-   * start again.
+   * Serializes the index writes from each source group, because one of two concurrent writes would
+   * fail its version check and have to start again.
    */
   readonly #writeQueues = new Map<number, Promise<unknown>>();
 
@@ -132,7 +136,7 @@ export class IndexFeed {
     this.#newVersion = newVersion;
     this.#items = items;
     this.#clock = clock;
-    this.#unavailable = new UnavailableGroups(items);
+    this.#unavailableGroups = new UnavailableGroups(items);
   }
 
   /** How far the indexes lag behind their tables. */
@@ -146,19 +150,19 @@ export class IndexFeed {
   /** Call after writing an item that has entries in global indexes. */
   wake(key: string): void {
     const group = this.#items.groupOf(key);
-    this.#woken.add(group);
-    this.#wakeUps.get(group)?.();
+    this.#groupsWithNewWrites.add(group);
+    this.#wakeCallbacks.get(group)?.();
     this.onWrite?.(group);
   }
 
   /** Applies all writes reported to `wake`. For an endpoint that does not call `run`. */
   async drain(): Promise<void> {
-    for (const group of this.#woken) {
-      this.#woken.delete(group);
+    for (const group of this.#groupsWithNewWrites) {
+      this.#groupsWithNewWrites.delete(group);
       try {
         while (await this.step(group));
       } catch (error) {
-        this.#woken.add(group);
+        this.#groupsWithNewWrites.add(group);
         throw error;
       }
     }
@@ -167,7 +171,7 @@ export class IndexFeed {
   /** Runs the feeder of a group until the signal aborts. */
   async run(group: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#woken.delete(group);
+      this.#groupsWithNewWrites.delete(group);
       let hasMore = false;
       try {
         hasMore = await this.step(group);
@@ -175,12 +179,12 @@ export class IndexFeed {
         // The marks remain, so the next step retries them.
         if (!isUnanswered(error)) throw error;
       }
-      if (!hasMore && !this.#woken.has(group) && !signal.aborted)
+      if (!hasMore && !this.#groupsWithNewWrites.has(group) && !signal.aborted)
         await this.#waitForWrites(group, signal);
     }
     this.#oldestMarkMs.delete(group);
     this.#skipCursors.delete(group);
-    this.#unavailable.markAvailable(group);
+    this.#unavailableGroups.markAvailable(group);
   }
 
   #waitForWrites(group: number, signal: AbortSignal): Promise<void> {
@@ -188,12 +192,12 @@ export class IndexFeed {
       const finish = (): void => {
         timer.cancel();
         signal.removeEventListener('abort', finish);
-        this.#wakeUps.delete(group);
+        this.#wakeCallbacks.delete(group);
         resolve();
       };
       const timer = this.#clock.after(pollIntervalMs, finish);
       signal.addEventListener('abort', finish);
-      this.#wakeUps.set(group, finish);
+      this.#wakeCallbacks.set(group, finish);
     });
   }
 
@@ -201,10 +205,11 @@ export class IndexFeed {
    * Processes the group's oldest marks that have not been skipped. Returns false if there are none.
    */
   async step(group: number): Promise<boolean> {
-    if (this.#unavailable.has(group)) {
-      // Probe with a write. A group that serves only reads would block the other feeders again.
+    if (this.#unavailableGroups.has(group)) {
+      // Probe with a write. If a group that serves only reads were marked available, the other
+      // feeders would block on it again.
       await this.#clear(group, []);
-      this.#unavailable.markAvailable(group);
+      this.#unavailableGroups.markAvailable(group);
     }
     const blockingOutages = this.#skipCursors.get(group)?.outages ?? [];
     if ([...blockingOutages].some(({ isOver }) => isOver)) this.#skipCursors.delete(group);
@@ -212,11 +217,11 @@ export class IndexFeed {
     const marks = await this.#nextMarks(group);
     if (marks.length === 0) return false;
     const availableParts = marks.map((mark) => this.#availablePart(mark, outages));
-    const due = availableParts.filter(({ global }) => global.length > 0);
-    if (!(await this.#enqueueWrite(this.#items.rootOf(group), due))) return true;
-    const done = marks.filter((mark, i) => availableParts[i] === mark);
-    if (done.length > 0) await this.#clear(group, done);
-    if (done.length < marks.length || this.#skipCursors.has(group))
+    const writableMarks = availableParts.filter(({ global }) => global.length > 0);
+    if (!(await this.#enqueueWrite(this.#items.rootOf(group), writableMarks))) return true;
+    const finishedMarks = marks.filter((mark, i) => availableParts[i] === mark);
+    if (finishedMarks.length > 0) await this.#clear(group, finishedMarks);
+    if (finishedMarks.length < marks.length || this.#skipCursors.has(group))
       this.#skipCursors.set(group, { mark: marks.at(-1)!.mark, outages });
     return true;
   }
@@ -238,11 +243,11 @@ export class IndexFeed {
    * are. Adds the outages that block the other indexes to `outages`.
    */
   #availablePart(mark: Mark, outages: Set<GroupOutage>): Mark {
-    if (this.#unavailable.isEmpty) return mark;
+    if (this.#unavailableGroups.isEmpty) return mark;
     const global = mark.global.filter((index) => {
-      this.#items.placeWith(index.id, mark.key);
+      this.#items.routeIndexWithTable(index.id, mark.key);
       const needed = [mark, ...entryWritesFor([{ ...mark, global: [index] }], null)];
-      const blocking = needed.flatMap(({ key }) => this.#unavailable.outageFor(key) ?? []);
+      const blocking = needed.flatMap(({ key }) => this.#unavailableGroups.outageFor(key) ?? []);
       for (const outage of blocking) outages.add(outage);
       return blocking.length === 0;
     });
@@ -250,10 +255,10 @@ export class IndexFeed {
   }
 
   async #clear(group: number, marks: readonly Mark[]): Promise<void> {
-    const also = marks.map(({ mark }) => ({ key: mark, value: null }));
+    const deletes = marks.map(({ mark }) => ({ key: mark, value: null }));
     await this.#items.change(
       this.#bookkeepingKey(group, 'marks'),
-      encodeMultiWrite({ value: null, also }),
+      encodeMultiWrite({ value: null, also: deletes }),
     );
   }
 
@@ -281,7 +286,8 @@ export class IndexFeed {
 
   async #write(source: number, marks: readonly Mark[]): Promise<boolean> {
     const items = this.#items;
-    for (const { key, global } of marks) for (const { id } of global) items.placeWith(id, key);
+    for (const { key, global } of marks)
+      for (const { id } of global) items.routeIndexWithTable(id, key);
     const affected = marks.flatMap((mark) => entryWritesFor([mark], null));
     const groups = [...new Set(affected.map(({ key }) => items.groupOf(key)))];
     // The versions must be read before the items, or a newer entry could be overwritten.
@@ -309,7 +315,7 @@ export class IndexFeed {
   }
 
   #read(key: string): Promise<string | null> {
-    return this.#unavailable.callIfAvailable(key, () => this.#items.get(key, false));
+    return this.#unavailableGroups.callIfAvailable(key, () => this.#items.get(key, false));
   }
 
   async #writeIfVersionMatches(
@@ -318,10 +324,10 @@ export class IndexFeed {
     writes: readonly Write[],
   ): Promise<boolean> {
     let expected = version;
-    for (const also of splitIntoBatches(writes)) {
+    for (const batch of splitIntoBatches(writes)) {
       const value = this.#newVersion();
-      const change = encodeMultiWrite({ expected, value, also });
-      const { isDone } = await this.#unavailable.callIfAvailable(versionKey, () =>
+      const change = encodeMultiWrite({ expected, value, also: batch });
+      const { isDone } = await this.#unavailableGroups.callIfAvailable(versionKey, () =>
         this.#items.change(versionKey, change),
       );
       if (!isDone) return false;

@@ -9,13 +9,16 @@ import { sleep } from '../../platform/clock.ts';
 import type { Context } from '../context.ts';
 
 const listIntervalMs = 1_000;
-/** The listing in progress and the next one, which may be cached, can both predate a new table. */
+/**
+ * How many table listings may miss a new table: the one in progress, and the next, which may be
+ * cached.
+ */
 const outdatedListings = 2;
 
 interface Feeder {
   readonly stop: AbortController;
   /** How many more listings may omit the feeder's group before the feeder is stopped. */
-  grace: number;
+  graceListings: number;
 }
 
 async function indexedGroups({ tables, items }: Context): Promise<ReadonlySet<number>> {
@@ -30,16 +33,16 @@ async function indexedGroups({ tables, items }: Context): Promise<ReadonlySet<nu
 export async function runIndexPropagation(context: Context, signal: AbortSignal): Promise<void> {
   const { feed, runInBackground } = context;
   const feeders = new Map<number, Feeder>();
-  const start = (group: number, grace: number): void => {
+  const start = (group: number, graceListings: number): void => {
     if (feeders.has(group) || signal.aborted) return;
     const stop = new AbortController();
-    feeders.set(group, { stop, grace });
+    feeders.set(group, { stop, graceListings });
     runInBackground(() => feed.run(group, stop.signal));
   };
   const update = (groups: ReadonlySet<number>): void => {
     for (const [group, feeder] of feeders) {
-      feeder.grace -= 1;
-      if (groups.has(group) || feeder.grace >= 0) continue;
+      feeder.graceListings -= 1;
+      if (groups.has(group) || feeder.graceListings >= 0) continue;
       feeder.stop.abort();
       feeders.delete(group);
     }

@@ -1,6 +1,7 @@
 /**
- * Builds and deletes the global indexes of an existing table. Spec:
- * specs/indexes/IndexBackfill.tla.
+ * Builds and deletes the global indexes of an existing table. An index's `work` records the phase:
+ * `made` (defined, but not yet enforced by every group), `filling` (being backfilled) or `gone`
+ * (its entries are being deleted). Spec: specs/indexes/IndexBackfill.tla.
  *
  * Invariants:
  * - The backfill starts only after every group records index updates (marks) for new writes.
@@ -84,7 +85,7 @@ async function processPages(
     ...(index && { index }),
     from: work,
     isEventual: false,
-    restMs: pagePauseMs,
+    pauseMs: pagePauseMs,
     signal,
   };
   let checkpointedAtMs = context.nowMs();

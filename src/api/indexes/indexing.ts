@@ -11,7 +11,7 @@ import {
 import type { Indexing } from '../../item/indexes.ts';
 import { itemBytesMax } from '../../item/size.ts';
 import { itemTooLarge } from '../errors.ts';
-import { replicatingOf } from '../table/replication.ts';
+import { globalTableInfoOf } from '../table/replication.ts';
 import { destinationStreaming } from '../kinesis/destinations.ts';
 import type { Table } from '../table/table.ts';
 import { streamingOf } from '../stream/streams.ts';
@@ -33,7 +33,7 @@ export function indexingOf(
   const global = liveGlobalIndexes(table);
   const stream = streamingOf(table);
   const destination = destinationStreaming(table);
-  const replicas = replicatingOf(table);
+  const replicas = globalTableInfoOf(table);
   if (
     local.length === 0 &&
     global.length === 0 &&

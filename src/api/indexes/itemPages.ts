@@ -44,7 +44,8 @@ const allKeyHashes: Partition = { from: '', until: '\u007f' };
  * split later.
  */
 export function partitionsOf(items: Context['items'], id: string): readonly Partition[] {
-  if (!items.isPlaced(id)) return items.groupsOf(id).map((group) => ({ ...allKeyHashes, group }));
+  if (!items.hasDedicatedGroups(id))
+    return items.groupsOf(id).map((group) => ({ ...allKeyHashes, group }));
   const bounds = [allKeyHashes.from, ...items.boundsOf(id)];
   return bounds.map((from, i) => ({ from, until: bounds[i + 1] ?? allKeyHashes.until }));
 }
@@ -58,7 +59,7 @@ export interface ItemPagesOptions {
   readonly within?: Partition;
   readonly isEventual: boolean;
   /** The pause after each page, to give priority to client requests. */
-  readonly restMs: number;
+  readonly pauseMs: number;
   readonly signal: AbortSignal;
 }
 
@@ -67,7 +68,7 @@ export async function* itemPages(
   { items, clock, isTestMode = false }: Pick<Context, 'items' | 'clock' | 'isTestMode'>,
   options: ItemPagesOptions,
 ): AsyncGenerator<ItemPage> {
-  const { table, index, isEventual, restMs: pauseMs, signal } = options;
+  const { table, index, isEventual, pauseMs, signal } = options;
   const { from = { group: 1, after: '' }, within = allKeyHashes } = options;
   const prefix = `${itemMark}${(index ?? table).id}`;
   const range = { until: prefix + within.until, isEventual, itemsMax: pageSize };
@@ -75,7 +76,7 @@ export async function* itemPages(
     const key = keyOfItem(table, item);
     return index === undefined ? key : entryKey(index, item, key)!;
   };
-  const isSingleRange = options.within !== undefined || items.isPlaced(table.id);
+  const isSingleRange = options.within !== undefined || items.hasDedicatedGroups(table.id);
   const groups: readonly (number | undefined)[] = isSingleRange
     ? [within.group]
     : items.groupsOf(table.id);

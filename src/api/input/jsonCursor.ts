@@ -25,7 +25,10 @@ const endsLiteral = new Set([...',]} \t\r\n'].map(byteOf));
 
 const isSurrogate = (unit: number, first: number): boolean => unit >= first && unit < first + 0x400;
 
-/** Counts the commas and opening brackets outside strings. The JSON may be malformed. */
+/**
+ * Whether the JSON has more than `nodesMax` nodes, counted as the commas and opening brackets
+ * outside strings. The JSON may be malformed.
+ */
 export function hasMoreNodes(bytes: Buffer, nodesMax: number): boolean {
   let nodes = 0;
   for (let at = 0; at < bytes.length && nodes <= nodesMax; at += 1) {
@@ -131,7 +134,10 @@ export class JsonCursor {
     throw serialization('a string contains an unpaired surrogate');
   }
 
-  /** Negative unless a `\u` escape is there. */
+  /**
+   * Returns the UTF-16 code unit of the `\u` escape at the offset, or a negative number if there is
+   * no valid escape.
+   */
   #unitAt(at: number): number {
     const { bytes } = this;
     if (at + 6 > bytes.length || bytes[at] !== backslash || bytes[at + 1] !== letterU) return -1;

@@ -68,7 +68,7 @@ const batchItemsMax = new Map([
 const itemBudget = (): ValueBudget => ({
   bytes: itemBytesMax,
   elements: itemBytesMax,
-  exceeded: itemTooLarge,
+  createLimitError: itemTooLarge,
   isStrict: true,
 });
 
@@ -76,7 +76,7 @@ const itemBudget = (): ValueBudget => ({
 const keyBudget = (name: string): ValueBudget => ({
   bytes: Number.MAX_SAFE_INTEGER,
   elements: 256,
-  exceeded: () =>
+  createLimitError: () =>
     validation(
       name === 'ExclusiveStartKey'
         ? `The provided starting key is invalid: ${keySchemaMismatch}`
@@ -89,7 +89,7 @@ const keyBudget = (name: string): ValueBudget => ({
 const variablesBudget = (): ValueBudget => ({
   bytes: variablesBytesMax,
   elements: Number.MAX_SAFE_INTEGER,
-  exceeded: () => new ValidationError(variablesTooLarge),
+  createLimitError: () => new ValidationError(variablesTooLarge),
   isStrict: false,
 });
 
@@ -202,16 +202,16 @@ class BodyScreen implements OtherJson {
       this.#screenValues(budget, 'value');
       elementsMax = Math.max(elementsMax, before - budget.elements);
     }
-    // Last, because the full checks report the total size first.
+    // This check comes last, because the full checks report an excessive total size first.
     if (elementsMax > itemBytesMax) throw this.#operandTooLarge();
   }
 
   /** Screens a statement parameter, or a value in a legacy parameter such as Expected. */
   #screenOperand(): void {
     this.spend(0);
-    const exceeded = (): Error => this.#operandTooLarge();
+    const createLimitError = (): Error => this.#operandTooLarge();
     const bytes = variablesBytesMax;
-    this.#operands ??= { bytes, elements: 0, exceeded, isStrict: false };
+    this.#operands ??= { bytes, elements: 0, createLimitError, isStrict: false };
     this.#operands.elements = itemBytesMax;
     this.#screenValues(this.#operands, 'value');
   }

@@ -16,7 +16,7 @@ export interface ValueBudget {
   bytes: number;
   /** The remaining number of values and set members. */
   elements: number;
-  readonly exceeded: () => Error;
+  readonly createLimitError: () => Error;
   /** If true, an invalid value fails the whole request with the error of `parseAttributeValue`. */
   readonly isStrict: boolean;
 }
@@ -49,8 +49,8 @@ const containerBytes = 3;
 const numberLengthMax = 256;
 const zero = '0'.charCodeAt(0);
 const nine = '9'.charCodeAt(0);
-const exponentMarks = new Set(Buffer.from('eE'));
-const numberMarks = new Set(Buffer.from('.+-'));
+const exponentCharacters = new Set(Buffer.from('eE'));
+const signAndPointCharacters = new Set(Buffer.from('.+-'));
 
 export class ValueScreen {
   readonly #cursor: JsonCursor;
@@ -97,7 +97,7 @@ export class ValueScreen {
     const budget = this.#budget;
     budget.bytes -= bytes;
     budget.elements -= elements;
-    if (budget.bytes < 0 || budget.elements < 0) throw budget.exceeded();
+    if (budget.bytes < 0 || budget.elements < 0) throw budget.createLimitError();
   }
 
   /** `example` has the same fault as the value that was read, so it raises the same error. */
@@ -171,8 +171,8 @@ export class ValueScreen {
       const byte = bytes[at]!;
       if (byte > zero && byte <= nine) significant = digits += 1;
       else if (byte === zero) digits += digits > 0 ? 1 : 0;
-      else if (exponentMarks.has(byte)) break;
-      else isPlain = numberMarks.has(byte);
+      else if (exponentCharacters.has(byte)) break;
+      else isPlain = signAndPointCharacters.has(byte);
     }
     this.#spend(1 + (isPlain ? (significant + 1) >> 1 : 0));
     if (!isPlain) this.#handleInvalid({ N: this.#cursor.text() });

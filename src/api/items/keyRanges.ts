@@ -12,33 +12,33 @@ import type { KeyLocation, ReadSource, SortKeyEncoding } from './readSource.ts';
 /**
  * Returns the start and end of a range of sort keys. Undefined means the bound of the partition.
  */
-function bounds(
+function sortKeyBounds(
   { op, values: [first, second] }: SortRange,
-  { begin, after, open }: SortKeyEncoding,
+  { lowerBound, upperBound, prefix: encodePrefix }: SortKeyEncoding,
 ): readonly (string | undefined)[] {
   const text = encodeKeyValue(first!);
   switch (op) {
     case '=':
-      return [begin(text), after(text)];
+      return [lowerBound(text), upperBound(text)];
     case '<':
-      return [undefined, begin(text)];
+      return [undefined, lowerBound(text)];
     case '<=':
-      return [undefined, after(text)];
+      return [undefined, upperBound(text)];
     case '>':
-      return [after(text), undefined];
+      return [upperBound(text), undefined];
     case '>=':
-      return [begin(text), undefined];
+      return [lowerBound(text), undefined];
     case 'between':
-      return [begin(text), after(encodeKeyValue(second!))];
+      return [lowerBound(text), upperBound(encodeKeyValue(second!))];
     case 'beginsWith':
-      return [open(text), encodeOptionalPrefix(prefixUpperBound(first!), open)];
+      return [encodePrefix(text), encodeOptionalPrefix(prefixUpperBound(first!), encodePrefix)];
   }
 }
 
 const encodeOptionalPrefix = (
   text: string | undefined,
-  open: SortKeyEncoding['open'],
-): string | undefined => (text === undefined ? undefined : open(text));
+  encodePrefix: SortKeyEncoding['prefix'],
+): string | undefined => (text === undefined ? undefined : encodePrefix(text));
 
 /**
  * The exclusive upper bound of the keys with this prefix. It always exists, because no prefix ends
@@ -79,11 +79,11 @@ export function sortKeyRange(
   sort: readonly SortRange[],
 ): StoredKeyRange {
   // All sort key attributes but the last have an equality condition.
-  const pinned = sort
+  const encodedEqualities = sort
     .slice(0, -1)
-    .map(({ values }) => source.encoding.begin(encodeKeyValue(values[0]!)));
-  const prefix = text + pinned.join('');
-  const [from = '', until] = bounds(sort.at(-1)!, source.encoding);
+    .map(({ values }) => source.encoding.lowerBound(encodeKeyValue(values[0]!)));
+  const prefix = text + encodedEqualities.join('');
+  const [from = '', until] = sortKeyBounds(sort.at(-1)!, source.encoding);
   return {
     group,
     from: prefix + from,

@@ -33,23 +33,23 @@ import type { Index, KeyAttribute, Table } from '../table/table.ts';
 /** How a source encodes a sort key value within its stored keys. */
 export interface SortKeyEncoding {
   /** The inclusive lower bound of the keys with this value. */
-  readonly begin: (text: string) => string;
+  readonly lowerBound: (text: string) => string;
   /** The exclusive upper bound of the keys with this value. */
-  readonly after: (text: string) => string;
+  readonly upperBound: (text: string) => string;
   /** The common prefix of the keys whose value starts with this text. */
-  readonly open: (text: string) => string;
+  readonly prefix: (text: string) => string;
 }
 
 const identity = (text: string): string => text;
 const tableEncoding: SortKeyEncoding = {
-  begin: identity,
-  after: (text) => `${text}\u0000`,
-  open: identity,
+  lowerBound: identity,
+  upperBound: (text) => `${text}\u0000`,
+  prefix: identity,
 };
 const indexEncoding: SortKeyEncoding = {
-  begin: terminateKeyPart,
-  after: keyPartUpperBound,
-  open: escapeKeyPart,
+  lowerBound: terminateKeyPart,
+  upperBound: keyPartUpperBound,
+  prefix: escapeKeyPart,
 };
 
 /** A stored key or key prefix, and the group that stores it. */
@@ -80,6 +80,7 @@ export class ReadSource {
     const isSelect = operation === 'Select';
     this.#index = [...local, ...global].find((index) => index.name === name);
     this.#isGlobal = this.#index !== undefined && global.includes(this.#index);
+    // Set while the index is being built, or deleted (`gone`).
     const phase = this.#index?.work?.phase;
     if (name !== undefined && (this.#index === undefined || phase === 'gone'))
       throw validation(`The table does not have the specified index${isSelect ? '' : `: ${name}`}`);
@@ -175,7 +176,9 @@ export class ReadSource {
   ): readonly StoredKeyRange[] {
     const range = { from: this.prefix + from, until: this.prefix + (until ?? afterAllHashes) };
     const { id } = this.#table;
-    return items.isPlaced(id) ? [range] : items.groupsOf(id).map((group) => ({ group, ...range }));
+    return items.hasDedicatedGroups(id)
+      ? [range]
+      : items.groupsOf(id).map((group) => ({ group, ...range }));
   }
 
   /**
@@ -194,7 +197,7 @@ export class ReadSource {
     const { text, group } = this.partition(items, key);
     const hasOneItem = this.#index === undefined && this.#table.sort === undefined;
     const until = hasOneItem
-      ? tableEncoding.after(text)
+      ? tableEncoding.upperBound(text)
       : prefixUpperBound({ type: 'S', value: text })!;
     return { group, from: text, until };
   }

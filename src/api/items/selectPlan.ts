@@ -51,9 +51,10 @@ function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
 }
 
 /**
- * Validates the conditions that a Query would use: the first test of each leading sort key
- * attribute. A clause that tests one of them twice is not a valid Query, and in it a key of the
- * wrong type matches nothing instead of being an error. Returns the partitions that can match.
+ * Validates the key conditions as Query would, using the first test of each leading sort key
+ * attribute, and returns the partitions that can match. A key value of the wrong type is normally
+ * an error. But a clause that tests one sort key attribute twice has no equivalent Query, and there
+ * such a value just matches nothing.
  */
 function validatePartitions(
   source: ReadSource,
@@ -79,7 +80,10 @@ function validatePartitions(
   });
 }
 
-/** A bound that no key can equal has no stored form, and is left to the filter. */
+/**
+ * Whether the test's values are valid keys. An empty, oversized or mistyped value cannot be encoded
+ * as a range bound, so such a test is applied only by the filter.
+ */
 function hasKeyBounds({ keys }: ReadSource, { name, values }: KeyTest): boolean {
   const { type } = keys.find((key) => key.name === name)!;
   return values.every(
@@ -87,14 +91,14 @@ function hasKeyBounds({ keys }: ReadSource, { name, values }: KeyTest): boolean 
   );
 }
 
-function treeOf(source: ReadSource, { where, values }: Clause): KeyTree {
+function keyTreeOf(source: ReadSource, { where, values }: Clause): KeyTree {
   const { partition, sort } = source.names;
   const testIn = (condition: Condition): KeyTest | undefined => {
     const test = toKeyTestOn(condition, values, sort);
     if (test !== undefined) return hasKeyBounds(source, test) ? test : undefined;
     return condition.op === '=' ? toKeyTestOn(condition, values, partition) : undefined;
   };
-  // A filter at this level applies to all branches alike.
+  // Top-level conditions on non-key attributes apply to every branch, so they widen none of them.
   return {
     op: 'and',
     of: where.flatMap((each) => buildKeyTree(each, testIn) ?? []),
@@ -104,24 +108,30 @@ function treeOf(source: ReadSource, { where, values }: Clause): KeyTree {
 
 interface BranchRange {
   readonly range: StoredKeyRange;
+  /** The range is wider than the branch, because some of its conditions are left to the filter. */
   readonly isWidened: boolean;
 }
 
-/** A sort key attribute narrows the range only if all those before it have one value. */
+/**
+ * Returns the key range of one branch (one alternative of the WHERE clause's ORs). A sort key
+ * attribute narrows the range only if all earlier ones have an equality test.
+ */
 function rangeOf(
   source: ReadSource,
   partition: StoredKeyRange,
   { tests, isWidened }: KeyBranch,
 ): BranchRange {
   const location = { text: partition.from, group: partition.group };
-  const pinned: KeyTest[] = [];
+  const equalities: KeyTest[] = [];
   const ranges: StoredKeyRange[] = [];
   for (const name of source.names.sort) {
     const attributeTests = tests.filter((test) => test.name === name);
-    ranges.push(...attributeTests.map((test) => sortKeyRange(source, location, [...pinned, test])));
+    ranges.push(
+      ...attributeTests.map((test) => sortKeyRange(source, location, [...equalities, test])),
+    );
     const equality = attributeTests.find(({ op }) => op === '=');
     if (equality === undefined) break;
-    pinned.push(equality);
+    equalities.push(equality);
   }
   return {
     range: ranges.reduce(intersection, partition),
@@ -172,7 +182,7 @@ export function planSelect(
     .filter((key, i, all) => i === 0 || compareKeys(key, all[i - 1]!) !== 0);
   if (partitions.length > partitionsMax)
     throw validation('Too many decomposed read operations for a given query.');
-  const tree = treeOf(source, clause);
+  const tree = keyTreeOf(source, clause);
   return partitions.map((partition) => {
     const key = partitionKeyOf(source, { partition, sort: [] });
     const partitionRange = source.partitionRange(items, partition);

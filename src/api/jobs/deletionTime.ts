@@ -1,9 +1,9 @@
 /**
- * The current time for decisions to delete data. Both functions throw if the region's time is
- * unavailable.
+ * The current time for decisions to delete data. It is checked against the region's time, which
+ * comes from other machines' clocks. Both functions throw if the region's time is unavailable.
  *
- * Invariant: this time is never later than the region's, because data that a fast clock deletes
- * cannot be recovered.
+ * Invariant: this time is never later than the region's, because data that is deleted early, by an
+ * endpoint whose clock is fast, cannot be recovered.
  */
 import type { Context } from '../context.ts';
 

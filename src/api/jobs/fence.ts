@@ -14,7 +14,7 @@ import type { ItemPage } from '../indexes/itemPages.ts';
 
 type Items = Pick<
   ItemClient,
-  'groupsOf' | 'groupOf' | 'isPlaced' | 'fetchRange' | 'get' | 'change'
+  'groupsOf' | 'groupOf' | 'hasDedicatedGroups' | 'fetchRange' | 'get' | 'change'
 >;
 
 async function raiseGroupFence(
@@ -43,7 +43,7 @@ export async function raiseFence(items: Items, id: string, version: number): Pro
   for (let remaining = items.groupsOf(id); remaining.length > 0;) {
     await Promise.all(remaining.map((group) => raiseGroupFence(items, key, version, group)));
     for (const group of remaining) raised.add(group);
-    if (!items.isPlaced(id)) return;
+    if (!items.hasDedicatedGroups(id)) return;
     await Promise.all(remaining.map((group) => items.fetchRange(group)));
     remaining = items.groupsOf(id).filter((group) => !raised.has(group));
   }
@@ -67,8 +67,8 @@ function takeWithinLimit(keys: readonly string[]): readonly string[] {
 export async function deletePage(items: Items, { group, keys }: ItemPage): Promise<void> {
   const [first] = keys;
   if (first === undefined) return;
-  const isPlaced = items.isPlaced(tableOfKey(first));
-  const groupOf = (key: string): number => (isPlaced ? items.groupOf(key) : group);
+  const hasDedicatedGroups = items.hasDedicatedGroups(tableOfKey(first));
+  const groupOf = (key: string): number => (hasDedicatedGroups ? items.groupOf(key) : group);
   // A group that has split in the meantime rejects the change. The client then knows the new
   // owners, and the loop retries.
   for (let remaining = keys; remaining.length > 0;) {

@@ -45,6 +45,7 @@ export function destinationStreaming(table: Table): StreamConfig | undefined {
 export async function checkNodesSupportKinesis({ items }: Context): Promise<void> {
   const key = partitionPrefix(internalTableId('nothing'), '');
   const destination: StreamConfig = { records: key, view: 'KEYS_ONLY', keys: [], since: 0 };
+  // Only `destination` matters to the probe. The other fields are placeholders.
   const indexing = { destination, key, end: '', local: [], global: [], marks: key, atMs: 0 };
   await items.change(key, encodeChange({ kind: 'delete', values: new Map(), indexing }));
 }
@@ -71,8 +72,8 @@ export async function activateDestination(context: Context, table: Table): Promi
 }
 
 /**
- * Marks the destination `DISABLING`. forwarding.ts then fences the groups and sends the remaining
- * records.
+ * Marks the destination `DISABLING`. forwarding.ts then makes the groups reject writes for older
+ * table versions (see src/api/jobs/fence.ts), and sends the remaining records.
  */
 export function markDisabling(table: Table, nowMs: number): Table {
   const live = liveDestination(table);

@@ -36,8 +36,9 @@ const putAttemptsMax = 10;
 const pollMs = 500;
 const retryMs = 2_000;
 /**
- * The claim is released after this time, which ends any period in which two endpoints both believe
- * that they hold it.
+ * An endpoint claims a destination while it forwards (see src/api/jobs/workClaim.ts). It releases
+ * the claim after this time, which limits how long two endpoints can both believe that they hold
+ * it.
  */
 const claimHoldMs = 60_000;
 /**
@@ -64,7 +65,10 @@ interface ForwardingContext {
 }
 
 interface GroupStatus {
-  /** Omits groups that can only be discovered through an unavailable group. */
+  /**
+   * The table's groups, parents first. Omits descendants that only an unavailable group knows
+   * about.
+   */
   readonly groups: readonly LineageGroup[];
   readonly unavailable: Set<number>;
 }
@@ -203,7 +207,7 @@ async function handleFailure(forwarding: ForwardingContext, round: Round): Promi
 }
 
 /** Returns the delay before the next step, in milliseconds. */
-async function step(forwarding: ForwardingContext): Promise<number> {
+async function forwardOnce(forwarding: ForwardingContext): Promise<number> {
   const { context, table, destination: before } = forwarding;
   if (table.status === 'DELETING' && before.status !== 'DISABLING') {
     await context.tables.update(table.name, (current) =>
@@ -212,7 +216,7 @@ async function step(forwarding: ForwardingContext): Promise<number> {
     return 0;
   }
   await activateDestination(context, table);
-  // Once this fence is raised, no more records are written.
+  // After the fence is raised to the destination's end version, no write adds a record for it.
   if (before.until !== undefined) await raiseFence(context.items, table.id, before.until);
   const round = await sendRounds(forwarding);
   if (round.failures.size > 0) {
@@ -243,7 +247,7 @@ async function forwardWhileClaimed(
     const destination = table?.id === id ? liveDestination(table) : undefined;
     if (table === undefined || destination === undefined) return;
     const reader = new ShardReader(context.items, { table: id, stream: destination.id });
-    const waitMs = await step({ context, table, destination, reader, signal });
+    const waitMs = await forwardOnce({ context, table, destination, reader, signal });
     if (waitMs > 0) await sleep(clock, waitMs, signal);
   }
 }

@@ -38,7 +38,7 @@ const expiryAgeSecondsMax = 5 * 365 * 24 * 60 * 60;
  * Builds the conditional delete. Numbers compare only with numbers, so an item whose TTL attribute
  * has another type is not deleted.
  */
-export function expiryDelete(
+export function buildExpiryDelete(
   attribute: string,
   nowMs: number,
 ): Change & { readonly condition: Condition } {
@@ -99,7 +99,7 @@ async function expirePartition(
   const { attribute } = table.timeToLive!;
   for await (const { items, keys } of itemPages(context, options)) {
     await throttleScan(context, options);
-    const change = expiryDelete(attribute, await conservativeNowMs(context));
+    const change = buildExpiryDelete(attribute, await conservativeNowMs(context));
     const isExpired = (item: Attributes): boolean =>
       evaluateCondition(change.condition, { item, values: change.values });
     const expiredKeys = keys.filter((_, i) => isExpired(items[i]!));
@@ -119,7 +119,7 @@ async function expireTable(context: Context, table: Table, scans: ScanState): Pr
         table,
         within,
         isEventual: true,
-        restMs: pagePauseMs,
+        pauseMs: pagePauseMs,
         ...scans,
       });
       if (!shouldContinue) return;
@@ -133,8 +133,8 @@ async function expireTable(context: Context, table: Table, scans: ScanState): Pr
 }
 
 /**
- * Claims the next scan by updating `lookedMs`. Of the endpoints that read the same value, only one
- * succeeds. The others get undefined.
+ * Claims the next scan by updating `lookedMs`, the stored start time of the latest scan. Of the
+ * endpoints that read the same value, only one succeeds. The others get undefined.
  */
 async function claimScan({ tables, nowMs }: Context, observed: Table): Promise<Table | undefined> {
   let claimedTable: Table | undefined;

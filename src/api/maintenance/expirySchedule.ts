@@ -1,8 +1,9 @@
 /**
- * Decides when a table is due for a TTL scan.
+ * Decides when a table is due for a TTL scan. The table's metadata stores the start time of the
+ * latest scan as `lookedMs`, which is 0 before the first scan.
  *
  * Invariant: once an endpoint has observed a table, it does not compare its clock with another
- * endpoint's. A change of `lookedMs` only signals that some endpoint has started a scan.
+ * endpoint's. A change of the stored time only signals that some endpoint has started a scan.
  */
 import type { Table } from '../table/table.ts';
 

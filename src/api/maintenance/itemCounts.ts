@@ -43,7 +43,7 @@ export async function countItems(
   const indexes = [...(table.local ?? []), ...(table.global ?? [])];
   let tableCounts = zeroCounts;
   const indexCounts = new Map(indexes.map(({ id }) => [id, zeroCounts]));
-  const scanOptions = { table, isEventual: true, restMs: pagePauseMs, signal };
+  const scanOptions = { table, isEventual: true, pauseMs: pagePauseMs, signal };
   for await (const { items } of itemPages(context, scanOptions)) {
     for (const item of items) {
       tableCounts = addItem(tableCounts, attributesBytes(item));

@@ -39,6 +39,7 @@ export async function removeTableData(
   try {
     // A backup, job or Kinesis destination may still need data that is only in the table's groups.
     if (!(await canDropTable(context, table))) return;
+    // A table without dedicated partitions (`parts`) shares its groups with other tables.
     await (table.parts === undefined ? removeItemsByPage : removeGroups)(context, table, signal);
   } finally {
     removing.delete(table.id);
@@ -60,7 +61,7 @@ async function removeItemsByPage(
       table,
       ...(index && { index }),
       isEventual: false,
-      restMs: pagePauseMs,
+      pauseMs: pagePauseMs,
       signal,
     };
     for await (const page of itemPages(context, scanOptions)) await deletePage(context.items, page);

@@ -69,7 +69,7 @@ interface TableReadResult {
   /** The unprocessed keys, which the client must request again. */
   readonly unprocessed: readonly Attributes[];
   /** The error of the first throttled key. */
-  readonly throttled?: ApiError | undefined;
+  readonly throttlingError?: ApiError | undefined;
 }
 
 type ItemReadResult = string | null | ApiError;
@@ -95,16 +95,17 @@ async function readTable(
   };
   const items: Json[] = [];
   const unprocessed: Attributes[] = [];
-  let throttled: ApiError | undefined;
+  let throttlingError: ApiError | undefined;
   let [units, bytes] = [0, 0];
   for (let at = 0; at < storedKeys.length; at += concurrentReadsMax) {
     const batch = storedKeys.slice(at, at + concurrentReadsMax);
+    // In a strongly consistent global table, first learn the latest values from other regions.
     if (isConsistent && isStrong(table))
       await Promise.all(batch.map((key) => learnItem(context, table, key)));
     const texts = await Promise.all(batch.map((key, i) => read(key, meters[at + i]!)));
     for (const [i, text] of texts.entries()) {
       if (text instanceof ApiError) {
-        throttled ??= text;
+        throttlingError ??= text;
         unprocessed.push(keys[at + i]!);
         continue;
       }
@@ -121,7 +122,7 @@ async function readTable(
       if (item) items.push(attributesToJson(paths === undefined ? item : projectItem(item, paths)));
     }
   }
-  return { items, units, bytes, unprocessed, throttled };
+  return { items, units, bytes, unprocessed, throttlingError };
 }
 
 export const batchGetItem: Operation = async (input, context) => {
@@ -146,7 +147,7 @@ export const batchGetItem: Operation = async (input, context) => {
   const units = new Map<string, number>();
   const unprocessed = new Map<string, Json>();
   let bytesLeft = responseBytesMax;
-  let throttled: ApiError | undefined;
+  let throttlingError: ApiError | undefined;
   let isAnyProcessed = false;
   for (const tableRead of all) {
     const { name, keys } = tableRead;
@@ -155,7 +156,7 @@ export const batchGetItem: Operation = async (input, context) => {
     units.set(name, result.units);
     bytesLeft -= result.bytes;
     if (result.unprocessed.length < keys.length) isAnyProcessed = true;
-    throttled ??= result.throttled;
+    throttlingError ??= result.throttlingError;
     if (result.unprocessed.length === 0) continue;
     unprocessed.set(name, {
       ...(requests[name] as Json),
@@ -163,7 +164,7 @@ export const batchGetItem: Operation = async (input, context) => {
     });
   }
   // If no key was processed, the request fails with the throttling error.
-  if (throttled !== undefined && !isAnyProcessed) throw throttled;
+  if (throttlingError !== undefined && !isAnyProcessed) throw throttlingError;
   return {
     Responses: Object.fromEntries(responses),
     UnprocessedKeys: Object.fromEntries(unprocessed),

@@ -9,6 +9,7 @@ export const createBackup: Operation = async (input, context) => {
   const name = input.requiredText('TableName');
   const found = await context.tables.findWhenCreated(name);
   checkSource(found, name);
+  // Throws if the region has no archive.
   archiveOf(context);
   const backup = await newBackup(context, found, input.requiredText('BackupName'));
   const after = await context.tables.update(name, (current) => {

@@ -36,6 +36,7 @@ export const deleteBackup: Operation = async (input, context) => {
     await removeUnlessUsed(context, arn);
     return deletionResponse({ BackupArn: arn });
   }
+  // A backup has `parts` only once its data is in the archive.
   if (backup.parts === undefined) throw backupInUse(`Backup is being created: ${arn}`);
   if (backup.expiresMs !== undefined)
     throw validation(`A system backup cannot be deleted, it expires: ${arn}`);

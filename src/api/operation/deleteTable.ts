@@ -11,6 +11,7 @@ const stalledAfterMs = 60_000;
 function rejectIfBuildingIndex({ name, global = [] }: Table, nowMs: number): void {
   // Another endpoint's clock may have been ahead.
   const isStalled = (atMs: number): boolean => Math.abs(nowMs - atMs) >= stalledAfterMs;
+  // `work` is an index's build or deletion in progress, and the phase `gone` is a deletion.
   const building = global.find(
     ({ work }) => work !== undefined && work.phase !== 'gone' && !isStalled(work.atMs),
   );

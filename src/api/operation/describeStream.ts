@@ -13,6 +13,7 @@ import { describeKeySchema } from '../tableDescription.ts';
 const pageMax = 100;
 
 function shardDescription(shard: ListedShard, { status }: Stream): Json {
+  // A shard covers the log slots of its group that follow `after`, up to and including `last`.
   const { after, last, parent } = shard;
   const isClosed = last !== undefined || status === 'DISABLED';
   return {

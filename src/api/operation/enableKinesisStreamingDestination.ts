@@ -40,6 +40,7 @@ function withDestination(table: Table, destination: Omit<Destination, 'since' | 
   const ended = (table.destinations ?? [])
     .filter(({ arn }) => arn !== destination.arn)
     .slice(-endedMax);
+  // The table version from which writes are forwarded.
   const since = (table.version ?? 0) + 1;
   return destination.failure === undefined
     ? {

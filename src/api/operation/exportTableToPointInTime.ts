@@ -76,7 +76,7 @@ export const exportTableToPointInTime: Operation = async (input, context) => {
   const job = await beginJob(context, input, {
     kind: 'export',
     operation: 'ExportTableToPointInTime',
-    conflict: () =>
+    tokenConflictError: () =>
       dynamoDbError(
         'ExportConflictException',
         'The client token was used for an export with other parameters',

@@ -26,6 +26,7 @@ export const getItem: Operation = async (input, context) => {
   parsed.expressions.finish();
   const table = await context.tables.get(name);
   const storedKey = keyOf(table, key).text;
+  // In a strongly consistent global table, first learn the latest value from the other regions.
   if (isConsistent && isStrong(table)) await learnItem(context, table, storedKey);
   const group = context.items.groupOf(storedKey);
   const minUnits = readUnits(0, isConsistent);

@@ -43,8 +43,8 @@ export const getRecords: Operation = async (input, context, { region = internalR
   const iterator = decodeIterator(input.requiredText('ShardIterator'));
   if (iterator === undefined) throw invalidIterator();
   checkIteratorAge(iterator, context.nowMs());
-  // The stream's status is read before its records, so a stream that is seen as ended cannot have
-  // gained more.
+  // Read the stream's status before its records. If the status is `DISABLED`, no record can then be
+  // added after the read.
   const { stream, page } = await readStream(context, iterator.arn, async (found) => ({
     stream: found.stream,
     page: await found.reader.read(iterator.cursor, limit),

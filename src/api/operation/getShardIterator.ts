@@ -108,6 +108,7 @@ export const getShardIterator: Operation = (input, context) =>
     const id = input.requiredText('ShardId');
     const shard = (await reader.shards()).find((each) => shardId(each) === id);
     if (shard === undefined) throw shardNotFound();
+    // A cursor's `passed` is the sequence number after which reading starts.
     const cursor = {
       ...shard,
       passed: await startPosition(input, { reader, shard, nowMs: context.nowMs() }),

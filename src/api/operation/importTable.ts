@@ -27,7 +27,7 @@ export const importTable: Operation = async (input, context) => {
   const job = await beginJob(context, input, {
     kind: 'import',
     operation: 'ImportTable',
-    conflict: () =>
+    tokenConflictError: () =>
       dynamoDbError(
         'ImportConflictException',
         'The client token was used for an import with other parameters',

@@ -51,6 +51,7 @@ function findSearchableIndex(
   vector: Float32Array,
 ): VectorIndex {
   const index = global.filter(isVectorIndex).find((each) => each.name === name);
+  // `work` is set while the index is being built or deleted.
   if (index?.work?.phase === 'filling')
     throw validation(`Cannot search backfilling vector index: ${name}`);
   if (index === undefined || index.work !== undefined)

@@ -15,7 +15,7 @@ export const startBulkPutItems: Operation = async (input, context) => {
   const job = await beginJob(context, input, {
     kind: 'bulk',
     operation: 'StartBulkPutItems',
-    conflict: tokenMismatch,
+    tokenConflictError: tokenMismatch,
     async plan() {
       const table = await context.tables.findWhenCreated(name);
       if (table === undefined) throw tableNotFound(name);

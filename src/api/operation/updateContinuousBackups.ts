@@ -13,6 +13,7 @@ export const updateContinuousBackups: Operation = async (input, context) => {
     if (before.status === 'DELETING') throw tableNotFoundException(name);
     const { recovery: _, ...withoutRecovery } = before;
     if (specification.flag('PointInTimeRecoveryEnabled') !== true) return withoutRecovery;
+    // Throws if the region has no archive.
     archiveOf(context);
     // The table is still being loaded, so its history would start with only some of its items.
     if (!isServed(before))

@@ -171,10 +171,11 @@ export const updateTable: Operation = async (input, context) => {
     };
   });
   if (table === undefined) throw tableNotFound(name);
+  // Start any pending index builds and deletions.
   if (table.global?.some(({ work }) => work !== undefined))
     context.runInBackground((signal) => workOnIndexes(context, name, signal));
-  // Fence the groups before responding, so that every later write is in the stream. If a group is
-  // unavailable, a background worker finishes the change.
+  // Make every group enforce the new table version before responding, so that every later write is
+  // in the stream. If a group is unavailable, a background worker finishes the change.
   if (stream !== undefined) await completeStreamChange(context, table).catch(() => undefined);
   // The change is already complete, but clients expect AWS's response: a transitional status, with
   // the old throughput.

@@ -12,6 +12,7 @@ function withTimeToLive(
   isEnabled: boolean,
 ): Table {
   if (isEnabled && timeToLive !== undefined) throw validation('TimeToLive is already enabled');
+  // `lookedMs` is the start of the latest scan for expired items, and 0 means never.
   if (isEnabled) return { ...table, timeToLive: { attribute, lookedMs: 0 } };
   if (timeToLive === undefined) throw validation('TimeToLive is already disabled');
   if (timeToLive.attribute !== attribute)

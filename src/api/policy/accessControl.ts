@@ -23,8 +23,8 @@ import { evaluatePolicy } from './verdict.ts';
 import type { Verdict } from './verdict.ts';
 
 /**
- * A request whose parameters have each been validated, which bounds the number of tables and the
- * length of statements.
+ * A request whose parameters have been validated individually, so the number of its tables and the
+ * length of its statements are bounded.
  */
 export interface AccessRequest {
   readonly caller: Caller;

@@ -69,7 +69,9 @@ export function findUnsupportedCondition(conditions: Conditions): string | undef
   );
 }
 
-/** Returns the access key ID that a user principal refers to. */
+/**
+ * Returns the access key ID that a user principal refers to. Each access key acts as an IAM user.
+ */
 export const principalKeyId = (principal: string): string | undefined =>
   /^arn:aws[a-z-]*:iam::\d{12}:user\/(?:[^*?]*\/)?([^*?/]+)$/.exec(principal)?.[1];
 

@@ -46,12 +46,12 @@ const document = z.strictObject({
 });
 
 /**
- * The names in one element of a statement. With `isNot`, as in `NotAction`, it matches all other
+ * The names in one element of a statement. A negated list, such as `NotAction`, matches all other
  * names.
  */
 export interface NameList {
   readonly names: readonly string[];
-  readonly isNot: boolean;
+  readonly isNegated: boolean;
 }
 
 export interface Statement {
@@ -70,7 +70,7 @@ function parseNameList(field: string, names: Names, negatedNames: Names): NameLi
     throw invalidPolicy(`A statement cannot have both ${field} and Not${field}`);
   const all = names ?? negatedNames ?? [];
   if (all.length === 0) throw invalidPolicy(`Missing required field ${field}`);
-  return { names: all, isNot: names === undefined };
+  return { names: all, isNegated: names === undefined };
 }
 
 const flattenPrincipals = (raw: z.infer<typeof principal> | undefined): Names =>
@@ -96,7 +96,8 @@ function normalizeStatement(raw: z.infer<typeof statement>): Statement {
 
 function parsePolicyJson(text: string): unknown {
   try {
-    // zod ignores this property name, so a statement would apply without the conditions under it.
+    // Reject `__proto__`: zod silently drops that property, so a statement would apply without the
+    // conditions under it.
     return JSON.parse(text, (name, value: unknown) => {
       if (name === '__proto__') throw new SyntaxError(name);
       return value;

@@ -44,7 +44,7 @@ function* candidateArns({ members }: Structure, json: Json): Generator<string> {
   }
 }
 
-/** A client may sign for any region name, and then expects this region to have that name. */
+/** A client may sign its requests with any region name, so that name also counts as this region. */
 const isLocalRegion = (region: string, { regions }: Context, caller: Caller): boolean =>
   [internalRegion, regions.localRegion, caller.region].includes(region);
 

@@ -85,23 +85,26 @@ function checkDeny(statement: Statement, target: PolicyTarget): void {
   const { principals, actions, resources } = statement;
   const isSupportedPrincipal = (name: string): boolean =>
     name === '*' || isAccount(name) || principalKeyId(name) !== undefined;
-  const unsupportedPrincipal = principals.isNot
+  const unsupportedPrincipal = principals.isNegated
     ? undefined
     : principals.names.find((name) => !isSupportedPrincipal(name));
   const matchesOnlyServiceActions = (name: string): boolean =>
     [...tableActions, ...streamActions].every(
       (action) => !matchesAction(name, action) || serviceActions.includes(action),
     );
-  const uncheckedAction = actions.isNot ? undefined : actions.names.find(matchesOnlyServiceActions);
+  const uncheckedAction = actions.isNegated
+    ? undefined
+    : actions.names.find(matchesOnlyServiceActions);
   const unenforceable = findUnsupported(statement) ?? unsupportedPrincipal ?? uncheckedAction;
   if (unenforceable !== undefined)
     throw validation(
       `This endpoint cannot enforce a Deny with ${unenforceable}, so the policy was not stored. It supports its access keys as ` +
         'users, and the condition keys aws:PrincipalAccount, aws:PrincipalArn, aws:SecureTransport and aws:username',
     );
-  if (!resources.isNot && !resources.names.some((arn) => matchesTarget(target, arn)))
+  if (!resources.isNegated && !resources.names.some((arn) => matchesTarget(target, arn)))
     throw invalidPolicy(`A statement names no resource of ${policyResource(target)}`);
-  const namesStream = !resources.isNot && resources.names.some((arn) => arn.includes('/stream/'));
+  const namesStream =
+    !resources.isNegated && resources.names.some((arn) => arn.includes('/stream/'));
   if (namesStream && target.label === undefined)
     throw invalidPolicy(
       'A table policy cannot deny access to a stream. Attach a policy to the stream instead',
@@ -110,7 +113,7 @@ function checkDeny(statement: Statement, target: PolicyTarget): void {
 
 /** Rejects a public policy, as AWS's Block Public Access does. */
 function checkAllow({ principals, conditions }: Statement): void {
-  const allowsEveryone = principals.isNot || principals.names.includes('*');
+  const allowsEveryone = principals.isNegated || principals.names.includes('*');
   const restrictsCallers = Object.entries(conditions).some(
     ([operator, byKey]) =>
       !/Not|Null/.test(operator) &&

@@ -48,13 +48,14 @@ export function findUnsupported({ conditions, resources }: Statement): string | 
   return findUnsupportedCondition(conditions) ?? variable;
 }
 
-const covers = ({ names, isNot }: NameList, test: (name: string) => boolean): boolean =>
+const covers = ({ names, isNegated: isNot }: NameList, test: (name: string) => boolean): boolean =>
   names.some(test) !== isNot;
 
 function appliesToCaller({ isDeny, principals }: Statement, { keyId }: Caller): boolean {
-  // Allowing an account only defers to the rights of its keys, and excluding an account with
-  // `NotPrincipal` excludes none of its users.
-  const matchesAccounts = isDeny && !principals.isNot;
+  // An account principal matches the caller only in a `Deny` with `Principal`. As in IAM, an
+  // `Allow` for an account grants nothing beyond each access key's own rights, and listing an
+  // account in `NotPrincipal` does not exempt its users.
+  const matchesAccounts = isDeny && !principals.isNegated;
   return covers(
     principals,
     (name) =>
@@ -65,14 +66,15 @@ function appliesToCaller({ isDeny, principals }: Statement, { keyId }: Caller): 
 }
 
 /**
- * The name of the enclosing operation can cause a part of a request to be denied, but never to be
- * allowed.
+ * `actions` holds the action of one part of a request, such as `PutItem`, and then the enclosing
+ * operation, such as `TransactWriteItems`. The operation is considered only where it restricts
+ * access: in a `Deny` with `Action`, or an `Allow` with `NotAction`.
  */
 function appliesToAction(
   { isDeny, actions: statementActions }: Statement,
   actions: readonly string[],
 ): boolean {
-  const relevantActions = isDeny === statementActions.isNot ? actions.slice(0, 1) : actions;
+  const relevantActions = isDeny === statementActions.isNegated ? actions.slice(0, 1) : actions;
   return covers(statementActions, (name) =>
     relevantActions.some((action) => matchesAction(name, action)),
   );

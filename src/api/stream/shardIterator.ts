@@ -15,6 +15,7 @@ const iteratorSchema = z.object({
   madeMs: count.max(8e15),
   cursor: z.object({
     group: count,
+    /** The shard covers its group's log slots that follow `after`, up to and including `last`. */
     after: count,
     last: count.optional(),
     generation: count,

@@ -42,10 +42,14 @@ async function replaceStream(
  * then reject every write.
  */
 export async function checkNodesSupportStreams({ transactions }: Context): Promise<void> {
+  // Asks group 1 for its log position, a request that nodes without stream support do not know.
   await transactions.steps.ask({ is: 'mark' }, () => 1);
 }
 
-/** Completes a pending stream change: fences the groups, and then stores the final status. */
+/**
+ * Completes a pending stream change: makes every group reject writes for older table versions (see
+ * src/api/jobs/fence.ts), and then stores the final status.
+ */
 export async function completeStreamChange(context: Context, table: Table): Promise<void> {
   const stream = liveStream(table);
   if (table.status !== 'ACTIVE' || stream === undefined || stream.status === 'ENABLED') return;

@@ -68,7 +68,10 @@ export function firstStream(view: StreamView, { newId, nowMs }: IdAndClock): Str
   return { id: newId(), view, createdMs: nowMs(), status: 'ENABLED', since: 0 };
 }
 
-/** Starts enabling or disabling a stream. streamWork.ts then fences the groups. */
+/**
+ * Starts enabling or disabling a stream. streamWork.ts then makes every group enforce the new table
+ * version.
+ */
 export function withStream(table: Table, view: StreamView | null, context: IdAndClock): Table {
   const { streams = [], name } = table;
   const live = liveStream(table);
@@ -120,7 +123,10 @@ export interface FoundStream {
   readonly reader: Shards;
 }
 
-/** Without an archive, the streams of a table are deleted with it. */
+/**
+ * Omits streams that were moved to the archive (`isKept`). If the region has no archive, the
+ * streams of a table are deleted with it.
+ */
 export const readableStreams = (
   { archive }: Context,
   { status, streams = [] }: Table,

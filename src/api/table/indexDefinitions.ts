@@ -11,8 +11,8 @@ import type { Index, KeyAttribute, Table } from './table.ts';
 import { parseThroughputLimits, withLimits } from './throughputLimits.ts';
 import type { LimitsRequest } from './throughputLimits.ts';
 
-const includedMax = 100;
-type Units = Table['throughput'];
+const nonKeyAttributesMax = 100;
+type IndexThroughput = Table['throughput'];
 
 export interface KeyElement {
   readonly name: string;
@@ -37,7 +37,7 @@ export function checkSchema(schema: readonly KeyElement[]): void {
     );
 }
 
-const attributesMax = 4;
+const keyAttributesMax = 4;
 
 /**
  * Each key of a global index may consist of several attributes. The partition key attributes come
@@ -51,9 +51,9 @@ function checkGlobalSchema(schema: readonly KeyElement[]): void {
   const firstRangeAt = schema.findIndex(({ kind }) => kind === 'RANGE');
   if (firstRangeAt >= 0 && firstRangeAt < hash!.length)
     throw validation('Invalid KeySchema: All HASH key types come before all RANGE key types');
-  if (Math.max(hash!.length, range!.length) > attributesMax)
+  if (Math.max(hash!.length, range!.length) > keyAttributesMax)
     throw validation(
-      `Invalid KeySchema: An index has at most ${attributesMax} attributes of each key type`,
+      `Invalid KeySchema: An index has at most ${keyAttributesMax} attributes of each key type`,
     );
   if (new Set(schema.map(({ name }) => name)).size < schema.length)
     throw validation(
@@ -74,11 +74,11 @@ export function readProjection(input: Parameters): ProjectionDefinition {
 export interface IndexDefinition extends ProjectionDefinition {
   readonly name: string;
   readonly schema: readonly KeyElement[];
-  readonly units: Units;
+  readonly throughput: IndexThroughput;
   readonly limits: LimitsRequest;
 }
 
-export function readIndexThroughput(input: Parameters): Units {
+export function readIndexThroughput(input: Parameters): IndexThroughput {
   const units = input.nested('ProvisionedThroughput');
   if (units === undefined) return undefined;
   const [read, write] = ['ReadCapacityUnits', 'WriteCapacityUnits'].map((name) =>
@@ -92,7 +92,7 @@ export function readIndex(input: Parameters): IndexDefinition {
     name: input.requiredText('IndexName'),
     schema: readSchema(input),
     ...readProjection(input),
-    units: readIndexThroughput(input),
+    throughput: readIndexThroughput(input),
     limits: parseThroughputLimits(input),
   };
 }
@@ -177,9 +177,9 @@ export function checkAcrossIndexes(all: readonly IndexProjection[], extraAttribu
   const duplicate = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
   if (duplicate !== undefined) throw invalidValues(`Duplicate index name: ${duplicate.name}`);
   const included = all.reduce((sum, index) => sum + (index.included?.length ?? 0), extraAttributes);
-  if (included > includedMax)
+  if (included > nonKeyAttributesMax)
     throw invalidValues(
-      `Number of attributes specified in NonKeyAttributes across all secondary indexes exceeds the limit of ${includedMax}`,
+      `Number of attributes specified in NonKeyAttributes across all secondary indexes exceeds the limit of ${nonKeyAttributesMax}`,
     );
 }
 
@@ -204,7 +204,7 @@ export function checkIndexThroughput({
 }
 
 export function buildIndex(
-  { name, schema, projection, included, units, limits }: IndexDefinition,
+  { name, schema, projection, included, throughput: units, limits }: IndexDefinition,
   id: string,
   types: ReadonlyMap<string, KeyAttribute['type']>,
 ): Index {
@@ -214,6 +214,7 @@ export function buildIndex(
       .map((key) => ({ name: key.name, type: types.get(key.name)! }));
   const [partition, ...partitions] = keysOf('HASH');
   const [sort, ...sorts] = keysOf('RANGE');
+  // The stored field `more` holds the attributes of each key after the first.
   const hasMore = partitions.length + sorts.length > 0;
   const index: Index = {
     name,

@@ -20,8 +20,8 @@ type Read = () => Promise<Table | undefined>;
 interface Definition {
   /** Undefined if the table was deleted. */
   readonly table: Table | undefined;
-  /** The sequence number from `beginRead`. */
-  readonly order: number;
+  /** The sequence number of the read that returned this definition, from `beginRead`. */
+  readonly readSequence: number;
   /** A later read failed or is overdue, so requests no longer wait for one. */
   isStale: boolean;
   isRefreshing: boolean;
@@ -32,8 +32,11 @@ export class LastKnownTables {
   readonly #isServed: (table: Table) => boolean;
   readonly #definitions = new Map<string, Definition>();
   #reads = 0;
-  /** The order of the latest listing. Earlier reads cannot add a table that it lacked. */
-  #lastListingOrder = 0;
+  /**
+   * The sequence number of the latest listing of all tables. A read that began earlier must not add
+   * a table that the listing lacked.
+   */
+  #lastListingSequence = 0;
 
   constructor(clock: Clock, isServed: (table: Table) => boolean) {
     this.#clock = clock;
@@ -45,25 +48,35 @@ export class LastKnownTables {
     return [...this.#definitions.values()].filter(({ isStale }) => isStale).length;
   }
 
-  /** Call before reading records, and pass the result along with what was read. */
+  /**
+   * Returns the next read sequence number. Call this before reading table records, and pass the
+   * number to `set` or `setAll` with the result.
+   */
   beginRead(): number {
     return (this.#reads += 1);
   }
 
-  set(name: string, table: Table | undefined, order: number): void {
+  set(name: string, table: Table | undefined, readSequence: number): void {
     const before = this.#definitions.get(name);
-    if (order < (before?.order ?? this.#lastListingOrder) || (before ?? table) === undefined)
+    if (
+      readSequence < (before?.readSequence ?? this.#lastListingSequence) ||
+      (before ?? table) === undefined
+    )
       return;
-    this.#definitions.set(name, { table, order, isStale: false, isRefreshing: false });
+    this.#definitions.set(name, { table, readSequence, isStale: false, isRefreshing: false });
   }
 
   /** Records a listing, which would have included every table for which `isCovered` is true. */
-  setAll(tables: readonly Table[], order: number, isCovered: (table: Table) => boolean): void {
-    for (const table of tables) this.set(table.name, table, order);
-    for (const [name, { table, order: definitionOrder }] of this.#definitions)
-      if (definitionOrder < order && (table === undefined || isCovered(table)))
+  setAll(
+    tables: readonly Table[],
+    readSequence: number,
+    isCovered: (table: Table) => boolean,
+  ): void {
+    for (const table of tables) this.set(table.name, table, readSequence);
+    for (const [name, { table, readSequence: definitionSequence }] of this.#definitions)
+      if (definitionSequence < readSequence && (table === undefined || isCovered(table)))
         this.#definitions.delete(name);
-    this.#lastListingOrder = Math.max(this.#lastListingOrder, order);
+    this.#lastListingSequence = Math.max(this.#lastListingSequence, readSequence);
   }
 
   /** The fallback definition of a table whose metadata is unreadable, if any. */
@@ -77,20 +90,22 @@ export class LastKnownTables {
    * overdue.
    */
   async readOrLastKnown(name: string, read: Read): Promise<Table | undefined> {
-    const before = this.#servable(name);
+    const before = this.#servableDefinition(name);
     if (before === undefined) return read();
     if (before.isStale) {
       this.#refresh(before, read);
       return before.table;
     }
     const pendingRead = read();
-    const last = (await this.#isAnswered(pendingRead)) ? undefined : this.#servable(name);
+    const last = (await this.#isAnsweredInTime(pendingRead))
+      ? undefined
+      : this.#servableDefinition(name);
     if (last === undefined) return pendingRead;
     last.isStale = true;
     return last.table;
   }
 
-  #servable(name: string): Definition | undefined {
+  #servableDefinition(name: string): Definition | undefined {
     const definition = this.#definitions.get(name);
     return definition?.table && this.#isServed(definition.table) ? definition : undefined;
   }
@@ -103,7 +118,7 @@ export class LastKnownTables {
     read().then(onSettled, onSettled);
   }
 
-  #isAnswered(pendingRead: Promise<unknown>): Promise<boolean> {
+  #isAnsweredInTime(pendingRead: Promise<unknown>): Promise<boolean> {
     return new Promise((resolve) => {
       let ticks = 0;
       const tick = (): void => {

@@ -11,10 +11,11 @@ import { companionTableIds } from '../../services/global/copies.ts';
 import type { Member, Replication, Table } from './table.ts';
 
 /**
- * A witness is stored as a table whose name clients cannot use, and which sorts before all names
- * that ListTables returns.
+ * A witness is a member that votes on writes but serves no clients. It is stored as a table whose
+ * name clients cannot use, and which sorts before all names that ListTables returns.
  */
 const witnessPrefix = '!';
+/** Sorts after the name of every witness, and before the name of every table. */
 export const afterWitnesses = '#';
 
 export const memberTableName = ({ isWitness }: Pick<Member, 'isWitness'>, name: string): string =>
@@ -28,6 +29,7 @@ export type Replica = Table & { readonly replication: Replication };
 export const hasReplication = (table: Table | undefined): table is Replica =>
   table?.replication !== undefined;
 
+/** The member entry of this replica, whose ID is `own`. */
 export const localMember = ({ replication: { members, own } }: Replica): Member =>
   members.find(({ id }) => id === own)!;
 
@@ -47,8 +49,8 @@ export const isStrong = (table: Table): table is StrongReplica =>
   table.replication?.kind === 'strong' && isGlobal(table);
 
 /**
- * The status of a replica that cannot serve clients, because it is still being filled or is handing
- * over its data.
+ * The status of a replica that cannot serve clients, because it is still receiving its initial copy
+ * (`filling`) or is handing over its data before it is deleted (`leaving`).
  */
 export function transitionalStatus(table: Table): 'CREATING' | 'DELETING' | undefined {
   const state = hasReplication(table) ? localMember(table).state : undefined;
@@ -57,10 +59,12 @@ export function transitionalStatus(table: Table): 'CREATING' | 'DELETING' | unde
 }
 
 /**
- * The last remaining replica keeps timestamping its writes until it is fenced. Otherwise replicated
- * writes that are still in flight would overwrite them.
+ * Returns the information that a write needs for replication, or undefined if the table is not
+ * replicated. The last remaining replica keeps timestamping its writes until all its groups reject
+ * writes for the earlier membership. Otherwise replicated writes that are still in flight would
+ * overwrite newer local ones.
  */
-export function replicatingOf(table: Table): GlobalTableInfo | undefined {
+export function globalTableInfoOf(table: Table): GlobalTableInfo | undefined {
   if (!hasReplication(table) || (remoteMembers(table).length === 0 && isFenced(table)))
     return undefined;
   const { id, region } = localMember(table);
@@ -86,8 +90,8 @@ export const withReplication = (table: Replica, changed: Partial<Replication>): 
 });
 
 /**
- * Merges two views of a member. Only the member itself changes its state, except that any member
- * can declare it `gone`, which is permanent.
+ * Merges two views of a member, preferring the higher state version (`nth`). Only the member itself
+ * changes its state, except that any member can declare it `gone` (removed), which is permanent.
  */
 function mergeMember(known: Member, received: Member | undefined): Member {
   if (received === undefined || known.state === 'gone') return known;
@@ -124,6 +128,9 @@ export function mergeMembers(table: Replica, received: readonly Member[]): Repli
   return { ...withReplication(after, { since: version }), version };
 }
 
+/**
+ * Changes this replica's own state. `heir` is the member to which a leaving replica hands its data.
+ */
 export function withMemberState(table: Replica, state: Member['state'], heir?: string): Replica {
   const { heir: _, ...self } = localMember(table);
   return mergeMembers(table, [{ ...self, state, nth: self.nth + 1, ...(heir && { heir }) }]);

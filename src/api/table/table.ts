@@ -173,7 +173,7 @@ export interface JobRef {
   readonly id: string;
 }
 
-/** A replica of a global table, or its witness. */
+/** A replica of a global table, or its witness, which votes on writes but serves no clients. */
 export interface Member {
   readonly id: string;
   readonly region: string;
@@ -230,13 +230,15 @@ export interface Replication {
    */
   readonly filling: Readonly<Record<string, string | null>>;
   readonly settings: Settings;
-  /** True if disassociation protection is disabled. */
+  /**
+   * True if disassociation protection is disabled, so this replica may become a standalone table.
+   */
   readonly mayPart?: boolean;
   /**
    * The member that received the request to create this replica, and announces it to the others.
    */
   readonly sponsor?: string;
-  /** The former members whose pending replication marks have been deleted here. */
+  /** The IDs of former members for which this replica has deleted its queue of unsent changes. */
   readonly swept?: readonly string[];
 }
 
@@ -305,8 +307,8 @@ export interface Table {
   readonly global?: readonly Index[];
   /**
    * The table's initial partitions, or undefined if its items are in the shared groups that the
-   * region's config lists. Their groups are filled in once they are created, and later splits do
-   * not change this field.
+   * region's config lists. Each partition's group number is added once that group is created. Later
+   * splits do not change this field.
    */
   readonly parts?: readonly TablePartition[];
   /** The group that owned each range of key hashes as of the latest split. */

@@ -26,12 +26,13 @@ import { isWitnessName, transitionalStatus, replicationIds } from './replication
 import type { Table } from './table.ts';
 import { nameOfTable } from './tableArn.ts';
 
-const isFilling = ({ restored, isImporting }: Table): boolean =>
+const isLoadingItems = ({ restored, isImporting }: Table): boolean =>
   restored?.isFilling === true || isImporting === true;
 
+/** Whether the table serves client requests. */
 export const isServed = (table: Table): boolean =>
   table.status === 'ACTIVE' &&
-  !isFilling(table) &&
+  !isLoadingItems(table) &&
   transitionalStatus(table) === undefined &&
   !isWitnessName(table.name);
 
@@ -59,6 +60,7 @@ const idsOf = (table: Table): readonly string[] => [
 /** The key prefix of table records that were written before the metadata group existed. */
 const legacyPrefix = partitionPrefix('0'.repeat(tableIdLength), '');
 const metadataPrefix = partitionPrefix(tablesId, '');
+/** Only a table with dedicated groups has `parts`, the list of its initial partitions. */
 const keyOf = ({ name, parts }: Table): string => (parts ? metadataPrefix : legacyPrefix) + name;
 /** Sorts after every table name, because names are ASCII. */
 const afterNames = '\u007f';
@@ -103,6 +105,7 @@ const creationTimeoutMs = 30_000;
 
 interface TablesPage {
   readonly tables: readonly Table[];
+  /** More tables may follow this page. */
   readonly isCut: boolean;
 }
 
@@ -121,7 +124,7 @@ interface PendingRead {
 }
 
 interface Lookup {
-  readonly found: Promise<Table | undefined>;
+  readonly result: Promise<Table | undefined>;
   readonly startMs: number;
 }
 
@@ -132,14 +135,14 @@ interface Lookup {
 function coalesceLookup(
   inFlight: Map<string, Lookup>,
   { name, nowMs }: { readonly name: string; readonly nowMs: number },
-  startLookup: () => Lookup['found'],
-): Lookup['found'] {
+  startLookup: () => Lookup['result'],
+): Lookup['result'] {
   const earlier = inFlight.get(name);
-  if (earlier !== undefined && nowMs - earlier.startMs < tableCacheTtlMs) return earlier.found;
+  if (earlier !== undefined && nowMs - earlier.startMs < tableCacheTtlMs) return earlier.result;
   const found = startLookup().finally(() => {
-    if (inFlight.get(name)?.found === found) inFlight.delete(name);
+    if (inFlight.get(name)?.result === found) inFlight.delete(name);
   });
-  inFlight.set(name, { found, startMs: nowMs });
+  inFlight.set(name, { result: found, startMs: nowMs });
   return found;
 }
 
@@ -177,13 +180,13 @@ export class Tables {
     const pendingRead = { name, isInvalidated: false };
     this.#pendingReads.add(pendingRead);
     try {
-      const order = this.#lastKnown.beginRead();
+      const readSequence = this.#lastKnown.beginRead();
       const stored = await this.#readRecord(name);
       const table = stored && (await this.#activateIfReady(stored));
-      this.#lastKnown.set(name, table, order);
+      this.#lastKnown.set(name, table, readSequence);
       const mayBeStale = pendingRead.isInvalidated && table === stored;
       if (table === undefined) this.#cache.delete(name);
-      else if (table.status !== 'CREATING' && !isFilling(table) && !mayBeStale)
+      else if (table.status !== 'CREATING' && !isLoadingItems(table) && !mayBeStale)
         this.#cache.set(name, { table, readAtMs, readAtWallMs, isRefreshing: false });
       return table;
     } finally {
@@ -323,7 +326,10 @@ export class Tables {
     return table?.id === id && table.status === 'ACTIVE' ? table : undefined;
   }
 
-  /** Rereads a table after a fence rejected a write. Throws if the table was deleted. */
+  /**
+   * Rereads a table after a group rejected a write that was prepared for an older table version.
+   * Throws if the table was deleted.
+   */
   async reloadAfterFence({ name, id, version = 0 }: Table): Promise<Table> {
     const table = await this.find(name);
     if (table?.id !== id || !isServed(table)) throw resourceNotFound();
@@ -427,7 +433,7 @@ export class Tables {
   }
 
   async #readAllUnder(prefixes: readonly string[]): Promise<readonly Table[]> {
-    const order = this.#lastKnown.beginRead();
+    const readSequence = this.#lastKnown.beginRead();
     const tables: Table[] = [];
     for (let isCut = true; isCut;) {
       const page = await this.#listUnder(prefixes, tables.at(-1)?.name ?? '', tablesPerPage);
@@ -435,7 +441,7 @@ export class Tables {
       isCut = page.isCut;
     }
     // The workers list all tables every second, which keeps even unused definitions current.
-    this.#lastKnown.setAll(tables, order, ({ parts }) =>
+    this.#lastKnown.setAll(tables, readSequence, ({ parts }) =>
       prefixes.includes(parts ? metadataPrefix : legacyPrefix),
     );
     return tables;

@@ -49,8 +49,8 @@ export function parseThroughputLimits(input: Parameters): LimitsRequest {
 }
 
 /**
- * The warm throughput: the highest of the requested value, the on-demand peak, and the throughput
- * that is allowed anyway.
+ * The warm throughput: the highest of the requested value (`warm`), the on-demand peak (`reached`),
+ * and the provisioned throughput or the on-demand default.
  */
 export const warmThroughput = (
   { throughput, warm, reached }: CapacitySettings,

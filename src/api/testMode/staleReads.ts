@@ -18,15 +18,15 @@ const missesMax = 3;
 const hiddenWritesMax = 8;
 
 interface HiddenWrite {
-  readonly before: RegionSnapshot;
+  readonly snapshotBefore: RegionSnapshot;
   /** How many more reads miss the write, by the ID of the table or index. */
-  readonly misses: Map<string, number>;
+  readonly staleReadsLeft: Map<string, number>;
 }
 
 interface History {
-  writes: number;
+  writeCount: number;
   /** Oldest first. */
-  readonly hidden: HiddenWrite[];
+  readonly hiddenWrites: HiddenWrite[];
 }
 
 const tableAndIndexIds = ({ id, local = [], global = [] }: Table): readonly string[] => [
@@ -58,8 +58,10 @@ class LaggingItems extends ItemClient {
     return this.#snapshotFor(key, isEventual)?.get(key) ?? super.get(...args);
   }
 
-  override range(ask: RangeRequest): Promise<ItemsPage> {
-    return this.#snapshotFor(ask.from, ask.isEventual)?.range(ask) ?? super.range(ask);
+  override range(request: RangeRequest): Promise<ItemsPage> {
+    return (
+      this.#snapshotFor(request.from, request.isEventual)?.range(request) ?? super.range(request)
+    );
   }
 }
 
@@ -82,10 +84,10 @@ export class StaleReads {
 
   /** Returns the state before the oldest write that this read misses, if any. */
   #countRead(source: string): RegionSnapshot | undefined {
-    const hidden = this.#histories.get(source)?.hidden ?? [];
-    const missed = hidden.filter(({ misses }) => (misses.get(source) ?? 0) > 0);
-    for (const { misses } of missed) misses.set(source, misses.get(source)! - 1);
-    return missed[0]?.before;
+    const hidden = this.#histories.get(source)?.hiddenWrites ?? [];
+    const missed = hidden.filter(({ staleReadsLeft: misses }) => (misses.get(source) ?? 0) > 0);
+    for (const { staleReadsLeft: misses } of missed) misses.set(source, misses.get(source)! - 1);
+    return missed[0]?.snapshotBefore;
   }
 
   /** Runs a write to `tables`, and hides its effect from the next few reads. */
@@ -103,22 +105,24 @@ export class StaleReads {
 
   /** Returns the snapshot that the new one displaces. */
   #add(table: Table, before: RegionSnapshot): RegionSnapshot | undefined {
-    const history = this.#histories.get(table.id) ?? { writes: 0, hidden: [] };
-    history.writes += 1;
+    const history = this.#histories.get(table.id) ?? { writeCount: 0, hiddenWrites: [] };
+    history.writeCount += 1;
     const misses = new Map<string, number>();
     for (const [i, source] of tableAndIndexIds(table).entries()) {
       this.#histories.set(source, history);
-      const random = hash('sha256', `${this.#seed} ${history.writes} ${i}`, 'buffer');
+      const random = hash('sha256', `${this.#seed} ${history.writeCount} ${i}`, 'buffer');
       misses.set(source, random.readUInt8() % (missesMax + 1));
     }
-    history.hidden.push({ before, misses });
-    return history.hidden.length > hiddenWritesMax ? history.hidden.shift()!.before : undefined;
+    history.hiddenWrites.push({ snapshotBefore: before, staleReadsLeft: misses });
+    return history.hiddenWrites.length > hiddenWritesMax
+      ? history.hiddenWrites.shift()!.snapshotBefore
+      : undefined;
   }
 
   /** Releases the snapshots of a deleted table. */
   async forget(table: Table): Promise<void> {
-    const hidden = this.#histories.get(table.id)?.hidden.splice(0) ?? [];
+    const hidden = this.#histories.get(table.id)?.hiddenWrites.splice(0) ?? [];
     for (const source of tableAndIndexIds(table)) this.#histories.delete(source);
-    await Promise.all(hidden.map(({ before }) => before.close()));
+    await Promise.all(hidden.map(({ snapshotBefore: before }) => before.close()));
   }
 }

@@ -41,12 +41,12 @@ async function tablesOf({ operation, json }: Request, { tables }: Context): Prom
 
 async function runToCompletion(request: Request, context: Context): Promise<Json> {
   const deferred: Parameters<Context['runInBackground']>[0][] = [];
-  const later: Context['runInBackground'] = (work) => void deferred.push(work);
+  const defer: Context['runInBackground'] = (work) => void deferred.push(work);
   try {
     const response = await dispatchRequest(
       request.operation,
       request.json,
-      { ...context, runInBackground: later },
+      { ...context, runInBackground: defer },
       request.caller,
     );
     sortSets(response);
@@ -60,13 +60,13 @@ async function runToCompletion(request: Request, context: Context): Promise<Json
 }
 
 export class TestMode {
-  readonly #stale: StaleReads | undefined;
+  readonly #staleReads: StaleReads | undefined;
   /** The IDs of tables that have changed since their items were last counted. */
   readonly #uncounted = new Set<string>();
   #previous: Promise<unknown> = Promise.resolve();
 
   constructor(stale?: StaleReads) {
-    this.#stale = stale;
+    this.#staleReads = stale;
   }
 
   async answer(operation: string, json: Json, context: Context, caller?: Caller): Promise<Json> {
@@ -86,16 +86,17 @@ export class TestMode {
 
   async #run(request: Request, context: Context): Promise<Json> {
     const { operation, writesItems } = request;
-    // Reads and snapshots must also see the index updates of unanswered writes and of TTL.
-    if (!writesItems || this.#stale !== undefined) await context.feed.drain();
+    // Apply pending index updates first, so that reads and snapshots reflect TTL deletions and
+    // writes whose response has not been sent yet.
+    if (!writesItems || this.#staleReads !== undefined) await context.feed.drain();
     if (operation === 'DescribeTable') return this.#describe(request, context);
     if (operation === 'DeleteTable') return this.#delete(request, context);
-    const items = this.#stale?.items() ?? context.items;
+    const items = this.#staleReads?.items() ?? context.items;
     const run = (): Promise<Json> => runToCompletion(request, { ...context, items });
     if (!writesItems && operation !== 'UpdateTable') return run();
     const tables = await tablesOf(request, context);
     for (const { id } of tables) this.#uncounted.add(id);
-    return writesItems && this.#stale ? this.#stale.hide(tables, run) : run();
+    return writesItems && this.#staleReads ? this.#staleReads.hide(tables, run) : run();
   }
 
   async #describe(request: Request, context: Context): Promise<Json> {
@@ -110,7 +111,7 @@ export class TestMode {
     const response = await runToCompletion(request, context);
     for (const table of tables) {
       this.#uncounted.delete(table.id);
-      await this.#stale?.forget(table);
+      await this.#staleReads?.forget(table);
     }
     return response;
   }

@@ -22,7 +22,10 @@ import type { ChargeTarget } from '../capacity/metering.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
-/** Rejects the whole request instead of cancelling the transaction. */
+/**
+ * A validation error that rejects the whole request, instead of cancelling the transaction with a
+ * reason for one item.
+ */
 export class InvalidMember extends ValidationError {}
 
 interface Keyed {
@@ -43,14 +46,14 @@ export type TransactionMember<T extends Keyed = Keyed> = T & {
   readonly table: Table;
 };
 
-function allOrCancelled<T>(all: readonly (T | ApiError)[]): readonly T[] {
+function cancelIfAnyFailed<T>(all: readonly (T | ApiError)[]): readonly T[] {
   const errors = all.map((each) => (each instanceof ApiError ? each : undefined));
   if (errors.some((error) => error !== undefined)) throw transactionCancelled(errors);
   return all as readonly T[];
 }
 
 /** DynamoDB stops at the first item that does not fit its table, and reports `None` for the rest. */
-function allValid<T>(all: readonly (T | ApiError)[]): readonly T[] {
+function cancelAtFirstInvalid<T>(all: readonly (T | ApiError)[]): readonly T[] {
   const first = all.find((each) => each instanceof ApiError);
   if (first === undefined) return all as readonly T[];
   throw transactionCancelled(all.map((each) => (each === first ? first : undefined)));
@@ -73,8 +76,8 @@ function resolveMember<T extends Keyed>(
 }
 
 /**
- * Rereads strongly consistent global tables, because another endpoint may already have reported
- * that one is a regular table again.
+ * Rereads the definitions of strongly consistent global tables, which do not support transactions.
+ * Another endpoint may already have told the client that such a table is a regular table again.
  */
 async function refreshStrongTables(
   tables: Context['tables'],
@@ -94,7 +97,7 @@ export async function resolveMembers<T extends Keyed>(
   const cached = await Promise.all(all.map(({ name }) => tables.get(name)));
   const found = cached.some(isStrong) ? await refreshStrongTables(tables, cached) : cached;
   if (found.some(isStrong)) throw unsupportedOnStrongTable('Transactions are');
-  const members = allValid(all.map((request, i) => resolveMember(request, found[i]!)));
+  const members = cancelAtFirstInvalid(all.map((request, i) => resolveMember(request, found[i]!)));
   if (new Set(members.map(({ key }) => key)).size < members.length)
     throw validation('Transaction request cannot include multiple operations on one item');
   return members;
@@ -103,7 +106,7 @@ export async function resolveMembers<T extends Keyed>(
 export interface ChargedMember {
   readonly meter: Meter;
   /** The capacity charge to send with the request, for admission at the partition. */
-  readonly toll: CapacityCharge | undefined;
+  readonly charge: CapacityCharge | undefined;
   /**
    * Call this if the partition throttled the request. Refunds the charge and returns the client's
    * error.
@@ -132,7 +135,7 @@ export async function chargeMembers<M extends TransactionMember>(
       meter.chargeExcess(group, Math.max(0, units - minUnits));
     return {
       meter,
-      toll: capacityCharge,
+      charge: capacityCharge,
       settle,
       onThrottled: () => meter.onPartitionThrottled(),
       ...member,
@@ -145,7 +148,7 @@ export async function chargeMembers<M extends TransactionMember>(
   // might never have enough capacity.
   if (all.some((each) => each instanceof ApiError))
     for (const each of all) if (!(each instanceof ApiError)) each.meter.refund();
-  return mergePartitionCharges(context, allOrCancelled<M & ChargedMember>(all), kind);
+  return mergePartitionCharges(context, cancelIfAnyFailed<M & ChargedMember>(all), kind);
 }
 
 /**
@@ -159,9 +162,10 @@ function mergePartitionCharges<M extends TransactionMember & ChargedMember>(
   kind: ChargeTarget['kind'],
 ): readonly M[] {
   const burstLimit = partitionMax[kind] * tokensPerUnit;
+  // Counts only the charges for which throttling is enforced (`isHeld`).
   const costOf = (subset: readonly M[]): number =>
     subset.reduce(
-      (sum, { toll: capacityCharge }) =>
+      (sum, { charge: capacityCharge }) =>
         sum + (capacityCharge?.isHeld === true ? capacityCharge.cost : 0),
       0,
     );
@@ -170,13 +174,13 @@ function mergePartitionCharges<M extends TransactionMember & ChargedMember>(
   return members.map((member, i) => {
     const sameGroup = members.filter((_, other) => groups[other] === groups[i]);
     const cost = costOf(sameGroup);
-    if (cost <= burstLimit || member.toll === undefined) return member;
-    if (member !== sameGroup[0]) return { ...member, toll: undefined };
+    if (cost <= burstLimit || member.charge === undefined) return member;
+    if (member !== sameGroup[0]) return { ...member, charge: undefined };
     const onThrottled = (): ApiError => {
       for (const { meter } of sameGroup) meter.refund();
       return member.onThrottled();
     };
-    return { ...member, toll: { ...member.toll, cost }, onThrottled };
+    return { ...member, charge: { ...member.charge, cost }, onThrottled };
   });
 }
 

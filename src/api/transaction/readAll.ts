@@ -2,7 +2,7 @@
 import { attributesBytes } from '../../item/size.ts';
 import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { isSeen, readAtomically } from '../../services/transactions/readAtomically.ts';
+import { isSuccessfulRead, readAtomically } from '../../services/transactions/readAtomically.ts';
 import type { ReadAnswer } from '../../services/transactions/readAtomically.ts';
 import { consumedCapacityByTable, readUnits } from '../capacity/capacity.ts';
 import type { CapacityDetail } from '../capacity/capacity.ts';
@@ -44,9 +44,10 @@ export async function runReadTransaction(
     await resolveMembers(context, requests),
     chargeOptions,
   );
-  const parts = members.map(({ key, toll }) => ({ key, toll }));
+  // `toll` is the name of the capacity charge on the wire.
+  const parts = members.map(({ key, charge }) => ({ key, toll: charge }));
   const answers = await readAtomically(context.transactions.steps, parts);
-  if (!answers.every(isSeen))
+  if (!answers.every(isSuccessfulRead))
     throw transactionCancelled(
       answers.map((answer, i) => cancellationReason(context, members[i]!, answer)),
     );

@@ -39,7 +39,8 @@ export function createTransactionServices(
   }: Pick<Context, 'items' | 'tables' | 'groups' | 'clock' | 'nowMs'>,
   onError: (error: unknown) => void,
 ): Context['transactions'] {
-  // If tables have no dedicated groups, the ledger is stored in the first shared group.
+  // The ledger records the outcome of each transaction. If tables have no dedicated groups, it is
+  // stored in the first shared group.
   const findLedger: FindLedger = (isNeeded) =>
     groups?.ledgerGroupNumbers(isNeeded) ?? Promise.resolve([1]);
   const tableOf = (part: TransactionPart, isStale: boolean): Promise<Table | undefined> =>
@@ -53,7 +54,7 @@ export function createTransactionServices(
       ? undefined
       : { ...table, version: finalTableVersion(table) };
   };
-  const shapeForTable = (table: Table, { key }: TransactionPart): TableShape => ({
+  const versionAndIndexingOf = (table: Table, { key }: TransactionPart): TableShape => ({
     version: table.version ?? 0,
     indexing: indexingOf(table, key, nowMs()),
   });
@@ -63,13 +64,13 @@ export function createTransactionServices(
     steps,
     ledger,
     clock,
-    stamps: new TimestampGenerator(nowMs),
-    shapeOf: async (part, isStale) => {
+    timestamps: new TimestampGenerator(nowMs),
+    lookUpDefinition: async (part, isStale) => {
       const table = (await tableOf(part, isStale)) ?? (await findDeletingTable(part));
-      return table && shapeForTable(table, part);
+      return table && versionAndIndexingOf(table, part);
     },
-    shapeToPrepare: async (part, isStale) =>
-      shapeForTable(requireTransactable(await tableOf(part, isStale)), part),
+    lookUpDefinitionForPrepare: async (part, isStale) =>
+      versionAndIndexingOf(requireTransactable(await tableOf(part, isStale)), part),
   });
   return {
     steps,

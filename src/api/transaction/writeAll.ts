@@ -60,7 +60,7 @@ const itemBytes = ({ change }: TransactionWrite): number =>
 const decodeOldItem = (stored: string | null | undefined): Attributes | undefined =>
   typeof stored === 'string' ? decodeStoredItem(stored) : undefined;
 
-/** No operation reads anything that is nested more deeply than this. */
+/** Limits recursion. No valid parameter is nested more deeply than this. */
 const levelsMax = 100;
 
 /**
@@ -86,9 +86,9 @@ function idempotentRequestOf(input: Parameters): WriteRequest['request'] {
   return { token, content: canonicalText([...items, ...nonDefaults]) };
 }
 
-function partOf(
+function toWritePart(
   context: Context,
-  { table, key, change, isCheck, returnsOldOnFailure, toll }: ChargedWrite,
+  { table, key, change, isCheck, returnsOldOnFailure, charge }: ChargedWrite,
   capacityLevel: CapacityDetail,
 ): WritePart {
   // The capacity that indexes consume depends on the old item.
@@ -101,15 +101,16 @@ function partOf(
     key,
     change: encodeChange(change),
     isCheck,
-    toll,
+    // On the wire, `toll` is the capacity charge, and `tellsSeen` requests the old item.
+    toll: charge,
     tellsSeen: returnsOldOnFailure || isMetered,
   };
 }
 
-type Images = readonly [after: Attributes | undefined, before: Attributes | undefined];
+type NewAndOldItem = readonly [after: Attributes | undefined, before: Attributes | undefined];
 
 /** Returns undefined if the group did not return the old item, or if nothing is written. */
-function imagesOf({ change, isCheck }: ChargedWrite, vote: Vote): Images | undefined {
+function newAndOldItemOf({ change, isCheck }: ChargedWrite, vote: Vote): NewAndOldItem | undefined {
   if (vote.is !== 'yes' || vote.seen === undefined || isCheck) return undefined;
   const before = decodeOldItem(vote.seen);
   const outcome = evaluateChange(change, before, { isDone: true });
@@ -117,7 +118,7 @@ function imagesOf({ change, isCheck }: ChargedWrite, vote: Vote): Images | undef
 }
 
 function unitsOf(write: ChargedWrite, vote: Vote): Units {
-  const images = imagesOf(write, vote);
+  const images = newAndOldItemOf(write, vote);
   if (images === undefined) return 2 * writeUnits('bytes' in vote ? vote.bytes : 0);
   const [after, before] = images;
   return transactionalUnits(unitsOfWrite(write.table, before, after));
@@ -189,8 +190,9 @@ async function chargeForRetry(
     meter.charge(units[i]!);
     meters.set(table.id, meter);
   }
-  // Pay now. With no later read to settle it, the debt would grow while the table's capacity goes
-  // unused. A payment may wait for tokens, so each table makes only one, and they run concurrently.
+  // Take the tokens now. If no later read did so, the unpaid charge would grow while the table's
+  // capacity goes unused. Taking tokens may have to wait, so it is done once per table, for all
+  // tables concurrently.
   await Promise.all(
     [...meters.values()].map((each) => each.checkNotOverdrawn().catch(rethrowUnlessThrottled)),
   );
@@ -246,7 +248,7 @@ export async function runWriteTransaction(
   const writes = await admitWrites(context, members).catch(ignoreIfCompleted);
   if (writes === undefined) return chargeForRetry(context, members, capacityLevel);
   const outcome = await context.transactions.coordinator.write({
-    parts: writes.map((write) => partOf(context, write, capacityLevel)),
+    parts: writes.map((write) => toWritePart(context, write, capacityLevel)),
     request: idempotentRequestOf(input),
     ageMs,
   });
@@ -262,7 +264,12 @@ export async function runWriteTransaction(
   for (const { table } of writes) context.regions.wake(table);
   for (const [i, write] of writes.entries())
     if (needsIndexCharges(context, write.table))
-      chargeIndexes(context, write.table, units[i]!, imagesOf(write, outcome.votes[i]!) ?? []);
+      chargeIndexes(
+        context,
+        write.table,
+        units[i]!,
+        newAndOldItemOf(write, outcome.votes[i]!) ?? [],
+      );
   const modifications = writes.filter(({ isCheck }) => !isCheck);
   return {
     ...(shouldReportCapacity(capacityLevel) &&

@@ -19,13 +19,13 @@ import { JobRecords } from './jobRecords.ts';
 /** The request is stored in the job's record, which is rewritten at every step. */
 const requestLengthMax = 64 << 10;
 /** Leaves space for the names of the files that are written under the prefix. */
-const writtenPrefixBytesMax = 500;
+const outputPrefixBytesMax = 500;
 
 export interface JobStartOptions {
   readonly kind: JobKind;
   readonly operation: string;
   /** The error for an idempotency token that was used before with different parameters. */
-  readonly conflict: () => ApiError;
+  readonly tokenConflictError: () => ApiError;
   /** Validates the request against its table, without side effects. */
   readonly plan: () => Promise<Pick<Job, 'table' | 'source'>>;
   /** Adds the job to the table's metadata. Must be idempotent. */
@@ -44,14 +44,14 @@ export function checkBuckets({ archive }: Context): void {
 export function checkS3Location(
   location: Parameters,
   prefixParameter: string,
-  isWritten: boolean,
+  isOutput: boolean,
 ): void {
   const [bucket = '', key = ''] = [location.text('S3Bucket'), location.text(prefixParameter)];
   const [bucketProblem, prefixProblem] = [bucketNameProblem(bucket), keyPrefixProblem(key)];
   if (bucketProblem !== undefined) throw invalidValues(`S3Bucket: ${bucketProblem}`);
   if (prefixProblem !== undefined) throw invalidValues(`${prefixParameter}: ${prefixProblem}`);
-  if (isWritten && Buffer.byteLength(key) > writtenPrefixBytesMax)
-    throw invalidValues(`${prefixParameter}: it has more than ${writtenPrefixBytesMax} bytes`);
+  if (isOutput && Buffer.byteLength(key) > outputPrefixBytesMax)
+    throw invalidValues(`${prefixParameter}: it has more than ${outputPrefixBytesMax} bytes`);
   for (const name of ['S3SseAlgorithm', 'S3SseKmsKeyId'])
     if (location.has(name)) throw notSupported(name);
 }
@@ -96,7 +96,7 @@ async function findOrCreateJob(
   for (;;) {
     const { tokenRecord, job: existing } = await records.findByToken({ kind, request });
     if (existing !== undefined && !isDeepStrictEqual(existing.request, request))
-      throw options.conflict();
+      throw options.tokenConflictError();
     if (existing !== undefined) return existing;
     const [id, startMs] = [newBackupId(context), context.nowMs()];
     const job: Job = { kind, id, request, status: 'NEW', startMs, ...(await options.plan()) };

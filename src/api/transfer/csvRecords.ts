@@ -7,7 +7,10 @@ import type { Row } from './csvRows.ts';
 import { UnreadableFileError } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
-/** `json` has the form of a line of DynamoDB JSON. `length` estimates its memory. */
+/**
+ * One input record, or the reason why it is invalid (`fault`). `json` has the form of a line of
+ * DynamoDB JSON, and `length` estimates its memory use.
+ */
 export type InputRecord = { readonly line: number; readonly length: number } & (
   { readonly json: Json } | { readonly fault: string }
 );
@@ -70,7 +73,7 @@ export class CsvRecords {
   }
 
   *add(lines: readonly Line[], options?: { readonly isLast: boolean }): Generator<InputRecord> {
-    const rest = this.#rows === undefined ? this.#begin(lines) : lines;
+    const rest = this.#rows === undefined ? this.#startParsing(lines) : lines;
     for (const row of this.#rows?.add(rest, options) ?? []) {
       // Spreadsheets write an empty row as its delimiters.
       if ('fields' in row && row.fields.every(isBlank)) continue;
@@ -81,7 +84,7 @@ export class CsvRecords {
   }
 
   /** Chooses the delimiter at the first line with content, and returns the lines from there. */
-  #begin(lines: readonly Line[]): readonly Line[] {
+  #startParsing(lines: readonly Line[]): readonly Line[] {
     for (const [i, { text }] of lines.entries()) {
       const declared = delimiterLine.exec(text)?.[1];
       this.#delimiter ??= declared;
@@ -112,11 +115,13 @@ export class CsvRecords {
     const unnamed = header.findIndex((name, i) => name === '' && fields[i] !== '');
     if (unnamed >= 0)
       return invalidRecord(`column ${unnamed + 1} has a value, but no name in the header`);
-    const filled = header.map((name, i) => [name, fields[i]!] as const).filter(([, text]) => text);
+    const nonEmptyFields = header
+      .map((name, i) => [name, fields[i]!] as const)
+      .filter(([, text]) => text);
     const Item = Object.fromEntries(
-      filled.map(([name, text]) => [name, { [this.#types.get(name) ?? 'S']: text }]),
+      nonEmptyFields.map(([name, text]) => [name, { [this.#types.get(name) ?? 'S']: text }]),
     );
-    const length = filled.reduce((sum, [name, text]) => sum + name.length + text.length, 0);
+    const length = nonEmptyFields.reduce((sum, [name, text]) => sum + name.length + text.length, 0);
     return { line, length, json: { Item } };
   }
 }

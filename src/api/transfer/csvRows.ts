@@ -3,19 +3,22 @@
  * lines that it seemed to include are read again as separate rows.
  */
 import { parse } from 'csv-parse/sync';
-import { UnreadableFileError, notUtf8 } from './inputLines.ts';
+import { UnreadableFileError, notUtf8Message } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
 export type Row = { readonly line: number } & (
   { readonly fields: readonly string[] } | { readonly fault: string }
 );
 
-/** The largest item takes less than half of this, even if it consists of quotes. */
+/**
+ * The CSV form of the largest valid item is less than half this long, even if all its characters
+ * are quotes, which are doubled.
+ */
 export const rowLengthMax = 2 << 20;
 /** Rereading is bounded, because a crafted file could make it quadratic. */
-const rereadMax = 16 * rowLengthMax;
+const rereadLengthMax = 16 * rowLengthMax;
 
-const badQuotes = 'a quoted field is not closed properly; write a quote inside one as ""';
+const badQuotesMessage = 'a quoted field is not closed properly; write a quote inside one as ""';
 
 type Quoting = 'closed' | 'open' | 'malformed';
 
@@ -46,9 +49,9 @@ function fieldsOf(text: string, delimiter: string): readonly string[] {
 export class CsvRows {
   readonly #delimiter: string;
   /** The lines of a row whose quoted field has not ended yet. */
-  #open: Line[] = [];
-  #openLength = 0;
-  #reread = 0;
+  #pendingLines: Line[] = [];
+  #pendingLength = 0;
+  #rereadLength = 0;
 
   constructor(delimiter: string) {
     this.#delimiter = delimiter;
@@ -57,35 +60,37 @@ export class CsvRows {
   /** Yields the rows that `lines` complete. */
   *add(lines: readonly Line[], { isLast = false } = {}): Generator<Row> {
     const stack = lines.toReversed();
-    while (stack.length > 0 || (isLast && this.#open.length > 0)) {
+    while (stack.length > 0 || (isLast && this.#pendingLines.length > 0)) {
       const line = stack.pop();
       const quoting = line === undefined ? 'malformed' : this.#append(line);
-      if (quoting === 'open' && this.#openLength <= rowLengthMax) continue;
-      const [all, length] = [this.#open, this.#openLength];
+      if (quoting === 'open' && this.#pendingLength <= rowLengthMax) continue;
+      const [all, length] = [this.#pendingLines, this.#pendingLength];
       const first = all[0]!;
-      [this.#open, this.#openLength] = [[], 0];
+      [this.#pendingLines, this.#pendingLength] = [[], 0];
       if (quoting === 'closed') {
         yield this.#rowOf(all);
         continue;
       }
-      if ((this.#reread += length - first.text.length) > rereadMax)
+      if ((this.#rereadLength += length - first.text.length) > rereadLengthMax)
         throw new UnreadableFileError('too many quoted fields are not closed', first.number);
-      yield { line: first.number, fault: badQuotes };
+      yield { line: first.number, fault: badQuotesMessage };
       while (all.length > 1) stack.push(all.pop()!);
     }
   }
 
   #append(line: Line): Quoting {
-    const quoting = quotingAfter(line.text, this.#delimiter, this.#open.length > 0);
-    this.#open.push(line);
-    this.#openLength += line.text.length + line.end.length;
+    const quoting = quotingAfter(line.text, this.#delimiter, this.#pendingLines.length > 0);
+    this.#pendingLines.push(line);
+    this.#pendingLength += line.text.length + line.lineBreak.length;
     return quoting;
   }
 
   #rowOf(lines: readonly Line[]): Row {
     const undecodable = lines.find(({ isUtf8 }) => !isUtf8);
-    if (undecodable !== undefined) return { line: undecodable.number, fault: notUtf8 };
-    const text = lines.map(({ text, end }, i) => (i < lines.length - 1 ? text + end : text));
+    if (undecodable !== undefined) return { line: undecodable.number, fault: notUtf8Message };
+    const text = lines.map(({ text, lineBreak: end }, i) =>
+      i < lines.length - 1 ? text + end : text,
+    );
     return { line: lines[0]!.number, fields: fieldsOf(text.join(''), this.#delimiter) };
   }
 }

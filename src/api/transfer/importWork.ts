@@ -32,7 +32,8 @@ function parseInputFormat(input: Parameters): InputFormat {
 async function importRecord({ context, table }: JobRun, { Item }: Json): Promise<RecordOutcome> {
   if (!isObject(Item)) return { is: 'ERROR', fault: 'it has no Item' };
   checkAttributeTypes(Item);
-  // Released versions stored one more level of nesting, and every export must be importable.
+  // Starting at depth -1 allows one extra level of nesting. Earlier releases stored such items, and
+  // every export must be importable.
   const item = parseAttributeMap(Item, -1);
   checkItem(item);
   const indexing = indexingOf(table, keyOfItem(table, item), 0);

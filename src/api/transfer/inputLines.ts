@@ -11,7 +11,7 @@ export interface Line {
   readonly number: number;
   readonly text: string;
   /** The line break, which a quoted CSV field preserves. */
-  readonly end: string;
+  readonly lineBreak: string;
   readonly isUtf8: boolean;
 }
 
@@ -26,7 +26,7 @@ export class UnreadableFileError extends Error {
   }
 }
 
-export const notUtf8 = 'it is not valid UTF-8; save the file as UTF-8';
+export const notUtf8Message = 'it is not valid UTF-8; save the file as UTF-8';
 
 const pieceBytes = 64 << 10;
 const signatureBytes = 4;
@@ -76,10 +76,10 @@ async function* utf8Of(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 /** `raw` has one character for each byte. */
-function lineOf(number: number, raw: string, end: string): Line {
-  if (!/[\x80-\xff]/.test(raw)) return { number, text: raw, end, isUtf8: true };
+function lineOf(number: number, raw: string, lineBreak: string): Line {
+  if (!/[\x80-\xff]/.test(raw)) return { number, text: raw, lineBreak, isUtf8: true };
   const bytes = Buffer.from(raw, 'latin1');
-  return { number, text: bytes.toString(), end, isUtf8: isUtf8(bytes) };
+  return { number, text: bytes.toString(), lineBreak, isUtf8: isUtf8(bytes) };
 }
 
 /** Yields the lines that each piece of the file completes. */

@@ -10,7 +10,7 @@ import type { Table } from '../table/table.ts';
 import { CsvRecords } from './csvRecords.ts';
 import type { CsvFormat, InputRecord } from './csvRecords.ts';
 import { rowLengthMax } from './csvRows.ts';
-import { UnreadableFileError, linesOf, notUtf8 } from './inputLines.ts';
+import { UnreadableFileError, linesOf, notUtf8Message } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
 export type { InputRecord };
@@ -22,8 +22,8 @@ export interface InputFormat {
 }
 
 /**
- * The largest item needs half of this, as a list of empty strings. It also bounds a run of empty
- * lines.
+ * Limits the length of one record, and of a run of empty lines. The longest JSON form of a valid
+ * item, a list of empty strings, needs half of this.
  */
 const recordLengthMax = 8 << 20;
 const faultLengthMax = 500;
@@ -33,7 +33,7 @@ const isUnreadable = (error: unknown): error is Error =>
   /^(Z_|CSV_|ERR_ENCODING_)/.test(String((error as { code?: unknown }).code));
 
 function jsonRecord({ number: line, text, isUtf8 }: Line): InputRecord {
-  if (!isUtf8) return { line, length: 0, fault: notUtf8 };
+  if (!isUtf8) return { line, length: 0, fault: notUtf8Message };
   try {
     return { line, length: text.length, json: parseBody(text) };
   } catch (error) {
@@ -54,15 +54,15 @@ export async function* inputRecords(
 ): AsyncGenerator<InputRecord> {
   const rows = csv && new CsvRecords(table, csv);
   const lineBytesMax = csv ? rowLengthMax : recordLengthMax;
-  let [line, sinceRecord] = [0, 0];
+  let [line, lengthSinceRecord] = [0, 0];
   try {
     for await (const lines of linesOf(bytes, { isGzip, lineBytesMax })) {
-      for (const { text, end } of lines) sinceRecord += text.length + end.length;
+      for (const { text, lineBreak: end } of lines) lengthSinceRecord += text.length + end.length;
       for (const record of rows?.add(lines) ?? jsonRecords(lines)) {
-        [line, sinceRecord] = [record.line, 0];
+        [line, lengthSinceRecord] = [record.line, 0];
         yield record;
       }
-      if (sinceRecord > recordLengthMax)
+      if (lengthSinceRecord > recordLengthMax)
         throw new UnreadableFileError(`no record ends within ${recordLengthMax} characters`);
     }
     yield* rows?.add([], { isLast: true }) ?? [];

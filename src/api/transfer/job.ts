@@ -59,8 +59,9 @@ export interface Job extends JobRef {
   readonly exported?: { readonly items: number; readonly bytes: number };
   readonly progress?: JobProgress;
   /**
-   * The result of an import, saved before its table is fenced. An endpoint that resumed the import
-   * after that would have its writes rejected.
+   * The result of an import, saved before its table starts to reject the import's writes. An
+   * endpoint that takes over after that uses this result, because it could not run the import
+   * again.
    */
   readonly ending?: JobResult;
 }

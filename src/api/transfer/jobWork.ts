@@ -55,8 +55,8 @@ async function advanceJob(run: JobRun): Promise<Job | undefined> {
   const records = new JobRecords(context);
   const result =
     job.status === 'IN_PROGRESS' ? (job.ending ?? (await runToResult(run))) : undefined;
-  // Items that were imported before a failure are served, so fence the table against late writes
-  // from the import.
+  // The table serves the imported items even if the import failed, so make it reject any delayed
+  // writes from the import. First save the result as `ending`, for an endpoint that takes over.
   if (job.kind === 'import' && result !== undefined && run.table.status === 'ACTIVE') {
     await records.update(job, (current) => ({ ending: result, ...current }));
     await finishInitialLoad(context, run.table, run.signal);

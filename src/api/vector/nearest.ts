@@ -22,7 +22,10 @@ export interface VectorSearch {
   readonly index: VectorIndex;
   readonly vector: Float32Array;
   readonly topK: number;
-  /** The partition key value to search under, or undefined to search the whole index. */
+  /**
+   * The value of the search schema's `HASH` attribute (the index's partition key) to search under,
+   * or undefined to search the whole index.
+   */
   readonly hash: KeyValue | undefined;
   readonly matches: (entry: Attributes) => boolean;
 }
@@ -39,16 +42,16 @@ async function* readEntryPages(
   meter: RangeMeter,
 ): AsyncGenerator<readonly Attributes[]> {
   const source = new ReadSource(table, index.name, 'SearchVectors');
-  const parts = hash
+  const ranges = hash
     ? [source.partitionRange(items, [hash])]
     : source.hashRanges(items, '', undefined);
-  for (const part of parts) {
-    let { from } = part;
+  for (const range of ranges) {
+    let { from } = range;
     for (;;) {
       // Reads are strongly consistent, so a search never sees older data than an earlier search
       // did.
       const page = await meter.range({
-        ...part,
+        ...range,
         from,
         isEventual: false,
         itemsMax: entriesPerPage,

@@ -62,8 +62,8 @@ export class ConditionReader {
     if (compared === undefined) return this.#readFunction(first as Call);
     const operand = this.#readOperand(first);
     const rest = compared.operands.map((each) => this.#readOperand(each));
-    if (compared.by === 'IN') return this.#readIn(operand, rest);
-    const op = compared.by as Comparator | 'BETWEEN';
+    if (compared.operator === 'IN') return this.#readIn(operand, rest);
+    const op = compared.operator as Comparator | 'BETWEEN';
     checkDistinct(op, operand, rest);
     if (op === 'BETWEEN') return this.#readBetween(operand, rest as [Operand, Operand]);
     if (op !== '=' && op !== '<>')

@@ -23,7 +23,10 @@ export type RawOperand =
 export type RawCondition =
   | { readonly is: 'and' | 'or'; readonly of: readonly RawCondition[] }
   | { readonly is: 'not'; readonly of: RawCondition }
-  /** A comparison, or without `compared` a call of a Boolean function. */
+  /**
+   * A comparison, whose left operand is `first`. If `compared` is absent, `first` is a call of a
+   * Boolean function.
+   */
   | {
       readonly is: 'test';
       readonly first: RawOperand;
@@ -32,13 +35,13 @@ export type RawCondition =
 
 export interface RawComparison {
   /** A comparator, BETWEEN or IN. */
-  readonly by: string;
+  readonly operator: string;
   readonly operands: readonly RawOperand[];
 }
 
 export interface RawSum {
   /** `+` or `-`. Undefined if there is a single operand. */
-  readonly by?: string;
+  readonly operator?: string;
   readonly operands: readonly RawOperand[];
 }
 /** One clause of an update: its target path, and its operands unless it is a REMOVE. */
@@ -118,8 +121,8 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   /**
-   * Whether the parenthesized group that starts here is followed by one of these tokens, which
-   * makes it an operand.
+   * Whether the parenthesized group at the current position is followed by one of these tokens. If
+   * so, the group is an operand and not a whole condition or sum.
    */
   #isFollowedBy(types: readonly TokenType[]): boolean {
     let depth = 0;
@@ -194,7 +197,7 @@ class Grammar extends EmbeddedActionsParser {
 
   readonly comparison = this.RULE('comparison', (): RawComparison => {
     const operands: RawOperand[] = [];
-    const by = this.OR([
+    const operator = this.OR([
       {
         ALT: () => {
           const token = this.OR1([
@@ -229,7 +232,7 @@ class Grammar extends EmbeddedActionsParser {
         },
       },
     ]);
-    return { by, operands };
+    return { operator, operands };
   });
 
   readonly projection = this.RULE('projection', (): RawPath[] => {
@@ -292,12 +295,15 @@ class Grammar extends EmbeddedActionsParser {
 
   readonly sum = this.RULE('sum', (): RawSum => {
     const operands = [this.SUBRULE(this.operand)];
-    let by: IToken | undefined;
+    let operator: IToken | undefined;
     this.OPTION(() => {
-      by = this.OR([{ ALT: () => this.CONSUME(t.Plus) }, { ALT: () => this.CONSUME(t.Minus) }]);
+      operator = this.OR([
+        { ALT: () => this.CONSUME(t.Plus) },
+        { ALT: () => this.CONSUME(t.Minus) },
+      ]);
       operands.push(this.SUBRULE1(this.operand));
     });
-    return { ...(by !== undefined && { by: by.image }), operands };
+    return { ...(operator !== undefined && { operator: operator.image }), operands };
   });
 
   readonly removeSection = this.RULE('removeSection', (): RawSection => {

@@ -38,7 +38,7 @@ const invalidCondition = (reason: string): ValidationError =>
   new ValidationError(`Invalid condition in KeyConditionExpression: ${reason}`);
 
 const flippedOperator = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' } as const;
-const testsMax = 2;
+const conditionsMax = 2;
 
 function attributeName(operand: Operand): string {
   const [name, ...rest] = (operand as Extract<Operand, { op: 'path' }>).path;
@@ -46,10 +46,7 @@ function attributeName(operand: Operand): string {
   throw new ValidationError('KeyConditionExpressions cannot have conditions on nested attributes');
 }
 
-/**
- * Pass the operator's name, as AWS spells it, in the last argument if the attribute must be the
- * first operand.
- */
+/** If `operatorName` (as AWS spells it) is given, the attribute must be the first operand. */
 function createKeyTest(
   op: SortRange['op'],
   operands: readonly Operand[],
@@ -137,7 +134,7 @@ function checkSortPrefix(tests: readonly KeyTest[], sort: readonly string[]): vo
 export function buildKeyCondition(tests: readonly KeyTest[], names: KeyNames): KeyCondition {
   const { partition, sort } = names;
   const attributeCount = partition.length + sort.length;
-  if (tests.length > Math.max(testsMax, attributeCount))
+  if (tests.length > Math.max(conditionsMax, attributeCount))
     throw new ValidationError(
       `The number of query conditions (${tests.length}) exceeds the number of key attributes defined in the schema (${attributeCount})`,
     );

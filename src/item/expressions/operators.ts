@@ -4,7 +4,10 @@ import { ValidationError } from '../validationError.ts';
 import * as t from './tokens.ts';
 
 const operatorsMax = 300;
-/** Bounds recursion. Only the innermost parentheses can lack an operator without being redundant. */
+/**
+ * Bounds the parser's recursion. Every level of parentheses but the innermost must contain an
+ * operator, or it is rejected as redundant, so no valid expression is nested deeper.
+ */
 export const bracketDepthMax = operatorsMax + 1;
 const operatorTokens = [
   t.Comparator,

@@ -16,19 +16,19 @@ const expressionBytesMax = 4 << 10;
 
 function checkParentheses(tokens: readonly IToken[], isUpdate: boolean): void {
   let depth = 0;
-  const open: number[] = [];
+  const openPositions: number[] = [];
   /** The token positions of the most recently closed pair of parentheses. */
-  let inner = { from: -1, to: -1 };
+  let lastClosed = { from: -1, to: -1 };
   for (const [i, { tokenType }] of tokens.entries()) {
-    if (tokenType === Open) open.push(i);
-    depth = Math.max(depth, open.length);
+    if (tokenType === Open) openPositions.push(i);
+    depth = Math.max(depth, openPositions.length);
     if (tokenType !== Close) continue;
-    const from = open.pop() ?? -1;
+    const from = openPositions.pop() ?? -1;
     // The parentheses of a function call or of IN are never redundant.
     const isNeeded = [Identifier, In].some((type) => type === tokens[from - 1]?.tokenType);
-    if (inner.from === from + 1 && inner.to === i - 1 && !isNeeded)
+    if (lastClosed.from === from + 1 && lastClosed.to === i - 1 && !isNeeded)
       throw new ValidationError('The expression has redundant parentheses;');
-    inner = { from, to: i };
+    lastClosed = { from, to: i };
   }
   if (depth <= bracketDepthMax) return;
   checkOperators(tokens, isUpdate);

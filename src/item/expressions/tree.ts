@@ -1,5 +1,6 @@
 /**
- * The types of parsed and validated expressions.
+ * The types of parsed and validated expressions. `op` is the kind of a node, and `of` holds its
+ * operands.
  *
  * Invariants: The trees are plain data, so that they can be sent to the leader as JSON. They refer
  * to values by placeholder, and the values are sent separately.

@@ -86,11 +86,11 @@ export class UpdateReader {
     return { path: this.#placeholders.pathOf(path), value: name };
   }
 
-  #readAssignedValue({ by, operands }: RawClause): SetOperand {
+  #readAssignedValue({ operator, operands }: RawClause): SetOperand {
     const [left, right] = operands.map((each) => this.#readOperand(each));
-    if (by === undefined || right === undefined) return left!;
-    for (const operand of [left!, right]) this.#checkType(by, operand, 'N');
-    return { op: by as '+' | '-', left: left!, right };
+    if (operator === undefined || right === undefined) return left!;
+    for (const operand of [left!, right]) this.#checkType(operator, operand, 'N');
+    return { op: operator as '+' | '-', left: left!, right };
   }
 
   #checkType(name: string, operand: SetOperand, expectedType: string): void {

@@ -1,4 +1,7 @@
-/** The part of the PartiQL grammar that parses WHERE conditions. */
+/**
+ * The part of the PartiQL grammar that parses WHERE conditions. In the syntax tree, `is` holds the
+ * kind of a node and `of` its operands.
+ */
 import type { RawComparison, RawCondition, RawOperand, RawPath } from '../expressions/grammar.ts';
 import { LiteralGrammar, unquoteString } from './literals.ts';
 import * as t from './tokens.ts';
@@ -19,7 +22,7 @@ export const testableTypes: ReadonlyMap<string, string> = new Map([
   ['list', 'L'],
   ['struct', 'M'],
   ['tuple', 'M'],
-  // DynamoDB's own type names, which released versions accept.
+  // DynamoDB's own type names. Earlier releases of triad accepted them, so they remain valid.
   ['number', 'N'],
   ['binary', 'B'],
   ['map', 'M'],
@@ -121,12 +124,12 @@ export class ConditionGrammar extends LiteralGrammar {
       { ALT: () => this.CONSUME(t.Equals) },
       { ALT: () => this.CONSUME(t.Comparator) },
     ]);
-    return { by: image === '!=' ? '<>' : image, operands: [this.SUBRULE(this.operand)] };
+    return { operator: image === '!=' ? '<>' : image, operands: [this.SUBRULE(this.operand)] };
   });
 
   readonly betweenOrIn = this.RULE('betweenOrIn', (): RawComparison => {
     let operands: RawOperand[] = [];
-    const by = this.OR([
+    const operator = this.OR([
       {
         ALT: () => {
           this.CONSUME(t.Between);
@@ -159,7 +162,7 @@ export class ConditionGrammar extends LiteralGrammar {
         },
       },
     ]);
-    return { by, operands };
+    return { operator, operands };
   });
 
   readonly operands = this.RULE('operands', (): RawOperand[] => {
@@ -205,8 +208,8 @@ export class ConditionGrammar extends LiteralGrammar {
             this.CONSUME(t.OpenList);
             parts.push(
               this.OR1<string | number>([
-                { ALT: () => Number(this.CONSUME(t.Whole).image) },
-                { ALT: () => this.addName(unquoteString(this.CONSUME(t.Text))) },
+                { ALT: () => Number(this.CONSUME(t.WholeNumber).image) },
+                { ALT: () => this.addName(unquoteString(this.CONSUME(t.StringLiteral))) },
               ]),
             );
             this.CONSUME(t.CloseList);

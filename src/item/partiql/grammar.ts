@@ -16,9 +16,9 @@ import * as t from './tokens.ts';
 
 export interface Returning {
   /** ALL or MODIFIED. */
-  readonly of: string;
+  readonly scope: string;
   /** OLD or NEW. */
-  readonly when: string;
+  readonly image: string;
 }
 
 export type RawStatement = { readonly table: string } & (
@@ -108,7 +108,7 @@ class Grammar extends ConditionGrammar {
     this.CONSUME(t.Insert);
     this.CONSUME(t.Into);
     const table = this.SUBRULE(this.name);
-    this.CONSUME(t.ValueWord);
+    this.CONSUME(t.ValueKeyword);
     const item = this.addValue(this.SUBRULE(this.value));
     return { is: 'insert', table, item: (item as { name: string }).name };
   });
@@ -175,7 +175,7 @@ class Grammar extends ConditionGrammar {
 
   readonly sum = this.RULE('sum', (): RawSum => {
     const operands = [this.SUBRULE(this.operand)];
-    const by = this.OPTION(() => {
+    const operator = this.OPTION(() => {
       const sign = this.OR([
         { ALT: () => this.CONSUME(t.Plus) },
         { ALT: () => this.CONSUME(t.Minus) },
@@ -183,7 +183,7 @@ class Grammar extends ConditionGrammar {
       operands.push(this.SUBRULE1(this.operand));
       return sign.image;
     });
-    return { operands, ...(by !== undefined && { by }) };
+    return { operands, ...(operator !== undefined && { operator }) };
   });
 
   readonly removeSection = this.RULE('removeSection', (): RawSection => {
@@ -209,16 +209,16 @@ class Grammar extends ConditionGrammar {
 
   readonly returning = this.RULE('returning', (): Returning => {
     this.CONSUME(t.Returning);
-    const of = this.OR([
+    const scope = this.OR([
       { ALT: () => this.CONSUME(t.All).image.toUpperCase() },
       { ALT: () => this.CONSUME(t.Modified).image.toUpperCase() },
     ]);
-    const when = this.OR1([
+    const image = this.OR1([
       { ALT: () => this.CONSUME(t.Old).image.toUpperCase() },
       { ALT: () => this.CONSUME(t.New).image.toUpperCase() },
     ]);
     this.CONSUME(t.Star);
-    return { of, when };
+    return { scope, image };
   });
 
   readonly where = this.RULE('where', (): RawCondition => {

@@ -30,7 +30,10 @@ export function buildKeyTree(
 export interface KeyBranch {
   /** Tests of sort key attributes that must all hold. */
   readonly tests: readonly KeyTest[];
-  /** The planner chose a wider range than the statement names, so an overlap is not an error. */
+  /**
+   * This branch covers more sort keys than the statement asks for, because some conditions were
+   * left to the filter. It may therefore overlap other branches without that being an error.
+   */
   readonly isWidened: boolean;
 }
 
@@ -43,9 +46,9 @@ const intersect = (a: KeyBranch, b: KeyBranch): KeyBranch => ({
 });
 
 /**
- * The disjunctive normal form: every matching item of the partition matches a branch. Conditions
- * that would need more than `max` branches are left to the filter. Tests of the partition key must
- * be equalities.
+ * Converts the tree to disjunctive normal form for one partition: every item of the partition that
+ * satisfies the tree satisfies at least one returned branch. Conditions that would need more than
+ * `max` branches are left to the filter. Tests of the partition key must be equalities.
  */
 export function keyBranches(
   tree: KeyTree,

@@ -4,7 +4,10 @@ import type { IToken } from 'chevrotain';
 import type { RawOperand } from '../expressions/grammar.ts';
 import * as t from './tokens.ts';
 
-/** A literal as written. `json` holds a scalar in DynamoDB's JSON format. */
+/**
+ * A literal as written. `is` holds its kind, `of` its elements, and `json` a scalar in DynamoDB's
+ * JSON format.
+ */
 export type Literal =
   | { readonly is: 'json'; readonly json: Readonly<Record<string, unknown>> }
   /** A `?`, where `at` is its index in the request's parameters. */
@@ -19,9 +22,9 @@ export class LiteralGrammar extends EmbeddedActionsParser {
    */
   names: string[] = [];
   values: Literal[] = [];
-  parameters = 0;
+  parameterCount = 0;
   /** The first token of each call and path, for error messages. */
-  starts = new Map<RawOperand, IToken>();
+  startTokens = new Map<RawOperand, IToken>();
 
   constructor() {
     super(t.tokens, { maxLookahead: 2, recoveryEnabled: false });
@@ -29,12 +32,12 @@ export class LiteralGrammar extends EmbeddedActionsParser {
 
   startStatement(tokens: IToken[]): void {
     this.input = tokens;
-    [this.names, this.values, this.parameters] = [[], [], 0];
-    this.starts = new Map();
+    [this.names, this.values, this.parameterCount] = [[], [], 0];
+    this.startTokens = new Map();
   }
 
   protected withPosition<T extends RawOperand>(operand: T, start: IToken): T {
-    this.starts.set(operand, start);
+    this.startTokens.set(operand, start);
     return operand;
   }
 
@@ -51,7 +54,7 @@ export class LiteralGrammar extends EmbeddedActionsParser {
   readonly name = this.RULE('name', (): string => {
     return this.OR([
       { ALT: () => this.CONSUME(t.Identifier).image },
-      { ALT: () => this.CONSUME(t.Quoted).image.slice(1, -1).replaceAll('""', '"') },
+      { ALT: () => this.CONSUME(t.QuotedName).image.slice(1, -1).replaceAll('""', '"') },
     ]);
   });
 
@@ -61,12 +64,12 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       json: { [type]: value },
     });
     return this.OR<Literal>([
-      { ALT: () => json('S', unquoteString(this.CONSUME(t.Text))) },
-      { ALT: () => json('N', this.CONSUME(t.NumberText).image) },
+      { ALT: () => json('S', unquoteString(this.CONSUME(t.StringLiteral))) },
+      { ALT: () => json('N', this.CONSUME(t.NumberLiteral).image) },
       {
         ALT: () => {
           this.CONSUME(t.Minus);
-          return json('N', `-${this.CONSUME1(t.NumberText).image}`);
+          return json('N', `-${this.CONSUME1(t.NumberLiteral).image}`);
         },
       },
       {
@@ -90,8 +93,8 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       {
         ALT: () => {
           this.CONSUME(t.Parameter);
-          this.parameters += 1;
-          return { is: 'parameter', at: this.parameters - 1 };
+          this.parameterCount += 1;
+          return { is: 'parameter', at: this.parameterCount - 1 };
         },
       },
       {
@@ -132,7 +135,7 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       SEP: t.Comma,
       DEF: () => {
         const name = this.OR([
-          { ALT: () => unquoteString(this.CONSUME(t.Text)) },
+          { ALT: () => unquoteString(this.CONSUME(t.StringLiteral)) },
           { ALT: () => this.SUBRULE(this.name) },
         ]);
         this.CONSUME(t.Colon);

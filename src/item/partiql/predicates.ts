@@ -21,7 +21,7 @@ const isPredicate = (operand: RawOperand): boolean =>
 const compare = (first: RawOperand, second: RawOperand): RawCondition => ({
   is: 'test',
   first,
-  compared: { by: '=', operands: [second] },
+  compared: { operator: '=', operands: [second] },
 });
 
 function hasTruthValue(
@@ -57,13 +57,14 @@ export function rewritePredicates(
   if (condition.is !== 'test') return { is: condition.is, of: condition.of.map(rewrite) };
   const { first, compared } = condition;
   if (compared === undefined || ![first, ...compared.operands].some(isPredicate)) return condition;
-  const { by, operands } = compared;
-  if (!['=', '<>', 'IN'].includes(by)) throw operandTypeError(by, 'BOOL');
+  const { operator, operands } = compared;
+  if (!['=', '<>', 'IN'].includes(operator)) throw operandTypeError(operator, 'BOOL');
   const equal: RawCondition = {
     is: 'or',
     of: operands.map((each) => equality(first, each, values)),
   };
-  // The double negation keeps this a filter: the key planner would find overlapping ranges in it.
+  // Equality is returned as NOT NOT, which the key planner ignores and leaves to the filter. Given
+  // the bare OR, the planner would derive overlapping key ranges from it and reject the statement.
   const unequal: RawCondition = { is: 'not', of: equal };
-  return by === '<>' ? unequal : { is: 'not', of: unequal };
+  return operator === '<>' ? unequal : { is: 'not', of: unequal };
 }

@@ -141,7 +141,7 @@ function groupClauses(
 }
 
 function convertSetFunction(
-  { path, operands, by }: RawClause,
+  { path, operands, operator }: RawClause,
   placeholders: Placeholders,
   locate: Parsed['locate'],
 ): RawClause {
@@ -150,7 +150,7 @@ function convertSetFunction(
   const errorAt = (message: string, at: RawOperand = call): ValidationError =>
     new ValidationError(`${message} at ${locate(at)}`);
   const [set, element] = call.args;
-  if (by !== undefined) throw errorAt(`Unrecognized function: ${call.name}`);
+  if (operator !== undefined) throw errorAt(`Unrecognized function: ${call.name}`);
   if (call.args.length !== 2) throw errorAt(`${name} must have exactly two arguments`);
   if (
     set?.is !== 'path' ||
@@ -202,15 +202,15 @@ export function parseStatement(text: string, parameters: readonly unknown[]): St
         groupClauses(raw.sections, placeholders, locate),
       );
       const { returning } = raw;
-      const scope = returning?.of === 'ALL' ? 'ALL' : 'UPDATED';
-      const returned = returning && `${scope}_${returning.when}`;
+      const scope = returning?.scope === 'ALL' ? 'ALL' : 'UPDATED';
+      const returned = returning && `${scope}_${returning.image}`;
       return { is: 'update', table, values, update, where: readWhere(raw.where), returned };
     }
     case 'delete': {
       const { returning } = raw;
-      if (returning !== undefined && (returning.of !== 'ALL' || returning.when !== 'OLD'))
+      if (returning !== undefined && (returning.scope !== 'ALL' || returning.image !== 'OLD'))
         throw new ValidationError(
-          `Invalid returning clause: RETURNING ${returning.of} ${returning.when} *. Only RETURNING ALL OLD * is allowed in DELETE statements.`,
+          `Invalid returning clause: RETURNING ${returning.scope} ${returning.image} *. Only RETURNING ALL OLD * is allowed in DELETE statements.`,
         );
       const returned = returning && 'ALL_OLD';
       return { is: 'delete', table, values, where: readWhere(raw.where), returned };

@@ -17,8 +17,8 @@ import * as t from './tokens.ts';
 function checkDepth(tokens: readonly IToken[]): void {
   let depth = 0;
   for (const { tokenType } of tokens) {
-    if (t.opening.includes(tokenType)) depth += 1;
-    if (t.closing.includes(tokenType)) depth -= 1;
+    if (t.openingBrackets.includes(tokenType)) depth += 1;
+    if (t.closingBrackets.includes(tokenType)) depth -= 1;
     if (depth > bracketDepthMax)
       throw malformedStatement(`Nested more than ${bracketDepthMax} deep`);
   }
@@ -69,15 +69,22 @@ function parseUncached(text: string): Parsed {
   const end = at < 0 ? tokens.length : at;
   checkNames(tokens, tokens[end]?.tokenType === t.Dot ? end + 1 : end);
   if (error !== undefined) throw syntaxError(text, tokens, end);
-  const { starts } = grammar;
-  const locate = (operand: RawOperand): string => positionOf(text, starts.get(operand)!);
-  for (const operand of starts.keys())
+  const { startTokens } = grammar;
+  const locate = (operand: RawOperand): string => positionOf(text, startTokens.get(operand)!);
+  for (const operand of startTokens.keys())
     if (operand.is === 'call' && !functions.has(operand.name))
       throw new ValidationError(`Unrecognized function: ${operand.name} at ${locate(operand)}`);
   if ((raw.is === 'update' || raw.is === 'delete') && raw.where === undefined)
     throw new ValidationError(missingKeyMessage);
   const names = new Map(grammar.names.map((name, i) => [`#${i}`, name]));
-  return { raw, isCheck, names, values: grammar.values, parameters: grammar.parameters, locate };
+  return {
+    raw,
+    isCheck,
+    names,
+    values: grammar.values,
+    parameters: grammar.parameterCount,
+    locate,
+  };
 }
 
 /**

@@ -12,17 +12,17 @@ import * as t from './tokens.ts';
 
 const expressionEndTokens: readonly TokenType[] = [
   t.Identifier,
-  t.Quoted,
-  t.Text,
-  t.Whole,
-  t.NumberText,
+  t.QuotedName,
+  t.StringLiteral,
+  t.WholeNumber,
+  t.NumberLiteral,
   t.Parameter,
   t.Star,
   t.True,
   t.False,
   t.Null,
   t.Missing,
-  ...t.closing,
+  ...t.closingBrackets,
 ];
 const infixTokens: readonly TokenType[] = [
   t.Comparator,
@@ -72,7 +72,8 @@ export function positionOf(text: string, { image, startOffset }: IToken): string
 }
 
 const isName = (token: IToken | undefined): boolean =>
-  token?.tokenType === t.Quoted || (token?.tokenType === t.Identifier && !isKeyword(token.image));
+  token?.tokenType === t.QuotedName ||
+  (token?.tokenType === t.Identifier && !isKeyword(token.image));
 
 const untestableTypes =
   /^(?:(?:small|big)?int|integer|dec|decimal|float|real|(?:var)?char|character|symbol|clob|date|time|timestamp|sexp|bag)$/;

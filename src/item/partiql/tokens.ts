@@ -24,7 +24,7 @@ export const Desc = keyword('DESC');
 export const Insert = keyword('INSERT');
 export const Into = keyword('INTO');
 export const Values = keyword('VALUES');
-export const ValueWord = keyword('VALUE');
+export const ValueKeyword = keyword('VALUE');
 export const Update = keyword('UPDATE');
 export const Set = keyword('SET');
 export const Remove = keyword('REMOVE');
@@ -45,17 +45,17 @@ export const Null = keyword('NULL');
 export const True = keyword('TRUE');
 export const False = keyword('FALSE');
 
-export const Quoted = createToken({ name: 'Quoted', pattern: /"(?:[^"]|"")*"/ });
-export const Text = createToken({ name: 'Text', pattern: /'(?:[^']|'')*'/ });
-export const NumberText = createToken({
+export const QuotedName = createToken({ name: 'Quoted', pattern: /"(?:[^"]|"")*"/ });
+export const StringLiteral = createToken({ name: 'Text', pattern: /'(?:[^']|'')*'/ });
+export const NumberLiteral = createToken({
   name: 'NumberText',
   pattern: /(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?/,
 });
 /** A non-negative integer, which can also serve as a list index. */
-export const Whole = createToken({
+export const WholeNumber = createToken({
   name: 'Whole',
   pattern: /[0-9]+(?![0-9.eE])/,
-  categories: [NumberText],
+  categories: [NumberLiteral],
 });
 export const Parameter = symbol('Parameter', '?');
 export const OpenSet = symbol('OpenSet', '<<');
@@ -83,18 +83,18 @@ const Comment = createToken({
 /** Matches any other character. No rule accepts it, so the parser reports a syntax error there. */
 const Other = createToken({ name: 'Other', pattern: /[^\s]/ });
 
-export const opening = [Open, OpenList, OpenMap, OpenSet];
-export const closing = [Close, CloseList, CloseMap, CloseSet];
+export const openingBrackets = [Open, OpenList, OpenMap, OpenSet];
+export const closingBrackets = [Close, CloseList, CloseMap, CloseSet];
 const symbols = [Parameter, OpenSet, CloseSet, Comparator, Equals, Plus, Minus, Star, Colon, Comma];
 export const tokens = [
   Space,
   Comment,
   ...keywords,
   Identifier,
-  Quoted,
-  Text,
-  Whole,
-  NumberText,
+  QuotedName,
+  StringLiteral,
+  WholeNumber,
+  NumberLiteral,
   ...symbols,
   Dot,
   Open,

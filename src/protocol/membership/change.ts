@@ -33,9 +33,9 @@ export function reconfigure(
 }
 
 /**
- * Sends the members of the current epoch its configuration, and the log from after `start` up to
- * the entry that opened the epoch. Truncated slots cannot be sent, but an announcement without
- * entries (`start === opened`) is always possible.
+ * Sends the members of the current epoch its configuration, and the log from after slot `start` up
+ * to slot `opened`, whose entry opened the epoch. Truncated slots cannot be sent, but an
+ * announcement without entries (`start === opened`) is always possible.
  */
 export function announce(state: State, args: { readonly start: number }): Step | undefined {
   if (state.epoch <= 1) return undefined;

@@ -1,7 +1,10 @@
 /**
- * Replication within an epoch. These functions wrap the actions of src/protocol/replication, so
- * that only the members of a ballot's epoch take part in that ballot.
+ * Replication within an epoch (a period of fixed membership). These functions wrap the actions of
+ * src/protocol/replication, so that only the members of a ballot's epoch take part in that ballot.
  * Spec: specs/membership/Membership.tla.
+ *
+ * Two guards are named after the spec's operators: `takes` means that this replica takes part in a
+ * ballot, and `open` that its log does not yet end with the reconfiguration that ends the epoch.
  */
 import * as append from '../replication/append.ts';
 import type { Ballot } from '../replication/ballot.ts';
@@ -74,10 +77,10 @@ export function commit(state: State, args: { nowMs: number }): Step | undefined 
   const step = append.commit(unblocked, args);
   if (step === undefined) return undefined;
   const replies = commitsEpochEnd(state, step) ? replyToPending(step.state) : [];
-  if (unblocked === state && replies.length === 0) return learn(state, step);
+  if (unblocked === state && replies.length === 0) return enterNextEpochIfChosen(state, step);
   const waiting = replies.length > 0 ? [] : step.state.waiting;
   const { waits } = state;
-  return learn(state, {
+  return enterNextEpochIfChosen(state, {
     state: { ...step.state, waits, waiting },
     outputs: [...step.outputs, ...replies],
   });
@@ -90,7 +93,7 @@ export function commit(state: State, args: { nowMs: number }): Step | undefined 
 export function learnCommit(state: State, args: { message: CommitMessage }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
   const step = append.learnCommit(state, args);
-  return step && learn(state, step);
+  return step && enterNextEpochIfChosen(state, step);
 }
 
 /** Whether the last slot that a step commits is the reconfiguration that ends the current epoch. */
@@ -99,15 +102,15 @@ function commitsEpochEnd(state: State, { state: after }: ReplicationStep): boole
   return last.kind === 'reconfigure' && last.epoch === state.epoch;
 }
 
-function learn(state: State, step: ReplicationStep): Step {
+function enterNextEpochIfChosen(state: State, step: ReplicationStep): Step {
   const { commit, log } = step.state;
   const last = log.at(commit);
   const { epoch } = state;
-  const lifted = withinEpoch(state, step);
-  if (last.kind !== 'reconfigure' || last.epoch !== epoch) return lifted;
+  const stepInEpoch = withinEpoch(state, step);
+  if (last.kind !== 'reconfigure' || last.epoch !== epoch) return stepInEpoch;
   const { members, storage } = last;
   const next = { epoch: epoch + 1, members, storage, opened: log.length };
-  const entered = enter(lifted.state, next, log);
+  const entered = enter(stepInEpoch.state, next, log);
   return { ...entered, outputs: [...step.outputs, ...entered.outputs] };
 }
 

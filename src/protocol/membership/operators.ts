@@ -24,7 +24,8 @@ export function open(state: State): boolean {
 }
 
 /**
- * Whether this replica is a leader that has committed its barrier and outwaited all older leases.
+ * Whether this replica is a leader that has committed its barrier (the first entry of its ballot),
+ * and all leases of earlier leaders have expired.
  */
 export function settled(state: State, nowMs: number): boolean {
   return (

@@ -21,9 +21,9 @@ export interface RestartArgs {
 
 /**
  * Restarts from the durable state, and reads the configuration from the log. All slots before the
- * replica's epoch are chosen, so it applies those of them that lie beyond `kept`. A replica that is
- * not a member yet keeps waiting with the log that it has copied, which its item store already
- * reflects.
+ * replica's epoch are chosen, so the replica applies any of them that lie beyond its durable commit
+ * index (`kept`). A replica that is not a member yet continues to wait, with the log that it has
+ * copied and that its item store already reflects.
  */
 export function restart({ identity, first, image, kept, nowMs }: RestartArgs): Step {
   const { log, promised } = image;

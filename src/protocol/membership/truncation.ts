@@ -1,19 +1,24 @@
 /**
- * Log truncation, and how a joining replica copies a truncated log.
- * Spec: specs/membership/Membership.tla, where `first[r]` is `log.base` here.
+ * Log truncation, and how a joining replica copies a truncated log. Spec:
+ * specs/membership/Membership.tla, where `first[r]` is `log.base` here.
  *
- * These functions check only the replica's own state. The caller must ensure that a truncated slot
- * is archived, is durable in the item store (`kept`), and is durably committed by every member of
- * the epoch: it passes a `through` that does not exceed the minimum of these.
+ * These functions check only the replica's own state. The caller must ensure that every slot that
+ * it truncates is archived, is durable in this replica's item store, and is durably committed by
+ * every member of the epoch.
  *
- * The leader collects each member's durable commit index (`kept`) and announces the minimum, called
- * the _floor_. These indexes only grow, so delayed announcements are safe. The spec keeps logs
- * whole and merely counts truncated slots, which leaves its log invariants unchanged.
+ * For the last condition, the leader collects each member's durable commit index (`kept`) and
+ * announces the minimum, called the _floor_. These indexes only grow, so delayed announcements are
+ * safe. The spec keeps logs whole and merely counts truncated slots, which leaves its log
+ * invariants unchanged.
  *
- * A new replica copies the remaining log as well as the items; TLC shows that otherwise it cannot
- * update a lagging member. After a crash, the commit index never exceeds what the durable log
- * confirms (`Keepable`). Removed replicas never reuse their names. `restart` throws if `kept` lies
- * outside the log, because rebuilding a replica is cheaper than a wrong answer.
+ * Further rules make truncation safe:
+ * - A new replica copies the remaining log as well as the items. TLC shows that otherwise it cannot
+ *   update a lagging member.
+ * - After a crash, the commit index never exceeds what the durable log confirms (the spec's
+ *   `Keepable`).
+ * - The name of a removed replica is never reused.
+ * - `restart` throws if `kept` lies outside the log, because rebuilding a replica is cheaper than a
+ *   wrong answer.
  */
 import { CommandLog } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';

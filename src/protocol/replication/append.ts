@@ -43,9 +43,9 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
 }
 
 /**
- * The leader commits the slots that a quorum holds durably, provided that they include its barrier.
- * It first waits for every older lease to expire, because an old leader could still serve reads
- * that lack these slots.
+ * The leader commits the slots that a quorum holds durably, provided that they include its barrier
+ * (the first entry of its ballot). It first waits for every older lease to expire, because an old
+ * leader could still serve reads that lack these slots.
  */
 export function commit(state: State, args: { nowMs: number }): Step | undefined {
   if (state.phase !== 'leader') return undefined;

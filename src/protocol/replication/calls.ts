@@ -44,7 +44,7 @@ export interface WriteDecision {
  * which the third argument reads.
  */
 export type Decide = (
-  seen: string | null,
+  currentValue: string | null,
   slot: number,
   readKey: (key: string) => string | null,
 ) => WriteDecision | undefined;
@@ -80,9 +80,9 @@ interface PutCall {
 function toDecideFunction(args: PutArgs): Decide {
   if ('decide' in args) return args.decide;
   const { value, condition } = args;
-  const conditionHolds = (seen: string | null): boolean =>
-    condition === undefined || seen === condition.expected;
-  return (seen) => (conditionHolds(seen) ? { value, answer: null } : undefined);
+  const conditionHolds = (currentValue: string | null): boolean =>
+    condition === undefined || currentValue === condition.expected;
+  return (currentValue) => (conditionHolds(currentValue) ? { value, answer: null } : undefined);
 }
 
 /**
@@ -96,13 +96,18 @@ export function put(state: State, args: PutArgs): Step | undefined {
   const { call, key, known, since = Infinity } = args;
   if (known.slotOf(call) !== undefined || since < known.forgotten) return undefined;
   const needsRead = 'decide' in args ? args.isPlain !== true : args.condition !== undefined;
-  const seen = needsRead ? valueAt(state, key, args.applied) : null;
+  const currentValue = needsRead ? valueAt(state, key, args.applied) : null;
   const slot = state.log.length + 1;
-  const decision = toDecideFunction(args)(seen, slot, (other) =>
+  const decision = toDecideFunction(args)(currentValue, slot, (other) =>
     valueAt(state, other, args.applied),
   );
   if (decision === undefined) {
-    const failedReply: PendingReply = { call, slot: state.log.length, ok: false, value: seen };
+    const failedReply: PendingReply = {
+      call,
+      slot: state.log.length,
+      ok: false,
+      value: currentValue,
+    };
     return { state: { ...state, waiting: [...state.waiting, failedReply] }, outputs: [] };
   }
   const { value, also = [] } = decision;

@@ -57,10 +57,10 @@ export function sameCommand(a: Command | undefined, b: Command | undefined): boo
   if (a === undefined || b === undefined) return a === b;
   if (a.kind === 'noop' || b.kind === 'noop') return a.kind === b.kind;
   if (a.kind === 'reconfigure' || b.kind === 'reconfigure') return sameChange(a, b);
-  return a.call === b.call && a.key === b.key && a.value === b.value && sameAlso(a, b);
+  return a.call === b.call && a.key === b.key && a.value === b.value && haveSameExtraWrites(a, b);
 }
 
-function sameAlso({ also: a = [] }: Write, { also: b = [] }: Write): boolean {
+function haveSameExtraWrites({ also: a = [] }: Write, { also: b = [] }: Write): boolean {
   if (a === b) return true;
   const isSame = ({ key, value }: KeyValue, i: number): boolean =>
     key === b[i]!.key && value === b[i]!.value;

@@ -67,8 +67,8 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
   if (ownsBallot(state, ballot) || order < 0) return undefined;
   if (compareBallots(state.logBallot, ballot) >= 0) return undefined;
   if (order === 0 && state.unsynced.length > 0) return undefined;
-  // The sender's commit index alone is unsafe: TLC then chooses two commands for one slot in 20
-  // steps.
+  // Using the candidate's commit index alone would be unsafe: TLC finds a 20-step behaviour in
+  // which two commands are then chosen for one slot.
   const start = Math.max(Math.min(args.message.commit, state.commit), state.log.base);
   const sendPromise = sendTo([ballot.replica], {
     type: 'promise',
@@ -133,8 +133,9 @@ export function receivePromise(
 }
 
 /**
- * Becomes the leader: inherits the best log as a whole, and appends a no-op as the barrier. If the
- * log ends with the epoch's reconfiguration, that entry is the barrier instead (see Membership).
+ * Becomes the leader: inherits the best log as a whole, and appends a no-op as the barrier, which
+ * the leader must commit before it serves. If the log ends with the epoch's reconfiguration, that
+ * entry is the barrier instead (see Membership).
  */
 function becomeLeader(state: State, votes: readonly PromiseMessage[], nowMs: number): Step {
   const { base } = state.log;

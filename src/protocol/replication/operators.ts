@@ -26,7 +26,10 @@ export function image(state: State): Image {
   return { promised: state.promised, logBallot: state.logBallot, log: state.log };
 }
 
-/** The image that is certain to survive a crash: the one before the oldest unsynced write. */
+/**
+ * The image (the promised ballot, log ballot and log) that is certain to survive a crash: the one
+ * before the oldest unsynced write.
+ */
 export function durable(state: State): Image {
   return state.unsynced[0]?.was ?? state;
 }
@@ -46,7 +49,7 @@ export function keepable(state: State): number {
   return agreed;
 }
 
-/** Whether a quorum's grants are unexpired at `nowMs`. */
+/** Whether the lease grants that this leader holds from a quorum are unexpired at `nowMs`. */
 export function hasLease(state: State, nowMs: number): boolean {
   let grantCount = 0;
   for (const member of state.group.members) {
@@ -164,20 +167,20 @@ export function withProgress(state: State, changed: ProgressUpdate): State {
 }
 
 /**
- * Changes the durable state. `send` is held back until the fsync completes; `now` is output at
- * once.
+ * Changes the durable state. `sendAfterSync` is held back until the fsync completes;
+ * `immediateOutputs` are output at once.
  */
 export function write(
   state: State,
   { promised, logBallot, log }: Partial<Image>,
-  send: readonly SendOutput[],
-  now: readonly Output[] = [],
+  sendAfterSync: readonly SendOutput[],
+  immediateOutputs: readonly Output[] = [],
 ): Step {
-  const pending: UnsyncedWrite = { was: image(state), send };
+  const pending: UnsyncedWrite = { was: image(state), send: sendAfterSync };
   const unsynced = [...state.unsynced, pending];
   return {
     state: withProgress(state, { promised, logBallot, log, unsynced }),
-    outputs: [{ kind: 'persist' }, ...now],
+    outputs: [{ kind: 'persist' }, ...immediateOutputs],
   };
 }
 

@@ -4,13 +4,14 @@
  */
 
 /**
- * The outcome to report for a write whose latest attempt ended with `result`. An attempt may still
- * take effect if no response came in time (`unanswered`) or if its leader accepted it and then
- * stepped down (`unknown`).
+ * The outcome to report to the client for a write whose latest attempt ended with `result`. An
+ * attempt may still take effect if no response came in time (`unanswered`) or if its leader
+ * accepted it and then stepped down (`unknown`).
  *
- * The caller sets `isInDoubt` permanently once this function has returned `unknown`. From then on
- * only success is definite: a rejection describes its own attempt, while an earlier one may be in
- * the network, or in the log of a leader that the rejecting replica has never heard of.
+ * `isInDoubt` means that an earlier attempt has an unknown outcome: the caller sets it permanently
+ * once this function has returned `unknown`. From then on only success is definite. A rejection
+ * describes only its own attempt, while an earlier one may be in the network, or in the log of a
+ * leader that the rejecting replica has never heard of.
  */
 export function told<R extends string>(result: R, isInDoubt: boolean): R | 'unknown' {
   if (result === 'unanswered' || result === 'unknown') return 'unknown';

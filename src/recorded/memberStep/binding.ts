@@ -20,8 +20,8 @@ export const memberStep = {
 };
 
 /**
- * Membership does not model replies to clients, forced recovery or process startup. `Keep` changes
- * nothing in the replica's protocol state.
+ * Membership does not model replies to clients, forced recovery or process startup. `Keep`, which
+ * records the durable commit index, changes nothing in the replica's protocol state.
  */
 const skippedActions = new Set(['Reply', 'Recognize', 'EventualRead', 'Force', 'Start', 'Keep']);
 

@@ -21,7 +21,10 @@ import {
 } from './values.ts';
 
 const emptySet: TlaValue = new Set();
-/** The value of `made` after a `Put`: the one write that the leader logged. */
+/**
+ * The value of the spec's `made` (the commands proposed so far) after a `Put`: the one write that
+ * the leader logged.
+ */
 const madeByPut: TlaValue = new Set([new Set(['call'])]);
 const allAlive: TlaValue = { [me]: true, a: true };
 const othersAlive: TlaValue = { [me]: false, a: true };
@@ -48,7 +51,7 @@ class MemberValues extends StepValues {
   }
 }
 
-class Lowering {
+class StepTranslator {
   readonly #step: ReplicaStep;
   readonly #values: MemberValues;
 
@@ -179,5 +182,5 @@ class Lowering {
 }
 
 export function statesOf(step: ReplicaStep): readonly [StateView, StateView] {
-  return new Lowering(step).states();
+  return new StepTranslator(step).states();
 }

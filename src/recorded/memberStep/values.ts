@@ -92,7 +92,8 @@ export class StepValues {
       case 'accept':
         return { type, bal, slot: names.slot(message.slot), cmd: names.command(message.command) };
       case 'accepted': {
-        // A replica that answers a repeated join or accept may have dropped all of its log by then.
+        // A replica that answers a repeated join or accept may have truncated its whole log by
+        // then, so a length of 0 is allowed here.
         const isAnswer = this.step.action === 'Join' || this.step.action === 'Accept';
         const length = isAnswer ? names.slot(message.length) : names.ackedLength(message.length);
         return { type, bal, from: names.member(message.from), length };

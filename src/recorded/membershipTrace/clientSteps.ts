@@ -61,16 +61,16 @@ export class ClientSteps {
     const { r, args } = step;
     const key = String(args['key']);
     const pending = pendingReply(step);
-    const holds = pending['ok'] === true;
+    const conditionHolds = pending['ok'] === true;
     const [expected] = ((args['expected'] ?? []) as unknown as readonly (readonly string[])[]).map(
       valueOf,
     );
     const reads = pairsOf(args['reads']);
     // A rejected computed write reports the item only if the leader read it.
     const isComputed = args['reads'] !== undefined || expected === computedCondition;
-    const seen = valueOf(pending['value']);
-    const isSeenRead = !isComputed || seen !== null || reads[0]?.key === key;
-    if (!holds && isSeenRead) reads.push({ key, value: seen });
+    const reportedValue = valueOf(pending['value']);
+    const wasValueRead = !isComputed || reportedValue !== null || reads[0]?.key === key;
+    if (!conditionHolds && wasValueRead) reads.push({ key, value: reportedValue });
     this.counts.writes += 1;
     if (isComputed) this.counts.computedWrites += 1;
     const distinct = new Map(reads.map((read) => [JSON.stringify(read), read]));
@@ -79,10 +79,10 @@ export class ClientSteps {
       if (observed !== undefined) this.#emit('Sees', { r, ...observed });
     }
     if (isComputed) return;
-    if (expected === undefined && !holds)
+    if (expected === undefined && !conditionHolds)
       throw new Error('a write without a condition was refused');
     const compared = expected === undefined ? undefined : this.#readArgs(key, expected, log);
-    if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds });
+    if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds: conditionHolds });
   }
 
   /** Emits the pending reply, which the leader holds back until the slot is chosen. */

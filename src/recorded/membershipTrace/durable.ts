@@ -1,6 +1,6 @@
 /**
- * Tracks the durable images that a replica's writes produce. After a crash, its disk must hold one
- * of them.
+ * Tracks the images (ballots and log) that a replica's writes produce. After a crash, its disk must
+ * hold one of them.
  */
 export interface Image {
   readonly promised: number;

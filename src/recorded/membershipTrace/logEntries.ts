@@ -6,7 +6,13 @@
 import type { RecordedValues, TlaValue } from 'bisim/recorder';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { born, owns } from '../../protocol/split.ts';
-import { hasKeyHash, isGuard, itemMark, keyHashOfKey, rangeKey } from '../../storage/placement.ts';
+import {
+  hasKeyHash,
+  isGuard,
+  itemKeyPrefix,
+  keyHashOfKey,
+  rangeKey,
+} from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
 import type { Fields } from './rawSteps.ts';
 
@@ -68,7 +74,7 @@ class Names {
 const identityOf = ({ slot, token, key, value }: Entry): string =>
   JSON.stringify([slot, token, key, value]);
 
-const haveSameAlso = ({ also: a }: Entry, { also: b }: Entry): boolean =>
+const haveSameExtraWrites = ({ also: a }: Entry, { also: b }: Entry): boolean =>
   a === undefined || b === undefined || JSON.stringify(a) === JSON.stringify(b);
 
 const isItem = (key: string): boolean => hasKeyHash(key) && !isGuard(key);
@@ -98,7 +104,7 @@ export class LogEntries {
   /** The name of an entry, if some leader has logged it. */
   find(entry: Entry): string | undefined {
     const names = this.#byIdentity.get(identityOf(entry));
-    return names?.find((name) => haveSameAlso(this.#byName.get(name)!.entry, entry));
+    return names?.find((name) => haveSameExtraWrites(this.#byName.get(name)!.entry, entry));
   }
 
   add(entry: Entry, writes: readonly KeyValue[] = [entry, ...(entry.also ?? [])]): string {
@@ -122,12 +128,12 @@ export class LogEntries {
    * and a write of one item never changes another item.
    */
   determines(key: string, log: readonly string[], slots: number): boolean {
-    if (this.#isComplete || !key.startsWith(itemMark) || key === rangeKey) return true;
+    if (this.#isComplete || !key.startsWith(itemKeyPrefix) || key === rangeKey) return true;
     const isWrittenAlone = isItem(key) && this.#primaryKeys.has(key);
     for (let slot = slots; slot > 0; slot -= 1) {
       const { entry, writes = [] } = this.#byName.get(log[slot - 1] ?? '') ?? {};
       if (writes.some((write) => write.key === key)) return true;
-      const isPartial = entry?.also === undefined && entry?.key.startsWith(itemMark) === true;
+      const isPartial = entry?.also === undefined && entry?.key.startsWith(itemKeyPrefix) === true;
       if (isPartial && !(isWrittenAlone && isItem(entry.key))) return false;
     }
     return true;
@@ -142,18 +148,19 @@ export class LogEntries {
       const before: string | null = range;
       range = each?.writes.findLast(({ key }) => key === rangeKey)?.value ?? range;
       if (each === undefined || index < after || before === null || range === before) continue;
-      const { child: named } = readRange(range!);
+      const { child: childLink } = readRange(range!);
       const child = born(readRange(before), readRange(range!), index + 1);
-      if (child === undefined || named === null) continue;
+      if (child === undefined || childLink === null) continue;
       const isMoved = ({ key }: KeyValue): boolean =>
         hasKeyHash(key) && owns(child, keyHashOfKey(key));
       const moved = log
         .slice(0, index)
         .map((one) => one && { entry: one.entry, writes: one.writes.filter(isMoved) });
-      // The child also gets the fences that the split itself writes.
+      // The child also gets the fences that the split itself writes. A fence is the oldest version
+      // of a table's definition for which a group accepts writes.
       const own = [...each.writes, { key: rangeKey, value: rangeText(child) }];
       const split = { entry: each.entry, writes: own };
-      children.set(child.group, { parent, members: named.members, log: [...moved, split] });
+      children.set(child.group, { parent, members: childLink.members, log: [...moved, split] });
     }
     return children;
   }

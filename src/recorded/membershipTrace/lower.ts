@@ -1,7 +1,8 @@
 /**
- * Translates the recorded steps of one group into a trace of RecordedGroup.tla. Each step becomes
- * the action that it claims to be, with its changes converted to the spec's values. The translation
- * never corrects a step.
+ * Translates ("lowers") the recorded steps of one group into a trace of RecordedGroup.tla. Each
+ * step becomes the action that it claims to be, with its changes converted to the spec's values.
+ * The translation never corrects a step. As in the spec, `r` and `q` are replicas, `b` is a ballot,
+ * `c` a command, and `n` a slot or a count.
  *
  * - Time becomes ticks (times.ts). A second renewal or grant within a tick is a stuttering step. So
  *   is the grant of an expired renewal, which only makes its sender wait longer than the spec
@@ -55,7 +56,7 @@ class TrackedReplica {
   epoch = 0;
   isStarted = false;
   /** Whether the replica's process records every key that an entry writes. */
-  isComplete = false;
+  recordsAllKeys = false;
   /** The last ballot that the replica knows to be relinquished. */
   relinquished: number | undefined;
   /** The tick of the replica's last renewal, and of the last grant from each member. */
@@ -103,7 +104,7 @@ function horizons(steps: readonly RawStep[], ballots: Ballots): Horizon[] {
   return latestFirst.reverse();
 }
 
-class Lowering {
+class GroupTranslator {
   readonly #steps: ModelStep[] = [];
   readonly #recorded: readonly RawStep[];
   readonly #ballots: Ballots;
@@ -124,7 +125,7 @@ class Lowering {
   /** The replica that announced each epoch last. */
   readonly #announcers = new Map<number, string>();
   readonly #starts = new Set<number>();
-  readonly #keptSlots = new Set<number>();
+  readonly #durableCommitSlots = new Set<number>();
   /** The longest committed prefix of any log. */
   #chosen: { readonly log: readonly string[]; readonly slots: number } = { log: [], slots: 0 };
   #lastSlot: number;
@@ -221,7 +222,7 @@ class Lowering {
       Crashable: replicas,
       CrashLimit: this.#crashes,
       Batch: this.#batch,
-      Known: this.#keptSlots,
+      Known: this.#durableCommitSlots,
       Inherited: this.#inherited,
       LastSlot: this.#lastSlot,
       ...this.#entries.constants,
@@ -314,7 +315,7 @@ class Lowering {
       case 'Persisted':
         return this.#persisted(r, Number(args['writes']));
       case 'Keep':
-        return this.#keep('Told', r, Number(args['kept']));
+        return this.#emitDurableCommit('Told', r, Number(args['kept']));
       case 'Announce':
         return this.#announce(r, Number(args['start']));
       case 'ReceiveRelinquish':
@@ -376,7 +377,7 @@ class Lowering {
     return Object.fromEntries([...this.#replicas.keys()].map((q) => [q, counts[q] ?? 0]));
   }
 
-  #entryOf(write: Fields, slot: number, { isComplete }: TrackedReplica): Entry {
+  #entryOf(write: Fields, slot: number, { recordsAllKeys: isComplete }: TrackedReplica): Entry {
     const [token, key] = [String(write['call']), String(write['key'])];
     const also = isComplete ? pairsOf(write['also']) : undefined;
     return { slot, token, key, value: valueOf(write['value']), also };
@@ -414,8 +415,8 @@ class Lowering {
     this.#emit('Persisted', { r, n });
   }
 
-  #keep(action: 'Told' | 'Kept', r: string, n: number): void {
-    this.#keptSlots.add(n);
+  #emitDurableCommit(action: 'Told' | 'Kept', r: string, n: number): void {
+    this.#durableCommitSlots.add(n);
     this.#emit(action, { r, n });
   }
 
@@ -447,7 +448,7 @@ class Lowering {
 
   #start(step: RawStep, replica: TrackedReplica, index: number): void {
     const { r, args, changed } = step;
-    replica.isComplete = Number(args['version'] ?? 1) >= 2;
+    replica.recordsAllKeys = Number(args['version'] ?? 1) >= 2;
     const base = Number(changed.get('first')?.value ?? 0);
     const found = this.#commandNames(changed.get('log')?.value ?? [], base, replica);
     const image = {
@@ -489,9 +490,9 @@ class Lowering {
     const survived = replica.writes.survivingWrites(image) ?? 0;
     const commit = Number(changed.get('commit')!.value);
     if (survived > 0) this.#persisted(r, survived);
-    this.#keep('Kept', r, commit);
+    this.#emitDurableCommit('Kept', r, commit);
     if (base > replica.base) this.#emit('Truncate', { r }, { first: change().put([r], base) });
-    this.#keptSlots.add(base);
+    this.#durableCommitSlots.add(base);
     this.#crashes += 1;
     this.#emit('Crash', { r }, {}, true);
     const found = Object.entries({ ...image, commit, first: base, epoch: args['epoch']! });
@@ -546,5 +547,5 @@ class Lowering {
  * first step is `Start`.
  */
 export function lower(steps: readonly RawStep[], origin?: Origin): LoweredRun {
-  return new Lowering(steps, origin).run();
+  return new GroupTranslator(steps, origin).run();
 }

@@ -31,6 +31,7 @@ const skippedActions = new Set([
 export function isCoveredBySpec({ action, args, before, after }: ReplicaStep): boolean {
   if (skippedActions.has(action) || after.epoch !== before.epoch) return false;
   // The deduplication table can remember a write whose slot is truncated, which the spec cannot.
+  // (`Recognize` handles the retry of a logged write.)
   if (action === 'Recognize' && slotOf(before, args.call) === 0) return false;
   // A rejected write is checked only if its condition compares one value, which table expressions
   // do not.

@@ -75,36 +75,40 @@ function visibleValueOf({ action, args, before }: ReplicaStep): VisibleValue | u
 }
 
 /**
- * The spec's name for the step's call. `cas` expects the write `k0` and `first` expects no value:
- * the choice makes the spec's condition hold exactly if the real one does.
+ * The spec's name for the step's call. The spec has two conditional writes: `cas` expects the key
+ * to hold the write `k0`, and `first` expects it to be absent. This picks the one whose condition
+ * holds exactly if the real condition does.
  */
-function callOf({ action, args }: ReplicaStep, seen: VisibleValue | undefined): string | undefined {
+function callOf(
+  { action, args }: ReplicaStep,
+  visible: VisibleValue | undefined,
+): string | undefined {
   if (action in readCalls) return readCalls[action];
   if (action !== 'Put') return undefined;
-  if (args.condition === undefined || seen === undefined) return 'put';
-  const holds = seen.value === args.condition.expected;
-  return holds === (seen.slot !== undefined) ? 'cas' : 'first';
+  if (args.condition === undefined || visible === undefined) return 'put';
+  const holds = visible.value === args.condition.expected;
+  return holds === (visible.slot !== undefined) ? 'cas' : 'first';
 }
 
-class Lowering {
+class StepTranslator {
   readonly #step: ReplicaStep;
   readonly #values: StepValues;
   readonly #names: CallNames;
-  readonly #seen: VisibleValue | undefined;
+  readonly #expected: VisibleValue | undefined;
   readonly #call: string;
 
   constructor(step: ReplicaStep) {
     const { args, before, after } = step;
-    const seen = visibleValueOf(step);
-    const call = callOf(step, seen);
+    const visible = visibleValueOf(step);
+    const call = callOf(step, visible);
     const fixedNames = new Map<string, string>();
-    if (seen?.call !== undefined) fixedNames.set(`call ${seen.call}`, 'k0');
+    if (visible?.call !== undefined) fixedNames.set(`call ${visible.call}`, 'k0');
     if (args.call !== undefined && call !== undefined) fixedNames.set(`call ${args.call}`, call);
     const pendingSlots = callActions.has(step.action) ? before.waiting.map(({ slot }) => slot) : [];
     const duplicateSlot = step.action === 'Recognize' ? slotOf(before, args.call) : Infinity;
-    const beforeCallSlots = Math.min(seen?.slot ?? Infinity, duplicateSlot, ...pendingSlots) - 1;
+    const beforeCallSlots = Math.min(visible?.slot ?? Infinity, duplicateSlot, ...pendingSlots) - 1;
     this.#step = step;
-    this.#seen = seen;
+    this.#expected = visible;
     this.#names = new CallNames(before, {
       from: Math.min(omittedSlotCount(step), Math.max(before.log.base, beforeCallSlots)),
       ballots: [...ballotsOf(step), before.relinquished, after.relinquished],
@@ -117,7 +121,7 @@ class Lowering {
 
   /** The spec's name for a value that the code saw, provided that it is the expected one. */
   #valueSeen(value: string | null): string {
-    const { slot, value: expected } = this.#seen ?? { slot: undefined, value };
+    const { slot, value: expected } = this.#expected ?? { slot: undefined, value };
     if (value !== expected) return wrongValue;
     return slot === undefined ? none : 'k0';
   }
@@ -212,5 +216,5 @@ class Lowering {
 }
 
 export function statesOf(step: ReplicaStep): readonly [StateView, StateView] {
-  return new Lowering(step).states();
+  return new StepTranslator(step).states();
 }

@@ -1,6 +1,7 @@
 /**
  * Admission control at an endpoint. A request pays twice: with its table's tokens, which come from
- * a `GlobalAdmission` server, and with a capacity charge at the partition that serves it.
+ * a `GlobalAdmission` server, and with a capacity charge at the partition that serves it. The
+ * flag `isHeld` of a charge says whether it is enforced or only counted.
  *
  * Invariant: All capacity that a request turns out to have consumed is charged, either with that
  * request or with the next one.
@@ -41,7 +42,7 @@ export interface SentRequest {
   readonly group: number;
   /** The capacity units that the table paid for the request. */
   readonly units: number;
-  readonly toll: CapacityCharge;
+  readonly charge: CapacityCharge;
 }
 
 /** A rate that a table or index is known to support, in units per second. */
@@ -115,7 +116,9 @@ export class AdmissionClient {
     const partitionLimit = partitionMax[kind];
     // If no server enforces the table's limit, each partition is limited to an equal share of it.
     const share = toMilliUnits(
-      result === 'alone' ? Math.min(partitionLimit, units / partitions) : partitionLimit,
+      result === 'serverUnreachable'
+        ? Math.min(partitionLimit, units / partitions)
+        : partitionLimit,
     );
     return { cost, share, isHeld: true };
   }
@@ -143,9 +146,10 @@ export class AdmissionClient {
   }
 
   /**
-   * The rates that exceed those of a new on-demand table. With throttling on, these are the rates
-   * that the servers allow: a measured rate includes bursts, and allowing it would let a table grow
-   * without waiting.
+   * The rates that exceed those of a new on-demand table. With throttling off, these are the
+   * measured peaks. With throttling on, they are the rates that the servers allow, because a
+   * measured rate includes bursts, and reporting it would raise the table's limit without the usual
+   * wait.
    */
   reachedRates(): readonly ReachedRate[] {
     const nowMs = this.#options.clock.nowMs();
@@ -172,7 +176,7 @@ export class AdmissionClient {
    * Handles a request that its partition did not serve: refunds the table's tokens, and restores
    * the debt that the charge included.
    */
-  refund(payer: Payer, { group, units, toll: capacityCharge }: SentRequest): void {
+  refund(payer: Payer, { group, units, charge: capacityCharge }: SentRequest): void {
     const cost = Math.round(units * tokensPerUnit);
     this.#addGroupDebt(group, payer.kind, capacityCharge.cost - cost);
     this.#tokensOf(payer).refund(cost);

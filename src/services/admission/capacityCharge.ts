@@ -14,7 +14,8 @@ export interface CapacityCharge {
    */
   readonly share: number;
   /**
-   * If true, the request is throttled when the partition cannot pay. Otherwise it is only counted.
+   * Whether the charge is enforced. If true, the request is throttled when the partition cannot
+   * pay. Otherwise it is only counted.
    */
   readonly isHeld: boolean;
 }

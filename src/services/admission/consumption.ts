@@ -48,6 +48,7 @@ export interface PartitionLoad {
 }
 
 export interface PartitionUse extends ConsumptionTotals {
+  /** The current rates. */
   readonly now: Omit<PartitionLoad, 'places'>;
 }
 
@@ -159,9 +160,9 @@ export class Consumption {
   }
 
   #recordKeyHash(group: number, key: string): void {
-    let places = this.#keyHashes.get(group);
-    if (places === undefined) this.#keyHashes.set(group, (places = new RecentKeyHashes()));
-    places.add(key);
+    let keyHashes = this.#keyHashes.get(group);
+    if (keyHashes === undefined) this.#keyHashes.set(group, (keyHashes = new RecentKeyHashes()));
+    keyHashes.add(key);
   }
 
   #recordOtherReplicaReads(group: number, cost: number): void {

@@ -40,8 +40,8 @@ import {
 /** The most ticks for which a node may leave its buckets without a refill. */
 const lagMax = 10;
 /**
- * A higher share stays in force for this many ticks after a request last carried it, because
- * endpoints learn of a new share at different times.
+ * A partition's share is its allocated rate. A higher share stays in force for this many ticks
+ * after a request last carried it, because endpoints learn of a new share at different times.
  */
 const shareGraceTicks = 20;
 

@@ -1,8 +1,8 @@
 /**
  * Chooses where to split a hot partition, from the key hashes of its recent requests.
  *
- * Invariant: A partition is split only if that spreads its load. It does not for a single hot item,
- * or for a sequential scan, which is at only one key at a time.
+ * Invariant: A partition is split only if that spreads its load. A split does not help a single hot
+ * item, or a sequential scan, which reads only one key at a time.
  */
 import type { Tokens } from '../../protocol/partitionAdmission.ts';
 import { partitionMax } from './limits.ts';

@@ -16,7 +16,10 @@ import { PeakTracker } from './peak.ts';
 import { restartBudget, setupOf } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
 
-/** The level of a server's bucket when a router last contacted it. */
+/**
+ * The tokens `left` in a server's bucket when a router last contacted it, `agoMs` ago. `run`
+ * identifies that run of the server.
+ */
 export interface BucketObservation {
   readonly run: string;
   readonly left: number;
@@ -37,6 +40,7 @@ export interface TokenRequest extends TableRate {
    * reached a server.
    */
   readonly restarts: number | undefined;
+  /** The level of the bucket when the router last reached any server. */
   readonly seen?: BucketObservation | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Encodes routers' token requests and decodes servers' responses. A request travels as the key of a
- * read that is addressed to no group.
+ * read that is addressed to no group. `TokenRequest` and `TokenResponse` document the fields.
  *
  * Invariant: Decoding validates its input, whichever process sent it.
  */

@@ -17,7 +17,7 @@ const failedMin = 5;
 export const canarySilenceMaxMs = 60_000;
 /** An alarm clears once its rule has not held for this long. */
 export const clearAfterMs = 60_000;
-const endedMax = 20;
+const clearedMax = 20;
 
 /**
  * Rules are named after what is observed: the endpoints' counts for all tables or for one, the
@@ -79,7 +79,7 @@ export function regionFinding({ region, lagMs, why }: RegionProblem): Finding {
 
 export class Alarms {
   /** Recently cleared alarms, newest first. */
-  ended: readonly Alarm[] = [];
+  cleared: readonly Alarm[] = [];
   readonly #active = new Map<string, { readonly alarm: Alarm; readonly lastFoundMs: number }>();
   readonly #onChange: (alarm: Alarm) => void;
 
@@ -106,10 +106,10 @@ export class Alarms {
     for (const [key, { alarm, lastFoundMs }] of this.#active) {
       // The clock may have been set back.
       if (Math.abs(nowMs - lastFoundMs) < clearAfterMs) continue;
-      const ended = { ...alarm, untilMs: nowMs };
+      const cleared = { ...alarm, untilMs: nowMs };
       this.#active.delete(key);
-      this.ended = [ended, ...this.ended].slice(0, endedMax);
-      this.#onChange(ended);
+      this.cleared = [cleared, ...this.cleared].slice(0, clearedMax);
+      this.#onChange(cleared);
     }
   }
 }

@@ -237,7 +237,7 @@ export class Availability {
       tables: tables.sort((a, b) => worstAvailability(a) - worstAvailability(b)),
       canaries: canaries.sort((a, b) => (a.zone < b.zone ? -1 : 1)),
       alarms: this.#alarms.active,
-      ended: this.#alarms.ended,
+      ended: this.#alarms.cleared,
     };
   }
 

@@ -1,5 +1,6 @@
 /**
- * Exports availability and alarms as Prometheus gauges.
+ * Exports availability and alarms as Prometheus gauges. In the status, `served` is the endpoints'
+ * view, and `lately` holds the counts of the last five minutes.
  *
  * Invariant: A series disappears as soon as its table, canary or alarm is no longer in the status.
  */

@@ -1,4 +1,7 @@
-/** Formats alarms and availability for `triad status`. */
+/**
+ * Formats alarms and availability for `triad status`. In the status, `served` is the endpoints'
+ * view, and `lately` holds the counts of the last five minutes.
+ */
 import type { AvailabilityStatus, AvailabilityStats } from './availability.ts';
 import { worstAvailability } from './availability.ts';
 import { canarySilenceMaxMs } from './alarms.ts';

@@ -38,7 +38,7 @@ export interface CanaryOptions {
   /**
    * Called with the reason when probes start to fail, and with undefined when they succeed again.
    */
-  readonly onChange: (why: string | undefined) => void;
+  readonly onChange: (failureReason: string | undefined) => void;
 }
 
 const tableDefinition = {
@@ -59,7 +59,7 @@ export class Canary {
   readonly #reporter: Reporter;
   readonly #timer: Timer;
   /** For each key, the last probe of another canary that was read in place of this canary's own. */
-  readonly #foreign = new Map<string | undefined, string>();
+  readonly #foreignProbes = new Map<string | undefined, string>();
   #probes = 0;
   #lastFailure = '';
   #isFailing = false;
@@ -90,15 +90,15 @@ export class Canary {
     const put = await this.#request('PutItem', { TableName: canaryTable, Item });
     if (await this.#createTableIfMissing(put)) return;
     const isWritten = this.#count('write', put.error);
-    const got = await this.#request('GetItem', {
+    const get = await this.#request('GetItem', {
       TableName: canaryTable,
       Key,
       ConsistentRead: true,
     });
-    const isWrong = put.error === undefined && !this.#isAsWritten(got.json['Item'] as Item, Item);
+    const isWrong = put.error === undefined && !this.#isAsWritten(get.json['Item'] as Item, Item);
     const isRead = this.#count(
       'read',
-      got.error ?? (isWrong ? 'the value read differs from the value written' : undefined),
+      get.error ?? (isWrong ? 'the value read differs from the value written' : undefined),
     );
     const isFailing = !isWritten || !isRead;
     if (isFailing === this.#isFailing || this.#isClosed) return;
@@ -114,8 +114,8 @@ export class Canary {
     if (read?.['by'] === undefined) return false;
     if (read['by'].S === written['by']?.S) return probeOf(read) === probeOf(written);
     const key = written['key']?.S;
-    const isNew = this.#foreign.get(key) !== probeOf(read);
-    this.#foreign.set(key, probeOf(read));
+    const isNew = this.#foreignProbes.get(key) !== probeOf(read);
+    this.#foreignProbes.set(key, probeOf(read));
     return isNew;
   }
 

@@ -11,7 +11,7 @@ import {
   regionsMax,
   rowsMax,
   tableNamePattern,
-  whyLengthMax,
+  reasonLengthMax,
 } from './report.ts';
 import type { Report, SentReport } from './report.ts';
 
@@ -41,7 +41,7 @@ const reportSchema = z.object({
 // Reasons are shown in terminals, so they must be printable.
 const why = z
   .string()
-  .max(whyLengthMax)
+  .max(reasonLengthMax)
   .regex(/^[ -~]*$/);
 const regionProblemSchema = z.object({
   region: z.string().regex(/^[\w-]{1,64}$/),

@@ -12,12 +12,12 @@ export const rowsMax = 2_000;
 export const batchesMax = 360;
 /** Batches that could not be delivered for this long are dropped. */
 export const ageMsMax = 3_600_000;
-export const whyLengthMax = 200;
+export const reasonLengthMax = 200;
 export const regionsMax = 100;
 
 /** Sanitizes a reason, because it is shown in terminals. */
-export const toPrintable = (why: string): string =>
-  why.replace(/[^ -~]/g, '?').slice(0, whyLengthMax);
+export const toPrintable = (reason: string): string =>
+  reason.replace(/[^ -~]/g, '?').slice(0, reasonLengthMax);
 
 export interface Row extends Counts {
   /** The table's name, or `wholeService`. */

@@ -27,10 +27,10 @@ export class FilledNode {
     this.items = items;
   }
 
-  static async open(folder: string, holdsItems = true): Promise<FilledNode> {
+  static async open(folder: string, opensItemStore = true): Promise<FilledNode> {
     const disk = await realDisk(folder);
     const engine = (): Promise<Engine> => diskEngine(disk, join(folder, 'items'));
-    return FilledNode.openOnDisk(disk, holdsItems ? engine : undefined);
+    return FilledNode.openOnDisk(disk, opensItemStore ? engine : undefined);
   }
 
   /** `engine` opens the item store. It is undefined if the items are copied in afterwards. */

@@ -1,5 +1,7 @@
 /**
- * Restores one group, as it was at a given slot, into the nodes and the archive of a new region.
+ * Restores one group, as it was at a given slot, into the nodes and the archive of a new region. In
+ * the archive, `marks` are the timestamps of slots, and a birth record identifies the snapshot with
+ * which a group's history starts.
  */
 import { base } from '../../protocol/membership/state.ts';
 import { noBallot } from '../../protocol/replication/ballot.ts';
@@ -190,8 +192,8 @@ export class GroupRestorer {
       members: names(members),
       storage: names(members.filter(({ role }) => role === 'storage')),
     };
-    // A group that the config lists gets its first epoch from there; any other group must record
-    // it.
+    // A group that the config lists takes the members of its first epoch from the config. Any other
+    // group needs them in its log record.
     const ballot = number > configuredGroupsMax ? base(1) : noBallot;
     const empty =
       number > configuredGroupsMax

@@ -1,7 +1,7 @@
 /**
- * Reads the part of each group's log that surrounds a restore's cut, and finds in it the steps of
- * committed transactions and of index updates. src/protocol/regionRestore.ts derives a consistent
- * cut from them.
+ * Reads the part of each group's log that surrounds a restore's cut (the slot through which the
+ * group is restored), and finds in it the steps of committed transactions and of index updates.
+ * src/protocol/regionRestore.ts derives a consistent cut from them.
  */
 import type { Mark as IndexUpdate } from '../../item/indexes.ts';
 import type { QueueStep, Step } from '../../protocol/regionRestore.ts';
@@ -33,7 +33,7 @@ function writesIn(entry: ArchivedEntry): readonly KeyValue[] {
   return command?.kind === 'write' ? [command, ...(command.also ?? [])] : [];
 }
 
-const isWatched = (key: string): boolean =>
+const isTransactionOrIndexKey = (key: string): boolean =>
   isGuard(key) || key.startsWith(runningPrefix) || key.startsWith(indexMarksPrefix);
 
 /**
@@ -72,11 +72,12 @@ export class LogWindow {
     const writes: Write[] = [];
     for await (const entry of this.#archive.entries(group, after + 1, last))
       for (const { key, value } of writesIn(entry))
-        if (isWatched(key)) writes.push({ slot: entry.slot, key, value: reduceValue(key, value) });
+        if (isTransactionOrIndexKey(key))
+          writes.push({ slot: entry.slot, key, value: reduceValue(key, value) });
     // A deletion does not say which transaction or update it ends, so look up the value before it.
     const firstValues: Values = new Map(writes.toReversed().map(({ key, value }) => [key, value]));
-    const unknown = [...firstValues].flatMap(([key, value]) => (value === null ? [key] : []));
-    const values = await this.#valuesAt(group, after, new Set(unknown));
+    const deletedKeys = [...firstValues].flatMap(([key, value]) => (value === null ? [key] : []));
+    const values = await this.#valuesAt(group, after, new Set(deletedKeys));
     for (const write of writes) {
       this.#recordWrite(group, write, values.get(write.key) ?? null);
       values.set(write.key, write.value);

@@ -5,7 +5,7 @@
  * Invariant: A restore to that time needs exactly these groups, in addition to those of the config.
  */
 import type { Archive } from '../../storage/archive/archive.ts';
-import { memoryEngine } from '../../storage/items/itemEngine.ts';
+import { memoryEngine } from '../../storage/items/memoryEngine.ts';
 import { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
 import { RebuiltCopy } from '../../storage/log/rebuild.ts';
 import { itemGroupOf } from '../../storage/placement.ts';
@@ -37,6 +37,9 @@ export class PlacedGroupFinder {
   /**
    * `groups` is the number of groups in the config. Returns the groups that were created later
    * (`placed`), and the numbers of the groups that hold their placement records (`records`).
+   *
+   * There are two levels. A group of the config holds the placement record of the metadata group, and
+   * the metadata group holds those of the tables.
    */
   async find(
     groups: number,

@@ -1,4 +1,8 @@
-/** Finds the completeness marks on either side of a restore's time. */
+/**
+ * Finds the completeness marks on either side of a restore's time. A mark is a checkpoint across
+ * all groups, made of two passes over their commit slots: `slots`, which began at `atMs`, and
+ * `reach`, which ended at `reachMs`.
+ */
 import { missing, precedes } from '../../protocol/regionRestore.ts';
 import type { Slots } from '../../protocol/regionRestore.ts';
 import { sameSlots } from '../../storage/archive/completeMarks.ts';
@@ -13,7 +17,10 @@ export interface RestoreBounds {
   readonly upper: StoredMark;
 }
 
-/** The most marks to search for one whose slots a damaged archive still holds. */
+/**
+ * If the archive is damaged, at most this many marks are examined to find one whose slots it still
+ * holds.
+ */
 const searchedMax = 1_000;
 
 async function findFirst(
@@ -29,24 +36,29 @@ export async function findBounds(
   marks: CompleteMarks,
   atMs: number,
 ): Promise<RestoreBounds | undefined> {
-  // Read the head first: a running region may advance it past the marks that are listed below.
+  // Read the head (the pointer to the newest mark) first: a running region may advance it past the
+  // marks that are listed below.
   const head = await marks.head();
-  const lower = await findFirst(marks.upTo(atMs), ({ reachMs }) => reachMs <= atMs);
-  const upper = await findFirst(marks.from(atMs), (mark) => !lower || precedes(lower, mark));
+  const lower = await findFirst(marks.newestFirstUpTo(atMs), ({ reachMs }) => reachMs <= atMs);
+  const upper = await findFirst(
+    marks.oldestFirstFrom(atMs),
+    (mark) => !lower || precedes(lower, mark),
+  );
   if (upper !== undefined) return { atMs, lower, upper };
-  const newest = await findFirst(marks.upTo(atMs));
+  const newest = await findFirst(marks.newestFirstUpTo(atMs));
   if (newest === undefined) return undefined;
   const throughMs = head?.mark === newest.name ? head.throughMs : newest.atMs;
   const before = sameSlots(newest.slots, newest.reach)
     ? newest
-    : await findFirst(marks.upTo(newest.atMs), (mark) => precedes(mark, newest));
+    : await findFirst(marks.newestFirstUpTo(newest.atMs), (mark) => precedes(mark, newest));
   return { atMs: Math.min(atMs, throughMs), lower: before, upper: newest };
 }
 
 /**
- * The time before which the marks prove that the cut has every acknowledged write, or 0 if they
- * prove nothing. Later writes are selected by their timestamps, which are too late if all their
- * nodes restarted before archiving them.
+ * The time before which the marks prove that the cut (the restored slots) has every acknowledged
+ * write, or 0 if they prove nothing. Later writes are selected by their timestamps. That proves
+ * nothing, because a write gets too late a timestamp if all its nodes restarted before archiving
+ * it.
  */
 export async function provenMsOf(
   marks: CompleteMarks,
@@ -57,13 +69,13 @@ export async function provenMsOf(
     [...cut].every(([group, slot]) => slot >= (slots.get(group) ?? 0));
   if (isCovered(upper)) return atMs;
   let provenMs = 0;
-  let covered: string | undefined;
-  for await (const mark of marks.from(lower?.atMs ?? 0)) {
+  let lastCoveredName: string | undefined;
+  for await (const mark of marks.oldestFirstFrom(lower?.atMs ?? 0)) {
     // `previous` records until when an idle region remained at the preceding mark.
-    if (covered !== undefined && mark.previous?.mark === covered)
+    if (lastCoveredName !== undefined && mark.previous?.mark === lastCoveredName)
       provenMs = Math.max(provenMs, mark.previous.throughMs);
     if (!isCovered(mark)) break;
-    [provenMs, covered] = [Math.max(provenMs, mark.atMs), mark.name];
+    [provenMs, lastCoveredName] = [Math.max(provenMs, mark.atMs), mark.name];
   }
   return Math.min(atMs, provenMs);
 }
@@ -78,7 +90,7 @@ export async function lastRestorableMs(
   archived: Slots,
 ): Promise<number | undefined> {
   let searched = 0;
-  for await (const mark of marks.upTo(atMs)) {
+  for await (const mark of marks.newestFirstUpTo(atMs)) {
     if (missing(mark, archived).every((group) => !archived.has(group))) return mark.atMs;
     if ((searched += 1) === searchedMax) break;
   }

@@ -1,6 +1,10 @@
 /**
- * Decides, from the archive alone, through which slot each group of a region is restored.
- * Spec: specs/backup/RegionRestore.tla.
+ * Decides, from the archive alone, through which slot each group of a region is restored. These
+ * slots are the "cut". Spec: specs/backup/RegionRestore.tla.
+ *
+ * The cut lies between two completeness marks: checkpoints that list each group's commit slot
+ * twice, in an earlier pass (`slots`) and a later one (`reach`). The "window" is the part of the
+ * logs between those marks, which is searched for transactions and index updates that span the cut.
  *
  * Planning only reads. A plan is a consistent cut that the archive holds, or else its warnings say
  * why that cannot be proved. If data is known to be missing, the restore is refused.
@@ -84,7 +88,7 @@ class Planner {
    * Each group's slot before transactions are completed; undefined if the archive cannot determine
    * it.
    */
-  readonly #start = new Map<number, number | undefined>();
+  readonly #startSlots = new Map<number, number | undefined>();
 
   constructor(store: ObjectStore, region: RegionConfig, request: RestoreRequest) {
     this.#archive = new Archive(store);
@@ -97,32 +101,34 @@ class Planner {
 
   async plan(): Promise<RestorePlan> {
     await this.#resolveBounds();
-    const { group: only } = this.#request;
-    if (only === undefined)
+    const { group: onlyGroup } = this.#request;
+    if (onlyGroup === undefined)
       await this.#checkArchived([...(this.#bounds?.upper.reach.keys() ?? [])]);
     const { groups, records } = await this.#groups();
     const numbers = groups.map(({ number }) => number);
-    if (only !== undefined && !numbers.includes(only))
-      throw new BadConfig(`the region has no group ${only}`);
+    if (onlyGroup !== undefined && !numbers.includes(onlyGroup))
+      throw new BadConfig(`the region has no group ${onlyGroup}`);
     // A table's own group can only be found through the groups that hold its placement records.
     const wanted =
-      only === undefined ? numbers : [only, ...(only > configuredGroupsMax ? records : [])];
-    if (only !== undefined) await this.#checkArchived(wanted);
+      onlyGroup === undefined
+        ? numbers
+        : [onlyGroup, ...(onlyGroup > configuredGroupsMax ? records : [])];
+    if (onlyGroup !== undefined) await this.#checkArchived(wanted);
     const start = new Map<number, number>();
     for (const group of wanted) start.set(group, await this.#restorableSlot(group));
     this.#findings.refuseIfMissing();
-    if (this.#bounds === undefined) await this.#warnUnmarked(wanted);
+    if (this.#bounds === undefined) await this.#warnOfMissingMarks(wanted);
     const cut =
-      only === undefined ? await this.#makeConsistent(start) : { slots: start, requeued: [] };
+      onlyGroup === undefined ? await this.#makeConsistent(start) : { slots: start, requeued: [] };
     this.#findings.refuseIfMissing();
-    const provenMs = await this.#prove(cut.slots);
+    const provenMs = await this.#computeProvenMs(cut.slots);
     if (this.#request.atMs === Infinity) await this.#warnOfNewerWrites(wanted);
     if ([...cut.slots.values()].every((slot) => slot === 0))
       this.#findings.warn('the archive has no write from before this time: the region is empty.');
     return { atMs: this.#atMs, provenMs, groups, ...cut, findings: this.#findings };
   }
 
-  async #prove(cut: Slots): Promise<number> {
+  async #computeProvenMs(cut: Slots): Promise<number> {
     if (this.#bounds === undefined || this.#findings.missing.length > 0) return 0;
     const provenMs = await provenMsOf(this.#marks, this.#bounds, cut);
     const { lower, upper } = this.#bounds;
@@ -171,7 +177,8 @@ class Planner {
           'group. Check that it is mounted, and that `archive` in region.json names it.',
       );
     }
-    // If an archive was filled later, its older writes carry the time at which it was filled.
+    // If the archive was started after the region, the writes that precede it carry the time at
+    // which they were archived, so no earlier time can be restored.
     const isBeforeMarks = owner?.sinceMs !== undefined && bounds?.lower === undefined;
     const firstMs = isBeforeMarks ? (bounds?.upper.atMs ?? owner.sinceMs) : -Infinity;
     if (this.#atMs < firstMs) {
@@ -243,12 +250,12 @@ class Planner {
   }
 
   async #startOf(group: number): Promise<number | undefined> {
-    if (!this.#start.has(group)) this.#start.set(group, await this.#findStart(group));
-    return this.#start.get(group);
+    if (!this.#startSlots.has(group)) this.#startSlots.set(group, await this.#findStart(group));
+    return this.#startSlots.get(group);
   }
 
   async #findStart(group: number): Promise<number | undefined> {
-    if (this.#bounds === undefined) return this.#unmarkedStart(group);
+    if (this.#bounds === undefined) return this.#startSlotWithoutMarks(group);
     const { lower = protocol.origin, upper } = this.#bounds;
     const [lowest, highest] = [lower.reach.get(group) ?? 0, upper.slots.get(group) ?? 0];
     const isKnown = lowest === highest || this.#atMs >= upper.atMs;
@@ -256,7 +263,7 @@ class Planner {
     return byClock === undefined ? undefined : protocol.bounded(group, byClock, { lower, upper });
   }
 
-  async #unmarkedStart(group: number): Promise<number | undefined> {
+  async #startSlotWithoutMarks(group: number): Promise<number | undefined> {
     const slot = await this.#archive.slotAt(group, this.#atMs);
     if (slot !== undefined || !(await this.#archive.lacksTimestamps(group))) return slot;
     this.#findings.warn(
@@ -294,7 +301,7 @@ class Planner {
         `proof that it has all of group ${group}, which was being created or deleted`,
       );
     }
-    this.#start.set(group, await this.#archive.slotAt(group, this.#atMs));
+    this.#startSlots.set(group, await this.#archive.slotAt(group, this.#atMs));
   }
 
   async #describeMissing(group: number, slot: number | undefined): Promise<string> {
@@ -309,7 +316,7 @@ class Planner {
       : `a snapshot of group ${group} from before that time (choose a later one)`;
   }
 
-  async #warnUnmarked(groups: readonly number[]): Promise<void> {
+  async #warnOfMissingMarks(groups: readonly number[]): Promise<void> {
     const newestMs = await this.#newestMs(groups);
     if (this.#atMs === Infinity) this.#atMs = Math.max(0, newestMs);
     const newest = newestMs > -Infinity ? ` Its newest write is from ${formatTime(newestMs)}.` : '';
@@ -346,13 +353,13 @@ class Planner {
   async #readWindow(start: Slots, restored: Slots): Promise<LogWindow> {
     const window = new LogWindow(this.#archive);
     const { lower, upper, warning } = await this.#windowMarks(start);
-    const hidden: number[] = [];
+    const partlyHiddenGroups: number[] = [];
     for (const group of start.keys()) {
       const { after, last } = protocol.window(group, { lower, upper });
       if (last <= after) continue;
       const until = Math.min(last, await this.#lastArchivedSlot(group));
       const from = Math.max(after, await this.#archive.logBaseSlot(group, until));
-      if (from > after) hidden.push(group);
+      if (from > after) partlyHiddenGroups.push(group);
       await window.read(group, from, until).catch((error: unknown) => {
         // An archive without marks guarantees nothing beyond the cut itself.
         if (this.#bounds !== undefined) this.#findings.addDamage(error);
@@ -360,7 +367,7 @@ class Planner {
       });
     }
     if (warning !== undefined) this.#findings.warn(warning);
-    if (!window.isEmpty) await this.#checkHidden(hidden, restored);
+    if (!window.isEmpty) await this.#checkHidden(partlyHiddenGroups, restored);
     return window;
   }
 
@@ -398,17 +405,18 @@ class Planner {
       return { lower: await byClock(-clockWindowMs), upper: await byClock(clockWindowMs) };
     const { lower, upper } = this.#bounds;
     const isNear = (atMs: number): boolean => Math.abs(atMs - this.#atMs) <= markWindowMs;
-    // An idle region confirms its last mark, and writes no new one.
+    // An idle region writes no new mark, but records until when its last one remained current.
     const confirmedMs = Math.max(lower?.atMs ?? 0, upper.previous?.throughMs ?? 0);
     const isIdle = confirmedMs >= this.#atMs;
-    const below = lower && (isIdle || isNear(confirmedMs)) ? lower : await byClock(-clockWindowMs);
-    const above = isIdle || isNear(upper.atMs) ? upper : await byClock(clockWindowMs);
-    const isAtOrigin = [...below.slots.values()].every((slot) => slot === 0);
-    const isBounded = above === upper && (below === lower || isAtOrigin);
-    if (isBounded) return { lower: below, upper: above };
+    const windowStart =
+      lower && (isIdle || isNear(confirmedMs)) ? lower : await byClock(-clockWindowMs);
+    const windowEnd = isIdle || isNear(upper.atMs) ? upper : await byClock(clockWindowMs);
+    const isAtOrigin = [...windowStart.slots.values()].every((slot) => slot === 0);
+    const isBounded = windowEnd === upper && (windowStart === lower || isAtOrigin);
+    if (isBounded) return { lower: windowStart, upper: windowEnd };
     const warning =
       'the control plane published no completeness mark near this time, so transactions and ' +
       "indexes are aligned by the nodes' clocks alone.";
-    return { lower: below, upper: above, warning };
+    return { lower: windowStart, upper: windowEnd, warning };
   }
 }

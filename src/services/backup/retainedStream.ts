@@ -14,6 +14,7 @@ const recordsPerPart = 1_000;
 
 interface RetainedShard {
   readonly shard: ListedShard;
+  /** Records up to this sequence number had been trimmed before the copy. */
   readonly horizon: string;
   /** `last` is the sequence number of the part's last record. */
   readonly parts: readonly { readonly name: string; readonly last: string }[];
@@ -62,18 +63,20 @@ export async function openRetainedStream(
   objects: ChecksummedObjects,
   name: string,
 ): Promise<Shards | undefined> {
-  const all = await objects.get<readonly RetainedShard[]>(name);
-  if (all === undefined) return undefined;
+  const retainedShards = await objects.get<readonly RetainedShard[]>(name);
+  if (retainedShards === undefined) return undefined;
   const find = ({ group, after }: Pick<Cursor, 'group' | 'after'>): RetainedShard | undefined =>
-    all.find(({ shard }) => shard.group === group && shard.after === after);
-  const endOf = ({ parts, horizon }: RetainedShard): string => parts.at(-1)?.last ?? horizon;
+    retainedShards.find(({ shard }) => shard.group === group && shard.after === after);
+  const lastSequenceOf = ({ parts, horizon }: RetainedShard): string =>
+    parts.at(-1)?.last ?? horizon;
   return {
-    shards: () => Promise.resolve(all.map(({ shard }) => shard)),
+    shards: () => Promise.resolve(retainedShards.map(({ shard }) => shard)),
     horizon: (shard) => Promise.resolve(find(shard)!.horizon),
-    latest: (shard) => Promise.resolve(endOf(find(shard)!)),
+    latest: (shard) => Promise.resolve(lastSequenceOf(find(shard)!)),
     async read(cursor, max) {
       const retained = find(cursor);
       if (retained === undefined) return 'unknown';
+      // `cursor.passed` is the sequence number after which reading continues.
       const part = retained.parts.find(({ last }) => last > cursor.passed);
       const texts = part === undefined ? [] : await objects.get<readonly string[]>(part.name);
       if (cursor.passed < retained.horizon || texts === undefined) return 'trimmed';
@@ -82,7 +85,7 @@ export async function openRetainedStream(
         .filter(({ sequence }) => sequence > cursor.passed)
         .slice(0, max);
       const passed = records.at(-1)?.sequence ?? cursor.passed;
-      return { records, next: { ...cursor, passed }, isCut: passed < endOf(retained) };
+      return { records, next: { ...cursor, passed }, isCut: passed < lastSequenceOf(retained) };
     },
   };
 }

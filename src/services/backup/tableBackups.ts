@@ -68,7 +68,7 @@ export class TableBackups<Metadata extends { readonly id: string }> {
   }
 
   /**
-   * Writes items in their stored text form. The backup exists only once `list` has published it.
+   * Writes items in their stored text form. The backup exists only once `publish` has listed it.
    */
   async write(id: string, texts: AsyncIterable<string>): Promise<BackupContent> {
     // The name is random because another endpoint may be writing the same backup.

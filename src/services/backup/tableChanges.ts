@@ -13,7 +13,7 @@ export interface ItemChange {
   readonly atMs: number;
 }
 
-/** Orders items by root and key. Undefined, the end of a list, sorts last. */
+/** Orders items by root group, then by key. Undefined, the end of a list, sorts last. */
 function compare(a: KeyedItem | undefined, b: KeyedItem | undefined): number {
   if (a === undefined || b === undefined) return a === undefined ? 1 : -1;
   return a.root - b.root || Buffer.compare(a.key, b.key);

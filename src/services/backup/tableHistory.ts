@@ -16,7 +16,7 @@ import type { ArchiveAccess } from './archiveAccess.ts';
 export interface TableRestorePoint {
   /** The table's ID. */
   readonly table: string;
-  /** The groups with which the table was created. */
+  /** The root groups: those with which the table was created, before any split. */
   readonly roots: readonly number[];
   /**
    * A slot for each of the table's groups. Each of these slots holds a write, and so will be
@@ -88,15 +88,16 @@ export class TableHistory {
   async canRestoreTo(groups: readonly Group[], atMs: number): Promise<boolean> {
     if (atMs < ((await this.#archive.owner())?.sinceMs ?? 0)) return false;
     const slots = new Map<Group, number>();
-    for (const each of groups) {
-      const parent = parentOf(groups, each);
-      if (parent !== undefined && (slots.get(parent) ?? 0) < each.base) continue;
-      const slot = await this.#archive.slotAt(each.group, atMs);
-      // A root without any timestamps is about to archive its first segment.
-      const isUnknown = async (): Promise<boolean> =>
-        parent !== undefined || (await this.#archive.newestMs(each.group)) !== undefined;
-      if (slot === undefined && (await isUnknown())) return false;
-      slots.set(each, slot ?? 0);
+    for (const group of groups) {
+      const parent = parentOf(groups, group);
+      if (parent !== undefined && (slots.get(parent) ?? 0) < group.base) continue;
+      const slot = await this.#archive.slotAt(group.group, atMs);
+      // A root group that has no archived timestamps is new, and is about to archive its first
+      // segment, so a missing slot is not an obstacle.
+      const shouldHaveSlot = async (): Promise<boolean> =>
+        parent !== undefined || (await this.#archive.newestMs(group.group)) !== undefined;
+      if (slot === undefined && (await shouldHaveSlot())) return false;
+      slots.set(group, slot ?? 0);
     }
     return true;
   }
@@ -144,11 +145,12 @@ export class TableHistory {
     fromMs: number,
   ): AsyncGenerator<readonly { readonly key: Buffer; readonly atMs: number }[]> {
     const prefix = Buffer.from(keyInTable('', point.table));
-    const after = (await this.#archive.slotAt(group, fromMs)) ?? (await this.#firstSlot(group));
+    const afterSlot = (await this.#archive.slotAt(group, fromMs)) ?? (await this.#firstSlot(group));
     const upTo = (await this.#archive.slotAt(group, point.atMs)) ?? 0;
-    if (upTo <= after) return;
-    for await (const { entries, marks } of this.#archive.parts(group, after + 1, upTo))
+    if (upTo <= afterSlot) return;
+    for await (const { entries, marks } of this.#archive.parts(group, afterSlot + 1, upTo))
       yield entries.flatMap((entry) => {
+        // `marks` holds the part's timestamps: each pairs a slot with a wall-clock time.
         const { atMs } = marks.find(({ slot }) => slot >= entry.slot) ?? marks.at(-1) ?? point;
         return archivedItemWrites(entry)
           .filter(({ key }) => prefix.equals(key.subarray(0, prefix.length)))

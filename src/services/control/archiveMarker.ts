@@ -1,14 +1,23 @@
 /**
- * Publishes the archive's completeness marks; spec: specs/backup/RegionRestore.tla. It reads commit
- * slots from the status pages that the control plane polls anyway, and reads the archive only for groups
- * that have changed. No read or write of a client waits for it.
+ * Publishes the archive's completeness marks; spec: specs/backup/RegionRestore.tla. A mark
+ * certifies that the archive can restore the whole region to a given time. It is built from two
+ * consecutive passes, each of which collects every group's commit slot. The first gives `slots`,
+ * which covers all writes acknowledged before that time, and the second gives `reach`, which also
+ * covers everything that those writes depend on.
+ *
+ * The marker reads commit slots from the status pages that the control plane polls anyway, and
+ * reads the archive only for groups that have changed. No read or write of a client waits for it.
  */
 import type { Logger } from 'pino';
 import { init, missing, observe, publish } from '../../protocol/regionRestore.ts';
 import type { Slots, State } from '../../protocol/regionRestore.ts';
 import { Archive } from '../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
-import { CompleteMarks, fullMarkMs, sameSlots } from '../../storage/archive/completeMarks.ts';
+import {
+  CompleteMarks,
+  fullMarkIntervalMs,
+  sameSlots,
+} from '../../storage/archive/completeMarks.ts';
 import type { Head, StoredMark, TimedMark } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { sleep } from '../../platform/clock.ts';
@@ -54,7 +63,7 @@ interface ObservedMark extends TimedMark {
 /** A group that held data until its table was deleted. */
 interface DeletedGroup {
   readonly slot: number;
-  readonly goneMs: number;
+  readonly deletedMs: number;
 }
 
 export class ArchiveMarker {
@@ -96,7 +105,7 @@ export class ArchiveMarker {
     this.#loops = Promise.all([
       this.#repeat(passIntervalMs, () => this.#observe()),
       this.#repeat(publishIntervalMs, () =>
-        this.#publish(overdueMs).then((why) => this.#logProgress(why)),
+        this.#publish(overdueMs).then((failureReason) => this.#logProgress(failureReason)),
       ),
     ]);
   }
@@ -122,14 +131,17 @@ export class ArchiveMarker {
    * Logs when publishing stalls or resumes. `why` is the reason that no mark was published, or
    * undefined if one was.
    */
-  #logProgress(why: string | undefined): void {
+  #logProgress(failureReason: string | undefined): void {
     const { clock, logger } = this.#options;
-    if (why === undefined) {
+    if (failureReason === undefined) {
       if (this.#isStuck) logger.info('the archive is complete again');
       this.#publishedMs = clock.nowMs();
       this.#isStuck = false;
     } else if (!this.#isStuck && clock.nowMs() - this.#publishedMs >= stuckAfterMs) {
-      logger.warn({ why }, 'the archive is incomplete: recent times cannot be restored yet');
+      logger.warn(
+        { why: failureReason },
+        'the archive is incomplete: recent times cannot be restored yet',
+      );
       this.#isStuck = true;
     }
   }
@@ -137,15 +149,15 @@ export class ArchiveMarker {
   async #observe(): Promise<void> {
     const { statuses, wallMs, clock } = this.#options;
     const polledMs = wallMs();
-    const serving = this.#servingSlots(await statuses());
+    const servingSlots = this.#servingSlots(await statuses());
     const groups = this.#options.groups();
     if (groups === undefined) return;
     // If every group has a leader, this poll replaces all earlier slots of the pass, so the pass is
     // dated to this poll.
-    if (groups.every((group) => serving.has(group))) this.#passStartedMs = polledMs;
+    if (groups.every((group) => servingSlots.has(group))) this.#passStartedMs = polledMs;
     const passStartedMs = (this.#passStartedMs ??= polledMs);
     const { previous } = this.#state;
-    const { state, mark } = observe(this.#state, { serving, groups });
+    const { state, mark } = observe(this.#state, { serving: servingSlots, groups });
     this.#state = state;
     if (state.previous === previous) return;
     this.#recordDeletedGroups(previous, state.previous!);
@@ -165,8 +177,8 @@ export class ArchiveMarker {
     this.#leaders.clear();
     for (const { node, groups, terms } of statuses.filter((status) => status !== undefined)) {
       if (terms !== undefined && terms.history !== '') this.#owner = terms;
-      for (const { group, serving, commit } of groups) {
-        if (!serving || commit < (slots.get(group) ?? 0)) continue;
+      for (const { group, serving: servingSlots, commit } of groups) {
+        if (!servingSlots || commit < (slots.get(group) ?? 0)) continue;
         slots.set(group, commit);
         this.#leaders.set(group, node);
       }
@@ -180,7 +192,7 @@ export class ArchiveMarker {
       this.#liveGroups.delete(group);
       const slot = previous?.get(group);
       if (slot !== undefined)
-        this.#deletedGroups.set(group, { slot, goneMs: this.#options.wallMs() });
+        this.#deletedGroups.set(group, { slot, deletedMs: this.#options.wallMs() });
     }
   }
 
@@ -212,8 +224,8 @@ export class ArchiveMarker {
     const head = await this.#marks.head();
     const hasHeadRegressed =
       this.#lastMark !== undefined && (head?.throughMs ?? 0) < this.#throughMs!;
-    // Detect a lost archive by its owner record as well as by its head, because a head write that
-    // was in flight survives the loss.
+    // Detect that the archive was wiped by its owner record as well as by its head (the pointer to
+    // the latest mark), because a write of the head that was in flight survives the wipe.
     const sinceMs = owner && (owner.sinceMs ?? 0);
     if (hasHeadRegressed || sinceMs !== this.#archiveSinceMs) {
       this.#archiveSinceMs = sinceMs;
@@ -221,27 +233,29 @@ export class ArchiveMarker {
       this.#lastMark = undefined;
     }
     // Re-read one group each time, so that the loss of an idle group's archive is also detected.
-    const [stalest = 0] = this.#archived.keys();
-    this.#archived.delete(stalest);
+    const [leastRecentlyRead = 0] = this.#archived.keys();
+    this.#archived.delete(leastRecentlyRead);
     await this.#readArchivedSlots(missing(observed.at(-1)!, this.#archived));
-    const overdue = observed.findLast(
+    const overdueMark = observed.findLast(
       ({ endedMs }) => endedMs <= this.#options.clock.nowMs() - waitMs,
     );
-    if (overdue !== undefined) await this.#requestArchiving(missing(overdue, this.#archived));
+    if (overdueMark !== undefined)
+      await this.#requestArchiving(missing(overdueMark, this.#archived));
     const mark = publish(observed, this.#archived);
     if (mark === undefined)
       return `group ${missing(observed.at(-1)!, this.#archived)[0]} is not archived`;
     if (owner === undefined) {
       // The request makes the leader write the owner record, provided that the archive matches its
       // log.
-      if (overdue !== undefined) await this.#requestArchiving([...mark.reach.keys()].slice(0, 1));
+      if (overdueMark !== undefined)
+        await this.#requestArchiving([...mark.reach.keys()].slice(0, 1));
       return 'no node has claimed the archive';
     }
     await this.#writeMark(await this.#withDeletedGroups(mark), head);
     if (owner.marked !== true) await this.#archive.setOwner({ ...owner, marked: true });
     this.#observed = this.#observed.filter(({ endedMs }) => endedMs > mark.endedMs);
-    for (const [group, { goneMs }] of this.#deletedGroups) {
-      if (goneMs > mark.atMs) continue;
+    for (const [group, { deletedMs }] of this.#deletedGroups) {
+      if (deletedMs > mark.atMs) continue;
       this.#deletedGroups.delete(group);
       this.#archived.delete(group);
     }
@@ -296,7 +310,7 @@ export class ArchiveMarker {
     const last = this.#lastMark;
     const isIdle =
       last !== undefined &&
-      Math.abs(mark.atMs - last.atMs) < fullMarkMs &&
+      Math.abs(mark.atMs - last.atMs) < fullMarkIntervalMs &&
       sameSlots(last.slots, mark.reach) &&
       sameSlots(last.reach, mark.slots);
     if (isIdle) await this.#marks.setHead({ mark: last.name, throughMs: mark.atMs });

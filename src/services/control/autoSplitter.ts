@@ -89,13 +89,15 @@ export class AutoSplitter {
   }
 
   async #readTables(): Promise<void> {
-    const before = this.tables;
+    const previousTables = this.tables;
     this.tables = await this.#tables.all();
     this.#hasSplit = false;
     const ids = new Set(this.tables.map(({ id }) => id));
     this.#dueSplits.retainOnly([...ids]);
     for (const id of this.#bytes.keys()) if (!ids.has(id)) this.#bytes.delete(id);
-    this.#options.items.forgetTable(before.map(({ id }) => id).filter((id) => !ids.has(id)));
+    this.#options.items.forgetTable(
+      previousTables.map(({ id }) => id).filter((id) => !ids.has(id)),
+    );
   }
 
   async #runPass(): Promise<void> {

@@ -75,7 +75,7 @@ function startScrubbing(
   keys: KeyRing | undefined,
 ): ScrubScheduler {
   const { scrubHours, archive } = region();
-  const seenArchives = new Map<number, ArchiveCheckpoint>();
+  const archiveCheckpoints = new Map<number, ArchiveCheckpoint>();
   const onSnapshotFailed = (group: number, err: unknown): void =>
     logger.warn({ group, err }, 'cannot archive a snapshot of a group; the next scrub will retry');
   return new ScrubScheduler({
@@ -91,7 +91,7 @@ function startScrubbing(
           groups: [group],
           signal,
           keys,
-          checkpoints: seenArchives,
+          checkpoints: archiveCheckpoints,
           onSaveFailed: onSnapshotFailed,
         })
       ).groups[0]!,
@@ -298,8 +298,16 @@ function createStatusFetcher({
     const archive = region.archive && {
       archive: archiveStatus(sources.marker?.throughMs, startedMs, wallMs()),
     };
-    const scrub = sources.scrubbing.status;
-    return { ...baseStatus, tables, metadata, availability, scrub, ...archive, ...certificate };
+    const scrubStatus = sources.scrubbing.status;
+    return {
+      ...baseStatus,
+      tables,
+      metadata,
+      availability,
+      scrub: scrubStatus,
+      ...archive,
+      ...certificate,
+    };
   };
 }
 
@@ -334,7 +342,7 @@ export async function startControl(
   credentials?: string,
 ): Promise<ControlPlane> {
   const access = credentials === undefined ? {} : accessPages(credentials, keys, logger);
-  const requiredPorts = [{ whose: 'the control plane', address: region.control }];
+  const requiredPorts = [{ owner: 'the control plane', address: region.control }];
   await checkPortsFree(requiredPorts, 'Stop the process that uses the port, or change the config.');
   const agents = createKeepAliveAgents();
   const fetchCached = createCachingFetch(agents, keys);

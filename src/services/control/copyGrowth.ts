@@ -17,8 +17,8 @@ export class CopyGrowth {
   }
 
   /**
-   * Records the progress of a node's copies. Slots count only for the `awaitedGroup` group, because a
-   * serving group gains slots indefinitely.
+   * Records the progress of a node's copies. Slots count as progress only for `awaitedGroup`,
+   * because a serving group gains slots indefinitely.
    */
   observe({ node, groups }: NodeStatus, awaitedGroup: number, nowMs: number): void {
     const recordCount = (counter: string, count: number): void => {

@@ -29,11 +29,13 @@ export class DueSplits {
     const sinceMs = (load: MeasuredGroup): number => firstSeenMs?.get(rangeId(load)) ?? nowMs;
     this.#sinceMs.set(table, new Map(loads.map((load) => [rangeId(load), sinceMs(load)])));
     return loads.flatMap((load): DueSplit[] => {
+      // `middle` is the key hash that halves the data. `hot` halves the load, and is set only if
+      // the load is high.
       const { range, bytes, middle, hot } = load;
       if (bytes >= this.#splitBytes && middle !== undefined)
         return [{ range, at: middle, why: 'size' }];
-      const isHeatFromThisRange = nowMs - sinceMs(load) >= loadWindowMs;
-      return hot !== undefined && isHeatFromThisRange
+      const isLoadFromCurrentRange = nowMs - sinceMs(load) >= loadWindowMs;
+      return hot !== undefined && isLoadFromCurrentRange
         ? [{ range, at: hot, why: 'consumption' }]
         : [];
     });

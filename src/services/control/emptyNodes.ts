@@ -15,9 +15,10 @@ interface NodeReport {
 }
 
 /**
- * Returns the unreachable nodes that are leaving and hold no member of the group. Returns undefined
- * if the group must not be dropped yet: it is waiting for a leaving node, and dropping its replicas
- * would erase the only record of that.
+ * Returns the unreachable nodes that are being decommissioned (`leaving`) and hold no member of the
+ * group. Returns undefined if the group must not be dropped yet. That is the case when several
+ * nodes that must confirm are unreachable and one of them is leaving: only the remaining replicas
+ * record that the leaving node is still a member, and dropping them would erase that.
  */
 export function emptyNodes(
   nodes: readonly Pick<NodeEntry, 'id' | 'leaving'>[],

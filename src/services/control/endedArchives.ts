@@ -61,8 +61,9 @@ type Retention = Pick<ArchiveCleanerOptions, 'nowMs' | 'regionMs' | 'keepMs'>;
 
 /**
  * Removes a deleted group's objects once its retention period has passed. A marker object next to
- * them records when the group was first seen to be gone. The period starts by the later of this
- * machine's clock and the region's, and ends by the earlier.
+ * them records when the group was first seen to be gone. So that one wrong clock cannot shorten the
+ * period, the marker takes the later of this machine's time and the region's, and the period ends
+ * only when both clocks have passed its end.
  */
 async function removeIfExpired(
   store: ObjectStore,
@@ -100,13 +101,13 @@ export async function removeExpiredGroups(
 }
 
 /**
- * Removes expired completeness marks. Queries the region's time only if a mark has expired by this
- * machine's clock.
+ * Removes expired completeness marks, which record the times to which the whole region can be
+ * restored. Queries the region's time only if a mark has expired by this machine's clock.
  */
 async function removeOldMarks(store: ObjectStore, retention: Retention): Promise<void> {
   const { nowMs, regionMs, keepMs } = retention;
   const marks = new CompleteMarks(store);
-  if ((await marks.upTo(nowMs() - keepMs).next()).done === true) return;
+  if ((await marks.newestFirstUpTo(nowMs() - keepMs).next()).done === true) return;
   await marks.removeBefore(Math.min(nowMs(), await regionMs()) - keepMs);
 }
 

@@ -1,6 +1,8 @@
 /**
  * Creates a table's dedicated groups when the table is created, and drops them when it is deleted;
- * spec: specs/placement/Placement.tla.
+ * spec: specs/placement/Placement.tla. In a table's placement record, `table` is the table's
+ * lifecycle state, and each group's phase goes from `making` (reserved) to `made` (created),
+ * `ending` (being dropped) and `ended` (dropped).
  *
  * Invariants: no read or write waits for this work. The process may stop at any time, and another
  * one then continues from the table records.
@@ -8,8 +10,8 @@
  * A message that creates a replica can arrive after disk loss or table deletion. Table metadata
  * therefore first records a never-used group number and its members' disk IDs. If a member never
  * appears, the number is abandoned for a new one. Nodes permanently log the numbers they have
- * created or dropped, and create none while their log has unattributed damage. The metadata is
- * stored as ordinary items, so the control plane is stateless.
+ * created or dropped, and create no group while their log has damage in an unknown group. The
+ * metadata is stored as ordinary items, so the control plane is stateless.
  *
  * Metadata can be stale after recovery, so new numbers exceed all that nodes report, and unlisted
  * groups are never dropped while a majority holds them.
@@ -78,7 +80,7 @@ export class GroupPlacer {
   readonly #options: GroupPlacerOptions;
   readonly #items: ItemClient;
   readonly #metadata: Metadata;
-  readonly #ranges: InitialRangeWriter;
+  readonly #rangeWriter: InitialRangeWriter;
   readonly #nodes: NodeControlClient;
   readonly #strays: StrayGroups;
   readonly #timer: Timer;
@@ -106,7 +108,7 @@ export class GroupPlacer {
     const { region, clock } = options;
     this.#items = new ItemClient(options.client, region.groups.length);
     this.#metadata = new Metadata(this.#items);
-    this.#ranges = new InitialRangeWriter(this.#items);
+    this.#rangeWriter = new InitialRangeWriter(this.#items);
     this.#nodes = new NodeControlClient(options);
     const { placements } = this.#metadata;
     this.#strays = new StrayGroups({ nodes: this.#nodes, placements, logger: options.logger });
@@ -116,7 +118,7 @@ export class GroupPlacer {
 
   #setRecords(storedRecords: readonly StoredRecord[]): void {
     this.#records = storedRecords;
-    for (const { record } of storedRecords) this.#ranges.observe(record);
+    for (const { record } of storedRecords) this.#rangeWriter.observe(record);
     const createdGroups = storedRecords.flatMap(({ record }) =>
       record.groups.filter(({ phase }) => phase === 'made'),
     );
@@ -164,7 +166,7 @@ export class GroupPlacer {
 
   async #runPass(): Promise<void> {
     // Poll the nodes before reading the records. A group is recorded before any node learns of it,
-    // so a new group cannot be mistaken for a stray.
+    // so a new group cannot be mistaken for a stray (a group that no record lists).
     const statuses = await this.#options.statuses();
     const { home, placements } = this.#metadata;
     const storedRecords = (await home.all()).map((record): StoredRecord => ({
@@ -226,12 +228,14 @@ export class GroupPlacer {
       state = await this.#createGroups({ ...stored, record: state }, statuses);
     const ending = state?.groups.filter(({ phase }) => phase === 'ending') ?? [];
     if (ending.length > 0) state = await this.#dropGroups(stored, ending, statuses);
+    // `strike` removes the table's record once all its groups have been dropped.
     if (state?.table === 'deleting') await stored.placements.change(id, placement.strike);
     state = await stored.placements.find(id);
     const isSettled = state === undefined || state.table === 'active';
     if (isSettled) this.#updateRecord(stored, state);
     else this.#wakeLater();
-    // Other tables are waiting for this group, because it stores their records.
+    // `home` lists the groups that store all other tables' records, so other tables may have been
+    // waiting for this change.
     if (isSettled && stored.placements === this.#metadata.home) this.wake();
   }
 
@@ -252,10 +256,11 @@ export class GroupPlacer {
     );
     return stored.placements.change(stored.record.id, (current) => {
       return making.reduce<State | undefined>((next, { number }, i) => {
-        const standing = createdMembers[i]!;
+        const startedMembers = createdMembers[i]!;
         return (
           next &&
-          (placement.confirm(next, { number, standing }) ?? placement.giveUp(next, { number }))
+          (placement.confirm(next, { number, startedMembers }) ??
+            placement.giveUp(next, { number }))
         );
       }, current);
     });
@@ -291,7 +296,7 @@ export class GroupPlacer {
    * once.
    */
   async #createReplicas(
-    table: string,
+    tableId: string,
     { number, members }: Group,
     statuses: readonly (NodeStatus | undefined)[],
   ): Promise<readonly string[]> {
@@ -300,16 +305,16 @@ export class GroupPlacer {
       throw new Error(`a node that has group ${number} does not answer`);
     // The group already exists, but a forced recovery has rolled its record back. Abandoning it
     // would lose its items.
-    if (storedRange?.table === table) return members;
+    if (storedRange?.table === tableId) return members;
     const created: string[] = [];
     const createReplica = async (member: string): Promise<void> => {
-      const op = { kind: 'bear', members } as const;
+      const op = { kind: 'createGroup', members } as const;
       if (await this.#send(nodeOf(undefined, member), number, op, createTimeoutMs))
         created.push(member);
     };
     const [leader, ...others] = members.filter(hasDisk);
-    const needed = Math.floor(members.length / 2);
-    await waitForEnough(others.map(createReplica), () => created.length >= needed);
+    const followersNeeded = Math.floor(members.length / 2);
+    await waitForEnough(others.map(createReplica), () => created.length >= followersNeeded);
     await createReplica(leader!);
     const range = { from: '', until: '', isEventual: false, itemsMax: 1 };
     // Ignore a timeout. A majority of members is enough, and under load a replacement group would
@@ -354,10 +359,10 @@ export class GroupPlacer {
       ending.map(async ({ number }) => {
         const belongsElsewhere = this.#belongsToAnotherTable(stored.record.id, number);
         await this.#archive(number, statuses);
-        const empty = emptyNodes(this.#options.region.nodes, statuses, number);
+        const emptyNodeIds = emptyNodes(this.#options.region.nodes, statuses, number);
         const drop = async (node: string): Promise<boolean> => {
-          if (belongsElsewhere || empty === undefined) return belongsElsewhere;
-          return (await this.#send(node, number, { kind: 'drop' })) || empty.includes(node);
+          if (belongsElsewhere || emptyNodeIds === undefined) return belongsElsewhere;
+          return (await this.#send(node, number, { kind: 'drop' })) || emptyNodeIds.includes(node);
         };
         return Promise.all(nodes.map(drop));
       }),
@@ -366,10 +371,10 @@ export class GroupPlacer {
       ending.reduce<State>((next, { number, members }, i) => {
         const unconfirmed = nodes.filter((_, at) => dropped[i]![at] !== true);
         if (unconfirmed.length > 1) return next;
-        const without = members.filter(
+        const goneMembers = members.filter(
           (member) => !unconfirmed.includes(nodeOf(undefined, member)),
         );
-        return placement.end(next, { number, without }) ?? next;
+        return placement.end(next, { number, goneMembers }) ?? next;
       }, current),
     );
   }

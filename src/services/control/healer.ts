@@ -55,11 +55,13 @@ const retireDelayMs = 3_000;
 const leaderMoveMs = 1_000;
 /** The maximum number of copies that one pass starts. */
 const buildsMax = 512;
-const isBuild = ({ op }: ChangeRequest): boolean => op.kind === 'build' || op.kind === 'resume';
+const isBuild = ({ op }: ChangeRequest): boolean =>
+  op.kind === 'build' || op.kind === 'rebuildFromItems';
 
 class NodeMonitor {
   /**
-   * Identifies the process that last responded. A new process may have lost data that this one had.
+   * The ID of the process that last responded, which changes on every restart. A new process may
+   * have lost data that the previous one had.
    */
   run: unknown;
   lastResponseMs: number;
@@ -86,8 +88,10 @@ export class Healer {
   #lastRequests: ReadonlyMap<string, ChangeRequest> = new Map();
   /** The nodes' statuses in the last pass, if it found nothing to heal. */
   #healthyStatuses: readonly (NodeStatus | undefined)[] = [];
-  #placedGroups: readonly GroupConfig[] = [];
-  /** For each pending replica that should be retired, since when that has been so. */
+  #tableGroups: readonly GroupConfig[] = [];
+  /**
+   * When each pending replica (a copy that is not a member yet) was first planned for retirement.
+   */
   #unwantedSinceMs = new Map<string, number>();
   #nextPassMs = 0;
   #lastTickMs: number;
@@ -202,11 +206,11 @@ export class Healer {
     const hasLeft = region.nodes.map(
       ({ leaving }, i) => leaving === true && statuses[i] === undefined,
     );
-    const placedGroups = this.#options.placedGroups?.() ?? this.#placedGroups;
+    const placedGroups = this.#options.placedGroups?.() ?? this.#tableGroups;
     const isUnchanged = statuses.every(
       (status, i) => (status ?? hasLeft[i]) && status === this.#healthyStatuses[i],
     );
-    if (isUnchanged && placedGroups === this.#placedGroups) {
+    if (isUnchanged && placedGroups === this.#tableGroups) {
       this.#nextPassMs = clock.nowMs() + idleIntervalMs;
       return this.#balanceLeaders();
     }
@@ -221,7 +225,7 @@ export class Healer {
       this.#nextPassMs = clock.nowMs() + idleIntervalMs;
       return;
     }
-    this.#placedGroups = placedGroups;
+    this.#tableGroups = placedGroups;
     const groups = [...region.groups, ...placedGroups];
     const planner = new HealingPlanner({ ...region, groups }, nodeStates, this.#failureTimeoutMs);
     const planned = planner.plan(this.#options.writeRates?.());
@@ -264,11 +268,11 @@ export class Healer {
    */
   #dueRequests(requests: ReadonlyMap<string, ChangeRequest>): readonly ChangeRequest[] {
     const nowMs = this.#options.clock.nowMs();
-    const before = this.#unwantedSinceMs;
+    const previousSinceMs = this.#unwantedSinceMs;
     this.#unwantedSinceMs = new Map();
     return [...requests].flatMap(([text, request]) => {
       if (request.op.kind !== 'retire' || request.op.epoch > 0) return request;
-      const sinceMs = before.get(text) ?? nowMs;
+      const sinceMs = previousSinceMs.get(text) ?? nowMs;
       this.#unwantedSinceMs.set(text, sinceMs);
       return nowMs - sinceMs < retireDelayMs ? [] : request;
     });

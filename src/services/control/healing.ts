@@ -44,10 +44,10 @@ export interface PolledNode {
 export const lagMax = 8_192;
 
 /**
- * Whether a pending replica has caught up enough to be proposed. A small lag alone is not enough,
- * because a short log says nothing about how much data the group holds. A replica that is copying
- * items reports no slots until it has all the items, and one that lacks slots that the leader has
- * truncated has yet to copy the items.
+ * Whether a pending replica (a copy that is not a member yet, and so has epoch 0) has caught up
+ * enough to be proposed. A small lag alone is not enough, because a short log says nothing about
+ * how much data the group holds. A replica that is copying items reports no slots until it has all
+ * the items, and one that lacks slots that the leader has truncated has yet to copy the items.
  */
 function isCaughtUp({ copied }: GroupStatus, { base, commit }: GroupStatus): boolean {
   return copied >= Math.max(1, base, commit / 2, commit - lagMax);
@@ -72,8 +72,8 @@ interface HostedReplica {
 }
 
 /**
- * A replica that may have to be retired. The damaged remains of a replica have an empty name and
- * epoch 0.
+ * A replica that may have to be retired. Damaged data that no longer forms a replica is represented
+ * by an empty name and epoch 0.
  */
 interface RetirementCandidate {
   readonly node: string;
@@ -82,7 +82,7 @@ interface RetirementCandidate {
 
 /** A member to remove, and the node that will host its replacement. */
 interface Replacement {
-  readonly out: string;
+  readonly outgoing: string;
   readonly target: NodeEntry;
 }
 
@@ -93,10 +93,11 @@ export class HealingPlanner {
   readonly #zoneOf: (node: string) => string;
   readonly #replicas = new Map<number, HostedReplica[]>();
   /**
-   * By group, the damaged remains and the replicas that have been in doubt for too long. They do
-   * not count as replicas of the group.
+   * By group, the data that does not count as a replica: damaged leftovers (a node's `remains`),
+   * and replicas that may have lost the end of their log and have timed out waiting for the other
+   * members to restore it (`overdue`).
    */
-  readonly #remains = new Map<number, RetirementCandidate[]>();
+  readonly #unusableReplicas = new Map<number, RetirementCandidate[]>();
   #isHealthy = true;
 
   /**
@@ -123,14 +124,15 @@ export class HealingPlanner {
         if (others === undefined) this.#replicas.set(each.group, [hosted]);
         else others.push(hosted);
       }
-      // A replica may stay in doubt and then need replacing. No process start or exit would signal
-      // that, so the healer must keep polling.
+      // A replica that may have lost the end of its log (`doubtful`) may fail to recover and then
+      // need replacing. No process start or exit would signal that, so the healer must keep
+      // polling.
       this.#isHealthy &&= (status?.doubtful?.length ?? 0) === 0;
-      const unnamedRemains =
+      const damagedLeftovers =
         status?.remains?.map((group) => ({ group, replica: '', epoch: 0 })) ?? [];
-      for (const each of [...unnamedRemains, ...(status?.overdue ?? [])]) {
-        const others = this.#remains.get(each.group) ?? [];
-        this.#remains.set(each.group, [...others, { node, status: each }]);
+      for (const each of [...damagedLeftovers, ...(status?.overdue ?? [])]) {
+        const others = this.#unusableReplicas.get(each.group) ?? [];
+        this.#unusableReplicas.set(each.group, [...others, { node, status: each }]);
       }
     }
   }
@@ -138,7 +140,7 @@ export class HealingPlanner {
   /** Returns the requests to send. `writeRates` holds write units per second, by group number. */
   plan(writeRates?: ReadonlyMap<number, number>): readonly ChangeRequest[] {
     const { nodes, groups, nodeWrites } = this.#region;
-    const placed = groups.map((group): GroupPlacement => {
+    const placements = groups.map((group): GroupPlacement => {
       const replicas = this.#replicas.get(group.number) ?? [];
       return {
         number: group.number,
@@ -152,7 +154,7 @@ export class HealingPlanner {
       const status = this.#polled.get(id)?.status;
       return isWritable(status) && !isLowOnSpace(status) && this.#isKnownTo(id, remainingNodes);
     };
-    const plannedMoves = planMoves(nodes, placed, canHost, nodeWrites);
+    const plannedMoves = planMoves(nodes, placements, canHost, nodeWrites);
     return groups.flatMap((group) => this.#planGroup(group, plannedMoves.get(group.number)));
   }
 
@@ -170,7 +172,7 @@ export class HealingPlanner {
   }
 
   /**
-   * Whether the nodes in `to` have `node` in their config. A node that has not been restarted since
+   * Whether all of `peers` have `node` in their config. A node that has not been restarted since
    * `node` was added cannot communicate with it.
    */
   #isKnownTo(node: string, peers: readonly string[]): boolean {
@@ -189,8 +191,11 @@ export class HealingPlanner {
     if (leader === undefined) return [];
     const { members, storage, epoch } = leader.status;
     const damaged = this.#chooseDamagedToRebuild(group, leader.status, replicas);
-    const down = members.filter((member) => this.#isFailed(group, member));
-    const failed = down.length > 0 ? down : this.#replaceableDamaged(group, leader.status, damaged);
+    const downMembers = members.filter((member) => this.#isFailed(group, member));
+    const failed =
+      downMembers.length > 0
+        ? downMembers
+        : this.#replaceableDamaged(group, leader.status, damaged);
     const logMembers = members.filter(
       (member) => !storage.includes(member) && !failed.includes(member),
     );
@@ -201,10 +206,10 @@ export class HealingPlanner {
       failed.length + logMembers.length > 0
         ? this.#chooseReplacement(group, leader.status, failed, logMembers)
         : move && movingMember !== undefined
-          ? { out: movingMember, target: move.to }
+          ? { outgoing: movingMember, target: move.to }
           : undefined;
-    // Spare the remains on a member's node: they may be the only record of that member's promises.
-    const remains = (this.#remains.get(group.number) ?? []).filter(({ node }) => {
+    // Keep unusable data on a member's node: it may be the only record of that member's promises.
+    const remains = (this.#unusableReplicas.get(group.number) ?? []).filter(({ node }) => {
       return !members.some((member) => nodeOf(group, member) === node);
     });
     const pending = replicas.find(({ node }) => node === replacement?.target.id);
@@ -228,7 +233,7 @@ export class HealingPlanner {
       },
     );
     if (replacement === undefined) return retireRequests;
-    const { out: outgoing, target } = replacement;
+    const { outgoing, target } = replacement;
     const next = isResumed
       ? this.#resume(leader, pending)
       : this.#nextReplacementStep(group, leader, outgoing, target, pending?.status);
@@ -249,7 +254,7 @@ export class HealingPlanner {
       const target = this.#chooseTarget(group, leader, outgoing, failed.includes(outgoing));
       if (target === undefined) continue;
       if (failed.includes(outgoing) || !this.#shouldAwaitReturn(group, leader, outgoing, target))
-        return { out: outgoing, target };
+        return { outgoing, target };
     }
     return undefined;
   }
@@ -294,8 +299,9 @@ export class HealingPlanner {
   }
 
   /**
-   * Members that are unresponsive but have not yet failed count here. `#resume` waits for their
-   * response.
+   * Whether a removed replica's items can be reused, so that only the rest of the log has to be
+   * copied; see src/services/control/resumption.ts. Members that are unresponsive but have not yet
+   * failed are assumed to agree with the leader, and `#resume` then waits for their response.
    */
   #mayResume(group: GroupConfig, leader: GroupStatus, { node, status }: HostedReplica): boolean {
     const nodeStatus = this.#polled.get(node)?.status;
@@ -319,7 +325,7 @@ export class HealingPlanner {
   #resume(leader: HostedReplica, { node, status }: HostedReplica): ChangeRequest | undefined {
     if (!sharesHistory(status, this.#confirmedMembers(leader.status))) return undefined;
     const { group, replica, epoch } = status;
-    return { node, group, op: { kind: 'resume', replica, epoch, source: leader.node } };
+    return { node, group, op: { kind: 'rebuildFromItems', replica, epoch, source: leader.node } };
   }
 
   /** Chooses at most one of the damaged replicas to be rebuilt. */
@@ -330,15 +336,17 @@ export class HealingPlanner {
   ): HostedReplica[] {
     const responding = replicas.filter(({ node, status }) => {
       const nodeStatus = this.#polled.get(node)?.status;
-      // A replica that is in doubt needs all the others, including the damaged one, to recover.
-      const isInDoubt = nodeStatus?.doubtful?.includes(group.number) === true;
-      return storage.includes(status.replica) && isWritable(nodeStatus) && !isInDoubt;
+      // A replica that may have lost the end of its log needs all the others, including the damaged
+      // one, to recover.
+      const mayHaveLostLog = nodeStatus?.doubtful?.includes(group.number) === true;
+      return storage.includes(status.replica) && isWritable(nodeStatus) && !mayHaveLostLog;
     });
     const damaged = responding.filter(({ node }) => {
       return this.#polled.get(node)?.status?.damaged?.includes(group.number) === true;
     });
     this.#isHealthy &&= damaged.length === 0;
     const nameOf = ({ status }: HostedReplica): string => status.replica;
+    // `giveUp` allows a damaged replica to be discarded only if enough intact ones remain.
     const copies = init(members, { holding: responding.map(nameOf), accused: damaged.map(nameOf) });
     const chosen = damaged.find(
       (hosted) => giveUp(copies, { replica: nameOf(hosted) }) !== undefined,
@@ -398,7 +406,7 @@ export class HealingPlanner {
     const memberNodes = members.map((each) => nodeOf(group, each));
     const avoidsZoneQuorum = (node: string): boolean => spread([...remainingNodes, node], zoneOf);
     const zones = new Set(remainingNodes.map(zoneOf));
-    const free = this.#region.nodes.filter(({ id, leaving }) => {
+    const freeNodes = this.#region.nodes.filter(({ id, leaving }) => {
       if (leaving === true || remainingNodes.includes(id)) return false;
       if (!keepsSpread(memberNodes, [...remainingNodes, id], zoneOf)) return false;
       return isWritable(this.#polled.get(id)?.status) && this.#isKnownTo(id, remainingNodes);
@@ -422,7 +430,7 @@ export class HealingPlanner {
     // from one zone.
     const isImprovement = ({ id, role }: NodeEntry): boolean =>
       role === 'storage' || (avoidsZoneQuorum(id) && !spread(memberNodes, zoneOf));
-    const usable = hasFailed ? free : free.filter(isImprovement);
+    const usable = hasFailed ? freeNodes : freeNodes.filter(isImprovement);
     const headStart = ({ id }: NodeEntry): number => Number(this.#hasHeadStart(group, leader, id));
     return [...usable].sort((a, b) => rank(a) - rank(b) || headStart(b) - headStart(a))[0];
   }

@@ -16,10 +16,10 @@ import { ownersOf } from '../requests/routeCache.ts';
 /** Has no effect if the group already stores a range. */
 export async function writeInitialRange(
   items: ItemClient,
-  table: string,
+  tableId: string,
   owner: Owner,
 ): Promise<void> {
-  const value = rangeText(init({ table, ...owner }));
+  const value = rangeText(init({ table: tableId, ...owner }));
   await items.change(rangeKey, encodeMultiWrite({ expected: null, value, also: [] }), owner.group);
 }
 
@@ -37,9 +37,9 @@ export class InitialRangeWriter {
    * Writes the ranges one group at a time. A failed write is retried when the record is next
    * observed.
    */
-  observe({ id, table, groups }: Placement): void {
+  observe({ id, table: tableState, groups }: Placement): void {
     // The groups that store the metadata never split, so they need no range.
-    if (table !== 'active' || id.length !== tableIdLength) return;
+    if (tableState !== 'active' || id.length !== tableIdLength) return;
     const createdGroups = groups.filter(({ phase }) => phase === 'made');
     const parts = createdGroups.map(({ from, number }) => ({ from, group: number }));
     parts.sort((a, b) => (a.from < b.from ? -1 : 1));

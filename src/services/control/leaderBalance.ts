@@ -16,7 +16,7 @@ export interface ObservedNode {
   readonly entry: NodeEntry;
   /** Undefined if the node does not respond. */
   readonly status: NodeStatus | undefined;
-  /** Identifies the node's process. */
+  /** The ID of the node's process, which changes on every restart. */
   readonly run: unknown;
 }
 
@@ -43,7 +43,7 @@ const startFraction = 0.1;
 interface NodeHistory {
   run: unknown;
   /** The groups that the node is expected to lead. */
-  led: Set<number>;
+  ledGroups: Set<number>;
   stableSinceMs: number;
   waitMs: number;
   /** When the node last received a leader, if it has been stable since. */
@@ -100,19 +100,28 @@ export class LeaderBalancer {
     this.#nodes = nodes;
     for (const node of nodes) {
       const { entry, status, run } = node;
-      const led = groupsLedBy(status);
+      const ledGroups = groupsLedBy(status);
       const history = this.#history.get(entry.id);
       if (history === undefined) {
-        const first = { run, led, stableSinceMs: nowMs, waitMs: settleMs, receivedMs: undefined };
+        const first = {
+          run,
+          ledGroups,
+          stableSinceMs: nowMs,
+          waitMs: settleMs,
+          receivedMs: undefined,
+        };
         this.#history.set(entry.id, first);
         continue;
       }
-      // The groups of a deleted table are not lost: the node no longer holds them.
-      const hasLost = status?.groups.some(({ group }) => history.led.has(group) && !led.has(group));
-      if (!isHealthy(node) || run !== history.run || hasLost === true)
+      // Count only groups that the node still hosts, so that deleting a table does not look like a
+      // loss of leadership.
+      const hasLostLeadership = status?.groups.some(
+        ({ group }) => history.ledGroups.has(group) && !ledGroups.has(group),
+      );
+      if (!isHealthy(node) || run !== history.run || hasLostLeadership === true)
         restartSettling(history, nowMs);
       history.run = run;
-      history.led = led;
+      history.ledGroups = ledGroups;
     }
   }
 
@@ -121,7 +130,7 @@ export class LeaderBalancer {
    * heal.
    */
   next(nowMs: number): LeaderMove | undefined {
-    const leaderCount = ({ node }: Member): number => this.#history.get(node.node)!.led.size;
+    const leaderCount = ({ node }: Member): number => this.#history.get(node.node)!.ledGroups.size;
     const isSettled = ({ node }: Member): boolean => {
       const { stableSinceMs, waitMs } = this.#history.get(node.node)!;
       return nowMs - stableSinceMs >= waitMs;
@@ -152,15 +161,15 @@ export class LeaderBalancer {
   }
 
   /**
-   * Records that the leader has accepted the move. A successor that does not take over counts as
-   * having lost the group.
+   * Records that the leader has accepted the move. If the successor does not take over, the next
+   * observation treats it as having lost the leadership.
    */
   recordMove({ group, op }: LeaderMove, nowMs: number): void {
     for (const { node, replica } of membersByGroup(this.#nodes).get(group) ?? []) {
       const history = this.#history.get(node.node)!;
-      history.led.delete(group);
+      history.ledGroups.delete(group);
       if (replica.replica !== op.to) continue;
-      history.led.add(group);
+      history.ledGroups.add(group);
       history.receivedMs = nowMs;
     }
   }

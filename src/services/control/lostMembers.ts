@@ -1,6 +1,7 @@
 /**
- * Finds groups that have a majority of their members but still cannot make progress, because some
- * members are in doubt and are waiting for a member that is gone (see src/protocol/doubt.ts).
+ * Finds groups that have a majority of their members but still cannot make progress. A member that
+ * may have lost the end of its log is "in doubt": it does not vote until it has heard from the
+ * other members, so it waits forever if one of them is gone (see src/protocol/doubt.ts).
  *
  * Invariants:
  * - A group that can elect a leader by itself is left alone.
@@ -42,12 +43,13 @@ export function findLostMembers(
   return groups.flatMap((group) => lostMembersOf(group, responding) ?? []);
 }
 
+/** A node reports replicas in doubt as `doubtful`, or as `overdue` once their wait times out. */
 function replicasOf(group: number, statuses: readonly NodeStatus[]): HostedReplica[] {
   return statuses.flatMap(({ node, groups, doubtful = [], overdue = [] }): HostedReplica[] => {
     const isThisGroup = (status: GroupStatus): boolean => status.group === group;
-    const listed = groups.find(isThisGroup);
-    const status = listed ?? overdue.find(isThisGroup);
-    const isTrusted = listed !== undefined && !doubtful.includes(group);
+    const activeReplica = groups.find(isThisGroup);
+    const status = activeReplica ?? overdue.find(isThisGroup);
+    const isTrusted = activeReplica !== undefined && !doubtful.includes(group);
     return status === undefined ? [] : [{ node, status, isTrusted }];
   });
 }
@@ -79,5 +81,9 @@ export function proceedWithoutRequests({
   silent,
   left: survivors,
 }: LostMembers): readonly ChangeRequest[] {
-  return survivors.map((node) => ({ node, group, op: { kind: 'without', members, lost: silent } }));
+  return survivors.map((node) => ({
+    node,
+    group,
+    op: { kind: 'abandonMembers', members, lost: silent },
+  }));
 }

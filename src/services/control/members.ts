@@ -16,10 +16,10 @@ export const membersPerGroup = 3;
 interface Candidate {
   readonly node: NodeEntry;
   readonly disk: string;
-  /** Only the reserve is left on the disk. */
-  readonly isLow: boolean;
-  replicas: number;
-  leads: number;
+  /** Whether the disk is so full that only its reserved space is left. */
+  readonly isLowOnSpace: boolean;
+  replicaCount: number;
+  leaderCount: number;
 }
 
 /**
@@ -36,9 +36,15 @@ function candidatesOf(
       const status = statuses.find((each) => each?.node === node.id);
       const disk = status?.mode === 'up' ? status.disk : undefined;
       const groups = status?.groups ?? [];
-      const leads = groups.filter(({ phase }) => phase === 'leader').length;
-      const isLow = status?.terms?.isLow === true;
-      return { node, disk: disk || noDisk, isLow, replicas: groups.length, leads };
+      const leaderCount = groups.filter(({ phase }) => phase === 'leader').length;
+      const isLowOnSpace = status?.terms?.isLow === true;
+      return {
+        node,
+        disk: disk || noDisk,
+        isLowOnSpace,
+        replicaCount: groups.length,
+        leaderCount,
+      };
     });
 }
 
@@ -62,15 +68,15 @@ export function chooseNewMembers(
       const rank = (candidate: Candidate): number =>
         (zones.has(candidate.node.zone) ? 4 : 0) +
         (isUp(candidate) ? 0 : 2) +
-        Number(candidate.isLow);
+        Number(candidate.isLowOnSpace);
       const [next] = candidates
         .filter((candidate) => !chosen.includes(candidate))
-        .sort((a, b) => rank(a) - rank(b) || a.replicas - b.replicas);
+        .sort((a, b) => rank(a) - rank(b) || a.replicaCount - b.replicaCount);
       chosen.push(next!);
     }
-    chosen.sort((a, b) => Number(isUp(b)) - Number(isUp(a)) || a.leads - b.leads);
-    for (const candidate of chosen) candidate.replicas += 1;
-    chosen[0]!.leads += 1;
+    chosen.sort((a, b) => Number(isUp(b)) - Number(isUp(a)) || a.leaderCount - b.leaderCount);
+    for (const candidate of chosen) candidate.replicaCount += 1;
+    chosen[0]!.leaderCount += 1;
     return chosen.map(({ node, disk }) => replicaNameOn(node.id, disk));
   });
   const canElect = (members: readonly string[]): boolean =>

@@ -72,15 +72,16 @@ export function planMoves(
   const writeLoads = new Map(replicaCounts);
   const adjustCounts = (node: string, count: number, { writes = 0 }: GroupPlacement): void => {
     writeLoads.set(node, (writeLoads.get(node) ?? 0) + count * writes);
-    const share = replicaCounts.get(node);
-    if (share !== undefined) replicaCounts.set(node, share + count);
+    const replicaCount = replicaCounts.get(node);
+    if (replicaCount !== undefined) replicaCounts.set(node, replicaCount + count);
   };
   for (const group of groups) for (const node of group.nodes) adjustCounts(node, 1, group);
   // Cap a node at twice the average share, because the first node of a new zone cannot hold every
   // group.
   const stayingCount = storageNodes.filter(({ leaving }) => leaving !== true).length;
   const replicasMax =
-    (2 * [...replicaCounts.values()].reduce((sum, share) => sum + share, 0)) / stayingCount;
+    (2 * [...replicaCounts.values()].reduce((sum, replicaCount) => sum + replicaCount, 0)) /
+    stayingCount;
   const zoneOf = zoneOfNode(nodes);
   const countZones = (ids: readonly string[]): number => new Set(ids.map(zoneOf)).size;
   const candidateMoves = ({ nodes: memberNodes, writes = 0 }: GroupPlacement): CandidateMove[] =>

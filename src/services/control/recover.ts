@@ -45,7 +45,7 @@ const requestTimeoutMs = 10_000;
 const pollIntervalMs = 200;
 /** A recovery gives up after this long without progress. */
 const noProgressTimeoutMs = 60_000;
-/** After this long without progress, the source is checked. */
+/** After this long without progress, the recovery checks whether the source node has restarted. */
 const checkSourceAfterMs = 3_000;
 const concurrentGroupsMax = 8;
 
@@ -207,14 +207,14 @@ async function isPlanOutdated(
  */
 async function waitForCopy(
   plan: RecoveryPlan,
-  build: () => Promise<string | undefined>,
+  requestCopy: () => Promise<string | undefined>,
   context: RecoveryContext,
 ): Promise<string> {
   const { group, commit, from, to } = plan;
   const { clock, fetchPage: fetchJson, growth } = context;
   const startedMs = clock.nowMs();
   for (;;) {
-    const replica = await build();
+    const replica = await requestCopy();
     const page = (await fetchJson(to.http, '/status')) as NodeStatus;
     const copy = page.groups.find(
       (candidate) => candidate.group === group && candidate.replica === replica,

@@ -92,8 +92,8 @@ function planGroupRecovery(
     return status.epoch === epoch && members.includes(status.replica);
   });
   if (2 * surviving.length > members.length) return undefined;
-  const best = chooseSource(surviving.filter(({ status }) => storage.includes(status.replica)));
-  if (best === undefined) return { group: number, why: explainMissingSource(statuses, newest) };
+  const source = chooseSource(surviving.filter(({ status }) => storage.includes(status.replica)));
+  if (source === undefined) return { group: number, why: explainMissingSource(statuses, newest) };
   const survivingMembers = surviving.map(({ status }) => status.replica);
   const lostMembers = members.filter((member) => !survivingMembers.includes(member));
   const lost = lostMembers.map((member) => nodeOf(group, member));
@@ -106,10 +106,10 @@ function planGroupRecovery(
     lostMembers.find((member) => nodeOf(group, member) === target.to.id) ?? lostMembers[0]!;
   return {
     group: number,
-    from: best.node,
-    replica: best.status.replica,
-    slot: best.status.log,
-    commit: best.status.commit,
+    from: source.node,
+    replica: source.status.replica,
+    slot: source.status.log,
+    commit: source.status.commit,
     out,
     ...target,
     epoch,
@@ -132,16 +132,16 @@ function explainMissingSource(
   statuses: readonly (NodeStatus | undefined)[],
   { group, storage }: GroupStatus,
 ): string {
-  const behind = statuses.find(
+  const laggingNode = statuses.find(
     (nodeStatus) =>
       nodeStatus?.damaged?.includes(group) !== true &&
       nodeStatus?.groups.some(
         (replica) => replica.group === group && storage.includes(replica.replica),
       ),
   );
-  if (behind === undefined) return 'only a log replica survives: restore it from the archive';
+  if (laggingNode === undefined) return 'only a log replica survives: restore it from the archive';
   return (
-    `${behind.node} has not yet learned the latest membership change: check that the surviving ` +
+    `${laggingNode.node} has not yet learned the latest membership change: check that the surviving ` +
     'nodes have free space and reach each other, and try again. If that fails, restore it from the archive'
   );
 }

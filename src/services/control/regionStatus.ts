@@ -179,11 +179,11 @@ const formatDuration = (seconds: number): string =>
 
 /** Formats the progress and findings of the scrubs. */
 function scrubLines({ compared, oldestSeconds, findings }: ScrubStatus, groups: number): string[] {
-  const within = formatDuration(oldestSeconds);
+  const oldestAge = formatDuration(oldestSeconds);
   const progressLine =
     compared === groups
-      ? `  scrubbed: all groups within ${within}`
-      : `  scrubbed: ${compared} of ${groups} groups since the control plane started ${within} ago`;
+      ? `  scrubbed: all groups within ${oldestAge}`
+      : `  scrubbed: ${compared} of ${groups} groups since the control plane started ${oldestAge} ago`;
   const findingLines = findings
     .slice(0, shownMax)
     .flatMap(({ group, seconds, told: differences }) => {
@@ -240,8 +240,8 @@ export function statusText(status: RegionStatus): string {
   lines.push(...tableLines(status.tables ?? []), ...instanceLines(status.metadata ?? []));
   if (availability !== undefined) lines.push(...availabilityLines(availability));
   if (status.archive !== undefined) lines.push('', `  archive: ${archiveText(status.archive)}`);
-  const scrubbed = scrub === undefined ? [] : scrubLines(scrub, groups.length);
-  return `${[...lines, ...scrubbed].join('\n')}\n`;
+  const scrubSection = scrub === undefined ? [] : scrubLines(scrub, groups.length);
+  return `${[...lines, ...scrubSection].join('\n')}\n`;
 }
 
 const columnWidth = 10;

@@ -11,6 +11,7 @@ import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 /** Whether the node could resume from this replica, and the leader still has the log that follows it. */
 export function hasUsableItems(node: NodeStatus, old: GroupStatus, leader: GroupStatus): boolean {
   if (node.resumes !== true || leader.members.includes(old.replica)) return false;
+  // `doubtful` lists the groups whose replica may have lost the end of its log.
   if ([node.damaged, node.doubtful].some((groups) => groups?.includes(old.group))) return false;
   return old.epoch > 0 && old.epoch <= leader.epoch && old.commit >= leader.base;
 }

@@ -1,5 +1,7 @@
 /**
- * Carries out the split of a table's group; spec: specs/placement/ChildPlacement.tla.
+ * Carries out the split of a table's group; spec: specs/placement/ChildPlacement.tla. The existing
+ * group is the parent, and the new group that takes over the end of its key range is the child. A
+ * split request is valid only for one generation (version number) of the parent's key range.
  *
  * Invariants:
  * - The child's number is in the table's record before the parent is asked to split.
@@ -8,7 +10,7 @@
  *
  * The control plane records the child's number and the parent's generation first, which makes
  * splits resumable and late requests harmless. The parent keeps its members until a majority of the
- * child's exist. Child replicas are later moved like any others.
+ * child's members exist. Child replicas are later moved like any others.
  */
 import { encodeMultiWrite } from '../../item/change.ts';
 import { owns } from '../../protocol/split.ts';
@@ -82,8 +84,9 @@ export function leaderOf(polled: PolledStatuses, group: number): string | undefi
 function refusalReason(answer: Answer, polled: PolledStatuses): string {
   if (typeof answer === 'string') return '';
   if (answer.status === 'failed') return answer.value ?? 'later';
-  // An unknown outcome with a reason means that the split format is not in use yet. That normally
-  // takes only a moment, but cannot happen while a node is down.
+  // An unknown outcome with a reason means that the nodes have not yet enabled the storage format
+  // that splits need. Enabling it normally takes only a moment, but cannot happen while a node is
+  // down.
   return answer.status === 'unknown' && polled.includes(undefined) ? (answer.value ?? '') : '';
 }
 
@@ -98,8 +101,11 @@ export function splitBlocker(
   const responding = polled.filter((status) => status !== undefined);
   const formatNodes = (nodes: typeof responding): string =>
     nodes.map(({ node }) => node).join(' and ');
-  const old = responding.filter(({ terms }) => advertisedFormats(terms).reads < formatOf('splits'));
-  if (old.length > 0) return `${formatNodes(old)} cannot split groups: upgrade to this version`;
+  const outdatedNodes = responding.filter(
+    ({ terms }) => advertisedFormats(terms).reads < formatOf('splits'),
+  );
+  if (outdatedNodes.length > 0)
+    return `${formatNodes(outdatedNodes)} cannot split groups: upgrade to this version`;
   const damaged = responding.filter(({ mode }) => mode === 'quarantined');
   if (damaged.length === 0) return undefined;
   return `the log of ${formatNodes(damaged)} is damaged: try again once triad status shows no damage`;
@@ -216,7 +222,7 @@ export class Splitter {
     const ranges = await this.#rangesWithLeader(record, polled);
     const measurements = ranges.map(async (range): Promise<readonly MeasuredGroup[]> => {
       const leader = leaderOf(polled, range.group);
-      const op = { kind: 'load', enough: splitBytes } as const;
+      const op = { kind: 'load', splitBytes } as const;
       const answer =
         leader === undefined ? 'unsent' : await this.#options.nodes.ask(leader, range.group, op);
       if (typeof answer === 'string' || answer.status !== 'ok') return [];
@@ -231,11 +237,11 @@ export class Splitter {
    */
   async resumeSplits(record: TableRoutingRecord, polled?: PolledStatuses): Promise<void> {
     const state = await this.#metadata.placements.find(record.id);
-    for (const openChild of state === undefined ? [] : pendingChildren(state)) {
-      const { number: child, from: at } = openChild;
+    for (const pendingChild of state === undefined ? [] : pendingChildren(state)) {
+      const { number: child, from: at } = pendingChild;
       if (polled !== undefined && !this.#ownerHasLeader(record, at, polled)) continue;
       const current = await this.#rangeAt(record, at);
-      const range = { ...current, generation: generationForSplit(openChild, current) };
+      const range = { ...current, generation: generationForSplit(pendingChild, current) };
       if (current.group === child) await this.#recordSplit(record, child, current);
       else await this.#finish(record, { range, child, at }).catch(ignoreRefusal);
     }
@@ -323,16 +329,19 @@ export class Splitter {
     { range, child, at }: { readonly range: Range; readonly child: number; readonly at: string },
   ): Promise<SplitResult> {
     const { placements } = this.#metadata;
-    const after = await this.#requestSplit(range, child, at).catch(async (error: unknown) => {
-      // Unless the split was refused, it may still happen.
-      if (!(error instanceof SplitRefused)) throw error;
-      // The split may have happened after all, if the parent has split again since.
-      const current = await this.#rangeAt(record, at);
-      if (current.group === child) return current;
-      await placements.change(record.id, (state) => refuseChild(state, child));
-      throw error;
-    });
-    await this.#recordSplit(record, child, after);
+    const resultingRange = await this.#requestSplit(range, child, at).catch(
+      async (error: unknown) => {
+        // Unless the split was refused, it may still happen.
+        if (!(error instanceof SplitRefused)) throw error;
+        // A refusal can also mean that this split succeeded and the parent has split again since, so
+        // check which group owns the key hash.
+        const current = await this.#rangeAt(record, at);
+        if (current.group === child) return current;
+        await placements.change(record.id, (state) => refuseChild(state, child));
+        throw error;
+      },
+    );
+    await this.#recordSplit(record, child, resultingRange);
     return { table: record.name, group: range.group, child, at };
   }
 
@@ -353,9 +362,10 @@ export class Splitter {
       if (text === null) throw new SplitRefused(`group ${group} is gone`);
       const range = readRange(text);
       const outcome = splitOutcome(range, child, generation);
-      if (outcome === 'born') return range;
+      // `born` means that the parent has created the child.
+      if (outcome === 'created') return range;
       // The generation has changed, so no earlier request for this split can still be chosen.
-      if (outcome === 'over') {
+      if (outcome === 'abandoned') {
         const why = refusal === '' ? 'has split already' : `cannot split: ${refusal}`;
         throw new SplitRefused(`group ${group} ${why}`);
       }

@@ -1,12 +1,14 @@
 /**
- * Handles stray groups, which nodes hold but no table record lists as live. Most are left over from
- * a deleted table, because their node was down or their creation arrived late. After a forced
- * recovery, however, the records themselves may be older than the groups.
+ * Handles stray groups: groups that exist on some node, but that no table's placement record lists
+ * as live. Most are left over from a deleted table, because their node was down during the deletion
+ * or the request to create them arrived late. However, a forced recovery can roll the records back,
+ * so a stray may also hold the items of an existing table. The key range that a group stores
+ * includes its table's ID, which is the only link from a stray to its table.
  *
  * Invariants:
  * - No group of an existing table is dropped, nor any group that a majority of its members hold.
- * - A group that cannot name its table is dropped only when every node responds and no other
- *   unlisted group may be alive.
+ * - If a stray's table ID is unknown, the stray is dropped only when every node responds and no
+ *   other stray may still be in use.
  */
 import type { Logger } from 'pino';
 import { reserve } from '../../protocol/placement.ts';
@@ -37,22 +39,23 @@ interface HostedReplica {
 }
 
 /**
- * A group's key range according to its replicas. Null if they report none, as damaged remains and
- * members in doubt never do. Undefined if a node that might know it does not respond.
+ * A group's key range and table ID, as read from its replicas. Null if no replica returns a range;
+ * a replica that is damaged or may have lost the end of its log never returns one. Undefined if a
+ * node that might have the range does not respond.
  */
 type ReportedRange = Range | null | undefined;
 
 interface Stray {
   readonly number: number;
   /** Sorted with the newest epoch first. */
-  readonly copies: readonly HostedReplica[];
-  /** The nodes that hold damaged remains of the group, but no replica. */
-  readonly remains: readonly string[];
+  readonly replicas: readonly HostedReplica[];
+  /** The nodes that still have damaged data of the group, but no usable replica. */
+  readonly damagedNodes: readonly string[];
   readonly range: ReportedRange;
-  /** The record of the table that `range` names. */
+  /** The placement record of the table whose ID is in `range`. */
   readonly record: Placement | undefined;
-  /** Whether a record says that the group must be dropped. */
-  readonly isEnded: boolean;
+  /** Whether the group's table is being deleted, or a record lists the group as already dropped. */
+  readonly isDeleted: boolean;
 }
 
 const dropTimeoutMs = 1_000;
@@ -62,72 +65,82 @@ const dropTimeoutMs = 1_000;
  */
 const logAfterPasses = 2;
 
-/** Includes the replicas that have been in doubt for too long. */
-const replicasOf = (status: NodeStatus | undefined): readonly GroupStatus[] =>
+/**
+ * Returns a node's replicas, including the `overdue` ones. An overdue replica may have lost the end
+ * of its log, and has timed out waiting for the other members to restore it.
+ */
+const replicasOnNode = (status: NodeStatus | undefined): readonly GroupStatus[] =>
   status?.overdue === undefined ? (status?.groups ?? []) : [...status.groups, ...status.overdue];
 
-function copiesOf(statuses: PolledStatuses, number: number): readonly HostedReplica[] {
-  const copies = statuses.flatMap((nodeStatus): HostedReplica[] => {
-    const status = replicasOf(nodeStatus).find(({ group }) => group === number);
+function replicasOfGroup(statuses: PolledStatuses, number: number): readonly HostedReplica[] {
+  const replicas = statuses.flatMap((nodeStatus): HostedReplica[] => {
+    const status = replicasOnNode(nodeStatus).find(({ group }) => group === number);
     return nodeStatus === undefined || status === undefined
       ? []
       : [{ node: nodeStatus.node, status }];
   });
-  return copies.sort((a, b) => b.status.epoch - a.status.epoch);
+  return replicas.sort((a, b) => b.status.epoch - a.status.epoch);
 }
 
-const isDamaged = ({ number, remains }: Stray, statuses: PolledStatuses): boolean =>
-  remains.length > 0 ||
+const isDamaged = ({ number, damagedNodes }: Stray, statuses: PolledStatuses): boolean =>
+  damagedNodes.length > 0 ||
   statuses.some((nodeStatus) => nodeStatus?.overdue?.some(({ group }) => group === number));
 
 /**
  * Whether a majority of the members still hold the group. A group counts as dropped only once a
  * majority have dropped it.
  */
-function hasMajority({ copies, remains }: Stray): boolean {
-  // Damaged remains do not list the members, and a replica may only know those of an earlier epoch.
-  if (isQuorum(remains.length, membersPerGroup)) return true;
-  const { epoch = 0, members = [] } = copies[0]?.status ?? {};
+function hasMajority({ replicas, damagedNodes }: Stray): boolean {
+  // Damaged data does not list the members, and a replica may know only the members of an earlier
+  // epoch. So first count the nodes with damaged data, whether or not they are known to be members.
+  if (isQuorum(damagedNodes.length, membersPerGroup)) return true;
+  const { epoch = 0, members = [] } = replicas[0]?.status ?? {};
   const survives = (member: string): boolean =>
-    copies.some(({ status }) => status.replica === member) ||
-    remains.includes(nodeOf(undefined, member));
+    replicas.some(({ status }) => status.replica === member) ||
+    damagedNodes.includes(nodeOf(undefined, member));
   return epoch > 0 && isQuorum(members.filter(survives).length, members.length);
 }
 
 /**
- * Whether this may be the last replica of a group that was created just before the other members'
- * disks were lost. The initial members of a group that did not come from a split are named after
- * their disks, so a disk that is present without its replica has dropped the group.
+ * Whether the stray may be the last replica of a new group whose other members' disks were lost.
+ *
+ * Unless a split created the group, each initial member's name includes the ID of its disk. If a
+ * node still has such a disk but no data of the group, then the group was dropped there on purpose,
+ * and the stray is only a leftover.
  */
-function mayBeLastCopy({ copies, remains, range }: Stray, statuses: PolledStatuses): boolean {
-  const { epoch, members } = copies[0]!.status;
-  const hasDropped = ({ node, disk = '' }: NodeStatus): boolean =>
+function mayBeLastReplica(
+  { replicas, damagedNodes, range }: Stray,
+  statuses: PolledStatuses,
+): boolean {
+  const { epoch, members } = replicas[0]!.status;
+  const hasDroppedGroup = ({ node, disk = '' }: NodeStatus): boolean =>
     members.includes(replicaNameOn(node, disk)) &&
-    !remains.includes(node) &&
-    copies.every((copy) => copy.node !== node);
+    !damagedNodes.includes(node) &&
+    replicas.every((replica) => replica.node !== node);
   return (
     epoch === 1 &&
     range?.base === undefined &&
-    !statuses.some((nodeStatus) => nodeStatus && hasDropped(nodeStatus))
+    !statuses.some((nodeStatus) => nodeStatus && hasDroppedGroup(nodeStatus))
   );
 }
 
-function mayBeAlive(stray: Stray, statuses: PolledStatuses): boolean {
+function mayBeInUse(stray: Stray, statuses: PolledStatuses): boolean {
   if (stray.range === undefined || stray.record !== undefined) return true;
-  return hasMajority(stray) || (stray.copies.length > 0 && mayBeLastCopy(stray, statuses));
+  return hasMajority(stray) || (stray.replicas.length > 0 && mayBeLastReplica(stray, statuses));
 }
 
 /**
- * A stray that names no table may belong to the same table as any live stray, and an unresponsive
- * node may know which table that is.
+ * Whether the stray may belong to the same table as one of the strays that may be in use. If its
+ * table ID is unknown, it may belong to any of their tables, or to a table that only an
+ * unresponsive node knows about.
  */
 function mayBelongToLiveTable(
   { range }: Stray,
-  alive: readonly Stray[],
+  possiblyInUse: readonly Stray[],
   statuses: PolledStatuses,
 ): boolean {
-  if (!range) return alive.length > 0 || statuses.includes(undefined);
-  return alive.some((other) => other.range?.table === range.table);
+  if (!range) return possiblyInUse.length > 0 || statuses.includes(undefined);
+  return possiblyInUse.some((other) => other.range?.table === range.table);
 }
 
 export class StrayGroups {
@@ -148,7 +161,7 @@ export class StrayGroups {
    */
   async rangeOf(number: number, statuses: PolledStatuses): Promise<ReportedRange> {
     let hasUnresponsiveNode = false;
-    for (const { node } of copiesOf(statuses, number)) {
+    for (const { node } of replicasOfGroup(statuses, number)) {
       const text = await this.#options.nodes.rangeText(node, number);
       if (typeof text === 'string') return readRange(text);
       hasUnresponsiveNode ||= text === undefined;
@@ -162,17 +175,18 @@ export class StrayGroups {
    */
   async reconcile(records: readonly Placement[], statuses: PolledStatuses): Promise<void> {
     const strays = await this.#find(records, statuses);
-    const alive = strays.filter((stray) => !stray.isEnded && mayBeAlive(stray, statuses));
+    const possiblyInUse = strays.filter((stray) => !stray.isDeleted && mayBeInUse(stray, statuses));
     const isRetained = (stray: Stray): boolean =>
-      alive.includes(stray) || (!stray.isEnded && mayBelongToLiveTable(stray, alive, statuses));
+      possiblyInUse.includes(stray) ||
+      (!stray.isDeleted && mayBelongToLiveTable(stray, possiblyInUse, statuses));
     await Promise.all(
       strays.filter((stray) => !isRetained(stray)).map((stray) => this.#drop(stray)),
     );
     const unrecorded: Stray[] = [];
-    for (const stray of alive)
+    for (const stray of possiblyInUse)
       if (!(await this.#restoreToRecord(stray, statuses))) unrecorded.push(stray);
-    // Also report damaged strays, because they keep their nodes in quarantine. While a node is
-    // unresponsive, that node is the real problem.
+    // Also log the damaged strays, because a node's log stays quarantined while it holds damaged
+    // data. Skip this while a node is unresponsive, since the operator must fix that node first.
     const damaged = statuses.includes(undefined)
       ? []
       : strays.filter(
@@ -183,60 +197,73 @@ export class StrayGroups {
 
   #find(records: readonly Placement[], statuses: PolledStatuses): Promise<readonly Stray[]> {
     const groups = records.flatMap((record) => record.groups);
-    const known = new Set(groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)));
+    const liveNumbers = new Set(
+      groups.flatMap(({ phase, number }) => (phase === 'ended' ? [] : number)),
+    );
     const hostedNumbers = new Set(statuses.flatMap(groupNumbersOn));
-    const unknown = [...hostedNumbers].filter(
-      (number) => number > configuredGroupsMax && !known.has(number),
+    const strayNumbers = [...hostedNumbers].filter(
+      (number) => number > configuredGroupsMax && !liveNumbers.has(number),
     );
     return Promise.all(
-      unknown.map(async (number): Promise<Stray> => {
+      strayNumbers.map(async (number): Promise<Stray> => {
         const range = await this.rangeOf(number, statuses);
         const record = records.find(({ id }) => id === range?.table);
-        const isEnded =
+        // In a placement record, `table` is the table's lifecycle state; in a range, it is the ID.
+        const isDeleted =
           record?.table === 'deleting' || groups.some((group) => group.number === number);
-        const remains = statuses.flatMap((nodeStatus) =>
+        const damagedNodes = statuses.flatMap((nodeStatus) =>
           nodeStatus?.remains?.includes(number) ? nodeStatus.node : [],
         );
-        return { number, copies: copiesOf(statuses, number), remains, range, record, isEnded };
+        return {
+          number,
+          replicas: replicasOfGroup(statuses, number),
+          damagedNodes,
+          range,
+          record,
+          isDeleted,
+        };
       }),
     );
   }
 
-  async #drop({ number, copies, remains }: Stray): Promise<void> {
+  async #drop({ number, replicas, damagedNodes }: Stray): Promise<void> {
     const { nodes } = this.#options;
-    const holders = [...copies.map(({ node }) => node), ...remains];
+    const holders = [...replicas.map(({ node }) => node), ...damagedNodes];
     await Promise.all(
       holders.map((node) => nodes.ask(node, number, { kind: 'drop' }, dropTimeoutMs)),
     );
   }
 
   /**
-   * Reserves the group in its table's record again, so that table creation or split completion then
-   * finds that it exists. Returns false if that is not possible.
+   * Adds the group to its table's placement record again, as a reserved group. The code that
+   * creates tables or resumes splits later finds that the group exists, and confirms it. Returns
+   * false if the group cannot be added.
    */
   async #restoreToRecord(
-    { number, copies, range, record: table }: Stray,
+    { number, replicas, range, record }: Stray,
     statuses: PolledStatuses,
   ): Promise<boolean> {
-    if (table === undefined || !range) return false;
+    if (record === undefined || !range) return false;
     const isChild = range.base !== undefined;
-    if (isChild && !(await this.#isKnownToPredecessor(range, table, statuses))) return false;
-    const group = { number, from: range.from, members: copies[0]!.status.members };
-    const updated = await this.#options.placements.change(table.id, (current) =>
-      // Generation 0 matches no parent, so no parent is ever asked to create the child again.
+    if (isChild && !(await this.#isKnownToPredecessor(range, record, statuses))) return false;
+    const group = { number, from: range.from, members: replicas[0]!.status.members };
+    const updated = await this.#options.placements.change(record.id, (current) =>
+      // No parent has generation 0, so resuming this split never asks a parent to create the child
+      // a second time.
       isChild ? reserveChild(current, { ...group, generation: 0 }) : reserve(current, group),
     );
     if (updated === undefined) return false;
     this.#options.logger.warn(
-      { group: number, table: table.id },
+      { group: number, table: record.id },
       "restored a group that was missing from its table's metadata",
     );
     return true;
   }
 
   /**
-   * Whether the preceding group redirects clients to this child. That group may also have lost the
-   * split.
+   * Whether the group that precedes a split's child in key order redirects clients to that child. A
+   * forced recovery may have rolled that group back to before the split, in which case it still
+   * serves the child's keys itself.
    */
   async #isKnownToPredecessor(
     child: Range,
@@ -251,9 +278,9 @@ export class StrayGroups {
   }
 
   #logRetained(retained: readonly Stray[]): void {
-    const before = this.#passesSeen;
+    const previousCounts = this.#passesSeen;
     this.#passesSeen = new Map(
-      retained.map(({ number }) => [number, 1 + (before.get(number) ?? 0)]),
+      retained.map(({ number }) => [number, 1 + (previousCounts.get(number) ?? 0)]),
     );
     for (const { number, range } of retained) {
       if (this.#passesSeen.get(number) !== logAfterPasses) continue;

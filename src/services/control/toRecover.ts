@@ -11,7 +11,10 @@ import type { RecoveryPlan, UnrecoverableGroup } from './recovery.ts';
 export interface GroupsToRecover {
   /** Groups that have lost their majority and can be forced to continue. */
   readonly plans: readonly RecoveryPlan[];
-  /** Groups whose members are in doubt and are waiting for a lost member. */
+  /**
+   * Groups whose members may have lost the end of their logs, and cannot vote until they hear from
+   * a member that is gone.
+   */
   readonly waiting: readonly LostMembers[];
   /** Groups that cannot be recovered now. */
   readonly stuck: readonly UnrecoverableGroup[];
@@ -21,9 +24,9 @@ const deferredReason =
   'groups with a truncated log must be recovered first: run triad recover again afterwards';
 
 /**
- * Plans no forced recovery while any group is waiting in doubt. A member of a child that split from
- * such a group may only be created once the parent serves, and until then the child looks lost,
- * with all its data.
+ * Plans no forced recovery while any group is `waiting`. If such a group has just split, some
+ * members of its child may not be created until the parent serves again. Until then the child
+ * appears to have lost its majority, although all its data is intact.
  */
 export function findGroupsToRecover(
   config: RegionConfig,

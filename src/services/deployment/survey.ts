@@ -1,6 +1,7 @@
 /**
  * Surveys which version each process of a region runs, and which storage formats its nodes have
- * pinned.
+ * pinned. A node pins a format before using it, and from then on cannot be run by a version that
+ * does not read that format.
  *
  * Invariant: a survey changes nothing.
  */

@@ -153,7 +153,8 @@ export function upgradePlan(
 ): UpgradePlan {
   const inUse = Math.max(0, ...survey.processes.map((surveyed) => surveyed.inUse ?? 0));
   const backTo = Math.max(0, ...survey.processes.map((surveyed) => surveyed.pinned ?? 0));
-  // Pins propagate: a format that one node has pinned is pinned by the others a moment later.
+  // A node pins a format before using it, which rules out versions that cannot read it. The other
+  // nodes pin the same format a moment later, so the highest pin applies to the whole region.
   const isCompatible =
     start({ pinned: backTo, inUse }, { reads: target.reads, others: [] }) !== undefined;
   const order = isCompatible ? replacementOrder(survey, target) : [];
@@ -171,8 +172,8 @@ export function upgradePlan(
   if (nodes.every(({ state }) => state === 'stopped'))
     return { ...plan, verdict: 'stopped', order: [] };
   const unknown = nodes.filter(({ state }) => state === 'unknown');
-  // The pins of a node in an unknown state are unknown too. They do not matter when only a service
-  // is being upgraded.
+  // A node in an unknown state may have pinned any format. That does not matter when only a service
+  // (a process other than a node) is being upgraded.
   const isService = processes.some(({ name, role }) => name === requestedNext && role !== 'node');
   if (unknown.length > 0 && !(isService && !isRollback(survey, target)))
     return { ...plan, verdict: 'wait', reasons: [...notReadyReasons(unknown), poweredOffHint] };

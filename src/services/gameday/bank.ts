@@ -44,7 +44,7 @@ export class Bank {
   /** The receipt IDs of acknowledged transfers. */
   readonly #committed = new Set<string>();
   /** The receipt IDs of transfers that were cancelled after an attempt with an unknown outcome. */
-  readonly #inDoubt = new Set<string>();
+  readonly #possiblyCommitted = new Set<string>();
   readonly #visits = { counted: 0, unknown: 0 };
   #transfers = 0;
 
@@ -59,7 +59,7 @@ export class Bank {
         Item: { id: { S: id }, balance: { N: String(openingBalance) } },
         ConditionExpression: 'attribute_not_exists(id)',
       });
-      if (response.is !== 'ok' && !response.wasUnknown)
+      if (response.outcome !== 'ok' && !response.wasUnknown)
         throw new Error(`PutItem: ${describeResponse(response)}`);
     }
   }
@@ -84,9 +84,9 @@ export class Bank {
     });
     checkResponse(customer, response, cancelled);
     checkReasons(customer, response, amount);
-    if (response.is === 'ok') this.#committed.add(id);
-    else if (response.wasUnknown) this.#inDoubt.add(id);
-    return response.is === 'ok';
+    if (response.outcome === 'ok') this.#committed.add(id);
+    else if (response.wasUnknown) this.#possiblyCommitted.add(id);
+    return response.outcome === 'ok';
   }
 
   #balanceUpdate(id: string, amount: number): object {
@@ -134,8 +134,8 @@ export class Bank {
       ExpressionAttributeValues: { ':one': { N: '1' } },
     });
     checkResponse(customer, response);
-    if (response.is === 'ok') this.#visits.counted += 1;
-    if (response.is === 'unknown') this.#visits.unknown += 1;
+    if (response.outcome === 'ok') this.#visits.counted += 1;
+    if (response.outcome === 'unknown') this.#visits.unknown += 1;
   }
 
   /** Checks the table's stored items against the responses that customers received. */
@@ -146,7 +146,7 @@ export class Bank {
     const expectedBalances = new Map(accounts.map((id) => [id, openingBalance]));
     for (const [id, receipt] of stored) {
       if (expectedBalances.has(id) || id === visitCounterId) continue;
-      const isKnown = this.#committed.has(id) || this.#inDoubt.has(id);
+      const isKnown = this.#committed.has(id) || this.#possiblyCommitted.has(id);
       findings.expect('books', isKnown, () => `${id} is stored but was never committed`);
       const [from = '', to = ''] = [receipt['from']?.S, receipt['to']?.S];
       expectedBalances.set(from, (expectedBalances.get(from) ?? 0) - numberOf(receipt, 'amount'));

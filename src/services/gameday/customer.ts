@@ -25,15 +25,15 @@ export async function callUntilKnown(
   operation: string,
   input: object,
 ): Promise<FinalResponse> {
-  const last: { answer?: EndpointResponse; tries: number } = { tries: 0 };
+  const attempts: { answer?: EndpointResponse; tries: number } = { tries: 0 };
   await waiter.until(async () => {
-    last.answer = await call(operation, input);
-    last.tries += 1;
-    return last.answer.is === 'unknown'
-      ? `${operation} still fails with ${describeResponse(last.answer)}`
+    attempts.answer = await call(operation, input);
+    attempts.tries += 1;
+    return attempts.answer.outcome === 'unknown'
+      ? `${operation} still fails with ${describeResponse(attempts.answer)}`
       : undefined;
   });
-  return { ...last.answer!, wasUnknown: last.tries > 1 };
+  return { ...attempts.answer!, wasUnknown: attempts.tries > 1 };
 }
 
 export const describeResponse = ({ error = 'success', body }: EndpointResponse): string =>
@@ -45,6 +45,6 @@ export function checkResponse(
   response: EndpointResponse,
   allowed?: string,
 ): void {
-  const isValid = response.is !== 'refused' || response.error === allowed;
+  const isValid = response.outcome !== 'refused' || response.error === allowed;
   findings.expect('answers', isValid, () => `a valid request got ${describeResponse(response)}`);
 }

@@ -9,7 +9,7 @@ export interface EndpointResponse {
    * `refused` means that the request had no effect. `unknown` means that it may have taken effect,
    * or may still do so.
    */
-  readonly is: 'ok' | 'refused' | 'unknown';
+  readonly outcome: 'ok' | 'refused' | 'unknown';
   /** The name of the error. */
   readonly error?: string;
   readonly body: {
@@ -47,12 +47,12 @@ export function createEndpointClient({ host, port }: Address): EndpointClient {
       const request = { path: '/', method: 'POST', headers, body: JSON.stringify(input) } as const;
       const { statusCode, body: stream } = await pool.request(request);
       const body = (await stream.json()) as EndpointResponse['body'] & { readonly __type?: string };
-      if (statusCode === 200) return { is: 'ok', body };
+      if (statusCode === 200) return { outcome: 'ok', body };
       const error = body.__type?.split('#').at(-1) ?? `status ${statusCode}`;
-      const isInDoubt = statusCode >= 500 || error === 'TransactionInProgressException';
-      return { is: isInDoubt ? 'unknown' : 'refused', error, body };
+      const isOutcomeUnknown = statusCode >= 500 || error === 'TransactionInProgressException';
+      return { outcome: isOutcomeUnknown ? 'unknown' : 'refused', error, body };
     } catch {
-      return { is: 'unknown', error: 'no answer', body: {} };
+      return { outcome: 'unknown', error: 'no answer', body: {} };
     }
   };
   return { call, close: () => pool.destroy() };

@@ -49,7 +49,7 @@ export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'finding
   /** Whether each node of a new region gets its own file system; see ownDisks.ts. */
   readonly hasOwnDisks: boolean;
   /** The timeout of every wait for the region to recover. */
-  readonly patienceMs: number;
+  readonly waitTimeoutMs: number;
   readonly rules: TableRules;
   readonly progress: (line: string) => void;
 }
@@ -118,13 +118,13 @@ class GamedayRun {
     if (table === undefined) return;
     const countGroups = async (): Promise<number> =>
       (await fetchRegionStatus(this.#context)).groups.length;
-    const before = await countGroups();
+    const groupsBefore = await countGroups();
     await waiter.until(() =>
       splitTable(this.#context, table, splitKeyHash).then(
         () => undefined,
         // A split whose response was lost cannot be repeated at the same key hash.
         async ({ message }: Error) =>
-          (await countGroups()) > before ? undefined : `${table} has not split: ${message}`,
+          (await countGroups()) > groupsBefore ? undefined : `${table} has not split: ${message}`,
       ),
     );
     await this.#waitForWrites();
@@ -134,7 +134,7 @@ class GamedayRun {
     const { machines, waiter } = this.#context;
     const tally = this.#tally;
     const roles = [...outage.nodes, ...(outage.kind === 'region' ? machines.services : [])];
-    const [offMs, before] = [tally.nowMs, tally.writes];
+    const [offMs, writesBefore] = [tally.nowMs, tally.writes];
     await machines.powerOff(roles);
     await waiter.pause(Math.max(0, offMs + downMs - tally.nowMs));
     const onMs = tally.nowMs;
@@ -148,8 +148,8 @@ class GamedayRun {
       offMs,
       onMs,
       readyMs,
-      writes: tally.writes - before,
-      ...tally.take(),
+      writes: tally.writes - writesBefore,
+      ...tally.takeInterval(),
     };
   }
 
@@ -202,7 +202,7 @@ async function runOnMachines(
   const { region } = machines;
   const finished = new AbortController();
   const signal = AbortSignal.any([options.signal, finished.signal]);
-  const waiter = new Waiter(realClock, signal, options.patienceMs);
+  const waiter = new Waiter(realClock, signal, options.waitTimeoutMs);
   const endpoint = createEndpointClient(machines.endpoint);
   // Abort the pending requests.
   signal.addEventListener('abort', () => void endpoint.close().catch(() => undefined));

@@ -127,7 +127,7 @@ export class Orders {
     const input = { TableName: this.#table, Key: keyOf(order), ConsistentRead: true };
     const response = await this.#customer.call('GetItem', input);
     checkResponse(this.#customer, response);
-    if (response.is === 'ok') this.#checkStored(orderName(order), response.body.Item);
+    if (response.outcome === 'ok') this.#checkStored(orderName(order), response.body.Item);
   }
 
   /**
@@ -202,7 +202,7 @@ export class Orders {
     const isRefused = response.error === conditionFailed;
     const wasAlreadyApplied =
       isRefused && response.wasUnknown && isDeepStrictEqual(response.body.Item, after);
-    if (response.is === 'ok' || wasAlreadyApplied) {
+    if (response.outcome === 'ok' || wasAlreadyApplied) {
       this.#customer.findings.record('lost');
       this.#setAcknowledged(name, after);
     } else if (isRefused) this.#checkRefusal(name, response.body.Item);

@@ -15,7 +15,7 @@ export interface PreflightOptions {
   readonly folder: string;
   readonly hasOwnDisks: boolean;
   /** Whether `--nodes` was passed. */
-  readonly hasNodes: boolean;
+  readonly hasNodesFlag: boolean;
   readonly isRecorded?: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface PreflightOptions {
 export async function checkPreflight({
   folder,
   hasOwnDisks,
-  hasNodes,
+  hasNodesFlag,
   isRecorded,
 }: PreflightOptions): Promise<void> {
   const why = hasOwnDisks ? await whyNoDisks() : undefined;
@@ -42,7 +42,7 @@ export async function checkPreflight({
     throw new BadConfig(`${folder} ${problem}. Pass a new folder to --data, or omit the flag.`);
   };
   if (!names.includes(basename(regionFile(folder)))) refuse('is not empty, and holds no region');
-  if (hasOwnDisks || hasNodes)
+  if (hasOwnDisks || hasNodesFlag)
     refuse('already holds a region, but --disks and --nodes only apply to new ones');
   if (isRecorded === true)
     refuse('already holds a region, but --record must see a region from its first start');

@@ -8,6 +8,7 @@ import { checkResponse, callUntilKnown } from './customer.ts';
 import type { Customer } from './customer.ts';
 import type { EndpointResponse, ItemJson } from './endpointCalls.ts';
 
+/** As in Jepsen histories, `info` means that the outcome is unknown. */
 type Status = 'ok' | 'fail' | 'info';
 
 /** The history recorder of `bisim/history`, which services do not import. */
@@ -61,7 +62,10 @@ interface Write {
 export class Registers {
   readonly #table: string;
   readonly #history: HistorySink;
-  /** The value that was last seen under each key, so that many conditions hold. */
+  /**
+   * The value that was last seen under each key. Conditional writes expect it, so that many of them
+   * succeed.
+   */
   readonly #lastSeen = new Map<string, string | null>();
   readonly #counts = {
     requests: {} as Record<string, number>,
@@ -134,9 +138,9 @@ export class Registers {
       : customer.call('Query', { ...common, ...query }));
     checkResponse(customer, response);
     const value = valueIn(response.body.Item ?? response.body.Items?.[0]);
-    this.#history.return(process, response.is === 'ok' ? 'ok' : 'fail', value);
-    if (response.is === 'ok') this.#lastSeen.set(key, value);
-    return response.is === 'ok';
+    this.#history.return(process, response.outcome === 'ok' ? 'ok' : 'fail', value);
+    if (response.outcome === 'ok') this.#lastSeen.set(key, value);
+    return response.outcome === 'ok';
   }
 
   #buildRequest({ kind, key, value, expected }: Write): readonly [string, object] {
@@ -171,7 +175,7 @@ export class Registers {
   #recordReturn(
     process: string,
     { key, value }: Write,
-    { is: outcome, error, body }: EndpointResponse,
+    { outcome, error, body }: EndpointResponse,
   ): Status {
     const didConditionFail =
       error === conditionFailed || body.CancellationReasons?.[0]?.Code === 'ConditionalCheckFailed';
@@ -193,8 +197,8 @@ export class Registers {
   }
 
   /**
-   * All attempts with one idempotency token count as one call. A success is repeated, as if its
-   * response had been lost.
+   * All attempts with one idempotency token count as one call. A successful request is sent once
+   * more, as if its response had been lost, to test that it is not applied twice.
    */
   async #transact(customer: Customer, write: Write): Promise<void> {
     const process = this.#recordInvocation(customer, write);
@@ -205,10 +209,14 @@ export class Registers {
     const response = await callUntilKnown(customer, 'TransactWriteItems', input);
     checkResponse(customer, response, cancelled);
     // An unanswered attempt may still be in flight when a later one is cancelled.
-    const isInDoubt = response.wasUnknown && response.is !== 'ok';
-    this.#recordReturn(process, write, isInDoubt ? { ...response, is: 'unknown' } : response);
-    if (response.wasUnknown || response.is === 'ok') this.#counts.retries += 1;
-    if (response.is === 'ok')
+    const isOutcomeUnknown = response.wasUnknown && response.outcome !== 'ok';
+    this.#recordReturn(
+      process,
+      write,
+      isOutcomeUnknown ? { ...response, outcome: 'unknown' } : response,
+    );
+    if (response.wasUnknown || response.outcome === 'ok') this.#counts.retries += 1;
+    if (response.outcome === 'ok')
       checkResponse(customer, await callUntilKnown(customer, 'TransactWriteItems', input));
   }
 }

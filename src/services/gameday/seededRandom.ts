@@ -1,6 +1,6 @@
 /**
- * A seeded random generator. Each user has its own, so that its choices do not depend on the order
- * in which users run.
+ * A seeded random generator. Each consumer has its own named stream, so that its choices do not
+ * depend on the order in which the consumers run.
  */
 import { hash } from 'node:crypto';
 
@@ -8,8 +8,8 @@ export class SeededRandom {
   readonly #seed: string;
   #counter = 0;
 
-  constructor(seed: number, user: string) {
-    this.#seed = `${seed} ${user}`;
+  constructor(seed: number, streamName: string) {
+    this.#seed = `${seed} ${streamName}`;
   }
 
   /** Returns an integer from `min` to `max`, inclusive. */

@@ -22,7 +22,7 @@ export class Tally {
   readonly #startedMs: number;
   /** The number of acknowledged writes. */
   writes = 0;
-  #sinceTaken = { errors: 0, slowestMs: 0 };
+  #interval = { errors: 0, slowestMs: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -35,10 +35,10 @@ export class Tally {
   }
 
   /** Returns the errors and the highest latency since the previous call. */
-  take(): { readonly errors: number; readonly slowestMs: number } {
-    const taken = this.#sinceTaken;
-    this.#sinceTaken = { errors: 0, slowestMs: 0 };
-    return taken;
+  takeInterval(): { readonly errors: number; readonly slowestMs: number } {
+    const interval = this.#interval;
+    this.#interval = { errors: 0, slowestMs: 0 };
+    return interval;
   }
 
   instrument(call: Call): Call {
@@ -46,15 +46,15 @@ export class Tally {
       const sentMs = this.nowMs;
       const response = await call(operation, input);
       const second = this.#currentSecond();
-      for (const bucket of [second, this.#sinceTaken]) {
+      for (const bucket of [second, this.#interval]) {
         bucket.slowestMs = Math.max(bucket.slowestMs, this.nowMs - sentMs);
-        if (response.is === 'unknown') bucket.errors += 1;
+        if (response.outcome === 'unknown') bucket.errors += 1;
       }
       const { error = '' } = response;
-      if (response.is === 'unknown') this.errors[error] = (this.errors[error] ?? 0) + 1;
+      if (response.outcome === 'unknown') this.errors[error] = (this.errors[error] ?? 0) + 1;
       else second.answered += 1;
       this.requests[operation] = (this.requests[operation] ?? 0) + 1;
-      if (response.is === 'ok' && !readOperations.has(operation)) this.writes += 1;
+      if (response.outcome === 'ok' && !readOperations.has(operation)) this.writes += 1;
       return response;
     };
   }

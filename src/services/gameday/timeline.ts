@@ -105,15 +105,15 @@ function drawTraffic(strip: Strip, bottom: number): string {
 
 function drawAxis(strip: Strip, bottom: number): string {
   const stepS = [1, 2, 5, 10, 30, 60, 300].find((each) => each * 12 >= strip.spanS) ?? 900;
-  const marks: string[] = [];
+  const ticks: string[] = [];
   const firstS = stepS * Math.ceil(strip.fromS / stepS);
   for (let atS = firstS; atS < strip.fromS + 0.97 * strip.spanS; atS += stepS) {
     const x = xOf(strip, atS).toFixed(1);
     const time = `${Math.floor(atS / 60)}:${String(atS % 60).padStart(2, '0')}`;
-    marks.push(`<line class="tick" x1="${x}" x2="${x}" y1="0" y2="${bottom + 4}"/>`);
-    marks.push(`<text x="${x}" y="${bottom + 15}" text-anchor="middle">${time}</text>`);
+    ticks.push(`<line class="tick" x1="${x}" x2="${x}" y1="0" y2="${bottom + 4}"/>`);
+    ticks.push(`<text x="${x}" y="${bottom + 15}" text-anchor="middle">${time}</text>`);
   }
-  return marks.join('');
+  return ticks.join('');
 }
 
 function barsOf({ traffic: { seconds } }: Report, barS: number): readonly Bar[] {

@@ -77,7 +77,7 @@ export class Traffic {
     const { orders, ...keyedById } = this.tables;
     for (const table of [ordersTable(orders), ...Object.values(keyedById).map(bankTable)]) {
       const response = await callUntilKnown(owner, 'CreateTable', table);
-      if (response.is !== 'ok' && !response.wasUnknown)
+      if (response.outcome !== 'ok' && !response.wasUnknown)
         throw new Error(`CreateTable: ${describeResponse(response)}`);
     }
     for (const TableName of Object.values(this.tables)) {

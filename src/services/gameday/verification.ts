@@ -31,7 +31,7 @@ export interface Inventory {
 /** The knowledge about tables that only the API layer has; see src/api/verifyStoredTables.ts. */
 export interface TableRules {
   /** The key range in which groups queue the pending updates of global indexes. */
-  readonly marks: { readonly from: string; readonly until: string };
+  readonly indexQueueRange: { readonly from: string; readonly until: string };
   readonly verify: (
     stored: StoredRegion,
     findings: Findings,
@@ -56,7 +56,7 @@ async function waitForIndexes(options: VerificationOptions): Promise<void> {
   await waiter
     .until(async () => {
       for (const { group } of (await fetchRegionStatus(options)).groups) {
-        const request = { ...rules.marks, group, isEventual: false, itemsMax: 1 };
+        const request = { ...rules.indexQueueRange, group, isEventual: false, itemsMax: 1 };
         const page = await items.range(request).catch(() => undefined);
         if (page?.items.length !== 0)
           return `global indexes have not caught up with group ${group}`;

@@ -31,12 +31,12 @@ export class Waiter {
   }
 
   /**
-   * Polls until `missing` returns undefined. Until then it returns a description of what is being
-   * waited for.
+   * Polls until `whyWaiting` returns undefined instead of a description of the unmet condition.
+   * Throws `Stuck` on timeout.
    */
-  async until(missing: () => Promise<string | undefined> | string | undefined): Promise<void> {
+  async until(whyWaiting: () => Promise<string | undefined> | string | undefined): Promise<void> {
     const deadlineMs = this.clock.nowMs() + this.#timeoutMs;
-    for (let why = await missing(); why !== undefined; why = await missing()) {
+    for (let why = await whyWaiting(); why !== undefined; why = await whyWaiting()) {
       if (this.clock.nowMs() > deadlineMs)
         throw new Stuck(`after ${this.#timeoutMs / 1_000} s ${why}`);
       await this.pause(pollIntervalMs);

@@ -49,8 +49,8 @@ export type VoteReply =
 type ReadKey = (key: string) => string | null;
 
 /**
- * Derives the pseudo-table IDs for the records of the table replica `own`. Real table IDs are
- * hexadecimal, so none starts with these letters.
+ * Derives the pseudo table IDs under which a table's stamps, promises and accepted proposals are
+ * stored. Real table IDs are hexadecimal, so none starts with these letters.
  */
 export function companionTableIds(
   tableId: string,
@@ -63,8 +63,8 @@ export function companionTableIds(
 export const keySuffix = (key: string): string => key.slice(tablePrefixOf(key).length);
 
 /**
- * The header of every stamp, mark and vote. It repeats the key's suffix in `end`, because range
- * reads return values but not keys.
+ * The header of every stamp, mark and vote. It repeats the key's suffix in the persisted field
+ * `end`, because range reads return values but not keys.
  */
 export interface RecordHeader {
   readonly end: string;
@@ -87,8 +87,9 @@ const headerFor = (key: string, value: string | null): RecordHeader => ({
 const digestOf = (value: string | null): number => (value === null ? -1 : crc32(value));
 
 /**
- * The times for copies that have no valid stamp. Each loses to the next, and all lose to any real
- * write.
+ * The timestamps of copies that have no valid stamp: the item is absent, has changed since it was
+ * stamped, or predates the global table. The latest timestamp wins, so any real write beats all
+ * three.
  */
 const unstampedTimes = { absent: -3, changed: -2, older: -1 };
 
@@ -107,14 +108,14 @@ function readStamp(
  */
 export function readCopy(key: string, replication: GlobalTableInfo, read: ReadKey): ItemCopy {
   const value = read(key);
-  const stamped = readStamp(key, replication, read);
-  if (stamped?.digest === digestOf(value)) {
-    const { time, region, writers } = stamped;
+  const stampRecord = readStamp(key, replication, read);
+  if (stampRecord?.digest === digestOf(value)) {
+    const { time, region, writers } = stampRecord;
     return { time, region, value, ...(writers && { writers }) };
   }
   if (value === null) return { time: unstampedTimes.absent, region: '', value };
   return {
-    time: stamped ? unstampedTimes.changed : unstampedTimes.older,
+    time: stampRecord ? unstampedTimes.changed : unstampedTimes.older,
     region: replication.region,
     value,
   };
@@ -125,7 +126,7 @@ export function stampWrite(
   { own: tableId }: GlobalTableInfo,
   { value, ...stamp }: ItemCopy,
 ): KeyValue {
-  const stamped: StampRecord = {
+  const stampRecord: StampRecord = {
     ...headerFor(key, value),
     ...stamp,
     time: Math.max(0, stamp.time),
@@ -133,11 +134,14 @@ export function stampWrite(
   };
   return {
     key: keyInTable(key, companionTableIds(tableId).stamps),
-    value: JSON.stringify(stamped),
+    value: JSON.stringify(stampRecord),
   };
 }
 
-/** `others` holds the table IDs of the replicas in other regions. */
+/**
+ * The marks that record that the other regions may lack this write. `others` holds the table IDs of
+ * the replicas in those regions.
+ */
 export function markWrites(
   key: string,
   others: readonly string[],

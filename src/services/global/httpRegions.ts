@@ -37,14 +37,14 @@ export interface HttpRegionsOptions {
 export class HttpRegions implements RegionWire {
   readonly own: string;
   readonly #options: HttpRegionsOptions;
-  readonly #posts = new PostClient();
+  readonly #postClient = new PostClient();
   /**
    * The number of endpoint failures for each region. Each failure moves calls to the region's next
    * endpoint.
    */
   readonly #failures = new Map<string, number>();
   /** When each region last served a call successfully. */
-  readonly #servedMs = new Map<string, number>();
+  readonly #lastSuccessMs = new Map<string, number>();
 
   constructor(options: HttpRegionsOptions) {
     this.own = options.own;
@@ -64,7 +64,7 @@ export class HttpRegions implements RegionWire {
     try {
       const url = new URL(regionsPath, endpoints[failures % endpoints.length]);
       const headers = { [signatureHeader]: `${claims} ${signature}` };
-      const { status, text } = await this.#posts.post(url, {
+      const { status, text } = await this.#postClient.post(url, {
         headers,
         body,
         timeoutMs: regionCallTimeoutMs,
@@ -82,8 +82,8 @@ export class HttpRegions implements RegionWire {
 
   #shouldFailOver(region: string, reply: string): boolean {
     const nowMs = this.#options.nowMs();
-    if (!serverErrorPattern.test(reply)) this.#servedMs.set(region, nowMs);
-    return Math.abs(nowMs - (this.#servedMs.get(region) ?? -Infinity)) > failoverAfterMs;
+    if (!serverErrorPattern.test(reply)) this.#lastSuccessMs.set(region, nowMs);
+    return Math.abs(nowMs - (this.#lastSuccessMs.get(region) ?? -Infinity)) > failoverAfterMs;
   }
 
   /** Whether another region has signed this call. */
@@ -99,6 +99,6 @@ export class HttpRegions implements RegionWire {
   }
 
   close(): Promise<void> {
-    return this.#posts.close();
+    return this.#postClient.close();
   }
 }

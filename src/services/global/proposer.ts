@@ -52,8 +52,8 @@ export class Contended extends Unavailable {
 }
 
 /**
- * A write gives up after this many rounds. Once it has been proposed, it continues for longer to
- * find out its outcome.
+ * A write gives up after this many rounds. Once it has been proposed, it is in doubt (its outcome
+ * is unknown), and continues for more rounds to find that out.
  */
 const roundsMax = 4;
 const roundsInDoubtMax = 12;
@@ -88,8 +88,8 @@ export class Proposer {
     for (let round = 1; round <= roundsInDoubtMax; round += 1) {
       // Wait first, because the open proposal's own proposer is usually about to complete it.
       await this.#backOff(round);
-      const later = await this.#fetchLatestVote({});
-      if (later?.ballot === learned) return this.#learn(later);
+      const voteAfterWait = await this.#fetchLatestVote({});
+      if (voteAfterWait?.ballot === learned) return this.#learn(voteAfterWait);
       const promised = await this.#prepare();
       if (promised === undefined) continue;
       if (promised.ballot === learned) return this.#learn(promised);
@@ -119,12 +119,12 @@ export class Proposer {
   async #runRound(decide: Decide): Promise<Pick<PendingWrite, 'previous'> | undefined> {
     const latestVote = await this.#settleLatest();
     if (latestVote === undefined) return undefined;
-    const earlier = this.#proposed;
-    if (earlier !== undefined && latestVote.version >= earlier.copy.time) {
-      const winner = latestVote.write.writers?.[latestVote.version - earlier.copy.time];
+    const previousProposal = this.#proposed;
+    if (previousProposal !== undefined && latestVote.version >= previousProposal.copy.time) {
+      const winner = latestVote.write.writers?.[latestVote.version - previousProposal.copy.time];
       if (winner === undefined)
         throw new OutcomeUnknown('too many later writes to determine the outcome');
-      if (winner === earlier.copy.writers![0]) return earlier;
+      if (winner === previousProposal.copy.writers![0]) return previousProposal;
       this.#proposed = undefined;
     }
     this.#proposed ??= this.#buildProposal(latestVote, decide);
@@ -145,8 +145,8 @@ export class Proposer {
   }
 
   /**
-   * Returns the latest version, once it is chosen and learned here and a quorum has promised for
-   * the next one. Returns undefined if another proposer got ahead.
+   * Returns the latest version, once it is chosen, this region has stored it, and a quorum has
+   * promised a ballot for the next version. Returns undefined if another proposer got ahead.
    */
   async #settleLatest(): Promise<CopyVote | undefined> {
     let latestVote = await this.#prepare();

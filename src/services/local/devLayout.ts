@@ -136,7 +136,8 @@ async function newRegion(options: DevLayout): Promise<RegionConfig> {
   };
   const control = { host, port: options.controlPort };
   const { inMemory, leaseMs = 2_000 } = options;
-  // A drift of 5% is far more than a quartz clock has, and little enough for a lease to spare.
+  // Allow a drift of 5%, which is far more than a quartz clock has but shortens a lease only
+  // slightly.
   const driftMs = Math.ceil(leaseMs / 20);
   const { archive: archiveConfig = { kind: 'directory', path: 'archive' } } = options;
   const archive = inMemory ? {} : { archive: archiveConfig };

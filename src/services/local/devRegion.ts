@@ -31,7 +31,7 @@ export interface DevRegionOptions extends DevLayout {
   readonly configOf?: (role: string, region: RegionConfig) => string;
   /** Every node records its steps in this folder, in a file named after the node. */
   readonly record?: string;
-  /** Whether every node checks its steps against the spec. */
+  /** Whether every node checks its steps against the spec, as requested by the `--held` flag. */
   readonly held?: boolean;
   /** Starts a DynamoDB endpoint in its own process. */
   readonly endpoint?: {
@@ -68,8 +68,8 @@ export interface DevRegion {
 const restartDelayMs = 500;
 const restartDelayMsMax = 10_000;
 /**
- * The startup timeout is generous, because the processes start slowly on a busy machine. One that
- * exits is reported at once.
+ * The startup timeout is generous, because the processes start slowly on a busy machine. A process
+ * that exits is reported at once.
  */
 const startupTimeoutMs = 60_000;
 /** A node verifies its item store before it responds. An idle machine needs about 2 s per GB. */
@@ -125,8 +125,8 @@ class SupervisedProcess {
         if (this.#isClosing || this.#isHalted) return;
         this.onExit(code);
         if (code === diskFailedCode) {
-          const why = 'not restarting the node because its disk has failed; see its log';
-          this.#options.logger.error({ role: this.#name }, why);
+          const message = 'not restarting the node because its disk has failed; see its log';
+          this.#options.logger.error({ role: this.#name }, message);
           return;
         }
         this.#options.logger.warn(
@@ -191,11 +191,11 @@ async function startRoles(
   // An in-memory region is always new. A node that dies before all nodes have started has lost
   // nothing.
   let isFirstStart = fresh || region.inMemory;
-  const heldFlag = options.held === true ? ['--held'] : [];
+  const checkSpecFlag = options.held === true ? ['--held'] : [];
   for (const { id } of region.nodes) {
     const record =
       options.record === undefined ? [] : ['--record', join(options.record, `${id}.ndjson`)];
-    const args = ['node', ...config(id), '--node', id, ...record, ...heldFlag];
+    const args = ['node', ...config(id), '--node', id, ...record, ...checkSpecFlag];
     roles.set(
       id,
       new SupervisedProcess(id, () => (isFirstStart ? [...args, '--fresh'] : args), options),
@@ -295,7 +295,10 @@ function rejectOnStartupFailure(
   });
 }
 
-/** The nodes share one machine, so each may have to wait for the stores of all. */
+/**
+ * The startup timeout for this region. The nodes share one machine, so it grows with the total size
+ * of their item stores.
+ */
 async function startupLimitMs(folder: string, { nodes }: RegionConfig): Promise<number> {
   let bytes = 0;
   for (const { id } of nodes) {

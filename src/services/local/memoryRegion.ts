@@ -71,8 +71,10 @@ function readerOf(snapshot: ItemSnapshot): RegionSnapshot {
   };
 }
 
-/** Resolves once the group has a leader. `stopped` receives any error that stops a node. */
-export async function startMemoryRegion(stopped: (error: Error) => void): Promise<MemoryRegion> {
+/** Resolves once the group has a leader. `onFatalError` receives any error that stops a node. */
+export async function startMemoryRegion(
+  onFatalError: (error: Error) => void,
+): Promise<MemoryRegion> {
   const wire = memoryWire();
   const start = (node: string): Promise<StorageNode> =>
     StorageNode.start({
@@ -84,7 +86,7 @@ export async function startMemoryRegion(stopped: (error: Error) => void): Promis
       wire,
       clock: realClock,
       limits: { ...defaultLimits, commitMs },
-      stopped,
+      onFatalError,
     });
   const [leader, follower] = await Promise.all([start('storage'), start('log')]);
   const replica = leader.replicas.get(group)!;

@@ -22,7 +22,10 @@ interface ReservedChild {
   readonly generation?: number;
 }
 
-/** Lists the child in the record. The caller then asks the parent to split. */
+/**
+ * Lists the child in the record, in the phase `making` (being created). The caller then asks the
+ * parent to split.
+ */
 export function reserveChild(state: State, child: ReservedChild): State | undefined {
   const { table, groups } = state;
   if (table !== 'active' || groups.some(({ number }) => number === child.number)) return undefined;
@@ -30,18 +33,21 @@ export function reserveChild(state: State, child: ReservedChild): State | undefi
 }
 
 /**
- * The generation in which to request the split. It is the reserved one rather than the parent's
- * current one, because a splitter that saw the reserved generation end may be removing the child.
+ * The generation in which to request the split. It must be the generation recorded with the
+ * reservation, not the parent's current one: once the recorded generation has ended, another
+ * splitter may be removing the child.
  */
 export const generationForSplit = (child: ReservedChild, parent: Range): number =>
   child.generation ?? parent.generation;
 
-/** `born`: the child exists. `open`: the split may still happen. `over`: it never will. */
-export type SplitOutcome = 'born' | 'open' | 'over';
+/**
+ * `created`: the child exists. `pending`: the split may still happen. `abandoned`: it never will.
+ */
+export type SplitOutcome = 'created' | 'pending' | 'abandoned';
 
 export function splitOutcome(parent: Range, child: number, generation: number): SplitOutcome {
-  if (parent.child?.group === child) return 'born';
-  return parent.generation === generation ? 'open' : 'over';
+  if (parent.child?.group === child) return 'created';
+  return parent.generation === generation ? 'pending' : 'abandoned';
 }
 
 /** Records that the child exists, which adds a partition to its table. */

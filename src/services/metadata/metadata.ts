@@ -20,7 +20,9 @@ export const placementsPrefix = partitionPrefix(placementsId, '');
 
 export class Metadata {
   readonly #items: ItemClient;
-  /** Holds the placement record of the metadata group itself. */
+  /**
+   * The bootstrap ("home") location, which holds the placement record of the metadata group itself.
+   */
   readonly home: Placements;
   /** The placement records of tables, by table ID. */
   readonly placements: Placements;

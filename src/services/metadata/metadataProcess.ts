@@ -19,7 +19,7 @@ import { BadConfig } from '../region/regionConfig.ts';
 import type { MetadataEntry, RegionConfig } from '../region/regionConfig.ts';
 import { RouteServer } from './routeServer.ts';
 
-/** The status that an instance reports. */
+/** The status that an instance reports as JSON. */
 export interface MetadataStatus {
   /** The instance's ID. */
   readonly node: string;
@@ -36,9 +36,12 @@ export interface MetadataStatus {
   readonly nodes: readonly string[];
 }
 
-const statusOf = (node: string, { routes, asked, news, nodes }: RouteServer): MetadataStatus => {
+const statusOf = (
+  node: string,
+  { routes, lookupCount, updateCount, nodes }: RouteServer,
+): MetadataStatus => {
   const { partitions, bytes, digest } = routes;
-  return { node, partitions, bytes, digest, asked, news, nodes };
+  return { node, partitions, bytes, digest, asked: lookupCount, news: updateCount, nodes };
 };
 
 const gauges = {
@@ -104,7 +107,7 @@ export async function startMetadata({
   keys,
 }: MetadataOptions): Promise<{ close(): Promise<void> }> {
   const { id, address, http } = findInstance(region, instance);
-  const requiredPorts = [address, http].map((each) => ({ whose: id, address: each }));
+  const requiredPorts = [address, http].map((each) => ({ owner: id, address: each }));
   await checkPortsFree(requiredPorts, 'Stop the process that uses the port, or change the config.');
   const server = new RouteServer({ region: region.region, address, wire: securedWire(keys) });
   await server.start();

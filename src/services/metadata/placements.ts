@@ -71,19 +71,19 @@ export class Placements {
   async all(): Promise<readonly Placement[]> {
     const found: Placement[] = [];
     const range = { until: `${this.#prefix}\u007f`, isEventual: false, itemsMax: pageSize };
-    for (let [from, isCut] = [this.#prefix, true]; isCut;) {
+    for (let [from, hasMore] = [this.#prefix, true]; hasMore;) {
       const page = await this.#items.range({ ...range, from });
       found.push(...page.items.map((text) => JSON.parse(text) as Placement));
       from = `${this.#prefix}${found.at(-1)?.id ?? ''}\u0000`;
-      isCut = page.isCut;
+      hasMore = page.isCut;
     }
     return found;
   }
 
   /**
    * Allocates `count` consecutive unused group numbers and returns the first. `highestKnown` is the
-   * greatest number known to be in use. The stored counter may be lower, because a restore from the
-   * archive cuts each group by the clock of its own leader.
+   * greatest number known to be in use. The stored counter may be lower after a restore from the
+   * archive, because each group is restored to the target time by its own leader's clock.
    */
   async allocateNumbers(count: number, highestKnown = configuredGroupsMax): Promise<number> {
     for (;;) {

@@ -37,12 +37,12 @@ export class RouteServer {
   }
 
   /** The number of route lookups. Routers make one per request. */
-  get asked(): number {
+  get lookupCount(): number {
     return this.#lookupCount;
   }
 
   /** The number of routing updates that nodes have sent. */
-  get news(): number {
+  get updateCount(): number {
     return this.#updateCount;
   }
 
@@ -72,10 +72,10 @@ export class RouteServer {
   }
 
   #receiveUpdates(node: string, content: Buffer): void {
-    const { head, news } = readRouteUpdates(new ByteReader(content));
-    if (head.isAll) this.routes.clearLeader(node);
-    for (const each of news) this.routes.hear(each);
-    this.#updateCount += news.length;
+    const { header: head, updates } = readRouteUpdates(new ByteReader(content));
+    if (head.isFullList) this.routes.clearLeader(node);
+    for (const each of updates) this.routes.applyUpdate(each);
+    this.#updateCount += updates.length;
     this.#lastReceived.set(node, { process: head.process, last: head.last });
   }
 

@@ -49,7 +49,7 @@ export class Routes {
   }
 
   /** Applies a routing update, and returns whether it changed the map. */
-  hear({ table, route }: RouteUpdate): boolean {
+  applyUpdate({ table, route }: RouteUpdate): boolean {
     const known = this.#overlapping(table, route);
     const leaders = new Map<number, Route>();
     for (const each of [...known, route]) {
@@ -68,8 +68,8 @@ export class Routes {
 
   /** Marks the routes that a node led as leaderless, until a node reports that it leads them. */
   clearLeader(node: string): void {
-    for (const news of [...this.all()]) {
-      const { table, route } = news;
+    for (const update of [...this.all()]) {
+      const { table, route } = update;
       if (route.leader === node) this.#set(table, { ...route, leader: '' });
     }
   }

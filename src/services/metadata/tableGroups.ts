@@ -16,7 +16,7 @@ export interface TableGroupsOptions {
   /** Notifies the control plane that there is work to do. */
   readonly wake: () => void;
   /** The initial number of groups of an on-demand table. */
-  readonly onDemand: number;
+  readonly onDemandGroupCount: number;
 }
 
 /** The throughput that AWS allows one partition, in capacity units per second. */
@@ -54,7 +54,8 @@ export class TableGroups {
   ): TablePartition[] {
     const { read = 0, write = 0 } = throughput ?? {};
     const wanted = Math.ceil(read / readMax + write / writeMax);
-    const count = throughput === undefined ? this.#options.onDemand : Math.min(groupsMax, wanted);
+    const count =
+      throughput === undefined ? this.#options.onDemandGroupCount : Math.min(groupsMax, wanted);
     return evenBoundaries(Math.max(1, count)).map((from) => ({ from, group: 0 }));
   }
 
@@ -75,16 +76,16 @@ export class TableGroups {
         id,
         parts.map(({ from }) => from),
       );
-      // A delayed caller also finds no record if the table was deleted meanwhile, and must undo its
-      // request.
+      // If the table was deleted while this call was delayed, the record was missing for that
+      // reason, and the request just made must be undone.
       if (await isTableDeleted()) await this.drop(id);
       this.#options.wake();
     }
     if (record?.table !== 'active') return undefined;
-    const ensureGroups = record.groups.filter(({ phase }) => phase === 'made');
+    const createdGroups = record.groups.filter(({ phase }) => phase === 'made');
     return parts.map(({ from }) => ({
       from,
-      group: ensureGroups.find((group) => group.from === from)!.number,
+      group: createdGroups.find((group) => group.from === from)!.number,
     }));
   }
 

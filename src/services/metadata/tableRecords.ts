@@ -47,11 +47,11 @@ export class TableRecords {
   async all(): Promise<readonly TableRoutingRecord[]> {
     const found: TableRoutingRecord[] = [];
     const range = { until: `${prefix}\u007f`, isEventual: false, itemsMax: pageSize };
-    for (let [from, isCut] = [prefix, true]; isCut;) {
+    for (let [from, hasMore] = [prefix, true]; hasMore;) {
       const page = await this.#items.range({ ...range, from });
       found.push(...page.items.map((text) => parseTableRecord(text)));
       from = `${prefix}${found.at(-1)?.name ?? ''}\u0000`;
-      isCut = page.isCut;
+      hasMore = page.isCut;
     }
     return found;
   }

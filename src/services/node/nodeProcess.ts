@@ -113,8 +113,8 @@ function startStorage(
     clock: realClock,
     wallMs,
     restart,
-    jumped: () => logger.warn(clockJumpMessage),
-    stopped: (error) => {
+    onClockJump: () => logger.warn(clockJumpMessage),
+    onFatalError: (error) => {
       logger.error({ err: error }, 'fatal error; the node is stopping');
       const isDiskError = [LogStopped, StoreStopped, FolderBehind].some(
         (kind) => error instanceof kind,
@@ -127,14 +127,14 @@ function startStorage(
         () => fail(new DiskFailed(folder, error)),
       );
     },
-    refused: (why) => logger.error({ why }, 'rejected a peer node'),
-    damaged: (group, err) =>
+    onPeerRejected: (why) => logger.error({ why }, 'rejected a peer node'),
+    onDamaged: (group, err) =>
       logger.error({ group, err }, 'found damaged items; they will not be served or copied'),
     ...(trace !== undefined && { trace }),
     ...(store !== undefined && {
       archive: {
-        to: new Archive(store),
-        failing: archiveFailureLogger(logger),
+        destination: new Archive(store),
+        onHealthChange: archiveFailureLogger(logger),
         stalled: () => store.stalled,
         regionMs: createNodeRegionClock(options),
       },
@@ -209,18 +209,18 @@ async function startRun(
       isRebuilt,
     };
     opened.push(await DamagedStoreCleaner.watch(cleanerOptions));
-    const notices = new NodeEventLogger(node, realClock, logger);
-    opened.push(notices, ...startRoutePublishers(options, replicas));
+    const eventLogger = new NodeEventLogger(node, realClock, logger);
+    opened.push(eventLogger, ...startRoutePublishers(options, replicas));
     const space = region.inMemory ? undefined : () => freeSpace(folder);
     const healthContext = {
-      others: region.nodes.length - 1,
+      peerCount: region.nodes.length - 1,
       get lacking() {
         return rejoinMonitor.lacking;
       },
       certificateLeftMs: () => certificateLeftMs(keys),
       unusableKeys: () => keys?.unusable,
     };
-    const pages = nodePages(node, healthContext, { space, notices });
+    const pages = nodePages(node, healthContext, { space, eventLogger });
     opened.push(await startHttpServer(node.entry.http, pages, keys));
   } catch (error) {
     await close();
@@ -266,7 +266,7 @@ const clockJumpMessage =
 function requiredPorts({ region, node }: NodeProcessOptions): RequiredAddress[] {
   const entry = region.nodes.find(({ id }) => id === node);
   return [entry?.address ?? [], entry?.http ?? []].flat().map((address) => {
-    return { whose: node, address };
+    return { owner: node, address };
   });
 }
 

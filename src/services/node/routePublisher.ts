@@ -42,7 +42,7 @@ const redialIntervalMs = 2_000;
 
 interface RouteChange {
   readonly sequence: number;
-  readonly news: RouteUpdate;
+  readonly update: RouteUpdate;
   /** Undefined if this node no longer leads the group. */
   readonly range: Replica['calls']['range'];
 }
@@ -144,18 +144,18 @@ export class RoutePublisher {
     const { range } = calls;
     const { epoch, round } = stateWithoutLeases.ballot;
     const known = this.#changes.get(group);
-    const isKnown = known?.range === range && known?.news.route.round === round;
-    if (range === undefined || (isKnown && known.news.route.epoch === epoch)) return;
+    const isKnown = known?.range === range && known?.update.route.round === round;
+    if (range === undefined || (isKnown && known.update.route.epoch === epoch)) return;
     const { table, from, until, generation } = range;
     const route = { group, from, until, generation, leader: this.#options.node, epoch, round };
-    this.#recordChange(group, { news: { table, route }, range });
+    this.#recordChange(group, { update: { table, route }, range });
     this.#formerGroups.delete(group);
   }
 
   #recordLostLeadership(group: number): void {
-    const { table, route } = this.#changes.get(group)!.news;
+    const { table, route } = this.#changes.get(group)!.update;
     this.#recordChange(group, {
-      news: { table, route: { ...route, leader: '' } },
+      update: { table, route: { ...route, leader: '' } },
       range: undefined,
     });
     this.#formerGroups.add(group);
@@ -176,15 +176,15 @@ export class RoutePublisher {
   #publishTo(instance: MetadataConnection): void {
     const lastReceived = instance.lastReceived(this.#processId);
     if (lastReceived === undefined || lastReceived >= this.#lastSequence) return;
-    const isAll = lastReceived <= this.#evictedThrough;
+    const isFullList = lastReceived <= this.#evictedThrough;
     const changes = [...this.#changes.values()].filter(({ sequence, range }) =>
-      isAll ? range !== undefined : sequence > lastReceived,
+      isFullList ? range !== undefined : sequence > lastReceived,
     );
     const position = { process: this.#processId, last: this.#lastSequence };
     writeRouteUpdates(
       this.#writer,
-      { ...position, isAll },
-      changes.map(({ news }) => news),
+      { ...position, isFullList },
+      changes.map(({ update: news }) => news),
     );
     instance.sendUpdates(this.#writer.take(), position);
   }

@@ -77,7 +77,7 @@ export class StorageNode {
       clock: options.clock,
       space: () => this.#storage?.space,
       announce: (disk) => this.handshakes.announceDisk(disk),
-      // Where no other leader could be elected, this one keeps serving reads.
+      // Step down only in groups that can elect another leader. In the others, keep serving reads.
       handOver: () => this.#handOver((replica) => canElect(this.#groupDiskState(replica))),
       restart: options.restart && ((why) => this.#isStopped || options.restart?.(why)),
     });
@@ -103,7 +103,7 @@ export class StorageNode {
     this.#links = new Links({
       ...options,
       own,
-      connected,
+      onConnected: connected,
       flushSoon: () => this.#scheduleFlush(),
       createDeliverer: () => this.#createDeliverer(),
       acceptsFrom: (node) => this.#peerLogs?.rolledBackNodes.includes(node) !== true,
@@ -124,7 +124,7 @@ export class StorageNode {
           replica: this.#replicas.get(group),
           doubts: this.#hosting?.doubts,
           clock: this.#options.clock,
-          archive: this.#options.archive?.to,
+          archive: this.#options.archive?.destination,
           owner: this.handshakes.terms,
           peerLogs: this.#peerLogs,
         }),
@@ -165,9 +165,9 @@ export class StorageNode {
           ...(engine !== undefined && { engine }),
           limits,
           clock,
-          full: () => node.#space.markFull(),
-          failed: (error) => node.#stop(error),
-          pace: node.#slowDisk,
+          onFull: () => node.#space.markFull(),
+          onFailed: (error) => node.#stop(error),
+          slowDisk: node.#slowDisk,
         }),
       );
       await node.#listen();
@@ -189,13 +189,13 @@ export class StorageNode {
       onRolledBack: (error) => this.#stop(error),
       onMessagesLost: () => this.#onMessagesLost(),
     });
-    const { region, node, clock, trace, fresh, archive, damaged, limits } = this.#options;
+    const { region, node, clock, trace, fresh, archive, onDamaged, limits } = this.#options;
     this.#repairs = new LogRepairs({
       log: storage.log,
       clock,
       peers: region.nodes.flatMap(({ id }) => (id === node ? [] : id)),
       send: peers.send.bind(peers),
-      archive: archive?.to,
+      archive: archive?.destination,
       restart: this.#options.restart,
     });
     const tracksArchive = archive !== undefined || region.inMemory;
@@ -208,14 +208,14 @@ export class StorageNode {
       leases: this.#leaseRounds,
       earlierGrantMs: this.#identity.earlierGrantMs,
       send: peers.send.bind(peers),
-      dirty: (replica: Replica) => this.#markDirty(replica),
+      markDirty: (replica: Replica) => this.#markDirty(replica),
       holdBackMs: () => this.#slowDisk.holdBackMs,
       ...(tracksArchive && { archivedOf: (group: number) => this.archivedOf(group) }),
       canElect: (replica: Replica, excluded?: string) =>
         canElect(this.#groupDiskState(replica), excluded),
       reaches: (node: string) => this.responsivePeers.includes(node),
       ...(trace !== undefined && { trace }),
-      ...(damaged !== undefined && { damaged }),
+      ...(onDamaged !== undefined && { onDamaged }),
       ...(limits !== undefined && { limits }),
     };
     this.#hosting = new ReplicaHost(hostingOptions, this.#replicas);
@@ -246,7 +246,7 @@ export class StorageNode {
     for (const replica of this.#dirty) {
       replica.settle();
       this.#dirty.delete(replica);
-      this.#archiver?.changed(replica.group);
+      this.#archiver?.onGroupChanged(replica.group);
     }
     // Cleared only now, or the output that is flushed below would schedule another, empty turn.
     this.#isFlushScheduled = false;
@@ -261,7 +261,7 @@ export class StorageNode {
   #checkClock(): void {
     if (!this.#clockJumps.detectJump()) return;
     this.#handOver();
-    this.#options.jumped?.();
+    this.#options.onClockJump?.();
   }
 
   async #listen(): Promise<void> {
@@ -287,7 +287,7 @@ export class StorageNode {
         this.#hosting?.tick(clock.nowMs());
       }),
       clock.every(limits.truncateMs, () => {
-        this.#storage?.scrubbing.tick();
+        this.#storage?.scrubScheduler.tick();
         this.#truncate();
       }),
     );
@@ -321,7 +321,8 @@ export class StorageNode {
       clock,
       leaseMs: () => this.handshakes.leaseMs,
       send: () => {
-        // A leader that was suspended claims to lead until the clock is checked.
+        // Check the clock first: after a suspension, a replica believes that it still leads until
+        // the jump is detected.
         this.#checkClock();
         this.#links.leases.renew(this.#replicas.values(), clock.nowMs());
       },
@@ -375,7 +376,7 @@ export class StorageNode {
 
   /** The results of log scrubbing. */
   get logFindings(): LogFindings | undefined {
-    return this.#storage?.scrubbing.findings;
+    return this.#storage?.scrubScheduler.findings;
   }
 
   get archiver(): Archiver | undefined {
@@ -434,7 +435,7 @@ export class StorageNode {
     if (this.#isStopped) return;
     // Only the first error is reported. Errors during the shutdown add nothing to it.
     this.close().catch(() => undefined);
-    this.#options.stopped(error);
+    this.#options.onFatalError(error);
   }
 
   /** Every call waits for the shutdown, but only the call that began it reports a failure. */

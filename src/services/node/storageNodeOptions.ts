@@ -23,18 +23,18 @@ export interface StorageNodeOptions {
   /** The wall clock in milliseconds, which keeps running while the machine is suspended. */
   readonly wallMs?: () => number;
   /** Called after a clock jump has made this node's leaders give up their leases. */
-  readonly jumped?: () => void;
+  readonly onClockJump?: () => void;
   /** Called when the log or the disk has failed, and the node has stopped. */
-  readonly stopped: (error: Error) => void;
+  readonly onFatalError: (error: Error) => void;
   /**
    * Asks the caller to close and restart the node, to resume after a full disk or to read a
    * repaired log.
    */
   readonly restart?: (why: string) => void;
   /** Called once for each group whose items are found to be damaged. */
-  readonly damaged?: (group: number, error: Error) => void;
+  readonly onDamaged?: (group: number, error: Error) => void;
   /** Called once for each peer whose config or data is incompatible. */
-  readonly refused?: (why: string) => void;
+  readonly onPeerRejected?: (why: string) => void;
   readonly trace?: RegionTrace;
   readonly archive?: ArchiveSetup;
   readonly limits?: Limits;

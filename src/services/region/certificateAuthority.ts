@@ -26,8 +26,10 @@ interface Signer {
 }
 
 /**
- * The steps of a CA rotation: the new CA is trusted ('believed'), the new CA signs ('signs'), and
- * the old CA is removed ('alone').
+ * The steps of a CA rotation. Their names are stored in the CA's file, so they cannot change.
+ * - 'believed': the new CA is trusted, but the old one still signs.
+ * - 'signs': the new CA signs, and the old one is still trusted.
+ * - 'alone': the old CA is removed.
  */
 export type RotationStep = 'believed' | 'signs' | 'alone';
 

@@ -10,18 +10,18 @@ import type { GroupConfig, RegionConfig } from './regionConfig.ts';
 /** The maximum number of errors reported for one config. */
 const reportedErrorsMax = 10;
 
-/** Lists every listen address in the region. `whose` names the process that listens on it. */
+/** Lists every listen address in the region. `owner` names the process that listens on it. */
 export const listenAddresses = ({
   control,
   nodes,
   metadata = [],
 }: Pick<RegionConfig, 'control' | 'nodes' | 'metadata'>): {
-  readonly whose: string;
+  readonly owner: string;
   readonly address: Address;
 }[] => [
-  { whose: 'the control plane', address: control },
+  { owner: 'the control plane', address: control },
   ...[...nodes, ...metadata].flatMap(({ id, address, http }) =>
-    [address, http].map((each) => ({ whose: id, address: each })),
+    [address, http].map((each) => ({ owner: id, address: each })),
   ),
 ];
 

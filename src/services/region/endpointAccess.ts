@@ -25,7 +25,7 @@ export interface AccessFlags {
   readonly auth: boolean;
   /** Path to an AWS credentials file. */
   readonly credentials?: string;
-  /** Whether to fetch the access keys from the control plane. */
+  /** Whether to fetch the access keys from the control plane (the `--authority` flag). */
   readonly authority?: boolean;
   readonly certificate?: string;
   readonly certificateKey?: string;
@@ -35,7 +35,7 @@ export interface Access {
   /** If undefined, and the keys do not come from the control plane, authentication is disabled. */
   readonly secrets?: ClientKeys;
   /** Whether the access keys are fetched from the control plane. */
-  readonly isAsked?: boolean;
+  readonly usesControlPlaneKeys?: boolean;
   /** If undefined, the endpoint uses plain HTTP. */
   readonly certificate?: { readonly current: SecureContextOptions };
   /** The profile of the first key, if a credentials file was given. */
@@ -73,14 +73,14 @@ function loadCertificate(flags: AccessFlags, warn?: Warn): Access['certificate']
   );
 }
 
-type Keys = Pick<Access, 'secrets' | 'profile' | 'isAsked'>;
+type Keys = Pick<Access, 'secrets' | 'profile' | 'usesControlPlaneKeys'>;
 
 function loadSecrets(
   { host, auth, credentials, authority = false }: AccessFlags,
   warn?: Warn,
 ): Keys {
   if (authority) {
-    if (auth && credentials === undefined) return { isAsked: true };
+    if (auth && credentials === undefined) return { usesControlPlaneKeys: true };
     throw new BadConfig(
       '--authority fetches access keys from the control plane: omit --credentials and --no-auth.',
     );
@@ -123,14 +123,18 @@ export function clientSetupLine(
     credentials,
     port,
   }: Pick<AccessFlags, 'host' | 'credentials'> & { readonly port: number },
-  { certificate, profile, isAsked }: Pick<Access, 'certificate' | 'profile' | 'isAsked'> = {},
+  {
+    certificate,
+    profile,
+    usesControlPlaneKeys,
+  }: Pick<Access, 'certificate' | 'profile' | 'usesControlPlaneKeys'> = {},
 ): string {
   const scheme = certificate === undefined ? 'http' : 'https';
   // boto3 and version 1 of the AWS CLI read only AWS_DEFAULT_REGION.
   const prefix =
     `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${endpointUrl({ host, port }, scheme)} ` +
     'AWS_REGION=local AWS_DEFAULT_REGION=local';
-  if (isAsked === true)
+  if (usesControlPlaneKeys === true)
     return `${prefix}, with an access key from the control plane's credentials file\n`;
   const keys =
     credentials === undefined || profile === undefined

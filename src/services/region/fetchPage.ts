@@ -39,7 +39,7 @@ export interface FetchOptions {
 }
 
 interface CachedPage {
-  readonly tag: string;
+  readonly etag: string;
   readonly page: unknown;
 }
 
@@ -92,7 +92,7 @@ function withTransport<T>(
       request({ ...requestOptions, agent: agents?.plain }, onResponse),
     );
   if (keys === undefined) return fetchOptions.isHttps === true ? run(requestSecurely) : runPlain();
-  const { secure, isOptional: isOffered } = keys;
+  const { secure, isOptional: isTlsOptional } = keys;
   const tlsResult = run((requestOptions, onResponse) =>
     requestSecurely(
       {
@@ -104,7 +104,7 @@ function withTransport<T>(
       onResponse,
     ),
   );
-  return isOffered ? tlsResult.catch(runPlain) : tlsResult;
+  return isTlsOptional ? tlsResult.catch(runPlain) : tlsResult;
 }
 
 /** Whether a fetch failed because it used TLS with a server that answers in plain HTTP. */
@@ -134,7 +134,7 @@ function requestJson(
 ): Promise<unknown> {
   const cacheKey = `${host} ${port} ${path}`;
   const cached = cache?.get(cacheKey);
-  const headers = cached === undefined ? {} : { 'if-none-match': cached.tag };
+  const headers = cached === undefined ? {} : { 'if-none-match': cached.etag };
   const postOptions = body !== undefined && {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -158,7 +158,7 @@ function requestJson(
             if (statusCode !== 200) throw new Error(`status ${statusCode}`);
             const page: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
             if (responseHeaders.etag !== undefined)
-              cache?.set(cacheKey, { tag: responseHeaders.etag, page });
+              cache?.set(cacheKey, { etag: responseHeaders.etag, page });
             resolve(page);
           } catch (error) {
             reject(error);

@@ -1,6 +1,8 @@
 /**
  * The data formats that nodes write and that older versions would misread. They are numbered from 1
- * in order of introduction; format 0 is that of the first release.
+ * in order of introduction; format 0 is that of the first release. Once a node has "pinned" a
+ * format, a version that cannot read that format refuses to start on it: see
+ * src/protocol/deployment.ts.
  *
  * Invariant: New formats are appended to the list, and existing entries never change.
  */
@@ -12,8 +14,8 @@ import type { Identity } from '../../storage/identity.ts';
 
 const formats = [
   'secondary indexes',
-  // Such a group is never assigned to a disk that lacks this format, so it can be used without
-  // waiting for all nodes.
+  // Groups that are dedicated to one table. Such a group is only assigned to disks that already
+  // have this format, so it can be used without waiting for all nodes.
   'groups of tables',
   'splits',
   'transactions',
@@ -81,7 +83,8 @@ export const hasRecordedFormats = ({ formats: recorded, starts }: Identity): boo
 
 /**
  * The formats of a node's data directory. If an older version ran there, every format that it may
- * have written counts as pinned.
+ * have written counts as pinned. `identity.bears` means that the directory has hosted a group that
+ * was created at run time.
  */
 export function persistedFormats(identity: Identity | undefined): FormatState {
   if (identity === undefined) return init;

@@ -26,7 +26,7 @@ export interface Page {
 
 /** A 304 response: the client already has the page with this ETag. */
 export interface NotModified {
-  readonly known: string;
+  readonly matchedEtag: string;
 }
 
 /** Handles a GET request. Receives the request's If-None-Match header, or '' if there is none. */
@@ -127,7 +127,7 @@ export function startHttpServer(
       )
       .then(
         (result) => {
-          if ('known' in result) response.writeHead(304, { etag: result.known }).end();
+          if ('matchedEtag' in result) response.writeHead(304, { etag: result.matchedEtag }).end();
           else respond(result.status ?? 200, result);
         },
         (error: unknown) => respond(503, jsonPage({ error: String(error) })),

@@ -12,7 +12,7 @@ export class PortInUse extends Error {
 
 export interface RequiredAddress {
   /** The process that needs the address, for the error message. */
-  readonly whose: string;
+  readonly owner: string;
   readonly address: Address;
 }
 
@@ -21,18 +21,18 @@ export async function checkPortsFree(
   required: readonly RequiredAddress[],
   hint: string,
 ): Promise<void> {
-  for (const { whose, address } of required) {
+  for (const { owner, address } of required) {
     const { host, port } = address;
     await probe(address).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw error;
-      throw new PortInUse(`${host}:${port}, needed by ${whose}, is in use. ${hint}`);
+      throw new PortInUse(`${host}:${port}, needed by ${owner}, is in use. ${hint}`);
     });
   }
 }
 
 export const checkEndpointPortFree = (address: Address): Promise<void> =>
   checkPortsFree(
-    [{ whose: 'the endpoint', address }],
+    [{ owner: 'the endpoint', address }],
     'Stop the process that uses the port, or choose another with --port.',
   );
 

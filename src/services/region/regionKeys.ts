@@ -95,8 +95,8 @@ function checkKeyOwner(
 }
 
 /**
- * Loads keys for an operator's command on any of the region's machines. A node's key file will do,
- * because nodes answer each other whatever they answer the control plane.
+ * Loads keys for an operator's command on any of the region's machines. A node's key file is
+ * sufficient, because nodes accept the same requests from each other as from the control plane.
  */
 export function operatorKeys(region: RegionConfig, config: string): KeyRing | undefined {
   const folder = keysFolder(config);

@@ -95,7 +95,10 @@ export const messageHandlers: MessageHandlers = {
   relinquish: ['ReceiveRelinquish', inEpoch(lease.receiveRelinquish)],
 };
 
-/** Whether a step changed only leases, so that there is nothing to persist, send or reply. */
+/**
+ * Whether a step changed only leases, so that there is nothing to persist, send or reply. `grants`
+ * are the leases that this replica gave, and `held` those that it received.
+ */
 export function changesOnlyLeases(before: State, after: State): boolean {
   const leasesChanged = after.grants !== before.grants || after.held !== before.held;
   const isRestUnchanged = after.unsynced === before.unsynced && after.phase === before.phase;

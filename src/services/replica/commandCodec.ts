@@ -1,5 +1,7 @@
 /**
- * The binary encoding of commands and ballots, used both on the wire and in the write-ahead log.
+ * The binary encoding of commands and ballots, used both on the wire and in the write-ahead log. In
+ * a write command, `call` is its idempotency token, and `also` lists further keys that it writes
+ * atomically.
  */
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { noop } from '../../protocol/replication/commandLog.ts';

@@ -12,9 +12,10 @@ import { LeaderFailureDetector } from './leaderFailureDetector.ts';
 const newGroupStaggerMs = 100;
 
 /**
- * A leader that restarts before it is suspected holds a startup lease, which any leader elected
- * with its vote must wait out. While that lease lasts, withholding the vote costs nothing, even if
- * an election fails as a result.
+ * Creates a check for whether this replica's vote would delay the next leader. A leader that
+ * restarts before it is suspected assumes that it granted a lease just before the restart, and any
+ * leader elected with its vote must wait for that lease to expire. Until then, withholding the vote
+ * costs nothing, even if an election fails as a result.
  */
 function createVoteDelayCheck(
   { times, reaches: isReachable, nodeOf }: ReplicaOptions,

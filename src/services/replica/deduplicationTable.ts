@@ -142,7 +142,7 @@ export class DeduplicationTable implements KnownCalls {
     else this.#encoded.clear();
     this.#order.add(entry);
     if (this.#order.length <= 2 * this.#size + staleMax) return;
-    this.#order.keep(this.#isLive);
+    this.#order.retainIf(this.#isLive);
     this.#encoded.clear();
   }
 
@@ -172,7 +172,7 @@ export class DeduplicationTable implements KnownCalls {
     this.#unshare(token);
     this.#slots.delete(token);
     this.#bytes -= encodedSize(token);
-    if (slot <= this.#encoded.last) this.#encoded.clear();
+    if (slot <= this.#encoded.lastSlot) this.#encoded.clear();
   }
 
   #evictOverflow(): void {
@@ -221,7 +221,7 @@ export class DeduplicationTable implements KnownCalls {
 
   /** The result of `through`, encoded as by `writeTokens`. */
   encodedThrough(last: number): Buffer {
-    return this.#encoded.through(last);
+    return this.#encoded.encodeThrough(last);
   }
 
   /** The tokens of the slots up to `last`, which have been or will soon be truncated. */

@@ -46,7 +46,8 @@ export class ElectionScheduler {
 
   #start(group: number, { state, elect }: Candidate): void {
     this.#waiting.delete(group);
-    // A leader can get here through a late answer to a question that it asked before it won.
+    // A replica that already leads can get here, if an answer to its failure detector's question
+    // arrives after it has won.
     const { phase, promised, ballot } = state();
     if (phase === 'leader' && sameBallot(promised, ballot)) return;
     this.#running.set(group, { state, untilMs: this.#clock.nowMs() + electionTimeoutMs });

@@ -10,8 +10,8 @@ import type { TokenSlot } from './deduplicationTable.ts';
 
 /** Consecutive encoded tokens, without the slot delta that precedes the first one. */
 interface Page {
-  readonly first: number;
-  readonly last: number;
+  readonly firstSlot: number;
+  readonly lastSlot: number;
   readonly count: number;
   readonly bytes: Uint8Array;
   /** The queue positions at which this page and the next one start. */
@@ -37,8 +37,8 @@ export class EncodedTokens {
   }
 
   /** The last slot that has been encoded. */
-  get last(): number {
-    return this.#pages.at(-1)?.last ?? 0;
+  get lastSlot(): number {
+    return this.#pages.at(-1)?.lastSlot ?? 0;
   }
 
   /** Discards all pages, because an encoded token has changed. */
@@ -52,40 +52,42 @@ export class EncodedTokens {
   }
 
   /**
-   * Encodes the next page, if it is full and has no slots after `last`, the last immutable slot.
+   * Encodes the next page, if it is full and has no slots after `lastSlot`, the last immutable slot.
    */
-  advance(last: number): void {
+  advance(lastSlot: number): void {
     const { queue, pageSize } = this.#options;
     const from = Math.max(queue.start, this.#pages.at(-1)?.to ?? 0);
     const to = from + pageSize;
-    if (to > queue.start + queue.length || queue.at(to - 1)!.slot > last) return;
+    if (to > queue.start + queue.length || queue.at(to - 1)!.slot > lastSlot) return;
     const page = this.#encodePage(from, to, Infinity);
-    if (page.last > last) return;
+    if (page.lastSlot > lastSlot) return;
     // A page has no live tokens if another leader replaced all its slots.
-    const newPage = { ...page, last: Math.max(page.last, this.last) };
+    const newPage = { ...page, lastSlot: Math.max(page.lastSlot, this.lastSlot) };
     this.#pages = this.#pages.filter((each) => each.from >= queue.start);
     this.#pages.push(newPage);
   }
 
-  /** Returns the encoding of all tokens up to slot `last`. */
-  through(last: number): Buffer {
+  /** Returns the encoding of all tokens up to slot `lastSlot`. */
+  encodeThrough(lastSlot: number): Buffer {
     const { queue } = this.#options;
-    const fullPages = this.#pages.filter((page) => page.from >= queue.start && page.last <= last);
+    const fullPages = this.#pages.filter(
+      (page) => page.from >= queue.start && page.lastSlot <= lastSlot,
+    );
     // Encode both ends again: the first page may be partly evicted, and the last is not full yet.
-    const head = this.#encodePage(queue.start, fullPages[0]?.from ?? queue.start, last);
-    const tail = this.#encodePage(fullPages.at(-1)?.to ?? queue.start, Infinity, last);
+    const head = this.#encodePage(queue.start, fullPages[0]?.from ?? queue.start, lastSlot);
+    const tail = this.#encodePage(fullPages.at(-1)?.to ?? queue.start, Infinity, lastSlot);
     const pages = [head, ...fullPages, tail].filter(({ count }) => count > 0);
     const writer = new ByteWriter().count(pages.reduce((sum, { count }) => sum + count, 0));
     let previousSlot = 0;
     for (const page of pages) {
-      writer.count(page.first - previousSlot).raw(page.bytes);
-      previousSlot = page.last;
+      writer.count(page.firstSlot - previousSlot).raw(page.bytes);
+      previousSlot = page.lastSlot;
     }
     return writer.take();
   }
 
-  /** Encodes the tokens between two queue positions, up to slot `last`. */
-  #encodePage(from: number, to: number, last: number): Page {
+  /** Encodes the tokens between two queue positions, up to slot `lastSlot`. */
+  #encodePage(from: number, to: number, lastSlot: number): Page {
     const { queue, isLive } = this.#options;
     const writer = new ByteWriter();
     let [first, previousSlot, count] = [0, 0, 0];
@@ -94,13 +96,13 @@ export class EncodedTokens {
       const each = queue.at(position)!;
       if (!isLive(each)) continue;
       const { token, slot } = each;
-      if (slot > last) break;
+      if (slot > lastSlot) break;
       if (count === 0) first = slot;
       else writer.count(slot - previousSlot);
       writer.text(token);
       previousSlot = slot;
       count += 1;
     }
-    return { first, last: previousSlot, count, bytes: writer.take(), from, to };
+    return { firstSlot: first, lastSlot: previousSlot, count, bytes: writer.take(), from, to };
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Tells replicas that missed a membership change about the new epoch and the log that precedes it,
- * and handles such announcements from other replicas.
+ * and handles such announcements from other replicas. The state's `opened` is the slot at which the
+ * current epoch started.
  */
 import type { EpochMessage, State } from '../../protocol/membership/state.ts';
 import { actions } from './actions.ts';
@@ -39,7 +40,8 @@ export class EpochAnnouncer {
     const chunk = this.#options.catchUp.answer(request, node);
     if (chunk !== undefined) this.#options.sendTo(node, chunk);
     const { epoch, opened } = this.#options.state();
-    const copiedThrough = request.have + (chunk?.type === 'copy' ? chunk.entries.length : 0);
+    const copiedThrough =
+      request.chosenThrough + (chunk?.type === 'copy' ? chunk.entries.length : 0);
     if (request.epoch < epoch && copiedThrough >= opened) this.announce(node, opened);
   }
 

@@ -29,8 +29,8 @@ export const recordKinds = {
   /** A checkpoint of all state except the log entries, written before older records are deleted. */
   image: 6,
   /**
-   * One part of a suffix that is too large for one record. It takes effect with the `joined`
-   * record.
+   * A suffix that is too large for one record is written as several `staged` records. They take
+   * effect together, with the `joined` record that follows them.
    */
   staged: 7,
   joined: 8,

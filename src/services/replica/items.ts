@@ -76,8 +76,11 @@ export class Items {
     return this.#store.applied(this.#group);
   }
 
-  /** The slots that are still known to be chosen after a crash, by both the items and the log. */
-  get kept(): number {
+  /**
+   * The durable commit index: the last slot that both the items and the log still show as chosen
+   * after a crash.
+   */
+  get durableCommit(): number {
     return Math.min(this.#store.durable(this.#group), this.#loggedCommit());
   }
 

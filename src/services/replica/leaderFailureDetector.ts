@@ -1,7 +1,9 @@
 /**
- * Decides, for one replica, when the group's leader should be replaced. It runs the failure
- * detector of specs/detection once per leader's term, and a failed election starts a new term. A
- * replica that knows of no leader behaves as if the leader were silent.
+ * Decides, for one replica, when the group's leader should be replaced. A replica that stops
+ * hearing the leader sends the other members a question, asking whether they still hear it, and
+ * campaigns depending on their answers. This class runs the failure detector of specs/detection
+ * once per leader's term, and a failed election starts a new term. A replica that knows of no
+ * leader behaves as if the leader were silent. The detector's `left` is the time until its timeout.
  *
  * Invariant: The detector's state changes only through its own actions.
  */

@@ -7,7 +7,10 @@
 import { hasLease } from '../../protocol/replication/operators.ts';
 import type { State } from '../../protocol/replication/state.ts';
 
-/** How long a leader stays without a lease. The other half of the second is for the election. */
+/**
+ * How long a leader may stay without a lease before it steps down. This leaves half a second for
+ * the election.
+ */
 const gracePeriodMs = 500;
 /** Allows for two checks, each of which may be up to one tick late. */
 const tickSlackMs = 200;
@@ -15,7 +18,9 @@ const tickSlackMs = 200;
 /** The maximum time from when a leader last hears from its members until it steps down. */
 export const stepDownDelayMs = (leaseMs: number): number => leaseMs + gracePeriodMs + tickSlackMs;
 
-/** When the lease granted by a quorum expires. */
+/**
+ * When the lease granted by a quorum expires. `held` maps each member to the expiry of its grant.
+ */
 function leaseEndMs({ group: { members }, held }: State): number {
   const ends = members.map((member) => held[member] ?? 0).sort((a, b) => b - a);
   return ends[Math.floor(members.length / 2)] ?? 0;

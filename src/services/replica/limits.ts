@@ -5,17 +5,19 @@
  */
 export interface Limits {
   /** The in-memory log is truncated once this many slots, or this many bytes, can be dropped. */
-  readonly cutSlots: number;
-  readonly cutBytes: number;
+  readonly truncateAfterSlots: number;
+  readonly truncateAfterBytes: number;
   /** The number of recent writes whose idempotency tokens are remembered. */
   readonly tokens: number;
   /**
    * The interval at which the commit index is sampled, to relate a call's age to a log position.
    */
-  readonly noteMs: number;
+  readonly commitSampleMs: number;
   /** The size of one log file. */
   readonly segmentBytes: number;
-  /** Entries that a replica takes over at once are logged in records of at most this size. */
+  /**
+   * When a replica adopts many entries at once, they are logged in records of at most this size.
+   */
   readonly recordBytes?: number;
   /** A group's log is archived without further delay once this many bytes are pending. */
   readonly archiveBytes: number;
@@ -26,18 +28,18 @@ export interface Limits {
   /** The interval between checks for deletable log files, and between steps of a log scrub. */
   readonly truncateMs: number;
   /** The pause between two scrubs of the whole log. */
-  readonly logRestMs: number;
+  readonly logScrubPauseMs: number;
 }
 
 export const defaultLimits: Limits = {
-  cutSlots: 1_024,
-  cutBytes: 1 << 20,
+  truncateAfterSlots: 1_024,
+  truncateAfterBytes: 1 << 20,
   tokens: 100_000,
-  noteMs: 1_000,
+  commitSampleMs: 1_000,
   segmentBytes: 16 << 20,
   archiveBytes: 4 << 20,
   floorMs: 1_000,
   commitMs: 1_000,
   truncateMs: 2_000,
-  logRestMs: 3_600_000,
+  logScrubPauseMs: 3_600_000,
 };

@@ -27,11 +27,11 @@ export interface Answer {
   readonly hears: boolean;
 }
 
-/** Requests the chosen slots after slot `have`, and any epoch later than the requester's. */
+/** Requests the chosen slots after `chosenThrough`, and any epoch later than the requester's. */
 export interface CopyRequest {
-  readonly type: 'copyAsk';
+  readonly type: 'copyRequest';
   readonly epoch: number;
-  readonly have: number;
+  readonly chosenThrough: number;
 }
 /** The slots after `start`, all of which are chosen. */
 export interface CopyMessage {
@@ -41,8 +41,8 @@ export interface CopyMessage {
 }
 
 /**
- * Reports how many slots a member durably knows to be chosen; see
- * src/services/replica/truncationFloor.ts.
+ * Reports a member's durable commit index, which the spec calls `kept`: the number of slots that it
+ * durably knows to be chosen. See src/services/replica/truncationFloor.ts.
  */
 export interface KeptMessage {
   readonly type: 'kept';
@@ -61,7 +61,7 @@ export interface FloorMessage {
  * The sender has truncated its log up to `slot`. The requester must skip ahead or copy the items.
  */
 export interface LogTruncatedMessage {
-  readonly type: 'takeUp';
+  readonly type: 'logTruncated';
   readonly slot: number;
   /** The sender's epoch. */
   readonly from: EpochStart;
@@ -69,7 +69,7 @@ export interface LogTruncatedMessage {
 
 /** Requests the next chunk of a snapshot; see src/services/replica/copying/snapshotReceiver.ts. */
 export interface ItemsRequest {
-  readonly type: 'itemsAsk';
+  readonly type: 'itemsRequest';
   /** The copy ID from the first chunk, or 0 to start a new copy. */
   readonly copy: number;
   /** The last key received, or null for the first chunk. */
@@ -118,12 +118,15 @@ type Coders = {
   readonly [T in GroupMessage['type']]: Coder<Extract<GroupMessage, { type: T }>>;
 };
 
-function writeOpening(writer: ByteWriter, { epoch, members, storage, opened }: EpochStart): void {
+function writeEpochStart(
+  writer: ByteWriter,
+  { epoch, members, storage, opened }: EpochStart,
+): void {
   writer.count(epoch).count(opened);
   for (const names of [members, storage]) writer.list(names, (each, name) => each.text(name));
 }
 
-function readOpening(reader: ByteReader): EpochStart {
+function readEpochStart(reader: ByteReader): EpochStart {
   const [epoch, opened] = [reader.count(), reader.count()];
   const names = (): string[] => reader.list((each) => each.text());
   return { epoch, opened, members: names(), storage: names() };
@@ -253,9 +256,13 @@ const coders: Coders = {
       return { type: 'epoch', epoch, members, storage, start, entries: reader.list(readCommand) };
     },
   },
-  copyAsk: {
-    write: (writer, { epoch, have }) => writer.count(epoch).count(have),
-    read: (reader) => ({ type: 'copyAsk', epoch: reader.count(), have: reader.count() }),
+  copyRequest: {
+    write: (writer, { epoch, chosenThrough }) => writer.count(epoch).count(chosenThrough),
+    read: (reader) => ({
+      type: 'copyRequest',
+      epoch: reader.count(),
+      chosenThrough: reader.count(),
+    }),
   },
   copy: {
     write: (writer, { start, entries }) => writer.count(start).list(entries, writeCommand),
@@ -274,17 +281,21 @@ const coders: Coders = {
     write: (writer, { epoch, floor }) => writer.count(epoch).count(floor),
     read: (reader) => ({ type: 'floor', epoch: reader.count(), floor: reader.count() }),
   },
-  takeUp: {
-    write: (writer, { slot, from }) => writeOpening(writer.count(slot), from),
-    read: (reader) => ({ type: 'takeUp', slot: reader.count(), from: readOpening(reader) }),
+  logTruncated: {
+    write: (writer, { slot, from }) => writeEpochStart(writer.count(slot), from),
+    read: (reader) => ({
+      type: 'logTruncated',
+      slot: reader.count(),
+      from: readEpochStart(reader),
+    }),
   },
-  itemsAsk: {
+  itemsRequest: {
     write: (writer, { copy, after }) => writer.count(copy).optional(after),
-    read: (reader) => ({ type: 'itemsAsk', copy: reader.count(), after: reader.optional() }),
+    read: (reader) => ({ type: 'itemsRequest', copy: reader.count(), after: reader.optional() }),
   },
   items: {
     write: (writer, { copy, slot, base, from, after, items, sum, last, tokens }) => {
-      writeOpening(writer.count(copy).count(slot).count(base), from);
+      writeEpochStart(writer.count(copy).count(slot).count(base), from);
       writer.optional(after);
       writer.list(items, (each, { key, value }) => each.text(key).text(value));
       writer.count(sum).flag(last);
@@ -295,7 +306,7 @@ const coders: Coders = {
       copy: reader.count(),
       slot: reader.count(),
       base: reader.count(),
-      from: readOpening(reader),
+      from: readEpochStart(reader),
       after: reader.optional(),
       items: reader.list((each) => ({ key: each.text(), value: each.text() })),
       sum: reader.count(),
@@ -303,29 +314,29 @@ const coders: Coders = {
       tokens: readTokens(reader),
     }),
   },
-  holds: {
+  logAnnouncement: {
     write: (writer, { ballot, logBallot, length }) => {
       for (const each of [ballot, logBallot]) writeBallot(writer, each);
       writer.count(length);
     },
     read: (reader) => ({
-      type: 'holds',
+      type: 'logAnnouncement',
       ballot: readBallot(reader),
       logBallot: readBallot(reader),
       length: reader.count(),
     }),
   },
-  partly: {
-    write: (writer, { logBallot, left, message }) => {
+  partial: {
+    write: (writer, { logBallot, omitted, message }) => {
       writeBallot(writer, logBallot);
-      writer.count(left).flag(message.type === 'join');
+      writer.count(omitted).flag(message.type === 'join');
       if (message.type === 'join') coders.join.write(writer, message);
       else coders.promise.write(writer, message);
     },
     read: (reader) => {
-      const [logBallot, left] = [readBallot(reader), reader.count()];
+      const [logBallot, omitted] = [readBallot(reader), reader.count()];
       const { read } = reader.flag() ? coders.join : coders.promise;
-      return { type: 'partly', logBallot, left, message: read(reader) };
+      return { type: 'partial', logBallot, omitted, message: read(reader) };
     },
   },
 };
@@ -344,15 +355,15 @@ const types = [
   'question',
   'answer',
   'epoch',
-  'copyAsk',
+  'copyRequest',
   'copy',
   'kept',
   'floor',
-  'takeUp',
-  'itemsAsk',
+  'logTruncated',
+  'itemsRequest',
   'items',
-  'holds',
-  'partly',
+  'logAnnouncement',
+  'partial',
 ] as const satisfies readonly GroupMessage['type'][];
 const tags = new Map<string, number>(types.map((type, tag) => [type, tag]));
 

@@ -1,7 +1,8 @@
 /**
- * Searches for the contents of a damaged log record of a group. Replicas batch the same commands into different
- * records, so besides comparing whole records it encodes the wanted one again from commands and ballots. A result
- * always has the wanted size and checksum.
+ * Reconstructs a damaged log record of a group from the intact records of its replicas. Replicas
+ * batch the same commands into different records, so besides comparing whole records, the search
+ * encodes candidate records from the commands and ballots that it has seen. A result always has the
+ * wanted size and checksum.
  */
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
@@ -35,7 +36,10 @@ export class RecordSearch {
     this.wanted = wanted;
   }
 
-  /** The first slot that the wanted record may hold. Past its last one if it holds no commands. */
+  /**
+   * The first slot that the wanted record may hold. For a record without commands, this is one past
+   * the record's slot.
+   */
   get firstSlot(): number {
     const { kind, slot, bytes } = this.wanted;
     if (kind === recordKinds.append) return slot;
@@ -60,10 +64,10 @@ export class RecordSearch {
     if (slot < this.firstSlot) return;
     if (kind === recordKinds.append) this.addCommand(reader.count(), readCommand(reader));
     if (kind === recordKinds.suffix || kind === recordKinds.staged) {
-      const before = reader.count();
-      if (before >= this.wanted.slot) return;
+      const prefixLength = reader.count();
+      if (prefixLength >= this.wanted.slot) return;
       for (const [i, each] of reader.list(readCommand).entries())
-        this.addCommand(before + 1 + i, each);
+        this.addCommand(prefixLength + 1 + i, each);
     }
   }
 
@@ -115,10 +119,10 @@ export class RecordSearch {
           .count(slot - run.length)
           .list(run, (to, each) => to.raw(each))
           .take();
-      const before = this.#commands.get(slot - run.length);
-      if (before === undefined) return;
-      run.unshift(before);
-      size += before.length;
+      const previousCommand = this.#commands.get(slot - run.length);
+      if (previousCommand === undefined) return;
+      run.unshift(previousCommand);
+      size += previousCommand.length;
     }
   }
 }

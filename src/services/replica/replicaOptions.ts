@@ -43,7 +43,7 @@ export interface ReplicaOptions {
   readonly inherited?: DeduplicationState | undefined;
   readonly items: Items;
   /** Whether a future member will become a storage replica. */
-  readonly takesItems: boolean;
+  readonly willStoreItems: boolean;
   readonly times: FailureDetectorTimes;
   /**
    * Chooses the ballot to campaign with, given the next one. Returns undefined to skip the
@@ -66,7 +66,7 @@ export interface ReplicaOptions {
   /** The node's write-ahead log. An append resolves once the record is durable. */
   readonly log: Pick<Log, 'append'>;
   /**
-   * Called when there may be new commits or replies to process. Called often, so it must be cheap.
+   * Called when there may be new commits or replies to handle. Called often, so it must be cheap.
    */
   readonly markDirty: (replica: Replica) => void;
   /** Called when an idle replica needs a tick sooner than it last reported. */
@@ -93,7 +93,7 @@ export class ItemsLost extends Error {
 
 type RecoveryOptions = Pick<
   ReplicaOptions,
-  'identity' | 'extraLeaseMs' | 'first' | 'image' | 'isNew' | 'takesItems' | 'nowMs'
+  'identity' | 'extraLeaseMs' | 'first' | 'image' | 'isNew' | 'willStoreItems' | 'nowMs'
 > & { readonly items: Pick<Items, 'applied' | 'apply' | 'copy'> };
 
 interface InitialState {
@@ -121,7 +121,7 @@ function recoverState(options: RecoveryOptions): InitialState {
   if (image === undefined) return { start: init(identity), copied: [] };
   if (image.promised.epoch > 0) return { start: recoverMember(options, image), copied: [] };
   const { log } = image;
-  if (options.takesItems) {
+  if (options.willStoreItems) {
     checkItems(options, log);
     // The most recently copied entries may be in the log but not yet in the items.
     options.items.copy(log.base + 1, log.slice(log.base + 1));
@@ -158,8 +158,8 @@ function recoverMember(options: RecoveryOptions, image: GroupImage): State {
   );
   if (isStorage) checkItems(options, log);
   const loggedCommit = Math.max(image.kept, log.base);
-  const kept = isStorage ? Math.min(items.applied, loggedCommit) : loggedCommit;
-  const { state, outputs } = restart({ identity, first, image, kept, nowMs });
+  const durableCommit = isStorage ? Math.min(items.applied, loggedCommit) : loggedCommit;
+  const { state, outputs } = restart({ identity, first, image, kept: durableCommit, nowMs });
   for (const output of outputs) {
     if (output.kind === 'apply' && isStorage) items.apply(output.first, output.commands);
   }

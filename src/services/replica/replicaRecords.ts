@@ -37,7 +37,7 @@ export function whenDurable(appends: readonly Promise<unknown>[], onDurable: () 
   last.then(onDurable, ignore);
 }
 
-export function openingOf({ epoch, opened, group }: State): EpochStart {
+export function epochStartOf({ epoch, opened, group }: State): EpochStart {
   return { epoch, opened, members: group.members, storage: group.storage };
 }
 
@@ -77,7 +77,7 @@ export class ReplicaRecords {
       logBallot,
       base,
       kept: Math.max(base, floor.kept),
-      configuration: openingOf(state),
+      configuration: epochStartOf(state),
       tokens: tokens.encodedThrough(base),
     });
   }
@@ -91,7 +91,7 @@ export class ReplicaRecords {
    * Tells the node's log which of this replica's records it must retain, and provides the
    * checkpoint.
    */
-  kept(state: State): GroupRetention {
+  retention(state: State): GroupRetention {
     const { hasArchive, floor, group } = this.#options;
     const { truncatableThrough: truncatable } = floor;
     const image = (): LogEntry => toLogEntry(group, this.#checkpoint(state, truncatable));

@@ -53,7 +53,10 @@ const encodeBallot = ({ epoch, round, replica }: Ballot): Value => [epoch, round
 const encodeOptional = (value: string | null | undefined): Value =>
   value === null || value === undefined ? [] : [value];
 
-/** Version 2 adds `also` to the writes in a log, and `reads` to `Put`. Version 1 is not marked. */
+/**
+ * The version of the trace format. Version 2 adds `also` (the further keys of a multi-key write) to
+ * the writes in a log, and `reads` to `Put`. Version 1 traces carry no version number.
+ */
 const version = 2;
 
 const encodePair = ({ key, value }: KeyValue): Value => ({ key, value: encodeOptional(value) });

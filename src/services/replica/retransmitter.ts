@@ -27,8 +27,9 @@ const assumedJoinSlots = 16;
 const stuckLeasesMax = 5;
 
 /**
- * Whether a member has had enough ticks to acknowledge what it lacks. A busy member needs several for large
- * items, and a copy on every tick would queue up, ahead of lease renewals, faster than it can discard them.
+ * Whether a member has had enough ticks to acknowledge the entries that it lacks. A busy member
+ * needs several ticks for large items. Resending on every tick would queue duplicates, ahead of
+ * lease renewals, faster than the member can discard them.
  */
 function isOverdue(log: State['log'], ackedSlots: number, ticks: number): boolean {
   if (ticks >= stalledTicksMax) return true;
@@ -45,7 +46,10 @@ export class Retransmitter {
   readonly #previousAcked = new Map<string, number>();
   /** For each member that needs several batches, the last slot of the latest batch. */
   readonly #sentThrough = new Map<string, number>();
-  /** The members that have made no progress since a reconnect, and since when they could have. */
+  /**
+   * The members that have made no progress since a reconnect: the slots that each has acknowledged,
+   * and since when it has been responsive while lacking entries.
+   */
   readonly #stuckSinceReconnect = new Map<
     string,
     { readonly slots: number; sinceMs?: number | undefined }

@@ -17,18 +17,19 @@ import { trimJoin } from './joining.ts';
 
 /** Announces a candidate's log ballot and log length. */
 export interface LogAnnouncement {
-  readonly type: 'holds';
+  readonly type: 'logAnnouncement';
   readonly ballot: Ballot;
   readonly logBallot: Ballot;
   readonly length: number;
 }
 /**
- * A message without its first `left` entries, which the receiver takes from its log of `logBallot`.
+ * A message without its first `omitted` entries, which the receiver takes from its own log of
+ * `logBallot`.
  */
 export interface PartialMessage {
-  readonly type: 'partly';
+  readonly type: 'partial';
   readonly logBallot: Ballot;
-  readonly left: number;
+  readonly omitted: number;
   readonly message: Join | PromiseMessage;
 }
 
@@ -71,7 +72,7 @@ export class SharedLog {
     message: LogAnnouncement | PartialMessage,
     deliver: (complete: Join | PromiseMessage) => void,
   ): void {
-    if (message.type === 'partly') {
+    if (message.type === 'partial') {
       const complete = this.#reassemble(message);
       if (complete !== undefined) deliver(complete);
       return;
@@ -88,7 +89,7 @@ export class SharedLog {
     }
     if (message.type === 'prepare') {
       const ownLog = this.#ownLog(message.ballot);
-      return ownLog === undefined ? [message] : [{ type: 'holds', ...ownLog }, message];
+      return ownLog === undefined ? [message] : [{ type: 'logAnnouncement', ...ownLog }, message];
     }
     if (message.type !== 'promise') return [message];
     const candidateLog = this.#candidateLogs.get(message.ballot.replica);
@@ -107,7 +108,7 @@ export class SharedLog {
     const partial =
       ownLog && this.#omitSharedPrefix(message, ownLog.logBallot, receiverLog, ownLog.length);
     if (partial?.message.type === 'join') {
-      const { left: omitted, message: rest } = partial;
+      const { omitted, message: rest } = partial;
       const remainder = { ...rest, start: rest.start + omitted };
       if (trimJoin(remainder, copied, commit) === remainder) return partial;
     }
@@ -129,9 +130,9 @@ export class SharedLog {
     for (const command of entries.slice(0, Math.max(0, omitted))) bytes += commandSize(command);
     if (bytes < omittedBytesMin) return undefined;
     return {
-      type: 'partly',
+      type: 'partial',
       logBallot,
-      left: omitted,
+      omitted,
       message: { ...message, entries: entries.slice(omitted) },
     };
   }
@@ -145,11 +146,7 @@ export class SharedLog {
   }
 
   /** Reassembles a message. Returns undefined if this replica lacks the omitted entries. */
-  #reassemble({
-    logBallot,
-    left: omitted,
-    message,
-  }: PartialMessage): Join | PromiseMessage | undefined {
+  #reassemble({ logBallot, omitted, message }: PartialMessage): Join | PromiseMessage | undefined {
     const { log, logBallot: currentLogBallot } = this.#state();
     const { ballot, start, entries } = message;
     const currentLog = { ballot, logBallot: currentLogBallot, length: log.length };

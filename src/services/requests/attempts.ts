@@ -20,7 +20,7 @@ export class Attempts {
   readonly #links: readonly NodeLink[];
   readonly #group: Request['group'];
   readonly #outcomes = new Map<NodeLink, { readonly outcome: Outcome; readonly why: string }>();
-  #isDropped = false;
+  #wasGroupDropped = false;
 
   constructor(links: readonly NodeLink[], group: number) {
     this.#links = links;
@@ -31,7 +31,7 @@ export class Attempts {
     const outcome = outcomeOf(answer);
     // If the response names a leader, its value is that leader's address, not an explanation.
     const detail = typeof answer === 'string' || answer.leader !== '' ? null : answer.value;
-    this.#isDropped ||= outcome === 'noGroup' && detail?.endsWith(droppedLine) === true;
+    this.#wasGroupDropped ||= outcome === 'noGroup' && detail?.endsWith(droppedLine) === true;
     this.#outcomes.set(link, {
       outcome,
       why: this.#describeDetail(outcome, detail) ?? this.#describeOutcome(link, outcome),
@@ -80,7 +80,7 @@ export class Attempts {
     if (all.length < this.#links.length) return false;
     return all.every(
       ({ outcome }) =>
-        outcome === 'noGroup' || (this.#isDropped && silentOutcomes.includes(outcome)),
+        outcome === 'noGroup' || (this.#wasGroupDropped && silentOutcomes.includes(outcome)),
     );
   }
 
@@ -89,15 +89,15 @@ export class Attempts {
    * child group until its parent redoes the split.
    */
   get isPermanentlyGone(): boolean {
-    return this.#isDropped && this.isGone;
+    return this.#wasGroupDropped && this.isGone;
   }
 
   /** Lists every address with its last outcome. */
   get text(): string {
     const lines = this.#links.map((link) => {
       const { host, port } = link.address;
-      const why = this.#outcomes.get(link)?.why ?? 'was not tried';
-      return `${link.id} at ${host}:${port}: ${why}`;
+      const reason = this.#outcomes.get(link)?.why ?? 'was not tried';
+      return `${link.id} at ${host}:${port}: ${reason}`;
     });
     return lines.join('; ');
   }

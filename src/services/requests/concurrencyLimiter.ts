@@ -84,7 +84,7 @@ export class ConcurrencyLimiter {
 
   /** Rejects the waiters whose deadline is at or before `ms`. */
   #rejectExpired(ms: number): void {
-    this.#waiting.keep(({ untilMs, resolve }) => {
+    this.#waiting.retainIf(({ untilMs, resolve }) => {
       if (untilMs <= ms) resolve(false);
       return untilMs > ms;
     });

@@ -53,13 +53,13 @@ export interface RangeRequest {
   readonly isReverse?: boolean;
   readonly isEventual: boolean;
   readonly itemsMax: number;
-  readonly toll?: CapacityCharge | undefined;
+  readonly charge?: CapacityCharge | undefined;
 }
 
 /** See src/services/router/router.ts. */
 export interface ItemRouter {
   readonly ask: RouteLookup;
-  learn: (table: string, owner: Owner) => void;
+  onRouteChanged: (table: string, owner: Owner) => void;
 }
 
 /** A range read across several groups ends its page after this many characters. */
@@ -82,7 +82,7 @@ export class ItemClient {
    */
   useRouter(router: ItemRouter): void {
     this.#router = router;
-    router.learn = (table, owner) => this.#routes.learnOwner(table, owner);
+    router.onRouteChanged = (table, owner) => this.#routes.learnOwner(table, owner);
   }
 
   groupOf(key: string): number {
@@ -110,11 +110,11 @@ export class ItemClient {
   /**
    * Routes the index `id` like the table of `key`, even if the index was not registered with it.
    */
-  placeWith(id: string, key: string): void {
+  routeIndexWithTable(id: string, key: string): void {
     this.#routes.registerIndex(id, tableOfKey(key));
   }
 
-  isPlaced(id: string): boolean {
+  hasDedicatedGroups(id: string): boolean {
     return this.#routes.has(id);
   }
 
@@ -159,7 +159,7 @@ export class ItemClient {
 
   #notifyRouter(key: string): void {
     if (this.#router !== undefined)
-      this.#routes.call(tableOfKey(key), keyHashOfKey(key), this.#router.ask);
+      this.#routes.onRequest(tableOfKey(key), keyHashOfKey(key), this.#router.ask);
   }
 
   /** Routes a key, for a request that is sent to its group under a different key. */
@@ -188,11 +188,12 @@ export class ItemClient {
    */
   async #handleFailure(group: number, key: string, error: unknown): Promise<never> {
     if (!(error instanceof GroupGone)) throw error;
-    const last = hasKeyHash(key) && this.isPlaced(tableOfKey(key)) ? this.groupOf(key) : group;
-    const root = this.rootOf(last);
-    if (root === last) throw error;
+    const owner =
+      hasKeyHash(key) && this.hasDedicatedGroups(tableOfKey(key)) ? this.groupOf(key) : group;
+    const root = this.rootOf(owner);
+    if (root === owner) throw error;
     await this.fetchRange(root);
-    throw new Unavailable(`group ${last} has not started yet`);
+    throw new Unavailable(`group ${owner} has not started yet`);
   }
 
   /**
@@ -221,8 +222,8 @@ export class ItemClient {
     group = this.groupOf(key),
     charge?: CapacityCharge,
   ): Promise<ChangeResult> {
-    // The write would go to one of the config's groups, which has no fence for this table, and stay
-    // there.
+    // The write would otherwise go to one of the config's groups, which does not know that the
+    // table was deleted, and the item would stay there for ever.
     if (this.#routes.isDeleted(tableOfKey(key))) throw new GroupGone('its table is deleted');
     // A node would close the connection, which would fail all other requests on it.
     if (exceedsBytes(change, changeBytesMax))
@@ -259,7 +260,7 @@ export class ItemClient {
     group: number,
     options: Omit<RangeRequest, 'group'>,
   ): Promise<ItemsPage | undefined> {
-    const { from, until, isReverse = false, isEventual, itemsMax, toll: charge } = options;
+    const { from, until, isReverse = false, isEventual, itemsMax, charge } = options;
     const op = { kind: 'range', until, isReverse, isEventual, itemsMax } as const;
     // A node would close the connection on an oversized request.
     const refusal = findLimitViolation(from, op);

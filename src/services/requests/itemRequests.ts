@@ -31,10 +31,10 @@ export type ItemKind = (typeof itemKinds)[number];
 export const isItemOp = (op: { readonly kind: string }): op is ItemOp =>
   (itemKinds as readonly string[]).includes(op.kind);
 
-export function writeItemOp(writer: ByteWriter, op: ItemOp, valid: Validity | undefined): void {
+export function writeItemOp(writer: ByteWriter, op: ItemOp, validity: Validity | undefined): void {
   if (op.kind === 'change') {
-    writer.flag(valid !== undefined);
-    if (valid !== undefined) writer.count(valid.bornMs).count(valid.untilMs);
+    writer.flag(validity !== undefined);
+    if (validity !== undefined) writer.count(validity.firstAttemptMs).count(validity.untilMs);
     writer.text(op.token).text(op.change);
     return;
   }
@@ -44,18 +44,20 @@ export function writeItemOp(writer: ByteWriter, op: ItemOp, valid: Validity | un
 
 interface DecodedItemOp {
   readonly op: ItemOp;
-  readonly valid?: Validity;
+  readonly validity?: Validity;
 }
 
 export function readItemOp(kind: ItemKind, reader: ByteReader): DecodedItemOp {
   if (kind === 'change') {
-    const valid = reader.flag() ? { bornMs: reader.count(), untilMs: reader.count() } : undefined;
-    const op = { kind, token: reader.exactText(), change: reader.exactText() };
-    return { op, ...(valid !== undefined && { valid }) };
+    const validity = reader.flag()
+      ? { firstAttemptMs: reader.count(), untilMs: reader.count() }
+      : undefined;
+    const op = { kind, token: reader.strictText(), change: reader.strictText() };
+    return { op, ...(validity !== undefined && { validity }) };
   }
   const isEventual = reader.flag();
   if (kind === 'item') return { op: { kind, isEventual } };
-  const [until, isReverse, itemsMax] = [reader.exactText(), reader.flag(), reader.count()];
+  const [until, isReverse, itemsMax] = [reader.strictText(), reader.flag(), reader.count()];
   return { op: { kind, isEventual, until, isReverse, itemsMax } };
 }
 

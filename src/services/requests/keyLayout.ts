@@ -6,7 +6,7 @@ export {
   fenceOf,
   guardOf,
   keyInTable,
-  itemMark,
+  itemKeyPrefix as itemMark,
   keyInGroup,
   partitionOfKey,
   partitionPrefix,

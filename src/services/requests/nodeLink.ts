@@ -73,7 +73,7 @@ export class NodeLink {
   readonly #options: NodeLinkOptions;
   readonly #inFlight = new Map<
     number,
-    { readonly answered: AnswerCallback; readonly untilMs: number }
+    { readonly onAnswer: AnswerCallback; readonly untilMs: number }
   >();
   readonly #batch = new ByteWriter();
   #connecting: Promise<Link | undefined> | undefined;
@@ -156,7 +156,7 @@ export class NodeLink {
   }
 
   #resolveAll(answer: 'unanswered' | 'refused'): void {
-    for (const { answered: resolve } of this.#inFlight.values()) resolve(answer);
+    for (const { onAnswer: resolve } of this.#inFlight.values()) resolve(answer);
     this.#inFlight.clear();
   }
 
@@ -173,24 +173,24 @@ export class NodeLink {
       this.#inFlight.delete(response.id);
       // Either the estimate of the node's clock was wrong, or the call is old.
       if (response.status === 'expired') this.#invalidateNodeTime();
-      pending?.answered(response);
+      pending?.onAnswer(response);
     }
     this.#waitingSinceMs = this.#inFlight.size > 0 ? this.#options.clock.nowMs() : undefined;
   }
 
   /** Sends a write with a deadline, after which the node rejects it. */
-  sendWrite(request: Omit<Request, 'id' | 'valid'>, options: WriteTimes): Promise<Answer> {
+  sendWrite(request: Omit<Request, 'id' | 'validity'>, options: WriteTimes): Promise<Answer> {
     const time = this.#clockEstimate;
     if (this.#isTimeKnown && time?.isFresh === true) {
-      const { group, key, op, toll: charge } = request;
-      const valid = time.validity(options.ageMs(), options.validMs);
-      return this.ask({ group, key, op, valid, toll: charge }, options.timeoutMs);
+      const { group, key, op, charge } = request;
+      const validity = time.validity(options.ageMs(), options.validMs);
+      return this.ask({ group, key, op, validity, charge }, options.timeoutMs);
     }
     return this.#sendWriteAfterClockQuery(request, options);
   }
 
   async #sendWriteAfterClockQuery(
-    request: Omit<Request, 'id' | 'valid'>,
+    request: Omit<Request, 'id' | 'validity'>,
     { ageMs, timeoutMs, validMs }: WriteTimes,
   ): Promise<Answer> {
     const { clock } = this.#options;
@@ -202,8 +202,8 @@ export class NodeLink {
     // failed query as the write's own outcome.
     if (typeof time === 'string') return time;
     if (leftMs <= 0) return 'unsent';
-    const valid = time.validity(ageMs(), validMs - timeoutMs + leftMs);
-    return this.ask({ ...request, valid }, leftMs);
+    const validity = time.validity(ageMs(), validMs - timeoutMs + leftMs);
+    return this.ask({ ...request, validity }, leftMs);
   }
 
   /** Returns the node's clock. Concurrent callers share one query. */
@@ -237,7 +237,7 @@ export class NodeLink {
   }
 
   ask(request: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
-    const isReady = request.toll === undefined || this.#supportsCharges !== undefined;
+    const isReady = request.charge === undefined || this.#supportsCharges !== undefined;
     return this.#connection !== undefined && isReady
       ? this.#send(request, timeoutMs)
       : this.#connectAndSend(request, timeoutMs);
@@ -247,7 +247,7 @@ export class NodeLink {
     if (this.#isClosed) return 'unsent';
     this.#connecting ??= this.#dial();
     if (!(await this.#waitForConnection(this.#connecting, timeoutMs))) return 'unsent';
-    if (request.toll !== undefined && this.#supportsCharges === undefined) {
+    if (request.charge !== undefined && this.#supportsCharges === undefined) {
       const answer = await this.#send(
         { group: timeGroup, key: chargeProbeKey, op: { kind: 'get' } },
         timeoutMs,
@@ -259,20 +259,20 @@ export class NodeLink {
   }
 
   #send(
-    { group, key, op, valid, toll: charge }: Omit<Request, 'id'>,
+    { group, key, op, validity, charge }: Omit<Request, 'id'>,
     timeoutMs: number,
   ): Promise<Answer> {
     const id = this.#nextId;
     this.#nextId += 1;
     if (this.#batch.length === 0) this.#options.clock.soon(this.#flush);
     const sentCharge = this.#supportsCharges === true ? charge : undefined;
-    writeRequest(this.#batch, { id, group, key, op, valid, toll: sentCharge });
+    writeRequest(this.#batch, { id, group, key, op, validity, charge: sentCharge });
     if (this.#batch.length > frameFlushBytes) this.#flush();
     const nowMs = this.#options.clock.nowMs();
     const untilMs = nowMs + timeoutMs;
     this.#waitingSinceMs ??= nowMs;
     this.#scheduleSweep();
-    return new Promise((resolve) => this.#inFlight.set(id, { answered: resolve, untilMs }));
+    return new Promise((resolve) => this.#inFlight.set(id, { onAnswer: resolve, untilMs }));
   }
 
   /** Waits for the connection with the caller's own timeout, because connecting may take longer. */
@@ -310,7 +310,7 @@ export class NodeLink {
       // Disconnect one sweep after noticing the silence, so that a process that was stalled can
       // read its responses first.
       if (this.#isSilent) this.#dropSilentConnection();
-      for (const [id, { answered: resolve, untilMs }] of this.#inFlight) {
+      for (const [id, { onAnswer: resolve, untilMs }] of this.#inFlight) {
         if (untilMs > nowMs) continue;
         this.#inFlight.delete(id);
         this.#lastFailure = 'no answer in time';

@@ -56,6 +56,6 @@ export class NodeTime {
     const nowMs = this.#clock.nowMs();
     // A client's timeout may be fractional, but the wire format requires a non-negative integer.
     const toNodeTime = (ms: number): number => Math.max(0, Math.floor(offsetMs + ms));
-    return { bornMs: toNodeTime(nowMs - ageMs), untilMs: toNodeTime(nowMs + validMs) };
+    return { firstAttemptMs: toNodeTime(nowMs - ageMs), untilMs: toNodeTime(nowMs + validMs) };
   }
 }

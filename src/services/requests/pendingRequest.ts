@@ -19,7 +19,12 @@ export interface GroupRequestOptions {
   readonly toll?: CapacityCharge | undefined;
 }
 
-export interface PendingRequest extends GroupRequestOptions {
+/** `GroupRequestOptions` as used internally, where the public option `toll` is named `charge`. */
+export interface RoutingOptions extends Pick<GroupRequestOptions, 'moved'> {
+  readonly charge?: CapacityCharge | undefined;
+}
+
+export interface PendingRequest extends RoutingOptions {
   readonly group: number;
   readonly op: Request['op'];
   readonly timeoutMs: number;
@@ -31,7 +36,10 @@ export interface PendingRequest extends GroupRequestOptions {
 
 /** A write's timeout grows by one `attemptTimeoutMs` for each this many characters of payload. */
 const charactersPerTimeout = 100_000;
-/** Close to the time that an election takes anyway, should the leader really be gone. */
+/**
+ * The limit on one write attempt's timeout. If the leader is really gone, electing another takes
+ * about this long anyway.
+ */
 const writeTimeoutMsMax = 3_000;
 
 type Write = Extract<Request['op'], { readonly token: string }>;
@@ -59,7 +67,7 @@ interface Attempt {
 
 export function sendAttempt(
   link: NodeLink,
-  request: Omit<Request, 'id' | 'valid'>,
+  request: Omit<Request, 'id' | 'validity'>,
   { ageMs, leftMs, attempt }: Attempt,
 ): Promise<Answer> {
   if (!('token' in request.op)) return link.ask(request, Math.min(leftMs, attemptTimeoutMs));

@@ -12,7 +12,10 @@ import { isItemOp, readItemOp, writeItemOp } from './itemRequests.ts';
 import type { ItemOp } from './itemRequests.ts';
 import { findLimitViolation } from './requestLimits.ts';
 
-/** Operations that only the control plane sends: see src/services/node/hosting/hosting.ts. */
+/**
+ * Operations that only the control plane sends: see src/services/node/hosting/hosting.ts. 'build'
+ * creates a new replica that copies its data from the node `source`.
+ */
 export type ControlOp =
   | { readonly kind: 'build'; readonly source: string }
   | {
@@ -21,26 +24,35 @@ export type ControlOp =
       readonly members: readonly string[];
       readonly storage: readonly string[];
     }
-  /** Removes a replica. An empty name with epoch 0 refers to the remains of a damaged one. */
+  /**
+   * Removes a replica. An empty name with epoch 0 removes the data that a damaged replica left on
+   * the node.
+   */
   | { readonly kind: 'retire'; readonly replica: string; readonly epoch: number }
-  | Resume
+  | RebuildFromItems
   | HandOver
-  /** Creates a group ('bear') or deletes it permanently ('drop'): see src/protocol/placement.ts. */
-  | { readonly kind: 'bear'; readonly members: readonly string[] }
+  /** Creates a group, or deletes it permanently ('drop'): see src/protocol/placement.ts. */
+  | { readonly kind: 'createGroup'; readonly members: readonly string[] }
   | { readonly kind: 'drop' }
   | Split
   | Force
   | AbandonMembers;
 
-/** `retire` and `build` in one, keeping the items. Only for nodes whose status says `resumes`. */
-export interface Resume {
-  readonly kind: 'resume';
+/**
+ * Replaces the node's retired replica with a new one that starts from the old one's items and
+ * copies the rest from `source`. It combines `retire` and `build`. Only for nodes whose status has
+ * `resumes` set.
+ */
+export interface RebuildFromItems {
+  readonly kind: 'rebuildFromItems';
   readonly replica: string;
   readonly epoch: number;
   readonly source: string;
 }
 
-/** Moves a group's leadership between two replicas. Only for nodes whose status says `handsOver`. */
+/**
+ * Moves a group's leadership between two replicas. Only for nodes whose status has `handsOver` set.
+ */
 export interface HandOver {
   readonly kind: 'handOver';
   readonly from: string;
@@ -73,7 +85,7 @@ export interface Force {
  * src/services/node/hosting/doubtTracker.ts.
  */
 export interface AbandonMembers {
-  readonly kind: 'without';
+  readonly kind: 'abandonMembers';
   /** The members to stop waiting for. */
   readonly members: readonly string[];
   /** Nodes that must not rejoin with their old data. */
@@ -81,19 +93,19 @@ export interface AbandonMembers {
 }
 
 /**
- * Operations that `triad scrub` sends: see src/services/node/serving/scrubRequests.ts. 'where'
+ * Operations that `triad scrub` sends: see src/services/node/serving/scrubRequests.ts. 'position'
  * reports a replica's role and commit index, and 'archive' has the leader archive its log.
  */
 export type ScrubOp =
-  | { readonly kind: 'where' | 'archive' }
+  | { readonly kind: 'position' | 'archive' }
   /** The leader writes a snapshot of its items to the archive. */
   | { readonly kind: 'snapshot' }
-  /** This replica's items are wrong, and must be rebuilt. */
-  | { readonly kind: 'wrong'; readonly replica: string }
+  /** This replica's items are corrupt, and must be rebuilt. */
+  | { readonly kind: 'markCorrupt'; readonly replica: string }
   /** These slots are damaged in the archive. A replica that has them archives them again. */
-  | { readonly kind: 'again'; readonly first: number; readonly last: number }
-  /** The leader reports its size and, if that exceeds about `enough` bytes, a split point. */
-  | { readonly kind: 'load'; readonly enough: number }
+  | { readonly kind: 'rearchive'; readonly first: number; readonly last: number }
+  /** The leader reports its size and, if that exceeds about `splitBytes`, a split point. */
+  | { readonly kind: 'load'; readonly splitBytes: number }
   /**
    * The checksum of the items at exactly this slot. The replica waits at most `waitMs` to reach it.
    */
@@ -105,7 +117,7 @@ export type ScrubOp =
  */
 export interface Validity {
   /** A lower bound on when the client first made the call. */
-  readonly bornMs: number;
+  readonly firstAttemptMs: number;
   /** The deadline, after which the client no longer waits for this node's response. */
   readonly untilMs: number;
 }
@@ -134,9 +146,9 @@ export interface Request {
     | ScrubOp;
   readonly key: string;
   /** Only for writes. If undefined, the write never expires. */
-  readonly valid?: Validity | undefined;
+  readonly validity?: Validity | undefined;
   /** The capacity charge of an endpoint's request: see src/services/admission. */
-  readonly toll?: CapacityCharge | undefined;
+  readonly charge?: CapacityCharge | undefined;
 }
 
 /** A frame batches several requests or responses, and is sent at once when it exceeds this size. */
@@ -183,7 +195,7 @@ const kinds = [
   'build',
   'reconfigure',
   'retire',
-  'where',
+  'position',
   'archive',
   'checksum',
   // A put or cas with a validity period.
@@ -191,49 +203,50 @@ const kinds = [
   'validCas',
   'force',
   'snapshot',
-  'wrong',
-  'again',
+  'markCorrupt',
+  'rearchive',
   // Item operations: see src/services/requests/itemRequests.ts.
   'change',
   'item',
   'range',
-  'bear',
+  'createGroup',
   'drop',
   'split',
   // A capacity charge, followed by any other kind.
-  'toll',
+  'charge',
   'load',
-  'without',
-  'resume',
+  'abandonMembers',
+  'rebuildFromItems',
   'handOver',
 ] as const;
 const withValidity = { put: 'validPut', cas: 'validCas' } as const;
 
 export function writeRequest(writer: ByteWriter, request: Request): void {
-  const { id, group, key, op, valid, toll: charge } = request;
+  const { id, group, key, op, validity, charge } = request;
   const isWrite = op.kind === 'put' || op.kind === 'cas';
-  const kind = isWrite && valid !== undefined ? withValidity[op.kind] : op.kind;
+  const kind = isWrite && validity !== undefined ? withValidity[op.kind] : op.kind;
   writer.count(id).count(group);
   if (charge === undefined) writer.byte(kinds.indexOf(kind)).text(key);
   else {
-    writer.byte(kinds.indexOf('toll')).text(key);
+    writer.byte(kinds.indexOf('charge')).text(key);
     writeCapacityCharge(writer, charge);
     writer.byte(kinds.indexOf(kind));
   }
-  if (isWrite && valid !== undefined) writer.count(valid.bornMs).count(valid.untilMs);
-  if (isItemOp(op)) writeItemOp(writer, op, valid);
+  if (isWrite && validity !== undefined)
+    writer.count(validity.firstAttemptMs).count(validity.untilMs);
+  if (isItemOp(op)) writeItemOp(writer, op, validity);
   else if (op.kind === 'put') writer.text(op.token).optional(op.value);
   else if (op.kind === 'cas') writer.text(op.token).optional(op.value).optional(op.expected);
   else if (op.kind === 'build') writer.text(op.source);
   else if (op.kind === 'retire') writer.text(op.replica).count(op.epoch);
-  else if (op.kind === 'resume') writer.text(op.replica).count(op.epoch).text(op.source);
+  else if (op.kind === 'rebuildFromItems') writer.text(op.replica).count(op.epoch).text(op.source);
   else if (op.kind === 'handOver') writer.text(op.from).text(op.to);
   else if (op.kind === 'checksum') writer.count(op.slot).count(op.waitMs);
-  else if (op.kind === 'wrong') writer.text(op.replica);
-  else if (op.kind === 'load') writer.count(op.enough);
+  else if (op.kind === 'markCorrupt') writer.text(op.replica);
+  else if (op.kind === 'load') writer.count(op.splitBytes);
   else if (op.kind === 'split') writer.count(op.generation).text(op.at).count(op.child);
-  else if (op.kind === 'again') writer.count(op.first).count(op.last);
-  else if (op.kind === 'bear') writer.list(op.members, (each, name) => each.text(name));
+  else if (op.kind === 'rearchive') writer.count(op.first).count(op.last);
+  else if (op.kind === 'createGroup') writer.list(op.members, (each, name) => each.text(name));
   else if (op.kind === 'reconfigure') {
     writer.count(op.epoch);
     for (const names of [op.members, op.storage])
@@ -242,7 +255,7 @@ export function writeRequest(writer: ByteWriter, request: Request): void {
     writer.count(op.epoch);
     for (const names of [op.members, op.storage, op.lost])
       writer.list(names, (each, name) => each.text(name));
-  } else if (op.kind === 'without') {
+  } else if (op.kind === 'abandonMembers') {
     for (const names of [op.members, op.lost]) writer.list(names, (each, name) => each.text(name));
   }
 }
@@ -256,17 +269,17 @@ export function readRequest(reader: ByteReader): Request {
 }
 
 const readOptionalExactText = (reader: ByteReader): string | null => {
-  return reader.flag() ? reader.exactText() : null;
+  return reader.flag() ? reader.strictText() : null;
 };
 
 function decodeRequest(reader: ByteReader): Request {
   const [id, group] = [reader.count(), reader.count()];
   const kind = kinds[reader.byte()];
-  const key = reader.exactText();
-  if (kind !== 'toll') return decodeOperation(kind, { id, group, key }, reader);
+  const key = reader.strictText();
+  if (kind !== 'charge') return decodeOperation(kind, { id, group, key }, reader);
   const charge = readCapacityCharge(reader);
   return Object.assign(decodeOperation(kinds[reader.byte()], { id, group, key }, reader), {
-    toll: charge,
+    charge,
   });
 }
 
@@ -276,9 +289,9 @@ function decodeOperation(
   reader: ByteReader,
 ): Request {
   if (kind === 'validPut' || kind === 'validCas') {
-    const valid = { bornMs: reader.count(), untilMs: reader.count() };
+    const validity = { firstAttemptMs: reader.count(), untilMs: reader.count() };
     const op = kind === 'validPut' ? readPut(reader) : readCas(reader);
-    return { id, group, key, op, valid };
+    return { id, group, key, op, validity };
   }
   switch (kind) {
     case 'change':
@@ -292,14 +305,14 @@ function decodeOperation(
     case 'get':
     case 'eventualGet':
       return { id, group, key, op: { kind } };
-    case 'where':
+    case 'position':
     case 'archive':
     case 'snapshot':
     case 'drop':
       return { id, group, key, op: { kind } };
-    case 'wrong':
+    case 'markCorrupt':
       return { id, group, key, op: { kind, replica: reader.text() } };
-    case 'again':
+    case 'rearchive':
       return { id, group, key, op: { kind, first: reader.count(), last: reader.count() } };
     case 'checksum':
       return { id, group, key, op: { kind, slot: reader.count(), waitMs: reader.count() } };
@@ -307,14 +320,14 @@ function decodeOperation(
       return { id, group, key, op: { kind, source: reader.text() } };
     case 'retire':
       return { id, group, key, op: { kind, replica: reader.text(), epoch: reader.count() } };
-    case 'resume': {
+    case 'rebuildFromItems': {
       const op = { kind, replica: reader.text(), epoch: reader.count(), source: reader.text() };
       return { id, group, key, op };
     }
     case 'handOver':
       return { id, group, key, op: { kind, from: reader.text(), to: reader.text() } };
     case 'load':
-      return { id, group, key, op: { kind, enough: reader.count() } };
+      return { id, group, key, op: { kind, splitBytes: reader.count() } };
     case 'split':
       return {
         id,
@@ -322,9 +335,9 @@ function decodeOperation(
         key,
         op: { kind, generation: reader.count(), at: reader.text(), child: reader.count() },
       };
-    case 'bear':
+    case 'createGroup':
       return { id, group, key, op: { kind, members: readNames(reader) } };
-    case 'without':
+    case 'abandonMembers':
       return { id, group, key, op: { kind, members: readNames(reader), lost: readNames(reader) } };
     case 'reconfigure':
     case 'force': {
@@ -344,11 +357,11 @@ function decodeOperation(
 const readNames = (reader: ByteReader): string[] => reader.list((each) => each.text());
 
 function readPut(reader: ByteReader): Request['op'] {
-  return { kind: 'put', token: reader.exactText(), value: readOptionalExactText(reader) };
+  return { kind: 'put', token: reader.strictText(), value: readOptionalExactText(reader) };
 }
 
 function readCas(reader: ByteReader): Request['op'] {
-  const [token, value] = [reader.exactText(), readOptionalExactText(reader)];
+  const [token, value] = [reader.strictText(), readOptionalExactText(reader)];
   return { kind: 'cas', token, value, expected: readOptionalExactText(reader) };
 }
 

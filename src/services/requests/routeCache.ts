@@ -94,9 +94,9 @@ export class RouteCache {
   }
 
   /** A group has refused a request. Returns the group to ask next, if the refusal names one. */
-  redirect(refused: Call, range: Range): number | undefined {
+  redirect(refusedCall: Call, range: Range): number | undefined {
     const routes = this.#tables.get(range.table);
-    const step = routes && redirect(routes.state, { call: refused, range });
+    const step = routes && redirect(routes.state, { call: refusedCall, range });
     if (routes === undefined || step === undefined) {
       this.learn(range);
       return undefined;
@@ -121,7 +121,7 @@ export class RouteCache {
    * Called for every request. Looks up its key hash in the metadata service, even if the route is
    * cached.
    */
-  call(id: string, keyHash: string, lookUpRoute: RouteLookup): void {
+  onRequest(id: string, keyHash: string, lookUpRoute: RouteLookup): void {
     const routes = this.#tables.get(id);
     if (routes === undefined || isSystemTable(routes.table)) return;
     const { state, outputs } = call(routes.state, keyHash);

@@ -47,15 +47,15 @@ export interface RouteUpdateHeader {
   /**
    * Whether the batch lists every group that the node leads, and so replaces its earlier reports.
    */
-  readonly isAll: boolean;
+  readonly isFullList: boolean;
 }
 
 export function writeRouteUpdates(
   writer: ByteWriter,
-  { process, last, isAll }: RouteUpdateHeader,
+  { process, last, isFullList }: RouteUpdateHeader,
   updates: readonly RouteUpdate[],
 ): void {
-  writer.text(process).count(last).flag(isAll);
+  writer.text(process).count(last).flag(isFullList);
   writer.list(updates, (each, { table, route }) => {
     each.text(table).count(route.group).count(route.generation).text(route.from);
     each.optional(route.until).text(route.leader).count(route.epoch).count(route.round);
@@ -63,16 +63,16 @@ export function writeRouteUpdates(
 }
 
 export function readRouteUpdates(reader: ByteReader): {
-  readonly head: RouteUpdateHeader;
-  readonly news: readonly RouteUpdate[];
+  readonly header: RouteUpdateHeader;
+  readonly updates: readonly RouteUpdate[];
 } {
-  const header = { process: reader.text(), last: reader.count(), isAll: reader.flag() };
+  const header = { process: reader.text(), last: reader.count(), isFullList: reader.flag() };
   const updates = reader.list((each) => {
     const [table, group, generation] = [each.text(), each.count(), each.count()];
     return { table, route: readRouteDetails(each, group, generation) };
   });
   reader.end();
-  return { head: header, news: updates };
+  return { header, updates };
 }
 
 /**

@@ -13,7 +13,7 @@ import {
 import type { StreamRecord } from '../../item/streamRecord.ts';
 import { shards } from '../../protocol/streams.ts';
 import type { Shard } from '../../protocol/streams.ts';
-import { fenceOf, keyInTable, itemMark, tableIdLength } from '../../storage/placement.ts';
+import { fenceOf, keyInTable, itemKeyPrefix, tableIdLength } from '../../storage/placement.ts';
 import type { ItemClient } from './itemClient.ts';
 import { lineageOf } from './lineage.ts';
 
@@ -22,14 +22,14 @@ import { lineageOf } from './lineage.ts';
  * stay in their group when it splits.
  */
 export const recordsPrefix = (stream: string): string =>
-  itemMark + 'stream'.padEnd(tableIdLength, '-') + stream;
+  itemKeyPrefix + 'stream'.padEnd(tableIdLength, '-') + stream;
 
 /** A shard, with the generation that its group had when the shard was listed. */
 export type ListedShard = Shard & { readonly generation: number };
 
 export interface Cursor extends Omit<ListedShard, 'parent' | 'last'> {
   readonly last?: number | undefined;
-  /** The sequence number after which reading continues. */
+  /** The sequence number that the reader has passed. Reading continues after it. */
   readonly passed: string;
 }
 
@@ -146,9 +146,16 @@ export class ShardReader {
     { records, group, horizon: expected }: OldestRecords,
     count: number,
   ): Promise<boolean> {
-    const old = records.slice(0, count);
-    const also = old.map(({ sequence }) => ({ key: this.#keyPrefix + sequence, value: null }));
-    const change = encodeMultiWrite({ expected, value: old.at(-1)!.sequence, also });
+    const expiredRecords = records.slice(0, count);
+    const deletions = expiredRecords.map(({ sequence }) => ({
+      key: this.#keyPrefix + sequence,
+      value: null,
+    }));
+    const change = encodeMultiWrite({
+      expected,
+      value: expiredRecords.at(-1)!.sequence,
+      also: deletions,
+    });
     return (await this.#items.change(this.#horizonKey, change, group)).isDone;
   }
 

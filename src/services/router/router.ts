@@ -43,7 +43,7 @@ export class Router {
   readonly #encodedBatch = new ByteWriter();
   #batch: Lookup[] = [];
   /** The lookups of each frame in flight, in the order sent. Replies arrive in the same order. */
-  #inFlight: { readonly asked: readonly Lookup[]; readonly atMs: number }[] = [];
+  #inFlight: { readonly lookups: readonly Lookup[]; readonly atMs: number }[] = [];
   #inFlightCount = 0;
   #link: Link | undefined;
   #instanceIndex: number;
@@ -54,7 +54,7 @@ export class Router {
   #lookupCount = 0;
   #replyCount = 0;
   /** Called when a reply differs from the route that its request used. */
-  learn: (table: string, owner: Owner) => void = () => undefined;
+  onRouteChanged: (table: string, owner: Owner) => void = () => undefined;
 
   constructor(options: RouterOptions) {
     this.#options = options;
@@ -62,8 +62,8 @@ export class Router {
   }
 
   /** The numbers of client requests, lookups sent and replies received. */
-  get counts(): { readonly called: number; readonly asked: number; readonly answered: number } {
-    return { called: this.#requestCount, asked: this.#lookupCount, answered: this.#replyCount };
+  get counts(): { readonly requests: number; readonly lookups: number; readonly replies: number } {
+    return { requests: this.#requestCount, lookups: this.#lookupCount, replies: this.#replyCount };
   }
 
   /** Queues a lookup. `owner` is the cached route that the request uses. */
@@ -87,7 +87,7 @@ export class Router {
     if (first !== undefined && nowMs - first.atMs > replyTimeoutMs) this.#failOver();
     if (this.#link === undefined) return this.#dial(nowMs);
     if (!this.#link.send(frame)) return;
-    this.#inFlight.push({ asked: lookups, atMs: nowMs });
+    this.#inFlight.push({ lookups, atMs: nowMs });
     this.#inFlightCount += lookups.length;
     this.#lookupCount += lookups.length;
   };
@@ -129,16 +129,16 @@ export class Router {
 
   #handleReplies(content: Buffer): void {
     const reader = new ByteReader(content);
-    for (const { table, owner } of this.#inFlight.shift()?.asked ?? []) {
+    for (const { table, owner } of this.#inFlight.shift()?.lookups ?? []) {
       this.#replyCount += 1;
       this.#inFlightCount -= 1;
       const group = reader.count();
       if (group === unknownTableGroup) continue;
       const generation = reader.count();
-      const rest = reader.blob();
+      const routeDetails = reader.blob();
       if (group === owner.group && generation === owner.generation) continue;
-      const { from, until } = readRouteDetails(new ByteReader(rest), group, generation);
-      this.learn(table, { group, generation, from, until });
+      const { from, until } = readRouteDetails(new ByteReader(routeDetails), group, generation);
+      this.onRouteChanged(table, { group, generation, from, until });
     }
     reader.end();
   }

@@ -33,8 +33,9 @@ export class ReferenceCopies {
   };
 
   /**
-   * Releases a group's reference copy after the comparison, first offering it as a snapshot if all
-   * replicas matched. Calls `onSaveFailed` if saving the snapshot fails.
+   * Releases a group's reference copy after the comparison. If all replicas matched, the copy is
+   * first saved as an archive snapshot, provided that this is worthwhile. Calls `onSaveFailed` if
+   * saving fails.
    */
   async finish(
     result: GroupScrub,

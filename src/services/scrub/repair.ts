@@ -55,7 +55,7 @@ async function repairReplicas(
   const messages: string[] = [];
   for (const { node, replica } of differing) {
     const link = links.find(({ id }) => id === node);
-    const isAccepted = link !== undefined && (await send(link, { kind: 'wrong', replica }));
+    const isAccepted = link !== undefined && (await send(link, { kind: 'markCorrupt', replica }));
     messages.push(isAccepted ? `${node}: rebuilding its replica` : `${node} does not answer`);
   }
   return messages;
@@ -91,15 +91,15 @@ class ArchiveRepairer {
       return isListed ? 'its manifest was rewritten' : `no manifest lists the segments of ${slots}`;
     }
     if (kind === 'hole') {
-      // An archive may start at a snapshot, but the manifest cannot list segments after a hole in
-      // the middle.
+      // An archive may start at a snapshot, so a snapshot can replace a hole at the start. It
+      // cannot replace a hole in the middle, because the manifest cannot list segments after one.
       const canStartAtSnapshot = first === 1 && (await this.#ensureCoveringSnapshot(last));
       return canStartAtSnapshot
         ? formatLostSlots(slots)
         : `restore the archive's objects: no node has ${slots}`;
     }
     for (const link of this.#options.links) {
-      if (await this.#send(link, { kind: 'again', first, last })) {
+      if (await this.#send(link, { kind: 'rearchive', first, last })) {
         return `the segment of ${slots} was rewritten from ${link.id}`;
       }
     }
@@ -133,8 +133,8 @@ class ArchiveRepairer {
 
   /**
    * Returns whether an intact snapshot at or after `last` makes the slots up to `last` unnecessary
-   * for restores to later times. If there is none and all live replicas agree, asks a node to take
-   * one.
+   * for restores to later times. If there is no such snapshot and all live replicas agree (see
+   * `CopyResult.state`), asks a node to take one.
    */
   async #ensureCoveringSnapshot(last: number): Promise<boolean> {
     const { archive, links } = this.#options;

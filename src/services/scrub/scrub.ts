@@ -78,6 +78,7 @@ export async function scrub(options: ScrubOptions): Promise<ScrubReport> {
           options.onSaveFailed,
         );
       const firstResult = await scrubOnce();
+      // The report's `mended` field lists the repairs that were attempted.
       const mended =
         options.shouldRepair === true && firstResult.verdict === 'differs'
           ? await repairGroup(firstResult, context)

@@ -29,11 +29,14 @@ export interface CopyResult {
   /**
    * `equal` and `differs` compare the replica with the reference copy. Without a reference copy,
    * the state is `alike` if all live replicas match each other, and `unjudged` if they do not.
+   * `unread` means that the replica could not be read.
    */
   readonly state: 'equal' | 'differs' | 'alike' | 'unjudged' | 'unread';
+  /** The checksum of the replica's items. */
   readonly sum?: string;
   readonly items?: number;
   readonly bytes?: number;
+  /** The reason why the replica is damaged or could not be read. */
   readonly why?: string;
 }
 
@@ -44,6 +47,7 @@ export interface GroupScrub {
   /** The slot at which the copies were read. */
   readonly slot?: number;
   readonly copies: readonly CopyResult[];
+  /** The reference copy's checksum or, in `why`, the reason why it could not be rebuilt. */
   readonly rebuilt: Partial<ItemChecksum> & { readonly why?: string };
   /** Damage found in the archive itself. */
   readonly archive: readonly Finding[];
@@ -67,7 +71,7 @@ const requestTimeoutMs = 2_000;
 /** The timeout is long because computing the checksum of a large replica is slow. */
 const checksumTimeoutMs = 3_600_000;
 /** How long a replica may take to reach the marker slot. */
-const waitMs = 2_000;
+const markerWaitMs = 2_000;
 const retryDelayMs = 200;
 const attemptsMax = 24;
 /**
@@ -77,7 +81,7 @@ const unansweredMax = 3;
 
 interface Leader {
   readonly link: NodeLink;
-  readonly where: ReplicaPosition;
+  readonly position: ReplicaPosition;
   /**
    * The link to each storage replica's node, by replica name. Undefined if the node does not
    * answer.
@@ -109,14 +113,14 @@ export class GroupScrubber {
 
   async run(): Promise<GroupScrub> {
     const { group } = this.#options;
-    const marked = await this.#readAtMarker();
-    if (marked === undefined) {
+    const markerReadings = await this.#readAtMarker();
+    if (markerReadings === undefined) {
       const why = 'there is no serving leader, or the replicas could not be read at the same slot';
       return { group, verdict: 'partial', copies: [], rebuilt: { why }, archive: [] };
     }
-    const { slot, leader } = marked;
+    const { slot, leader } = markerReadings;
     const { copy, why, damaged, findings } = await this.#buildReference(slot, leader);
-    const copies = classifyReplicas(marked, copy);
+    const copies = classifyReplicas(markerReadings, copy);
     const hasMismatch =
       damaged || copies.some(({ state }) => state === 'differs' || state === 'unjudged');
     const isComplete = copy !== undefined && copies.every(({ state }) => state === 'equal');
@@ -140,21 +144,21 @@ export class GroupScrubber {
   /** Finds the serving leader of the newest epoch, and the nodes of its storage replicas. */
   async #findLeader(): Promise<Leader | undefined> {
     const replies = await Promise.all(
-      this.#options.links.map(async (link) => ({ link, where: await this.#queryReplica(link) })),
+      this.#options.links.map(async (link) => ({ link, position: await this.#queryReplica(link) })),
     );
     const [first] = replies
-      .filter(({ where }) => where?.serving)
-      .sort((a, b) => b.where!.epoch - a.where!.epoch);
-    if (first?.where === undefined) return undefined;
-    const { link, where } = first;
-    const copies = where.storage.map((replica) => {
-      return [replica, replies.find((reply) => reply.where?.replica === replica)?.link] as const;
+      .filter(({ position }) => position?.serving)
+      .sort((a, b) => b.position!.epoch - a.position!.epoch);
+    if (first?.position === undefined) return undefined;
+    const { link, position } = first;
+    const copies = position.storage.map((replica) => {
+      return [replica, replies.find((reply) => reply.position?.replica === replica)?.link] as const;
     });
-    return { link, where, copies: new Map(copies) };
+    return { link, position, copies: new Map(copies) };
   }
 
   #queryReplica(link: NodeLink): Promise<ReplicaPosition | undefined> {
-    return this.#request<ReplicaPosition>(link, { kind: 'where' });
+    return this.#request<ReplicaPosition>(link, { kind: 'position' });
   }
 
   /**
@@ -167,7 +171,7 @@ export class GroupScrubber {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const leader = await this.#findLeader();
       const commit =
-        leader && ((await this.#queryReplica(leader.link))?.commit ?? leader.where.commit);
+        leader && ((await this.#queryReplica(leader.link))?.commit ?? leader.position.commit);
       if (leader === undefined || commit === undefined) {
         await sleep(this.#options.clock, retryDelayMs);
         continue;
@@ -178,10 +182,10 @@ export class GroupScrubber {
         const results = [...readings.values()];
         const isMissing = results.includes(undefined);
         unanswered += isMissing ? 1 : 0;
-        const isLate = results.some((reading) => reading?.kind === 'dropped');
-        if (!isLate && (!isMissing || unanswered >= unansweredMax))
+        const isMarkerTooFarAhead = results.some((reading) => reading?.kind === 'dropped');
+        if (!isMarkerTooFarAhead && (!isMissing || unanswered >= unansweredMax))
           return { slot, leader, readings };
-        margin = isLate ? Math.floor(margin / 4) : margin;
+        margin = isMarkerTooFarAhead ? Math.floor(margin / 4) : margin;
         if (isMissing) await sleep(this.#options.clock, retryDelayMs);
       } catch (error) {
         if (!(error instanceof MarkerPassedError)) throw error;
@@ -196,7 +200,7 @@ export class GroupScrubber {
     slot: number,
   ): Promise<ReadonlyMap<string, ChecksumResult | undefined>> {
     const requests = [...copies].map(async ([replica, link]) => {
-      const request = { kind: 'checksum', slot, waitMs } as const;
+      const request = { kind: 'checksum', slot, waitMs: markerWaitMs } as const;
       const reading =
         link && (await this.#request<ChecksumResult>(link, request, checksumTimeoutMs));
       // Throwing avoids waiting for the other replicas.
@@ -212,6 +216,7 @@ export class GroupScrubber {
     if (archive === undefined) return { ...noDamage, why: 'the region has no archive' };
     let findings: readonly Finding[] = [];
     try {
+      // `through` is the last archived slot, and `why` is the reason if archiving has stalled.
       const { through, why } = await this.#archiveThrough(slot, leader.link);
       findings = await archive.verify(group);
       const damaged = findings.length > 0;
@@ -295,13 +300,13 @@ function findMismatches(
   readings: ReadonlyMap<string, ChecksumResult | undefined>,
   replicas: readonly string[],
 ): readonly string[] {
-  const marked = requireEnabled(mark(init('scrubber'), { length: slot }));
+  const markerReadings = requireEnabled(mark(init('scrubber'), { length: slot }));
   const reports = replicas.map((replica): [string, CopyReport] => {
     const reading = readings.get(replica)!;
     const at = reading.kind === 'read' ? reading.slot : slot;
     return [replica, { at, copy: checksumLabel(reading) }];
   });
-  const withReports = { ...marked, reports: Object.fromEntries(reports) };
+  const withReports = { ...markerReadings, reports: Object.fromEntries(reports) };
   const withReference = requireEnabled(rebuild(withReports, { archived: slot, copy: sum }));
   return requireEnabled(compare(withReference, { replicas })).alarm;
 }

@@ -79,7 +79,7 @@ interface GroupSchedule {
 export class ScrubScheduler {
   readonly #options: ScrubSchedulerOptions;
   readonly #schedules = new Map<number, GroupSchedule>();
-  readonly #closed = new AbortController();
+  readonly #abortOnClose = new AbortController();
   readonly #timer: Timer;
   #running: Promise<void> | undefined;
 
@@ -133,20 +133,20 @@ export class ScrubScheduler {
 
   async #scrub(group: number, schedule: GroupSchedule): Promise<void> {
     const { scrubGroup, clock, everyMs, onFinding, onFailure } = this.#options;
-    const paceMs = everyMs * passFraction;
-    schedule.dueMs = clock.nowMs() + Math.min(retryDelayMs, paceMs / 4);
+    const passMs = everyMs * passFraction;
+    schedule.dueMs = clock.nowMs() + Math.min(retryDelayMs, passMs / 4);
     try {
-      const result = await scrubGroup(group, this.#closed.signal);
+      const result = await scrubGroup(group, this.#abortOnClose.signal);
       if (!this.#isComplete(result)) throw new Error(describeProblems(result).join('; '));
       schedule.incompleteReason = undefined;
       const differs = result.verdict === 'differs';
-      schedule.dueMs = clock.nowMs() + (differs ? Math.min(recheckDelayMs, paceMs) : paceMs);
+      schedule.dueMs = clock.nowMs() + (differs ? Math.min(recheckDelayMs, passMs) : passMs);
       schedule.comparedMs = clock.nowMs();
       const wasClean = schedule.problems.length === 0;
       schedule.problems = differs ? describeProblems(result) : [];
       if (wasClean && schedule.problems.length > 0) onFinding(group, schedule.problems);
     } catch (error) {
-      if (!this.#closed.signal.aborted && String(error) !== schedule.incompleteReason)
+      if (!this.#abortOnClose.signal.aborted && String(error) !== schedule.incompleteReason)
         onFailure(group, error);
       schedule.incompleteReason = String(error);
     }
@@ -185,7 +185,7 @@ export class ScrubScheduler {
 
   async close(): Promise<void> {
     this.#timer.cancel();
-    this.#closed.abort();
+    this.#abortOnClose.abort();
     await this.#running;
   }
 }

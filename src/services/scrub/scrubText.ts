@@ -28,11 +28,11 @@ const stateLabels: Readonly<Record<CopyResult['state'], string>> = {
 };
 
 function formatGroup(result: GroupScrub): string[] {
-  const { group, verdict, slot, rebuilt, mended = [] } = result;
+  const { group, verdict, slot, rebuilt, mended: repairs = [] } = result;
   const size = rebuilt.items === undefined ? 'not rebuilt' : `${rebuilt.items} items`;
   const head = formatRow([String(group), slot === undefined ? '-' : String(slot), verdict, size]);
   const details = verdict === 'equal' ? [] : describeProblems(result);
-  return [head, ...[...mended, ...details].map((line) => `    ${line}`)];
+  return [head, ...[...repairs, ...details].map((line) => `    ${line}`)];
 }
 
 /** Returns the lines that explain why a group's verdict is not `equal`. */
@@ -40,8 +40,9 @@ export function describeProblems({ copies, rebuilt: { why }, archive }: GroupScr
   const details = copies.map(({ node, replica, state, why: reason }) => {
     return `${node || 'no node'} ${replica}: ${stateLabels[state]}${reason === undefined ? '' : ` (${reason})`}`;
   });
-  const read = copies.filter(({ state }) => state !== 'unread');
-  const allDiffer = read.length > 1 && read.every(({ state }) => state === 'differs');
+  const readableCopies = copies.filter(({ state }) => state !== 'unread');
+  const allDiffer =
+    readableCopies.length > 1 && readableCopies.every(({ state }) => state === 'differs');
   if (allDiffer)
     details.push('all live replicas differ from the rebuilt copy, which suggests a bug they share');
   if (why !== undefined) details.push(`rebuilt from the archive: ${why}`);

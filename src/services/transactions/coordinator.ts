@@ -1,7 +1,8 @@
 /**
  * The two-phase commit coordinator for write transactions; spec: specs/transaction/Transaction.tla.
- * It registers a transaction in the ledger, prepares its items, records the decision and releases
- * the items. It is stateless and may crash at any time.
+ * It registers a transaction in the ledger (the replicated table of transaction states), prepares
+ * its items, records the decision and releases the items. It is stateless and may crash at any
+ * time.
  *
  * Invariants:
  * - Items receive only decisions that the ledger has recorded.
@@ -9,8 +10,12 @@
  * - Any error other than `OutcomeUnknown` means that the transaction had no effect.
  *
  * There is no single-partition shortcut, because the SDKs' idempotency tokens need the ledger
- * anyway. Preparing in parallel with registration could leave locks that recovery never finds. Two
- * 1 KB puts write 5.8 KB per replica and leave 29 bytes per item.
+ * anyway. Preparing in parallel with registration could leave locks that recovery never finds. A
+ * transaction of two 1 KB puts writes 5.8 KB per replica, and leaves 29 bytes of metadata per item.
+ *
+ * src/services/transactions/steps.ts defines the messages, whose `is` field is their type. An item
+ * votes `late` if the transaction's timestamp (`stamp`) is too old, and the ledger answers `over`
+ * if the transaction has already finished.
  */
 import type { Decision } from '../../protocol/transaction.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -24,6 +29,10 @@ import type { TimestampGenerator } from './timestampGenerator.ts';
 import type { StepClient } from './stepClient.ts';
 import type { LedgerEntry, TransactionPart, TableShape, StepOf, Vote } from './steps.ts';
 
+/**
+ * The write to one item. `tellsSeen` asks for the item's current value in the vote, and `toll` is
+ * the capacity charge.
+ */
 export type WritePart = TransactionPart &
   Pick<StepOf<'prepare'>, 'change' | 'isCheck' | 'tellsSeen' | 'toll'>;
 
@@ -46,21 +55,27 @@ export type Outcome =
 export interface CoordinatorOptions {
   readonly steps: StepClient;
   readonly ledger: Ledger;
-  readonly stamps: TimestampGenerator;
+  readonly timestamps: TimestampGenerator;
   readonly clock: Clock;
   /**
-   * Looks up the table's version and indexes, or returns undefined if the table was deleted.
-   * `isStale` says that the previous result is out of date.
+   * Looks up the table's definition version and indexes, which steps carry as `shape`. Returns
+   * undefined if the table was deleted. `isStale` says that the previous result is out of date.
    */
-  readonly shapeOf: (part: TransactionPart, isStale: boolean) => Promise<TableShape | undefined>;
-  /** Like `shapeOf`, but throws if the table accepts no new transactions. */
-  readonly shapeToPrepare: (part: TransactionPart, isStale: boolean) => Promise<TableShape>;
+  readonly lookUpDefinition: (
+    part: TransactionPart,
+    isStale: boolean,
+  ) => Promise<TableShape | undefined>;
+  /** Like `lookUpDefinition`, but throws if the table accepts no new transactions. */
+  readonly lookUpDefinitionForPrepare: (
+    part: TransactionPart,
+    isStale: boolean,
+  ) => Promise<TableShape>;
 }
 
 /** The limit on attempts for a transaction that fails only because its timestamp was too old. */
 const attemptsMax = 8;
 /**
- * An older request is not started: its client may have retried it, and the ledger may have
+ * A request older than this is not started: its client may have retried it, and the ledger may have
  * forgotten the retry's token.
  */
 const requestAgeMsMax = tokenRetentionMs / 2;
@@ -91,7 +106,7 @@ export class Coordinator {
   }
 
   async write(transaction: WriteRequest): Promise<Outcome> {
-    const { stamps, clock } = this.#options;
+    const { timestamps, clock } = this.#options;
     for (let attempt = 1; ; attempt += 1) {
       const startedMs = clock.nowMs();
       const outcome = await this.#attempt(transaction);
@@ -101,7 +116,7 @@ export class Coordinator {
       // time.
       const leadMs = (attempt - 1) * (clock.nowMs() - startedMs);
       for (const vote of outcome.votes)
-        if (vote.is === 'late') stamps.advancePast(vote.stamp, leadMs);
+        if (vote.is === 'late') timestamps.advancePast(vote.stamp, leadMs);
       const shouldRetry =
         attempt < attemptsMax && outcome.votes.every(({ is }) => is === 'yes' || is === 'late');
       this.counts[shouldRetry ? 'late' : 'cancelled'] += 1;
@@ -112,11 +127,11 @@ export class Coordinator {
   async #attempt(transaction: WriteRequest): Promise<Outcome> {
     const { request } = transaction;
     const token = request === undefined ? randomName() : digestOf(request.token);
-    const holder = { token, stamp: this.#options.stamps.next() };
+    const holder = { token, stamp: this.#options.timestamps.next() };
     const digest = request && digestOf(request.content);
     const parts = transaction.parts.map(({ table, key }) => ({ table, key }));
     const reply = await this.#options.ledger.ask({ is: 'begin', ...holder, digest, parts });
-    if (reply.is === 'begun') this.#options.stamps.advancePast(reply.latest);
+    if (reply.is === 'begun') this.#options.timestamps.advancePast(reply.latest);
     if (reply.is === 'begun' || reply.entry?.stamp === holder.stamp) {
       // The age is checked only now, because the `begin` step may have been delayed too.
       if (transaction.ageMs() <= requestAgeMsMax) return this.#run(holder, transaction);
@@ -166,8 +181,13 @@ export class Coordinator {
   async #prepare(holder: Holder, part: WritePart): Promise<Vote> {
     const { table, ...fields } = part;
     for (let attempt = 0; attempt < staleAttemptsMax; attempt += 1) {
-      const shape = await this.#options.shapeToPrepare(part, attempt > 0);
-      const vote = await this.#options.steps.ofItem({ is: 'prepare', ...holder, ...fields, shape });
+      const shape = await this.#options.lookUpDefinitionForPrepare(part, attempt > 0);
+      const vote = await this.#options.steps.sendItemStep({
+        is: 'prepare',
+        ...holder,
+        ...fields,
+        shape,
+      });
       if (vote.is !== 'stale') return vote;
     }
     throw new Unavailable(`the groups of table ${table} have a newer version of its definition`);
@@ -185,7 +205,7 @@ export class Coordinator {
     await Promise.all(parts.map((part) => this.release(holder, part, 'commit'))).catch(
       throwOutcomeUnknown,
     );
-    ledger.ask({ is: 'finish', ...holder }, { isIdle: true }).catch(leaveToSweeper);
+    ledger.ask({ is: 'finish', ...holder }, { isBackground: true }).catch(leaveToSweeper);
   }
 
   /**
@@ -218,10 +238,10 @@ export class Coordinator {
   async release({ stamp }: Holder, part: TransactionPart, decision: Decision): Promise<void> {
     for (let attempt = 0; attempt < staleAttemptsMax; attempt += 1) {
       try {
-        const shape = await this.#options.shapeOf(part, attempt > 0);
+        const shape = await this.#options.lookUpDefinition(part, attempt > 0);
         if (shape === undefined) return;
         const step = { is: 'release', key: part.key, stamp, decision, shape } as const;
-        if ((await this.#options.steps.ofItem(step)).is === 'done') return;
+        if ((await this.#options.steps.sendItemStep(step)).is === 'done') return;
       } catch (error) {
         if (!(error instanceof GroupGone)) throw error;
       }

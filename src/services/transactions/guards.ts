@@ -1,12 +1,16 @@
 /**
- * Encodes an item's guard, which holds its transaction timestamp and lock under a separate key.
+ * Encodes an item's guard: a record, stored under a separate key, that holds the item's transaction
+ * timestamp and lock.
  *
- * A guard is `STAMP`, or `STAMP LOCK TOKEN STAGED` while the item is locked. `STAGED` is `=` for a
- * condition check, `-` for a delete, or `+` followed by the new item. Earlier versions write `=`
- * for any item that does not change. Items without a timestamp of their own share one, the floor.
+ * A guard is `STAMP`, or `STAMP LOCK TOKEN STAGED` while the item is locked. `STAMP` is the item's
+ * timestamp, and `LOCK` and `TOKEN` are the timestamp and token of the locking transaction.
+ * `STAGED` is the pending change: `=` for a condition check, `-` for a delete, or `+` followed by
+ * the new item. Earlier versions write `=` for any item that does not change. Items without a
+ * timestamp of their own share one, called the floor.
  *
- * Invariant: A guard has the same key hash as its item, and the floor is stored like a fence, so a
- * split carries both over to the new group.
+ * Invariant: A split carries guards and the floor over to the new group. A guard has the same key
+ * hash as its item, and the floor is stored among the fences (per-table records that every group
+ * has a copy of; see `fenceOf`).
  */
 import { write } from '../../protocol/transaction.ts';
 import type { Stamp, State } from '../../protocol/transaction.ts';
@@ -104,8 +108,8 @@ export function guardWritesForPlainWrite(
  */
 export const encodeHolder = ({ stamp, token }: Holder): string => `! ${stamp} ${token}`;
 
-export function decodeHolder(seen: string | null | undefined): Holder | undefined {
-  if (seen?.startsWith('! ') !== true) return undefined;
-  const [, stamp = '', token = ''] = seen.split(' ');
+export function decodeHolder(text: string | null | undefined): Holder | undefined {
+  if (text?.startsWith('! ') !== true) return undefined;
+  const [, stamp = '', token = ''] = text.split(' ');
   return { stamp, token };
 }

@@ -5,9 +5,14 @@
  * - A prepare stages the complete new item, so a commit cannot fail.
  * - Indexes are updated only at commit, according to the table's definition at that time.
  *
- * Locks order transactions, and timestamps reject late prepares. Every release leaves its
- * timestamp, and absent items share one per group. Locks are items, so splits and backups carry
- * them. A read's second round checks the log for intervening writes, so items need no versions.
+ * Locks order transactions, and timestamps reject late prepares. Every release records its
+ * timestamp on the item; items that do not exist share one timestamp per group. Locks are stored as
+ * ordinary items, so splits and backups carry them. A read's second round checks the log for
+ * intervening writes, so items need no versions.
+ *
+ * A step's `shape` is the table definition (version and indexes) that it was built for. The step is
+ * rejected as `stale` if that version is below the table's fence, the oldest version for which the
+ * group accepts writes.
  */
 import { evaluateChange, decodeChange } from '../../item/change.ts';
 import { indexWrites } from '../../item/indexes.ts';
@@ -42,20 +47,23 @@ function writeAll(draft: Draft, writes: readonly KeyValue[]): void {
   for (const { key, value } of writes) draft.set(key, value);
 }
 
-/** Evaluates a step's condition and update on the current item, ignoring other transactions. */
+/**
+ * Evaluates a step's condition and update on the current item, ignoring other transactions. If the
+ * step sets `tellsSeen`, the vote returns the current item in `seen`.
+ */
 function evaluateStepChange(
   step: StepOf<'prepare'>,
-  seen: string | null,
+  storedItem: string | null,
 ): { readonly vote: Vote; readonly staged?: string | null } {
-  const before = parseItem(seen);
-  const details = { bytes: itemBytes(before), ...(step.tellsSeen && { seen }) };
+  const before = parseItem(storedItem);
+  const details = { bytes: itemBytes(before), ...(step.tellsSeen && { seen: storedItem }) };
   try {
     const outcome = evaluateChange(
       { ...decodeChange(step.change), indexing: step.shape.indexing },
       before,
     );
     if (outcome.kind === 'conditionFailed') return { vote: { is: 'failed', ...details } };
-    if (step.isCheck) return { vote: { is: 'yes', ...details }, staged: seen };
+    if (step.isCheck) return { vote: { is: 'yes', ...details }, staged: storedItem };
     const { item } = outcome;
     return {
       vote: { is: 'yes', ...details, bytes: Math.max(details.bytes, itemBytes(item)) },

@@ -1,6 +1,7 @@
 /**
- * The coordinators' client for the transaction ledger. The ledger has dedicated groups, which are
- * created for a region's first transaction.
+ * The coordinators' client for the transaction ledger, the replicated table that records each
+ * transaction's state and decision. The ledger has dedicated groups, which are created for a
+ * region's first transaction.
  *
  * Invariant: An idempotency token always maps to the same group.
  *
@@ -16,10 +17,10 @@ import type { StepClient } from './stepClient.ts';
 import type { Answers, LedgerStep } from './steps.ts';
 
 /**
- * Returns the ledger's groups, or undefined if they do not exist yet. If `isNeeded` is true, also
- * requests their creation.
+ * Returns the ledger's groups, or undefined if they do not exist yet. If `shouldCreate` is true,
+ * also requests their creation.
  */
-export type FindLedger = (isNeeded: boolean) => Promise<readonly number[] | undefined>;
+export type FindLedger = (shouldCreate: boolean) => Promise<readonly number[] | undefined>;
 
 const creationPollMs = 50;
 const creationTimeoutMs = 10_000;
@@ -45,8 +46,8 @@ export class Ledger {
     return this.#groups ?? (await this.#lookUpGroups(false)) ?? [];
   }
 
-  async #lookUpGroups(isNeeded: boolean): Promise<readonly number[] | undefined> {
-    const found = await this.#find(isNeeded);
+  async #lookUpGroups(shouldCreate: boolean): Promise<readonly number[] | undefined> {
+    const found = await this.#find(shouldCreate);
     return (this.#groups ??= found);
   }
 
@@ -64,7 +65,7 @@ export class Ledger {
 
   async ask<S extends LedgerStep & { token: string }>(
     step: S,
-    options?: { readonly isIdle: boolean },
+    options?: { readonly isBackground: boolean },
   ): Promise<Answers[S['is']]> {
     const groups =
       this.#groups ??

@@ -7,7 +7,7 @@
  */
 import * as transaction from '../../protocol/transaction.ts';
 import type { DecidedEntry } from '../../protocol/transaction.ts';
-import { itemMark, tableIdLength } from '../../storage/placement.ts';
+import { itemKeyPrefix, tableIdLength } from '../../storage/placement.ts';
 import type { Draft } from './draft.ts';
 import type { Answers, LedgerStep, LedgerEntry, StepOf } from './steps.ts';
 
@@ -16,7 +16,7 @@ const advanceMsMax = 2_000;
 /** How long idempotency tokens are retained: ten minutes, as in DynamoDB, plus the possible lag. */
 export const tokenRetentionMs = 600_000 + advanceMsMax;
 
-const prefixOf = (name: string): string => itemMark + name.padEnd(tableIdLength, '-');
+const prefixOf = (name: string): string => itemKeyPrefix + name.padEnd(tableIdLength, '-');
 /**
  * Running transactions, keyed by token. Sweepers scan all of them, so they are stored apart from
  * the many finished ones.
@@ -64,7 +64,8 @@ function recordDecision(
     step.is === 'decide'
       ? transaction.decide(entry, step.stamp, step.isAgreed)
       : transaction.recover(entry, step.stamp);
-  // A finished transaction stays in the ledger only if it committed.
+  // The transaction has finished. Its entry stays in the ledger only if it committed; otherwise the
+  // answer is `over`, meaning that no decision is recorded any more.
   if (decided === undefined) return { is: entry?.stamp === step.stamp ? 'commit' : 'over' };
   if (decided.state !== entry?.state)
     draft.set(runningPrefix + step.token, JSON.stringify({ ...entry, ...decided }));

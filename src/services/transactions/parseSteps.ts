@@ -31,49 +31,55 @@ function list(check: Validator): Validator {
   return (value) => Array.isArray(value) && value.every(check);
 }
 
-const wordPattern = /^[\w-]{1,64}$/;
+const identifierPattern = /^[\w-]{1,64}$/;
 const versionSchema = copySchema.pick({ time: true, region: true });
 
 const text: Validator = (value) => typeof value === 'string';
 const flag: Validator = (value) => typeof value === 'boolean';
 const count: Validator = (value) => Number.isInteger(value) && (value as number) >= 0;
-const word: Validator = (value) => typeof value === 'string' && wordPattern.test(value);
+const identifier: Validator = (value) => typeof value === 'string' && identifierPattern.test(value);
 const key: Validator = (value) =>
   typeof value === 'string' && value.length <= keyBytesMax && hasKeyHash(value);
 const decision: Validator = (value) => value === 'commit' || value === 'cancel';
 const copy: Validator = (value) => copySchema.safeParse(value).success;
+/** The version of an item that was sent to another region. */
 const sent: Validator = (value) => versionSchema.safeParse(value).success;
+/** A `CapacityCharge`: its cost, the partition's allocated rate, and whether it is enforced. */
 const toll = optional(record({ cost: count, share: count, isHeld: flag }));
 /**
- * `indexing` is not validated here. A malformed one is detected when it is used, and fails only its
- * own step.
+ * A `TableShape`: the version and indexes of the table's definition. Its `indexing` is not
+ * validated here. A malformed one is detected when it is used, and fails only its own step.
  */
 const shape = record({ version: count });
-const holder = { token: word, stamp: word };
+const holder = { token: identifier, stamp: identifier };
 
+/**
+ * The field names are part of the wire format, and `StepArguments` documents them. `tellsSeen` asks
+ * for the current item in the vote, and `marks` lists the regional replicas still to be updated.
+ */
 const fieldValidators: {
   readonly [K in keyof StepArguments]: Readonly<Record<keyof StepArguments[K], Validator>>;
 } = {
   prepare: { ...holder, key, shape, toll, change: text, isCheck: flag, tellsSeen: flag },
-  release: { stamp: word, key, shape, decision },
+  release: { stamp: identifier, key, shape, decision },
   read: { key, toll },
   confirm: { key, position: count },
-  begin: { ...holder, digest: optional(word), parts: list(record({ table: text, key })) },
+  begin: { ...holder, digest: optional(identifier), parts: list(record({ table: text, key })) },
   decide: { ...holder, isAgreed: flag },
   recover: holder,
   finish: holder,
-  look: { token: word },
-  forget: { token: word },
+  look: { token: identifier },
+  forget: { token: identifier },
   advance: { fromMs: count, byMs: count },
-  copy: { key, shape, to: word },
-  merge: { key, shape, copy, marks: list(word) },
-  unmark: { key, shape, to: word, sent },
+  copy: { key, shape, to: identifier },
+  merge: { key, shape, copy, marks: list(identifier) },
+  unmark: { key, shape, to: identifier, sent },
   vote: { key, shape, ballot: optional(count), proposal: optional(copy) },
   mark: {},
 };
 
 function stepValidator(fields: Readonly<Record<string, Validator>>): Validator {
-  // A node routes a step by `key` and charges for it by `toll`, so a step whose kind lacks these
+  // A node routes a step by `key` and charges capacity by `toll`, so a step whose kind lacks these
   // fields must not carry them.
   const absent: Validator = (value) => value === undefined;
   return record({ key: absent, toll: absent, ...fields });

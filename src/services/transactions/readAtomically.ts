@@ -16,27 +16,30 @@ type ReadPart = Omit<StepOf<'read'>, 'is'>;
  */
 const attemptsMax = 3;
 
-export const isSeen = (answer: ReadAnswer): answer is ReadResult => answer.is === 'seen';
+export const isSuccessfulRead = (answer: ReadAnswer): answer is ReadResult => answer.is === 'seen';
 
 async function readAndConfirm(
   steps: StepClient,
   parts: readonly ReadPart[],
 ): Promise<readonly ReadAnswer[]> {
-  const first = await Promise.all(parts.map((part) => steps.ofItem({ is: 'read', ...part })));
-  if (!first.every(isSeen) || parts.length === 1) return first;
+  const first = await Promise.all(parts.map((part) => steps.sendItemStep({ is: 'read', ...part })));
+  if (!first.every(isSuccessfulRead) || parts.length === 1) return first;
   return Promise.all(
-    first.map(async (seen, i) => {
-      const second = await steps.ofItem({
+    first.map(async (result, i) => {
+      const second = await steps.sendItemStep({
         is: 'confirm',
         key: parts[i]!.key,
-        position: seen.position,
+        position: result.position,
       });
-      return second.is === 'done' ? seen : second;
+      return second.is === 'done' ? result : second;
     }),
   );
 }
 
-/** Reads the items. They form a consistent snapshot if every answer is `seen`. */
+/**
+ * Reads the items. They form a consistent snapshot if every answer is `result` (a successful read),
+ * and none is `locked`, `throttled` or `written` (changed between the rounds).
+ */
 export async function readAtomically(
   steps: StepClient,
   parts: readonly ReadPart[],

@@ -2,10 +2,18 @@
  * Executes the steps that replicate a global table between regions, on the leader of an item's
  * group. These steps are batched together with transaction steps.
  *
+ * A mark is a record saying that an item still has to be sent to the table's replica in another
+ * region (`to`). The steps are:
+ * - `copy` reads the local version of an item, and whether it is marked for `to`.
+ * - `merge` applies a remote version if it wins, and marks it for the replicas in `marks`.
+ * - `unmark` removes a mark, unless the item has changed since the version that was `sent`.
+ * - `vote` runs the item's Paxos acceptor, for strongly consistent tables.
+ *
  * Invariants:
  * - A remote version that wins is written like a client's write, with index updates and a stream
  *   record.
- * - A step for an outdated version of the table's definition has no effect.
+ * - A step has no effect if its table definition (`shape`) is older than the fence, the oldest
+ *   version for which the group accepts writes.
  */
 import { indexWrites } from '../../item/indexes.ts';
 import type { Indexing, GlobalTableInfo } from '../../item/indexes.ts';

@@ -26,12 +26,12 @@ const attemptsMax = 64;
 const roundMsMax = 20;
 
 /** How long a background step, for which no client is waiting, may wait to join a batch. */
-const idleMsMax = 100;
+const backgroundDelayMsMax = 100;
 
 interface QueuedStep {
   readonly text: string;
   /** Whether this is a background step, which does not yet trigger a batch by itself. */
-  isIdle: boolean;
+  isBackground: boolean;
   /** Receives undefined if the step was executed but its answer was lost. */
   readonly resolve: (answer: Answer | undefined) => void;
   readonly reject: (error: unknown) => void;
@@ -45,9 +45,9 @@ function takeBatch(queue: QueuedStep[]): readonly QueuedStep[] {
   return queue.splice(0, end < 0 ? queue.length : Math.max(1, end));
 }
 
-function stepError({ is }: Step, why: string): Error {
-  const reason = diskFullReason(why);
-  return reason === undefined ? new Error(`a ${is} has failed: ${why}`) : new DiskFull(reason);
+function stepError({ is }: Step, message: string): Error {
+  const reason = diskFullReason(message);
+  return reason === undefined ? new Error(`a ${is} has failed: ${message}`) : new DiskFull(reason);
 }
 
 type Items = Pick<ItemClient, 'change' | 'route' | 'learn'>;
@@ -59,27 +59,27 @@ export class StepClient {
   /** The groups that have a batch in flight. */
   readonly #inFlight = new Set<number>();
   #isInRound = false;
-  #isIdleTimerSet = false;
+  #isBackgroundTimerSet = false;
 
   constructor(items: Items, clock: Clock) {
     this.#items = items;
     this.#clock = clock;
   }
 
-  ofItem<S extends ItemStep>(step: S): Promise<Answers[S['is']]> {
+  sendItemStep<S extends ItemStep>(step: S): Promise<Answers[S['is']]> {
     return this.ask(step, () => this.#items.route(step.key));
   }
 
   async ask<S extends Step>(
     step: S,
     groupOf: () => number,
-    { isIdle = false } = {},
+    { isBackground = false } = {},
   ): Promise<Answers[S['is']]> {
     let text = JSON.stringify(step);
     if (text.length > batchLengthMax && Buffer.byteLength(encodeSteps([text])) > changeBytesMax)
       throw new ValidationError('Transaction request cannot be larger than 4 MB');
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const answer = await this.#enqueue(groupOf(), text, isIdle);
+      const answer = await this.#enqueue(groupOf(), text, isBackground);
       if (answer === undefined) {
         if (step.is === 'begin') text = JSON.stringify({ is: 'look', token: step.token });
       } else if (answer.is === 'moved') this.#items.learn(readRange(answer.range));
@@ -89,29 +89,31 @@ export class StepClient {
     throw new OutcomeUnknown(`no group has answered a ${step.is} in ${attemptsMax} tries`);
   }
 
-  #enqueue(group: number, text: string, isIdle: boolean): Promise<Answer | undefined> {
+  #enqueue(group: number, text: string, isBackground: boolean): Promise<Answer | undefined> {
     return new Promise((resolve, reject) => {
       const queue = this.#queues.get(group) ?? [];
-      queue.push({ text, isIdle, resolve, reject });
+      queue.push({ text, isBackground, resolve, reject });
       this.#queues.set(group, queue);
-      if (isIdle) this.#sendIdleLater();
+      if (isBackground) this.#sendBackgroundStepsLater();
       else this.#sendSoon();
     });
   }
 
-  #sendIdleLater(): void {
-    if (this.#isIdleTimerSet) return;
-    this.#isIdleTimerSet = true;
-    this.#clock.after(idleMsMax, () => {
-      this.#isIdleTimerSet = false;
-      for (const queue of this.#queues.values()) for (const queued of queue) queued.isIdle = false;
+  #sendBackgroundStepsLater(): void {
+    if (this.#isBackgroundTimerSet) return;
+    this.#isBackgroundTimerSet = true;
+    this.#clock.after(backgroundDelayMsMax, () => {
+      this.#isBackgroundTimerSet = false;
+      for (const queue of this.#queues.values())
+        for (const queued of queue) queued.isBackground = false;
       this.#sendSoon();
     });
   }
 
   get #readyQueues(): readonly (readonly [group: number, queue: QueuedStep[]])[] {
     return [...this.#queues].filter(
-      ([group, queue]) => !this.#inFlight.has(group) && queue.some(({ isIdle }) => !isIdle),
+      ([group, queue]) =>
+        !this.#inFlight.has(group) && queue.some(({ isBackground }) => !isBackground),
     );
   }
 
@@ -147,7 +149,7 @@ export class StepClient {
     try {
       const deferred = await this.#send(group, batch);
       // A background step's timer may have expired while the step was in flight.
-      queue.unshift(...deferred.map((queued) => ({ ...queued, isIdle: false })));
+      queue.unshift(...deferred.map((queued) => ({ ...queued, isBackground: false })));
     } catch (error) {
       // The queued steps have been waiting for the same group, so they fail too instead of waiting
       // again.
@@ -158,9 +160,13 @@ export class StepClient {
     this.#sendSoon();
   }
 
-  /** Sends a batch and returns the steps that did not fit into the log entry. */
+  /**
+   * Sends a batch and returns the steps that did not fit into the log entry, whose answer is
+   * `again`.
+   */
   async #send(group: number, batch: readonly QueuedStep[]): Promise<readonly QueuedStep[]> {
     const change = encodeSteps(batch.map(({ text }) => text));
+    // The answers come back as JSON in `seen`, where an ordinary change returns the old item.
     const { seen } = await this.#items.change(stepsKey, change, group);
     if (seen === null)
       throw new Unavailable(

@@ -1,6 +1,7 @@
 /**
  * The requests, called steps, that coordinators send to group leaders, and their answers. Steps of
- * many transactions are batched into one log entry.
+ * many transactions are batched into one log entry. Both are sent as JSON, so their field names are
+ * part of the wire format. The field `is` holds the type of a step or answer.
  *
  * Invariant: Each step succeeds or fails independently of the others in its batch.
  */
@@ -37,7 +38,7 @@ interface Prepare extends Holder, ItemTarget {
   readonly change: string;
   /** Whether the step only checks a condition and writes nothing. */
   readonly isCheck: boolean;
-  /** Whether the vote should include the current item. */
+  /** Whether the vote should include the current item, in its `seen` field. */
   readonly tellsSeen: boolean;
 }
 
@@ -52,11 +53,15 @@ export interface StepArguments {
   readonly decide: Holder & { readonly isAgreed: boolean };
   readonly recover: Holder;
   readonly finish: Holder;
+  /** Reads the ledger entry of a token. */
   readonly look: Pick<Holder, 'token'>;
+  /** Deletes the ledger entry of an expired token. */
   readonly forget: Pick<Holder, 'token'>;
+  /** Advances the ledger's time, provided that it is still `fromMs`. */
   readonly advance: { readonly fromMs: number; readonly byMs: number };
   // The next four steps replicate global tables; see src/services/transactions/replicaSteps.ts.
-  // `to` and `marks` name the table's replicas in other regions.
+  // `to` names the table's replica in another region, and `marks` lists the replicas to which a
+  // merged item must be forwarded.
   readonly copy: ItemTarget & { readonly to: string };
   readonly merge: ItemTarget & { readonly copy: ItemCopy; readonly marks: readonly string[] };
   readonly unmark: ItemTarget & {
@@ -67,7 +72,10 @@ export interface StepArguments {
     readonly ballot?: number | undefined;
     readonly proposal?: ItemCopy | undefined;
   };
-  /** A no-op that any group accepts. It occupies a slot, which the archive will later contain. */
+  /**
+   * A no-op that any group accepts. It occupies a log slot, which the archive will later contain.
+   * It is unrelated to `marks` and `unmark` above.
+   */
   readonly mark: object;
 }
 
@@ -108,8 +116,9 @@ interface Done {
 
 export type Vote =
   /**
-   * `bytes` is the larger of the item's sizes before and after the change. `seen` is the current
-   * item.
+   * `failed` means that the condition is false, and `late` that the transaction's timestamp is
+   * older than the item's `stamp`. `bytes` is the larger of the item's sizes before and after the
+   * change. `seen` is the current item.
    */
   | { readonly is: 'yes'; readonly bytes: number; readonly seen?: string | null }
   | { readonly is: 'failed'; readonly bytes: number; readonly seen?: string | null }
@@ -162,6 +171,7 @@ export type Answer =
   | { readonly is: 'again' }
   /** Another group owns the key. `range` encodes the key range of the group that answered. */
   | { readonly is: 'moved'; readonly range: string }
+  /** Executing the step threw an error, whose message is `why`. */
   | { readonly is: 'broken'; readonly why: string };
 
 /**

@@ -40,9 +40,9 @@ export class TransactionSweeper {
   readonly #options: SweeperOptions;
   readonly #tasks = new Set<string>();
   /** For each group, its ledger time and the local time at which that was read. */
-  readonly #times = new Map<number, { readonly fromMs: number; readonly readAtMs: number }>();
+  readonly #ledgerTimes = new Map<number, { readonly fromMs: number; readonly readAtMs: number }>();
   /** For each group, the timestamps of the transactions waiting to be recovered. */
-  readonly #queues = new Map<number, readonly string[]>();
+  readonly #recoveryQueues = new Map<number, readonly string[]>();
   readonly #reportedLocks = new Map<
     string,
     { readonly part: TransactionPart; readonly by: Holder }
@@ -53,9 +53,9 @@ export class TransactionSweeper {
   }
 
   /** Reports a lock that caused a request to be rejected, so that the next pass checks it. */
-  reportLock(part: TransactionPart, by: Holder): void {
+  reportLock(part: TransactionPart, holder: Holder): void {
     if (this.#reportedLocks.size < reportedLocksMax)
-      this.#reportedLocks.set(part.key, { part, by });
+      this.#reportedLocks.set(part.key, { part, by: holder });
   }
 
   /** Starts the tasks that are due. Call it about once a second. */
@@ -69,13 +69,15 @@ export class TransactionSweeper {
 
   /** Completes all running transactions on the table with this id. Undecided ones are cancelled. */
   async finishAllOnTable(id: string): Promise<void> {
-    const running = await this.running();
-    const onTable = running.filter(({ parts }) => parts.some(({ key }) => tableOfKey(key) === id));
+    const listAllRunning = await this.listAllRunning();
+    const onTable = listAllRunning.filter(({ parts }) =>
+      parts.some(({ key }) => tableOfKey(key) === id),
+    );
     await Promise.all(onTable.map((entry) => this.#options.coordinator.recover(entry)));
   }
 
   /** Returns all transactions that have begun and not finished. */
-  async running(): Promise<readonly LedgerEntry[]> {
+  async listAllRunning(): Promise<readonly LedgerEntry[]> {
     const groups = await this.#options.ledger.groups();
     return (await Promise.all(groups.map((group) => this.#listRunning(group)))).flat();
   }
@@ -89,14 +91,14 @@ export class TransactionSweeper {
   }
 
   async #sweep(group: number): Promise<void> {
-    const running = await this.#listRunning(group);
+    const listAllRunning = await this.#listRunning(group);
     const finished = await this.#listFinishedTokens(group, expiryPrefix + prefixEnd, 1);
     // An idle ledger causes no writes.
-    if (running.length + finished.length === 0) return void this.#times.delete(group);
+    if (listAllRunning.length + finished.length === 0) return void this.#ledgerTimes.delete(group);
     const nowMs = await this.#advanceTime(group);
     this.#scheduleRecoveries(
       group,
-      running.filter(({ atMs }) => nowMs >= atMs + abandonedMs),
+      listAllRunning.filter(({ atMs }) => nowMs >= atMs + abandonedMs),
     );
     if (nowMs >= tokenRetentionMs)
       this.#startTask(`tokens ${group}`, () => this.#expireTokens(group, nowMs - tokenRetentionMs));
@@ -107,7 +109,7 @@ export class TransactionSweeper {
    * Otherwise those that wait for an unavailable group would starve the rest.
    */
   #scheduleRecoveries(group: number, abandoned: readonly LedgerEntry[]): void {
-    const queue = this.#queues.get(group) ?? [];
+    const queue = this.#recoveryQueues.get(group) ?? [];
     const entries = new Map(abandoned.map((entry) => [entry.stamp, entry]));
     const waiting = [...new Set([...queue, ...entries.keys()])].filter(
       (stamp) => entries.has(stamp) && !this.#tasks.has(stamp),
@@ -115,7 +117,7 @@ export class TransactionSweeper {
     const capacity = recoveriesMax - (entries.size - waiting.length);
     for (const stamp of waiting.splice(0, capacity))
       this.#startTask(stamp, () => this.#recoverOne(entries.get(stamp)!));
-    this.#queues.set(group, waiting);
+    this.#recoveryQueues.set(group, waiting);
   }
 
   async #recoverOne(entry: LedgerEntry): Promise<void> {
@@ -151,13 +153,13 @@ export class TransactionSweeper {
 
   async #advanceTime(group: number): Promise<number> {
     const { steps, clock } = this.#options;
-    const last = this.#times.get(group);
+    const last = this.#ledgerTimes.get(group);
     const byMs = last === undefined ? 0 : clock.nowMs() - last.readAtMs;
     const { nowMs } = await steps.ask(
       { is: 'advance', fromMs: last?.fromMs ?? 0, byMs },
       () => group,
     );
-    this.#times.set(group, { fromMs: nowMs, readAtMs: clock.nowMs() });
+    this.#ledgerTimes.set(group, { fromMs: nowMs, readAtMs: clock.nowMs() });
     return nowMs;
   }
 
@@ -170,16 +172,19 @@ export class TransactionSweeper {
   }
 
   /**
-   * Releases an orphaned lock. A point-in-time restore cuts each group by its own clock, so it may
-   * leave a lock whose transaction the ledger has not begun or has already finished. In any other
-   * case such a lock is gone by now, and the release has no effect.
+   * Releases an orphaned lock. A point-in-time restore picks each group's last slot by that group's
+   * own clock, so it may leave a lock whose transaction the ledger has not begun or has already
+   * finished. Without such a restore, a lock whose transaction is not running has already been
+   * released, and releasing it again has no effect.
    */
-  async #unlock(part: TransactionPart, by: Holder): Promise<void> {
-    const { entry } = await this.#options.ledger.ask({ is: 'look', token: by.token });
-    if (entry?.stamp !== by.stamp) await this.#options.coordinator.release(by, part, 'cancel');
-    else if (entry.state === 'done') await this.#options.coordinator.release(by, part, 'commit');
+  async #unlock(part: TransactionPart, holder: Holder): Promise<void> {
+    const { entry } = await this.#options.ledger.ask({ is: 'look', token: holder.token });
+    if (entry?.stamp !== holder.stamp)
+      await this.#options.coordinator.release(holder, part, 'cancel');
+    else if (entry.state === 'done')
+      await this.#options.coordinator.release(holder, part, 'commit');
     // A client is waiting for the item, so the transaction skips the queue.
-    else if ([...this.#queues.values()].some((queue) => queue.includes(by.stamp)))
+    else if ([...this.#recoveryQueues.values()].some((queue) => queue.includes(holder.stamp)))
       this.#startTask(entry.stamp, () => this.#recoverOne(entry));
   }
 }

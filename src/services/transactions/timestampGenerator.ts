@@ -10,10 +10,10 @@ import { stamp } from '../../protocol/transaction.ts';
 import type { Stamp } from '../../protocol/transaction.ts';
 import { randomBytes } from '../../platform/random.ts';
 
-const nameBytes = 9;
+const coordinatorIdBytes = 9;
 
 export class TimestampGenerator {
-  readonly #name = randomBytes(nameBytes).toString('base64url');
+  readonly #coordinatorId = randomBytes(coordinatorIdBytes).toString('base64url');
   readonly #wallMs: () => number;
   #offsetUs = 0;
   #lastUs = 0;
@@ -28,7 +28,7 @@ export class TimestampGenerator {
 
   next(): Stamp {
     this.#lastUs = Math.max(this.#lastUs + 1, this.#wallUs + this.#offsetUs);
-    return stamp(this.#lastUs, this.#name);
+    return stamp(this.#lastUs, this.#coordinatorId);
   }
 
   /**

@@ -9,6 +9,10 @@
  * Normally one replica of a group archives at a time, but nothing is lost if two do. Their segments
  * may overlap, since both contain chosen entries, and a segment that the manifest omits is found by
  * its name.
+ *
+ * A mark is a timestamp for a slot: the time by which the slot was known to be chosen. A group that
+ * a split created starts from an initial snapshot instead of slot 1, and its birth record gives the
+ * slot of that snapshot.
  */
 import { init, list as listing } from '../../protocol/wal.ts';
 import { decodeOwner, encodeOwner, ownerName } from './archiveOwner.ts';
@@ -53,7 +57,7 @@ const deleteBatchSize = 1_000;
 
 export interface ArchivedPart {
   readonly entries: readonly ArchivedEntry[];
-  /** Empty if the times are unknown. */
+  /** The times at which the entries were known to be chosen. Empty if the times are unknown. */
   readonly marks: readonly Mark[];
 }
 
@@ -64,7 +68,7 @@ export interface RetentionCutoff {
    */
   readonly keepFromMs?: number;
   /** Returns the authoritative cutoff. It is called only if `keepFromMs` would remove something. */
-  readonly agreedFromMs?: () => Promise<number>;
+  readonly confirmKeepFromMs?: () => Promise<number>;
 }
 
 interface AddOptions extends RetentionCutoff {
@@ -217,8 +221,8 @@ export class Archive {
     // Do this before reading the manifest that will be rewritten: verifying a snapshot is slow, and
     // another replica may become leader meanwhile.
     const firstRetainedSlot = await this.#firstRetainedSlot(group, cutoff);
-    const list = this.#catalog(group);
-    let segments = contiguousPrefix((await list.read()) ?? []);
+    const catalog = this.#catalog(group);
+    let segments = contiguousPrefix((await catalog.read()) ?? []);
     const lastListedSlot = lastSlotOf(segments);
     if (first !== lastListedSlot + 1)
       segments = await this.#segmentsWithMarks(group, lastListedSlot, marks);
@@ -227,27 +231,28 @@ export class Archive {
     if (first !== lastSlotOf(segments) + 1 && !startsAtSnapshot) return lastSlotOf(segments);
     // List the first segment now, because two segments without a manifest would look like a lost
     // manifest.
-    if (lastListedSlot === 0 && segments.length > 0) await list.write(segments);
+    if (lastListedSlot === 0 && segments.length > 0) await catalog.write(segments);
     const name = archiveSegmentName(group, first, last);
     await this.#store.put(name, bytes);
-    const read = await this.#store.get(name);
+    const readBack = await this.#store.get(name);
     const intact =
-      read !== undefined && (await runYielding(compareInChunks(read, bytes), yieldControl));
+      readBack !== undefined && (await runYielding(compareInChunks(readBack, bytes), yieldControl));
     const state = { ...init(), manifest: first - 1 };
     if (listing(state, { range: { from: first, to: last }, intact }) === undefined) {
       throw new ArchiveDamaged(`${name} failed read-back verification`);
     }
     const retained = segments.filter((each) => each.last >= firstRetainedSlot);
-    await list.write([...retained, withMarks({ first, last, digest }, marks)]);
-    const [manifest, ownerNow] = await Promise.all([list.read(), this.#store.get(ownerName)]);
+    await catalog.write([...retained, withMarks({ first, last, digest }, marks)]);
+    const [manifest, ownerNow] = await Promise.all([catalog.read(), this.#store.get(ownerName)]);
     if (owner !== undefined && ownerNow?.equals(owner) !== true)
       await this.#undoIfEmptied(group, { first, last });
     return lastSlotOf(contiguousPrefix(manifest ?? []));
   }
 
   /**
-   * Undoes an upload if the archive was emptied meanwhile. The new manifest would list segments
-   * that are gone, which would hide the loss, and the group would never be seeded again.
+   * Undoes an upload if the archive was emptied meanwhile. Otherwise the new manifest would list
+   * segments that are gone and so hide the loss, and no leader would upload a new initial snapshot
+   * of the group.
    */
   async #undoIfEmptied(
     group: number,
@@ -268,9 +273,9 @@ export class Archive {
     marks: readonly Mark[],
   ): Promise<ListedRange[]> {
     const all = await this.#listRanges(group);
-    // A leader that wrote one segment and stopped before listing it left no timestamps, so that
-    // segment counts as archived now. For segments from a lost or overwritten manifest, the times
-    // are known only as far back as `marks` reaches.
+    // A leader that wrote one segment and stopped before listing it left no timestamps for it, so
+    // that segment gets its times from the current `marks`. For segments from a lost or overwritten
+    // manifest, the times are known only as far back as `marks` reaches.
     const isOneUnlisted = lastListedSlot > 0 && all.at(-2)?.last === lastListedSlot;
     const firstTimedSlot = isOneUnlisted ? 0 : (marks[0]?.slot ?? Infinity);
     return all.map((range) =>
@@ -290,16 +295,17 @@ export class Archive {
 
   /**
    * Returns the first slot needed to restore to the cutoff time or later, which is the slot of the
-   * last intact snapshot before the cutoff. The entry in that slot is retained too, because a
-   * replica that continues from the snapshot recognizes the archive by its last chosen entry.
+   * last intact snapshot before the cutoff. The entry in that slot is retained too: a replica that
+   * continues from the snapshot compares its last chosen entry with the archived one, to confirm
+   * that the archive is its own.
    */
   async #firstRetainedSlot(
     group: number,
-    { keepFromMs, agreedFromMs }: RetentionCutoff,
+    { keepFromMs, confirmKeepFromMs }: RetentionCutoff,
   ): Promise<number> {
     let slots = keepFromMs === undefined ? [] : await this.#snapshotsBefore(group, keepFromMs);
-    if (slots.length > 0 && agreedFromMs !== undefined)
-      slots = await this.#snapshotsBefore(group, await agreedFromMs());
+    if (slots.length > 0 && confirmKeepFromMs !== undefined)
+      slots = await this.#snapshotsBefore(group, await confirmKeepFromMs());
     for (const slot of slots) if (await this.snapshots(group).isIntact(slot)) return slot;
     return 0;
   }
@@ -349,8 +355,8 @@ export class Archive {
    * that time were never recorded, were lost or have expired.
    */
   async slotAt(group: number, atMs: number): Promise<number | undefined> {
-    const list = this.#catalog(group);
-    const manifest = contiguousPrefix((await list.read()) ?? []);
+    const catalog = this.#catalog(group);
+    const manifest = contiguousPrefix((await catalog.read()) ?? []);
     const unlisted = await findUnlistedSegments(this.#store, group, manifest);
     // A single segment beyond the manifest is still being added, and does not count as archived.
     const isAdding = manifest.length > 0 && unlisted.length === 1;
@@ -360,7 +366,7 @@ export class Archive {
     if (slot === undefined) return undefined;
     // If the next segment has no timestamps, it may have been chosen by then too, so the answer is
     // unknown.
-    for await (const { marks } of list.segments(listed, slot + 1)) return marks && slot;
+    for await (const { marks } of catalog.segments(listed, slot + 1)) return marks && slot;
     return slot;
   }
 
@@ -459,8 +465,8 @@ export class Archive {
    * found.
    */
   async verify(group: number): Promise<Finding[]> {
-    const list = this.#catalog(group);
-    const manifest = await list.read();
+    const catalog = this.#catalog(group);
+    const manifest = await catalog.read();
     const names = await this.#store.list(segmentsPrefix(group));
     const findings: Finding[] = [];
     // A leader that stopped before writing the first manifest left only segments that start at the
@@ -490,7 +496,7 @@ export class Archive {
       findings.push({ kind: 'manifest', first, last });
       next = last + 1;
     };
-    for await (const segment of list.segments(listed, 1, onDamagedPage)) {
+    for await (const segment of catalog.segments(listed, 1, onDamagedPage)) {
       const { first, last, digest } = segment;
       if (first > next) findings.push({ kind: 'hole', first: next, last: first - 1 });
       if (last < next) findings.push({ kind: 'manifest', first, last });
@@ -516,16 +522,16 @@ export class Archive {
    * segments are missing.
    */
   async rebuildManifest(group: number): Promise<boolean> {
-    const list = this.#catalog(group);
+    const catalog = this.#catalog(group);
     const listed: ListedRange[] = [];
     for (const entry of await this.#listRanges(group)) {
-      const isIntact = entry.level === undefined || (await list.isPageIntact(entry));
+      const isIntact = entry.level === undefined || (await catalog.isPageIntact(entry));
       const ranges = isIntact ? [entry] : await findSegmentsOfPage(this.#store, group, entry);
       for (const range of ranges) listed.push(range);
     }
     if (lastSlotOf(contiguousPrefix(listed)) < lastSlotOf(listed) || listed.length === 0)
       return false;
-    await list.write(listed);
+    await catalog.write(listed);
     return true;
   }
 

@@ -10,15 +10,18 @@ import type { FileKind } from '../fileFormat.ts';
 
 export interface ArchiveOwner extends Pick<Identity, 'region' | 'history'> {
   /**
-   * When a region that had already run found the archive empty. The archive has no data for earlier
-   * times.
+   * The time at which a region that had already been running found the archive empty and claimed
+   * it. The archive has no data for earlier times.
    */
   readonly sinceMs?: number;
   /**
-   * The archive was started by a version that publishes completeness marks, so a restore needs one.
+   * Whether the archive was started by a version that publishes completeness marks (region-wide
+   * checkpoints; see src/storage/archive/completeMarks.ts). If so, a restore requires such a mark.
    */
   readonly needsMarks?: boolean;
-  /** Completeness marks were published, so their absence is a loss. */
+  /**
+   * Whether a completeness mark was ever published. If so, an archive without any has lost data.
+   */
   readonly marked?: boolean;
 }
 

@@ -1,11 +1,13 @@
 /**
- * The archive's completeness marks. Each records the slot up to which the archive holds every group
- * of the region at a given time. See src/protocol/regionRestore.ts.
+ * Stores the archive's completeness marks. A mark is a checkpoint that records the slot up to which
+ * the archive holds every group of the region at a given time. The control plane builds it from two
+ * consecutive passes over the groups' commit slots: `slots` is the first pass, and `reach` is the
+ * second. See src/protocol/regionRestore.ts.
  *
  * A mark is an object `complete-TIME-RANDOM`. A full mark lists all groups, and any other mark
- * lists only the groups that differ from an earlier full mark. The head object, `archive-complete`,
- * names the newest mark and records until when nothing has changed, so that an idle region rewrites
- * one small object however many groups it has.
+ * lists only the groups that differ from an earlier full mark, its base. The head object,
+ * `archive-complete`, names the newest mark and records until when nothing has changed, so that an
+ * idle region rewrites one small object however many groups it has.
  */
 import type { Mark, Slots } from '../../protocol/regionRestore.ts';
 import { randomName } from '../../platform/random.ts';
@@ -22,7 +24,7 @@ export const headName = 'archive-complete';
 const timeDigits = 14;
 const listPageSize = 1_000;
 /** While the control plane runs, a mark that lists all groups is written at least this often. */
-export const fullMarkMs = 3_600_000;
+export const fullMarkIntervalMs = 3_600_000;
 
 export interface TimedMark extends Mark {
   /** When the mark's first pass started, by the control plane's wall clock. */
@@ -50,7 +52,10 @@ type Row = readonly [group: number, slot: number, reach: number];
 
 interface EncodedMark extends Pick<StoredMark, 'atMs' | 'reachMs' | 'previous'> {
   readonly rows: readonly Row[];
-  /** The full mark that supplies all other rows, except those of the `ended` groups. */
+  /**
+   * The name of the full mark that supplies all other rows, except those of the groups in `ended`,
+   * which no longer exist.
+   */
   readonly base?: string;
   readonly ended?: readonly number[];
 }
@@ -62,11 +67,12 @@ const timeOf = (name: string): number =>
   Number(name.slice(marksPrefix.length, marksPrefix.length + timeDigits));
 
 const rowsOf = ({ slots, reach }: Mark): readonly Row[] =>
-  [...reach].map(([group, last]) => [group, slots.get(group) ?? 0, last]);
+  [...reach].map(([group, reachSlot]) => [group, slots.get(group) ?? 0, reachSlot]);
 
 function differenceOf(mark: Mark, base: StoredMark): Pick<EncodedMark, 'rows' | 'base' | 'ended'> {
   const rows = rowsOf(mark).filter(
-    ([group, slot, last]) => base.slots.get(group) !== slot || base.reach.get(group) !== last,
+    ([group, slot, reachSlot]) =>
+      base.slots.get(group) !== slot || base.reach.get(group) !== reachSlot,
   );
   const ended = [...base.reach.keys()].filter((group) => !mark.reach.has(group));
   return { rows, base: base.name, ended };
@@ -94,7 +100,10 @@ export class CompleteMarks {
     await this.#store.put(headName, sealJson(completeKind, head));
   }
 
-  /** Publishes a mark. The caller has checked that the archive holds its `reach`. */
+  /**
+   * Publishes a mark. The caller has checked that every group is archived up to its slot in
+   * `reach`.
+   */
   async add(mark: TimedMark, previous?: Head): Promise<StoredMark> {
     const { atMs, reachMs } = mark;
     const difference = await this.#difference(mark);
@@ -113,12 +122,13 @@ export class CompleteMarks {
   }
 
   /**
-   * Returns undefined if a full mark should be written instead: because one is due, would not be
-   * much larger, or must replace a lost one.
+   * Returns the mark's difference from its base. Returns undefined if a full mark should be written
+   * instead: because one is due, would not be much larger, or must replace a lost base.
    */
   async #difference(mark: TimedMark): Promise<ReturnType<typeof differenceOf> | undefined> {
     const base = this.#base;
-    if (base === undefined || Math.abs(mark.atMs - base.atMs) >= fullMarkMs) return undefined;
+    if (base === undefined || Math.abs(mark.atMs - base.atMs) >= fullMarkIntervalMs)
+      return undefined;
     const difference = differenceOf(mark, base);
     if (4 * difference.rows.length > mark.reach.size) return undefined;
     return (await this.#readEncoded(base.name)) && difference;
@@ -138,7 +148,7 @@ export class CompleteMarks {
     const rows = [...base.rows, ...encoded.rows].filter(([group]) => !ended.has(group));
     const { atMs, reachMs, previous } = encoded;
     const slots = new Map(rows.map(([group, slot]) => [group, slot]));
-    const reach = new Map(rows.map(([group, , last]) => [group, last]));
+    const reach = new Map(rows.map(([group, , reachSlot]) => [group, reachSlot]));
     return { name, atMs, reachMs, previous, slots, reach };
   }
 
@@ -152,7 +162,7 @@ export class CompleteMarks {
   }
 
   /** Yields the intact marks from `atMs` on, oldest first. */
-  async *from(atMs: number): AsyncGenerator<StoredMark> {
+  async *oldestFirstFrom(atMs: number): AsyncGenerator<StoredMark> {
     for await (const name of this.#names(atMs)) {
       const mark = await this.read(name);
       if (mark !== undefined) yield mark;
@@ -163,10 +173,10 @@ export class CompleteMarks {
    * Yields the intact marks up to `atMs`, newest first. Older names are listed only when they are
    * needed.
    */
-  async *upTo(atMs: number): AsyncGenerator<StoredMark> {
+  async *newestFirstUpTo(atMs: number): AsyncGenerator<StoredMark> {
     let untilMs = Math.floor(atMs) + 1;
     let fromMs = Math.min(untilMs, (await this.head())?.throughMs ?? 0);
-    for (let spanMs = fullMarkMs; untilMs > 0; spanMs *= 4) {
+    for (let spanMs = fullMarkIntervalMs; untilMs > 0; spanMs *= 4) {
       fromMs = Math.max(0, fromMs - spanMs);
       const names: string[] = [];
       for await (const name of this.#names(fromMs)) {
@@ -186,9 +196,9 @@ export class CompleteMarks {
    * and its base.
    */
   async removeBefore(atMs: number): Promise<void> {
-    for await (const { atMs: retainedMs } of this.upTo(atMs - fullMarkMs)) {
+    for await (const { atMs: retainedMs } of this.newestFirstUpTo(atMs - fullMarkIntervalMs)) {
       for await (const name of this.#names(0)) {
-        if (timeOf(name) >= retainedMs - fullMarkMs) break;
+        if (timeOf(name) >= retainedMs - fullMarkIntervalMs) break;
         await this.#store.delete(name);
       }
       return;

@@ -2,8 +2,9 @@
  * Removes stray objects from an archive that was emptied.
  *
  * A leader that is archiving when the archive is emptied may still write one segment and its
- * manifest. It removes them itself, unless it crashes first. They would then be mistaken for
- * another region's data, or hide the loss, and the archive would never be seeded again.
+ * manifest. The leader removes them itself, unless it crashes first. These leftovers would then be
+ * mistaken for another region's data, or hide that the archive was emptied, and the region would
+ * never refill the archive from new snapshots.
  */
 import { groupName, groupsPrefix, parseSegmentName } from './archiveManifest.ts';
 import type { ObjectStore } from './objectStore.ts';

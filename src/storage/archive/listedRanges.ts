@@ -15,8 +15,9 @@ export function contiguousPrefix(listed: readonly ListedRange[]): ListedRange[] 
 }
 
 /**
- * Attaches the marks that fall within a range. Its last slot gets the time of the next mark, by
- * which it was certainly chosen.
+ * Attaches the marks (times by which slots were known to be chosen) that fall within a range. The
+ * range's last slot gets the time of the first mark at or after that slot, by when it was certainly
+ * chosen.
  */
 export function withMarks(range: ListedRange, allMarks: readonly Mark[]): ListedRange {
   const marks = allMarks.filter(({ slot }) => slot >= range.first && slot < range.last);

@@ -12,11 +12,12 @@ import { lastSlotOf } from './listedRanges.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /**
- * How many listed segments back to search for an overlapping segment from another leader that
- * extends beyond them. Such a segment holds only entries that were chosen before the first segment
- * it overlaps was listed.
+ * Another leader may have written an unlisted segment that overlaps the listed ones and extends
+ * beyond them. The search for it starts this many listed segments from the end. Such a segment
+ * cannot be very long, because all its entries were chosen before the first segment that it
+ * overlaps was listed.
  */
-const overlappedMax = 128;
+const overlapSearchDepth = 128;
 
 /** Returns a name that sorts before all segments that start at `slot` or later. */
 const nameBefore = (group: number, slot: number): string =>
@@ -29,7 +30,7 @@ export async function findUnlistedSegments(
   listed: readonly ListedRange[],
 ): Promise<ListedRange[]> {
   const found: ListedRange[] = [];
-  const after = nameBefore(group, listed.at(-overlappedMax)?.first ?? 0);
+  const after = nameBefore(group, listed.at(-overlapSearchDepth)?.first ?? 0);
   // Names sort by first slot, so no later segment can fill a hole.
   for (const name of await store.list(segmentsPrefix(group), Infinity, after)) {
     const range = parseSegmentName(name);

@@ -138,8 +138,9 @@ export class SegmentCatalog {
   }
 
   /**
-   * Returns the last mark up to `atMs`, or undefined if no slot is known to have been chosen by
-   * then. Leaders' clocks may disagree, so the search stops at the first mark that is later.
+   * Returns the last mark (a slot and the time by which it was chosen) up to `atMs`, or undefined
+   * if no slot is known to have been chosen by then. Leaders' clocks may disagree, so the search
+   * stops at the first mark that is later.
    */
   async slotAt(listed: readonly ListedRange[], atMs: number): Promise<Mark | undefined> {
     let found: Mark | undefined;

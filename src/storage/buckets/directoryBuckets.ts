@@ -54,7 +54,8 @@ async function* listFiles(
   for await (const entry of (await opendir(join(bucket, folder)).catch(ignoreMissing)) ?? []) {
     const key = folder + entry.name;
     const matchesPrefix = key.startsWith(prefix);
-    // No string can name this entry. Fail instead of silently omitting its contents.
+    // The entry's name is not valid UTF-8, so it cannot be opened by a string path. Fail instead of
+    // silently omitting its contents.
     if (matchesPrefix && entry.name.includes('\uFFFD'))
       throw new PermanentBucketError('S3InvalidKey', `the name ${key} is not in UTF-8: rename it`);
     if (entry.isDirectory() && (matchesPrefix || prefix.startsWith(`${key}/`)))

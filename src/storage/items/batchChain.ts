@@ -1,15 +1,16 @@
 /**
- * Detects batches that LevelDB has lost. It skips a damaged block of its journal, applies the later
- * ones and reports nothing, so a group's slot could claim writes that are missing.
+ * Detects batches that LevelDB has lost. LevelDB skips a damaged block of its journal, applies the
+ * later ones and reports nothing, so a group's applied slot could cover writes that are missing.
  *
- * Every batch therefore has a number. It stores a receipt under that number and deletes the receipt
- * of its predecessor; the first batch also stores receipt 0, which is never deleted. An intact store
- * holds no receipt, or exactly 0 and the latest. A lost batch leaves its predecessor's receipt behind
- * or takes receipt 0 with it, and neither compaction nor a restart removes that evidence.
+ * Every batch therefore has a number. It stores a receipt (an empty record) under that number and
+ * deletes the receipt of its predecessor; the first batch also stores receipt 0, which is never
+ * deleted. An intact store holds no receipt, or exactly 0 and the latest. If the first batch is
+ * lost, receipt 0 is missing; if a later one is, its predecessor's receipt remains. Neither
+ * compaction nor a restart removes that evidence.
  *
- * Losing only the last batches leaves an earlier, consistent state, which the log brings up to date.
- * Every batch is synced before the next is written, because a power cut can lose unsynced batches
- * out of order, which would look like damage.
+ * Losing only the last batches leaves an earlier, consistent state, which the log brings up to
+ * date. Every batch is synced before the next is written, because a power cut can lose unsynced
+ * batches out of order, which would look like damage.
  */
 import type { ChainedBatch } from 'classic-level';
 import { asDamage, ItemsDamaged, receiptKey, receiptNumber, receiptRange } from './itemCodec.ts';

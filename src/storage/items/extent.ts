@@ -3,8 +3,8 @@
  *
  * Stored keys start with a number that selects a key space, normally the group's own number. A
  * split copies nothing: the child's items stay in the parent's space, and an extent records which
- * range of key hashes the child owns there. Keys without a key hash, such as fences, are always
- * stored under the group's own number.
+ * range of key hashes the child owns there. Keys without a key hash, such as a group's per-table
+ * metadata, are always stored under the group's own number.
  *
  * Invariant: No item belongs to two groups.
  */

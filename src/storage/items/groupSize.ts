@@ -30,27 +30,31 @@ export interface GroupSize {
 const defaultScanBytesMax = 64 << 20;
 const splitHashLengthMax = 12;
 /** A smaller share of the data does not justify a separate group. */
-const shareMin = 0.1;
+const fractionMin = 0.1;
 
 interface SizeOptions {
   readonly extent: Extent | undefined;
   /** The size below which the caller does not need a split point. */
   readonly splittableBytesMin: number;
   /** A group whose estimated size is at most this is scanned. */
-  readonly readMax?: number;
+  readonly scanBytesMax?: number;
 }
 
 export async function groupSize(
   engine: Engine,
   group: number,
-  { extent = fullExtent(group), splittableBytesMin, readMax = defaultScanBytesMax }: SizeOptions,
+  {
+    extent = fullExtent(group),
+    splittableBytesMin,
+    scanBytesMax = defaultScanBytesMax,
+  }: SizeOptions,
 ): Promise<GroupSize> {
   // Keys without a key hash, such as stream records, would stay behind in any split.
   const ranges = (await storedRangesOf(engine, { group, extent })).filter(({ gte }) =>
     hasKeyHash(keyOf(gte).toString('latin1')),
   );
   const bytes = await estimateBytes(engine, ranges);
-  if (bytes <= readMax && splittableBytesMin <= readMax)
+  if (bytes <= scanBytesMax && splittableBytesMin <= scanBytesMax)
     return measureByScan(engine, ranges, extent);
   const middle =
     bytes < splittableBytesMin
@@ -91,7 +95,7 @@ async function measureByScan(
   let cumulativeBytes = 0;
   const cuts = keyHashes.map(([keyHash, size]): Cut => {
     cumulativeBytes += size;
-    return { keyHash, share: (cumulativeBytes - size) / total };
+    return { keyHash, fractionBefore: (cumulativeBytes - size) / total };
   });
   return { bytes, middle: bestSplitPoint(cuts) };
 }
@@ -99,19 +103,19 @@ async function measureByScan(
 /** A candidate split point, and the fraction of the data that sorts before it. */
 interface Cut {
   readonly keyHash: string;
-  readonly share: number;
+  readonly fractionBefore: number;
 }
 
 /**
  * Returns the most balanced split point, or undefined if even that leaves one side almost empty.
  */
 function bestSplitPoint(cuts: readonly Cut[]): string | undefined {
-  const imbalance = ({ share }: Cut): number => Math.abs(share - 1 / 2);
+  const imbalance = ({ fractionBefore }: Cut): number => Math.abs(fractionBefore - 1 / 2);
   const best = cuts.reduce<Cut | undefined>(
     (a, b) => (a === undefined || imbalance(b) < imbalance(a) ? b : a),
     undefined,
   );
-  return best !== undefined && imbalance(best) <= 1 / 2 - shareMin ? best.keyHash : undefined;
+  return best !== undefined && imbalance(best) <= 1 / 2 - fractionMin ? best.keyHash : undefined;
 }
 
 async function estimateMiddle(
@@ -154,7 +158,7 @@ async function estimateMiddle(
   );
   const cuts = keyHashes.map(async (keyHash) => ({
     keyHash,
-    share: (await bytesBefore(keyHash)) / bytes,
+    fractionBefore: (await bytesBefore(keyHash)) / bytes,
   }));
   return bestSplitPoint(await Promise.all(cuts));
 }

@@ -5,7 +5,6 @@
  * anything in it is modified.
  */
 import { ClassicLevel } from 'classic-level';
-import { MemoryLevel } from 'memory-level';
 import { realDisk } from '../../platform/disk.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { hasPrefix, prefixBytes, writePrefix } from '../fileFormat.ts';
@@ -50,14 +49,6 @@ function toOpenError(folder: string, { cause, message }: Error): Error {
     );
   }
   return new StoreUnreadable(`cannot open the item store in ${folder}: ${reason}`, errorOptions);
-}
-
-/** Opens an in-memory engine. */
-export async function memoryEngine(): Promise<Engine> {
-  const level = new MemoryLevel<Buffer, Buffer>({ ...encodings, storeEncoding: 'buffer' });
-  await level.open();
-  const noCompaction = { compactRange: () => Promise.resolve() };
-  return Object.assign(level, noCompaction) as unknown as Engine;
 }
 
 /**

@@ -148,14 +148,14 @@ export class Reclaimer {
   }
 
   async #takeDeleted(isUrgent: boolean): Promise<StoredKeyRange[]> {
-    const taken: StoredKeyRange[] = [];
+    const dueRanges: StoredKeyRange[] = [];
     for (const [name, range] of this.#deleted) {
       if (range.bytes < (isUrgent ? rangeBytesMin : deletedBytesMin)) continue;
       if (!isUrgent && range.bytes < deletedShareMin * (await this.#sizeOf(range))) continue;
       this.#deleted.delete(name);
-      taken.push(range);
+      dueRanges.push(range);
     }
-    return taken;
+    return dueRanges;
   }
 
   /**
@@ -170,9 +170,10 @@ export class Reclaimer {
   }
 
   /**
-   * The write buffer may become a file at the deepest level, holding both items and their
-   * tombstones, and LevelDB rewrites such a file only to merge a newer one into it. Every such file
-   * starts with group metadata, so a tombstone in that range forces the merge.
+   * Flushes LevelDB's write buffer. The buffer may become a file at the deepest level, holding both
+   * items and their tombstones, and LevelDB rewrites such a file only to merge a newer one into it.
+   * Every such file starts with group metadata, so deleting a dummy key in that range and
+   * compacting it forces the merge.
    */
   async #flush(): Promise<void> {
     await this.#engine.compactRange(keyAfterAll, keyAfterAll);

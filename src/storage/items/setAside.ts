@@ -31,8 +31,9 @@ import { damagedTables } from './tableCheck.ts';
 const markerName = 'items-damaged';
 const asidePrefix = 'items.aside-';
 /**
- * Lists the damaged tables of a store that was set aside. It is written there after the rename, so it
- * appears in the active store only if an operator has moved the last copy back to read what is left.
+ * This file lists the damaged tables of a store that was set aside, and is written into that store
+ * after the rename. It therefore appears in the active store only if an operator has moved the
+ * store back to salvage its data, thereby accepting the listed damage.
  */
 const reportName = 'damaged-tables';
 
@@ -47,8 +48,8 @@ export async function openItems(disk: Disk, folder: string, clock: Clock): Promi
   // Reject a newer format before modifying anything.
   await isStoreInitialized(disk).catch(ignoreDamage);
   const isMarked = (await disk.list()).includes(markerName);
-  // Check the tables before `countStart`, whose timer a large store would use up, and before
-  // `isUnusable`, which rewrites the tables with new checksums.
+  // Check the tables before `countStart`, because checking a large store could outlast its uptime
+  // timer. Also check them before `isUnusable`, which rewrites the tables with new checksums.
   const tables = await checkTables(folder).catch((error: unknown) => {
     // A marked store is set aside anyway, and is read only for the report.
     if (isMarked) return { damaged: [], isAccepted: false };
@@ -127,13 +128,13 @@ async function setAside(disk: Disk, folder: string, damaged: readonly string[]):
     ...names.map((name) => Number(name.split(asidePrefix)[1] ?? 0)),
   );
   const store = basename(folder);
-  const aside = `${asidePrefix}${highestNumber + 1}`;
-  if (names.includes(store)) await disk.rename(store, aside);
+  const asideName = `${asidePrefix}${highestNumber + 1}`;
+  if (names.includes(store)) await disk.rename(store, asideName);
   if (names.includes(formatFileName)) await disk.remove(formatFileName);
   await disk.syncFolder();
   if (damaged.length === 0) return;
   const report = Buffer.from(`${damaged.join('\n')}\n`);
-  await replaceFile(await realDisk(join(folder, '..', aside)), reportName, report);
+  await replaceFile(await realDisk(join(folder, '..', asideName)), reportName, report);
 }
 
 /** Returns the folder names of the stores that were set aside. */

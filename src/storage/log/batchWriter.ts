@@ -63,10 +63,20 @@ export class BatchWriter {
       if (step === undefined || output?.kind !== 'persist')
         throw new Error('batchWriter: a running log must either write or refuse each entry');
       const { kind, group, slot } = owner;
-      const { position, through } = output.record;
-      const back = position - (this.#lastPositions.get(group) ?? position);
-      const [before, previous] = [this.#previousOwner, this.#previousChecksum];
-      const fields = { kind, group, slot, position, through, back, before, previous, bodySum: sum };
+      const { position, through: durableThrough } = output.record;
+      const groupBackDistance = position - (this.#lastPositions.get(group) ?? position);
+      const [previousOwner, previousHeaderSum] = [this.#previousOwner, this.#previousChecksum];
+      const fields = {
+        kind,
+        group,
+        slot,
+        position,
+        durableThrough,
+        groupBackDistance,
+        previousOwner,
+        previousHeaderSum,
+        bodySum: sum,
+      };
       this.#previousChecksum = writeRecord(bytes, offset, { fields, body, salt: listed.salt });
       this.#previousOwner = owner;
       if (group !== noGroup) {

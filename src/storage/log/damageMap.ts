@@ -41,10 +41,11 @@ export class DamageMap {
   }
 
   /**
-   * The first damaged position that prevents its segment from being truncated. A record of unknown
-   * ownership does not: the suspected groups retain the segment themselves until they are up again,
-   * and no other group will ever claim the record. After that, nothing is known about a group that
-   * lost all its records; see `hasLostUnknownRecords` in src/services/node/disk/nodeStorage.ts.
+   * The first damaged position that prevents its segment from being truncated. Only damage with a
+   * known owner counts. Damage of unknown ownership needs no such protection: the suspected groups
+   * block truncation themselves while they are quarantined, and the record cannot belong to any
+   * other group. Once the segment is gone, no trace remains of a group that lost all its records;
+   * see `hasLostUnknownRecords` in src/services/node/disk/nodeStorage.ts.
    */
   get firstRetainedPosition(): number | undefined {
     return this.list.find(({ group }) => group !== undefined)?.position;
@@ -95,8 +96,8 @@ export class DamageMap {
     return this.#doubts.get(group);
   }
 
-  markInDoubt(group: number, at: number): void {
-    this.#doubts.set(group, at);
+  markInDoubt(group: number, resumePosition: number): void {
+    this.#doubts.set(group, resumePosition);
   }
 
   markRepaired(position: number): void {

@@ -57,14 +57,14 @@ export interface LogOptions {
   /** The limit on entries waiting to be written. Further appends are rejected. */
   readonly pendingMax: number;
   /** Awaited before each write; entries appended meanwhile share its fsync. Must not reject. */
-  readonly gather?: () => Promise<void>;
+  readonly beforeWrite?: () => Promise<void>;
   /** Called for every append, with the promise that resolves once the entry is durable. */
   readonly onAppend?: (durable: Promise<number>) => void;
   /** Called on opening with every valid or repaired record, in order. */
   readonly onRecord?: (entry: LogEntry, position: number) => void;
   /**
-   * Called on opening with each valid record that follows damage in its group. No state may be
-   * built on these.
+   * Called on opening with each valid record that is withheld from `onRecord` because it follows
+   * damage in its group. The caller must not rebuild the group's state from these records.
    */
   readonly onWithheld?: (entry: LogEntry) => void;
 }

@@ -36,7 +36,7 @@ const dataLossCodes: readonly unknown[] = ['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN'
 export class LogFolder {
   readonly #disk: Disk;
   #manifest: LogManifest;
-  #stale: readonly string[];
+  #staleManifests: readonly string[];
   /** The checksum of the durable part of each listed segment, unless the segment is lost. */
   readonly #checksums = new Map<ListedSegment, PrefixChecksum>();
   #corruptManifests: readonly string[] = [];
@@ -50,7 +50,7 @@ export class LogFolder {
   private constructor(disk: Disk, manifest: LogManifest, stale: readonly string[]) {
     this.#disk = disk;
     this.#manifest = manifest;
-    this.#stale = stale;
+    this.#staleManifests = stale;
   }
 
   /** Reads the manifest. If the folder has no log yet, `repair` creates the manifest later. */
@@ -164,9 +164,9 @@ export class LogFolder {
     const strays = await this.#findStrayFiles();
     for (const name of strays) await this.#disk.remove(name);
     if (this.#manifest.generation === 0) await this.#updateManifest(this.segments);
-    const repaired = [...this.#stale];
+    const repaired = [...this.#staleManifests];
     if (repaired.length > 0) await writeManifest(this.#disk, this.#manifest, repaired);
-    this.#stale = [];
+    this.#staleManifests = [];
     for (const { first, salt } of damagedHeaders) {
       const file = await this.#disk.open(segmentName(first), 'existing');
       const { log } = this.#manifest;

@@ -37,7 +37,7 @@ export interface Salvaged {
   readonly body: Uint8Array | undefined;
 }
 
-type Remains = Pick<Fingerprint, 'bytes' | 'sums'> & Pick<Salvaged, 'body'>;
+type SalvagedParts = Pick<Fingerprint, 'bytes' | 'sums'> & Pick<Salvaged, 'body'>;
 
 const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<ScannedRecord> =>
   scanSegment({ bytes, salt }, { position: first, previous: undefined });
@@ -47,19 +47,23 @@ const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<ScannedRe
  * although padding makes the body's length ambiguous. `headerSum` is the checksum of the original
  * header, according to the next record.
  */
-function salvageHeaderless(record: Buffer, salt: number, headerSum: number): Remains | undefined {
+function salvageHeaderless(
+  record: Buffer,
+  salt: number,
+  headerSum: number,
+): SalvagedParts | undefined {
   // A valid header in the wrong place is a misdirected write: it describes another record.
   if (record.length <= headerBytes || readHeader(record, 0, salt) !== 'bad') return undefined;
-  const field = record.readUInt32LE(bodyChecksumOffset);
+  const storedBodySum = record.readUInt32LE(bodyChecksumOffset);
   const bodies = Array.from({ length: alignmentBytes }, (_, padding) =>
     record.subarray(headerBytes, record.length - padding),
   );
   const sums = bodies.map(checksum);
-  const body = bodies[sums.indexOf(field)];
+  const body = bodies[sums.indexOf(storedBodySum)];
   // A record from another segment has another salt, so it also looks like an intact body behind a
-  // bad header.
+  // bad header. The original header's checksum tells the two cases apart.
   if (body !== undefined && !hadHeaderSum(record, salt, headerSum)) return undefined;
-  return { bytes: record.length, sums: [field, ...sums], body };
+  return { bytes: record.length, sums: [storedBodySum, ...sums], body };
 }
 
 function salvageRecord(
@@ -67,7 +71,7 @@ function salvageRecord(
   salt: number,
   scanned: ScannedRecord,
   next?: ScannedRecord,
-): Remains | undefined {
+): SalvagedParts | undefined {
   const { header, end } = scanned;
   if (header !== undefined) {
     const length = recordBytes(header.bodyLength);
@@ -79,7 +83,7 @@ function salvageRecord(
   // Without a header, `end` is where the record begins, and only the next one shows where it ends.
   if (next?.header === undefined) return undefined;
   const record = bytes.subarray(end, next.end - recordBytes(next.header.bodyLength));
-  return salvageHeaderless(record, salt, next.header.previous);
+  return salvageHeaderless(record, salt, next.header.previousHeaderSum);
 }
 
 export class LogSalvage {
@@ -108,10 +112,11 @@ export class LogSalvage {
       );
       for (const { position, group, kind, slot } of segmentDamage) {
         const scanned = records.get(position);
-        const remains =
+        const salvagedParts =
           scanned && salvageRecord(bytes, listed.salt, scanned, records.get(position + 1));
-        if (!remains || group === undefined || kind === undefined || slot === undefined) continue;
-        const { body, ...rest } = remains;
+        if (!salvagedParts || group === undefined || kind === undefined || slot === undefined)
+          continue;
+        const { body, ...rest } = salvagedParts;
         found.push({ fingerprint: { position, group, kind, slot, ...rest }, body });
       }
     }

@@ -2,6 +2,11 @@
  * Accumulates the result of scanning a write-ahead log: which positions are damaged, which groups
  * own them, and what the log's internal records say about them. It performs no I/O.
  *
+ * The internal records are defined in src/storage/log/internalRecords.ts. A verdict stores whether
+ * damage is torn or corrupt, a cover says that a group restarted from a complete image of its
+ * state, and a doubt says that a group resumed although it may have lost durable entries ("in
+ * doubt").
+ *
  * Invariant: A damaged position is classified as corrupt if a later valid record shows that it was
  * durable, or if its segment file is missing.
  */
@@ -17,7 +22,7 @@ import type { Chain, ScannedRecord } from './segment.ts';
 interface BadRecord {
   readonly position: number;
   /** Whether the record's segment file is missing. */
-  readonly lost: boolean;
+  readonly isFileMissing: boolean;
   owner?: Partial<Owner>;
 }
 
@@ -39,7 +44,8 @@ interface Hole {
 
 function recoverState(first: number, records: readonly ReadRecord[]): State {
   const step = recover(init({ first, snapshot: 0, manifest: 0 }), { records });
-  if (step === undefined) throw new Error('logScanResult: a log that is down can be recovered');
+  if (step === undefined)
+    throw new Error('logScanResult: recovery must be enabled for a log that is down');
   return step.state;
 }
 
@@ -49,7 +55,7 @@ export class LogScanResult {
   /** The position of each group's last valid record. */
   readonly lastPositions = new Map<number, number>();
   readonly repairs = new Map<number, Repair>();
-  readonly #bad = new Map<number, BadRecord>();
+  readonly #badRecords = new Map<number, BadRecord>();
   readonly #covers: Cover[] = [];
   /** The positions at which groups resumed in doubt. */
   readonly #doubts: Cover[] = [];
@@ -66,11 +72,11 @@ export class LogScanResult {
   }
 
   get isDamaged(): boolean {
-    return this.#bad.size > 0;
+    return this.#badRecords.size > 0;
   }
 
   isBad(position: number): boolean {
-    return this.#bad.has(position);
+    return this.#badRecords.has(position);
   }
 
   /** The first bad position. */
@@ -78,10 +84,13 @@ export class LogScanResult {
     return this.#recoveryRecords[0]?.position;
   }
 
-  /** Adds the next position, whether valid or not. `lost` says that its segment file is missing. */
-  add(scanned: ScannedRecord, lost = false): void {
+  /**
+   * Adds the next position, whether valid or not. `isFileMissing` says that its segment file is
+   * missing.
+   */
+  add(scanned: ScannedRecord, isFileMissing = false): void {
     const { position, valid, whole, header } = scanned;
-    const { through: durableThrough = 0, bodySum: sum } = header ?? {};
+    const { durableThrough = 0, bodySum: sum } = header ?? {};
     const read: ReadRecord = {
       position,
       body: undefined,
@@ -94,21 +103,24 @@ export class LogScanResult {
       this.#truncatedRecord = read;
       return;
     }
-    if (!valid) this.#bad.set(position, { position, lost, ...(header && { owner: header }) });
+    if (!valid)
+      this.#badRecords.set(position, { position, isFileMissing, ...(header && { owner: header }) });
     if (this.isDamaged) this.#recoveryRecords.push(read);
     if (header !== undefined && scanned.body !== undefined) this.#addValid(header, scanned.body);
     this.chain = { position: position + 1, previous: header };
   }
 
   #addValid(header: RecordHeader, body: Uint8Array): void {
-    const { position, group, back, before } = header;
-    this.#durableThrough = Math.max(this.#durableThrough, header.through);
-    const predecessor = this.#bad.get(position - 1);
-    if (predecessor !== undefined && isKnownOwner(before)) predecessor.owner ??= before;
+    const { position, group, groupBackDistance, previousOwner } = header;
+    this.#durableThrough = Math.max(this.#durableThrough, header.durableThrough);
+    const predecessor = this.#badRecords.get(position - 1);
+    if (predecessor !== undefined && isKnownOwner(previousOwner))
+      predecessor.owner ??= previousOwner;
     if (header.kind >= firstInternalKind) this.#addInternal(header.kind, Buffer.from(body));
     if (group === noGroup) return;
-    const lost = back > 0 ? this.#bad.get(position - back) : undefined;
-    if (lost !== undefined) lost.owner ??= { group };
+    const groupPredecessor =
+      groupBackDistance > 0 ? this.#badRecords.get(position - groupBackDistance) : undefined;
+    if (groupPredecessor !== undefined) groupPredecessor.owner ??= { group };
     this.lastPositions.set(group, position);
   }
 
@@ -148,14 +160,14 @@ export class LogScanResult {
     return { found: { ...found, reason: first?.reason ?? found.reason }, settled };
   }
 
-  #reasonOf({ position, lost }: BadRecord): Damage['reason'] {
+  #reasonOf({ position, isFileMissing: lost }: BadRecord): Damage['reason'] {
     const wasDurable = position <= this.#durableThrough || lost;
     return this.#verdicts.get(position) ?? (wasDurable ? 'corrupt' : 'torn');
   }
 
   /** The number of damaged internal records, whose contents are ignored. */
   get internalDamageCount(): number {
-    return [...this.#bad.values()].filter(isInternal).length;
+    return [...this.#badRecords.values()].filter(isInternal).length;
   }
 
   /**
@@ -190,7 +202,7 @@ export class LogScanResult {
 
   #allDamage(): Damage[] {
     const damage: Damage[] = [];
-    for (const bad of this.#bad.values()) {
+    for (const bad of this.#badRecords.values()) {
       if (isInternal(bad)) continue;
       const { group, kind, slot } = bad.owner ?? {};
       damage.push({

@@ -32,17 +32,18 @@ export class LogScrub {
   }
 
   /** The number of files found damaged since the log was opened. */
-  get found(): number {
+  get damagedFileCount(): number {
     return this.#foundCount;
   }
 
   /**
-   * Whether a new segment would help: the last segment cannot be truncated, and creating one
-   * rewrites the manifest.
+   * Whether starting a new segment would get rid of damage. It does so for a damaged last segment,
+   * which cannot be truncated while it is the last, and for a damaged manifest, which is rewritten
+   * when a segment is created.
    */
   get wantsNewSegment(): boolean {
-    const { segments, corruptManifests: rottenManifests } = this.#folder;
-    return rottenManifests.length > 0 || this.#corruptSegments.has(segments.at(-1)!);
+    const { segments, corruptManifests } = this.#folder;
+    return corruptManifests.length > 0 || this.#corruptSegments.has(segments.at(-1)!);
   }
 
   /**

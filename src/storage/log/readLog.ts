@@ -32,7 +32,10 @@ export interface LoadedLog {
   readonly damagedHeaders: readonly ListedSegment[];
   /** Whether the last segment cannot be appended to, because it ends in damage or is missing. */
   readonly isClosed: boolean;
-  /** The offset in the last segment from which no later record proves the records durable. */
+  /**
+   * The offset in the last segment up to which records are known to be durable, because a later
+   * record says so. Records from this offset on may not be durable.
+   */
   readonly unprovenOffset: number;
 }
 
@@ -90,15 +93,15 @@ export async function readLog(folder: LogFolder, callbacks: RecordCallbacks): Pr
     if (!folder.hasHeader(bytes, listed)) damagedHeaders.push(listed);
     const next = folder.segments[index + 1]?.first ?? Infinity;
     tail = [];
-    let proven = 0;
+    let provenCount = 0;
     unprovenOffset = segmentHeaderBytes;
     for (const scanned of scanSegment({ bytes, salt: listed.salt }, scan.chain)) {
       if (scanned.position >= next) break;
       const record = isLast ? scanned : { ...scanned, whole: true };
       scan.add(record);
       if (scanned.whole) tail.push({ position: scanned.position, end: scanned.end });
-      for (; (tail[proven]?.position ?? Infinity) <= scan.durableThrough; proven += 1)
-        unprovenOffset = tail[proven]?.end ?? unprovenOffset;
+      for (; (tail[provenCount]?.position ?? Infinity) <= scan.durableThrough; provenCount += 1)
+        unprovenOffset = tail[provenCount]?.end ?? unprovenOffset;
       isClosed = !scanned.valid && record.whole;
       segmentInfo.end = scanned.end;
       const entry = entryOf(scanned);

@@ -14,7 +14,7 @@
  * - 8: group (4), the body's original checksum (4)
  * - 16: position (8)
  * - 24: slot (8)
- * - 32: `through`, the last durable position when this record was written (8)
+ * - 32: `durableThrough`, the last durable position when this record was written (8)
  * - 40: distance back to the same group's previous record, or 0 if there is none (4)
  * - 44: the preceding record's group (4) and slot (8)
  * - 56: the preceding header's checksum (4), this header's checksum (4)
@@ -54,19 +54,19 @@ export interface Owner {
 interface RecordFields extends Owner {
   readonly position: number;
   /** The last durable position when this record was written. */
-  readonly through: number;
-  /** The group's previous record is at `position - back`. It is 0 if there is none. */
-  readonly back: number;
+  readonly durableThrough: number;
+  /** The group's previous record is at `position - groupBackDistance`; 0 means none. */
+  readonly groupBackDistance: number;
   /** The owner of the preceding record in the log. */
-  readonly before: Owner;
+  readonly previousOwner: Owner;
   /** The header checksum of the preceding record. */
-  readonly previous: number;
+  readonly previousHeaderSum: number;
   readonly bodySum: number;
 }
 
 export interface RecordHeader extends RecordFields {
   readonly bodyLength: number;
-  /** The checksum of the header itself, which the next record stores as `previous`. */
+  /** The checksum of the header itself, which the next record stores as `previousHeaderSum`. */
   readonly sum: number;
 }
 
@@ -88,20 +88,20 @@ export function writeRecord(
   { fields, body, salt }: { fields: RecordFields; body: Uint8Array; salt: number },
 ): number {
   if (body.length > recordBodyBytesMax) throw new RangeError('record: the body is too large');
-  const { before } = fields;
+  const { previousOwner } = fields;
   target.writeUInt16LE(magic, offset);
   target.writeUInt8(fields.kind, offset + 2);
-  target.writeUInt8(before.kind, offset + 3);
+  target.writeUInt8(previousOwner.kind, offset + 3);
   target.writeUInt32LE(body.length, offset + 4);
   target.writeUInt32LE(fields.group, offset + 8);
   target.writeUInt32LE(fields.bodySum, offset + bodyChecksumOffset);
   writeUint64(target, fields.position, offset + 16);
   writeUint64(target, fields.slot, offset + 24);
-  writeUint64(target, fields.through, offset + 32);
-  target.writeUInt32LE(fields.back, offset + 40);
-  target.writeUInt32LE(before.group, offset + 44);
-  writeUint64(target, before.slot, offset + 48);
-  target.writeUInt32LE(fields.previous, offset + 56);
+  writeUint64(target, fields.durableThrough, offset + 32);
+  target.writeUInt32LE(fields.groupBackDistance, offset + 40);
+  target.writeUInt32LE(previousOwner.group, offset + 44);
+  writeUint64(target, previousOwner.slot, offset + 48);
+  target.writeUInt32LE(fields.previousHeaderSum, offset + 56);
   const sum = crc32(target.subarray(offset, offset + headerChecksumOffset), salt);
   target.writeUInt32LE(sum, offset + headerChecksumOffset);
   target.set(body, offset + headerBytes);
@@ -113,17 +113,17 @@ type HeaderResult = RecordHeader | 'short' | 'bad';
 
 const isPlausible = ({
   position,
-  through,
+  durableThrough,
   slot,
-  back,
-  before,
+  groupBackDistance,
+  previousOwner,
   bodyLength,
 }: RecordHeader): boolean =>
   Number.isSafeInteger(position) &&
   Number.isSafeInteger(slot) &&
-  Number.isSafeInteger(before.slot) &&
-  through < position &&
-  back < position &&
+  Number.isSafeInteger(previousOwner.slot) &&
+  durableThrough < position &&
+  groupBackDistance < position &&
   bodyLength <= recordBodyBytesMax;
 
 /**
@@ -142,14 +142,14 @@ export function readHeader(source: Buffer, offset: number, salt: number): Header
     bodySum: source.readUInt32LE(offset + bodyChecksumOffset),
     position: readUint64(source, offset + 16),
     slot: readUint64(source, offset + 24),
-    through: readUint64(source, offset + 32),
-    back: source.readUInt32LE(offset + 40),
-    before: {
+    durableThrough: readUint64(source, offset + 32),
+    groupBackDistance: source.readUInt32LE(offset + 40),
+    previousOwner: {
       kind: source.readUInt8(offset + 3),
       group: source.readUInt32LE(offset + 44),
       slot: readUint64(source, offset + 48),
     },
-    previous: source.readUInt32LE(offset + 56),
+    previousHeaderSum: source.readUInt32LE(offset + 56),
     sum,
   };
   return isPlausible(header) ? header : 'bad';

@@ -113,7 +113,7 @@ function recordAt(
   if (header.position > position + missingMax) return { kind: 'bad' };
   if (header.position > position) return { kind: 'later', position: header.position };
   if (header.position < position) return { kind: 'bad' };
-  if (previous !== undefined && header.previous !== previous.sum) return { kind: 'bad' };
+  if (previous !== undefined && header.previousHeaderSum !== previous.sum) return { kind: 'bad' };
   const body = bodyAt(bytes, offset, header);
   if (body === undefined) return { kind: 'short' };
   const valid = checksum(body) === header.bodySum && hasIntactPadding(bytes, offset, header);

@@ -13,7 +13,7 @@ const capacityCase = (
   CapacityUnits: number,
   table = 'plain',
 ): Case => ({
-  ...{ says: title, page: 'CapacityUnitCalculations', steps },
+  ...{ title, docPage: 'CapacityUnitCalculations', steps },
   partialResponse: { ConsumedCapacity: { TableName: table, CapacityUnits } },
 });
 const remove = (extra: object = {}): Step => [
@@ -89,19 +89,19 @@ const capacity: readonly Case[] = [
   ),
   capacityCase('A query that finds nothing costs one unit', [query(returnTotal)], 1, 'numbers'),
   {
-    ...{ says: 'INDEXES also reports the capacity of the table', page: 'API_GetItem' },
+    ...{ title: 'INDEXES also reports the capacity of the table', docPage: 'API_GetItem' },
     steps: [get({ ReturnConsumedCapacity: 'INDEXES' })],
     response: {
       ConsumedCapacity: { TableName: 'plain', CapacityUnits: 1, Table: { CapacityUnits: 1 } },
     },
   },
   {
-    ...{ says: 'NONE reports no consumed capacity', page: 'API_GetItem' },
+    ...{ title: 'NONE reports no consumed capacity', docPage: 'API_GetItem' },
     steps: [get({ ReturnConsumedCapacity: 'NONE' })],
     response: {},
   },
   {
-    ...{ says: 'BatchGetItem rounds each item', page: 'CapacityUnitCalculations' },
+    ...{ title: 'BatchGetItem rounds each item', docPage: 'CapacityUnitCalculations' },
     steps: [
       putNumbered(1, { a: stringOfSize(1500) }),
       putNumbered(2, { a: stringOfSize(6500) }),
@@ -124,7 +124,7 @@ const capacity: readonly Case[] = [
     partialResponse: { ConsumedCapacity: [{ TableName: 'numbers', CapacityUnits: 3 }] },
   },
   {
-    ...{ says: 'BatchWriteItem rounds each item', page: 'CapacityUnitCalculations' },
+    ...{ title: 'BatchWriteItem rounds each item', docPage: 'CapacityUnitCalculations' },
     steps: [
       [
         'BatchWriteItem',
@@ -146,22 +146,22 @@ const capacity: readonly Case[] = [
   },
 ];
 
-const returnValuesCase = (ReturnValues: string, answer: object): Case => ({
-  ...{ says: `UpdateItem returns ${ReturnValues}`, page: 'API_UpdateItem' },
+const returnValuesCase = (ReturnValues: string, expectedResponse: object): Case => ({
+  ...{ title: `UpdateItem returns ${ReturnValues}`, docPage: 'API_UpdateItem' },
   steps: [
     put({ a: one, b: one, m: { M: { x: one, y: one } } }),
     update('SET a = :a, m.x = :a REMOVE b', { ':a': two }, { ReturnValues }),
   ],
-  response: answer,
+  response: expectedResponse,
 });
 const oldAttributes = { a: one, b: one, m: { M: { x: one, y: one } } };
 const invalidReturnValuesCase = (step: Step): Case => ({
   ...{
-    says: `${step[0]} does not recognize any values other than NONE or ALL_OLD`,
-    page: `API_${step[0]}`,
+    title: `${step[0]} does not recognize any values other than NONE or ALL_OLD`,
+    docPage: `API_${step[0]}`,
   },
   steps: [step],
-  refused: ['ValidationException', 'ReturnValues can only be ALL_OLD or NONE'],
+  expectedError: ['ValidationException', 'ReturnValues can only be ALL_OLD or NONE'],
 });
 const returnValues: readonly Case[] = [
   returnValuesCase('NONE', {}),
@@ -174,22 +174,22 @@ const returnValues: readonly Case[] = [
     invalidReturnValuesCase(remove({ ReturnValues })),
   ]),
   {
-    ...{ says: 'PutItem with ALL_OLD returns nothing for a new item', page: 'API_PutItem' },
+    ...{ title: 'PutItem with ALL_OLD returns nothing for a new item', docPage: 'API_PutItem' },
     steps: [put({}, { ReturnValues: 'ALL_OLD' })],
     response: {},
   },
   {
-    ...{ says: 'DeleteItem with ALL_OLD returns the deleted item', page: 'API_DeleteItem' },
+    ...{ title: 'DeleteItem with ALL_OLD returns the deleted item', docPage: 'API_DeleteItem' },
     steps: [put({ a: one }), remove({ ReturnValues: 'ALL_OLD' })],
     response: attributes({ a: one }),
   },
   {
-    ...{ says: 'DeleteItem is idempotent', page: 'API_DeleteItem' },
+    ...{ title: 'DeleteItem is idempotent', docPage: 'API_DeleteItem' },
     steps: [put({}), remove(), remove()],
     response: {},
   },
   {
-    ...{ says: 'ReturnValuesOnConditionCheckFailure: ALL_OLD', page: 'API_PutItem' },
+    ...{ title: 'ReturnValuesOnConditionCheckFailure: ALL_OLD', docPage: 'API_PutItem' },
     steps: [
       put({ a: one }),
       put(
@@ -200,7 +200,7 @@ const returnValues: readonly Case[] = [
         },
       ),
     ],
-    refused: ['ConditionalCheckFailedException', 'The conditional request failed'],
+    expectedError: ['ConditionalCheckFailedException', 'The conditional request failed'],
     partialResponse: { Item: { a: one } },
   },
 ];
@@ -214,43 +214,43 @@ const lastEvaluatedKey = (n: number): object => ({
 });
 const putThreeItems = [3, 1, 2].map((n) => putNumbered(n));
 const startKey = (n: number): object => ({ ExclusiveStartKey: { ...key, n: { N: String(n) } } });
-const page = 'Query.Pagination';
+const docPage = 'Query.Pagination';
 const pagination: readonly Case[] = [
   {
-    ...{ says: 'A full page has a LastEvaluatedKey even if no items remain', page },
+    ...{ title: 'A full page has a LastEvaluatedKey even if no items remain', docPage },
     steps: [...putThreeItems, query({ Limit: 3 })],
     response: { ...queryResult(1, 2, 3), ...lastEvaluatedKey(3) },
   },
   {
-    ...{ says: 'The page after the last item is empty', page },
+    ...{ title: 'The page after the last item is empty', docPage },
     steps: [...putThreeItems, query({ Limit: 3, ...startKey(3) })],
     response: queryResult(),
   },
   {
-    ...{ says: 'A page that is not full has no LastEvaluatedKey', page },
+    ...{ title: 'A page that is not full has no LastEvaluatedKey', docPage },
     steps: [...putThreeItems, query({ Limit: 4 })],
     response: queryResult(1, 2, 3),
   },
   {
-    ...{ says: 'Pagination works in descending order', page },
+    ...{ title: 'Pagination works in descending order', docPage },
     steps: [...putThreeItems, query({ Limit: 1, ScanIndexForward: false, ...startKey(3) })],
     response: { ...queryResult(2), ...lastEvaluatedKey(2) },
   },
   {
-    ...{ says: 'A page can start from a key that does not exist', page },
+    ...{ title: 'A page can start from a key that does not exist', docPage },
     steps: [...putThreeItems, query(startKey(1.5))],
     response: queryResult(2, 3),
   },
   {
     ...{
-      says: 'An empty result set and a LastEvaluatedKey if all items were filtered out',
-      page: 'API_Query',
+      title: 'An empty result set and a LastEvaluatedKey if all items were filtered out',
+      docPage: 'API_Query',
     },
     steps: [...putThreeItems, query({ Limit: 2, FilterExpression: 'attribute_exists(a)' })],
     response: { Items: [], Count: 0, ScannedCount: 2, ...lastEvaluatedKey(2) },
   },
   {
-    ...{ says: 'COUNT is paginated too', page },
+    ...{ title: 'COUNT is paginated too', docPage },
     steps: [...putThreeItems, query({ Limit: 2, Select: 'COUNT' })],
     response: { Count: 2, ScannedCount: 2, ...lastEvaluatedKey(2) },
   },

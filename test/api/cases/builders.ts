@@ -2,6 +2,7 @@
 import { key } from './case.ts';
 import type { Step } from './case.ts';
 
+/** The prefix of many of DynamoDB's validation messages. */
 export const invalid = 'One or more parameter values were invalid: ';
 export const S = (text: string): object => ({ S: text });
 export const N = (text: string): object => ({ N: text });

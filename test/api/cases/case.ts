@@ -6,10 +6,10 @@
 export type Step = readonly [operation: string, request: object];
 
 export interface Case {
-  /** The test title: a quotation or paraphrase of the behaviour that `page` describes. */
-  readonly says: string;
+  /** The test title: a quotation or paraphrase of the behaviour that `docPage` describes. */
+  readonly title: string;
   /** The page of AWS's documentation, or a thread in which an AWS user quotes the behaviour. */
-  readonly page: string;
+  readonly docPage: string;
   /** The last step is the request under test. The earlier steps set it up and must succeed. */
   readonly steps: readonly Step[];
   /** The complete expected response to the last step. */
@@ -19,7 +19,7 @@ export interface Case {
   /** Whether to repeat the last step until its response matches. */
   readonly isEventual?: boolean;
   /** The expected error of the last step: its name, and a prefix of its message. */
-  readonly refused?: readonly [name: string, message?: string];
+  readonly expectedError?: readonly [name: string, message?: string];
 }
 
 export const key = { k: { S: 'KEY' } };

@@ -114,7 +114,7 @@ const rows: readonly Row[] = [
 const valuesOf = ([, , a, b]: Row): object => ({ ...(a && { ':a': a }), ...(b && { ':b': b }) });
 const describeRow = (row: Row): string =>
   `${row[0]} is ${row[1]} for ${JSON.stringify(valuesOf(row))}`;
-const page = 'Expressions.OperatorsAndFunctions';
+const docPage = 'Expressions.OperatorsAndFunctions';
 
 const conditionCases = rows.map((row): Case => {
   const values = valuesOf(row);
@@ -124,16 +124,16 @@ const conditionCases = rows.map((row): Case => {
     ...(Object.keys(values).length > 0 && { ExpressionAttributeValues: values }),
   };
   return {
-    ...{ says: `ConditionExpression: ${describeRow(row)}`, page },
+    ...{ title: `ConditionExpression: ${describeRow(row)}`, docPage },
     steps: [put(item), put({}, parameters)],
     ...(row[1]
       ? { response: attributes(storedItem) }
-      : { refused: ['ConditionalCheckFailedException', 'The conditional request failed'] }),
+      : { expectedError: ['ConditionalCheckFailedException', 'The conditional request failed'] }),
   };
 });
 
 const filterCases = rows.map((row): Case => ({
-  ...{ says: `FilterExpression: ${describeRow(row)}`, page },
+  ...{ title: `FilterExpression: ${describeRow(row)}`, docPage },
   steps: [
     put(item),
     [

@@ -1,7 +1,7 @@
 import { attributes, get, put } from './case.ts';
 import type { Case } from './case.ts';
 
-const page = 'Expressions.OperatorsAndFunctions';
+const docPage = 'Expressions.OperatorsAndFunctions';
 const item = {
   ...{ a: { N: '5' }, s: { S: 'Company' }, l: { L: [{ S: 'x' }, { N: '1' }] } },
   ...{ colours: { SS: ['Red', 'Blue'] }, b: { B: 'AQL/' } },
@@ -14,7 +14,7 @@ const conditionCase = (
   values: object | undefined,
   holds: boolean,
 ): Case => ({
-  ...{ says: title, page },
+  ...{ title, docPage },
   steps: [
     put(item),
     put(
@@ -28,7 +28,7 @@ const conditionCase = (
   ],
   ...(holds
     ? { response: attributes(item) }
-    : { refused: ['ConditionalCheckFailedException'] as const }),
+    : { expectedError: ['ConditionalCheckFailedException'] as const }),
 });
 const five = { ':a': { N: '5' } };
 
@@ -109,17 +109,18 @@ export const conditions: readonly Case[] = [
   conditionCase('(a OR b) AND c: evaluates to false', '(a = :a OR a = :a) AND s = :a', five, false),
   conditionCase('NOT a - true if a is false; false if a is true.', 'NOT a = :a', five, false),
   {
-    says: 'These function names are case-sensitive.',
-    page,
+    title: 'These function names are case-sensitive.',
+    docPage,
     steps: [put({}, { ConditionExpression: 'Attribute_Exists(k)' })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'Invalid ConditionExpression: Invalid function name; function: Attribute_Exists',
     ],
   },
   {
-    says: 'Use the ReturnValuesOnConditionCheckFailure parameter to get the item attributes for an operation that failed a condition check.',
-    page: 'API_DeleteItem',
+    title:
+      'Use the ReturnValuesOnConditionCheckFailure parameter to get the item attributes for an operation that failed a condition check.',
+    docPage: 'API_DeleteItem',
     steps: [
       put({ a: { N: '1' } }),
       [
@@ -131,20 +132,20 @@ export const conditions: readonly Case[] = [
         },
       ],
     ],
-    refused: ['ConditionalCheckFailedException', 'The conditional request failed'],
+    expectedError: ['ConditionalCheckFailedException', 'The conditional request failed'],
   },
   {
-    says: "Don't use any of these words as attribute names in expressions.",
-    page: 'ReservedWords',
+    title: "Don't use any of these words as attribute names in expressions.",
+    docPage: 'ReservedWords',
     steps: [put({}, { ConditionExpression: 'attribute_exists(status)' })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'Invalid ConditionExpression: Attribute name is a reserved keyword; reserved keyword: status',
     ],
   },
   {
-    says: 'The attributes to retrieve can include scalars, sets, or elements of a JSON document.',
-    page: 'API_GetItem',
+    title: 'The attributes to retrieve can include scalars, sets, or elements of a JSON document.',
+    docPage: 'API_GetItem',
     steps: [put(item), get({ ProjectionExpression: 'l[1], a, nothing' })],
     response: { Item: { l: { L: [{ N: '1' }] }, a: { N: '5' } } },
   },

@@ -2,7 +2,7 @@
 import { attributes, get, key, put, update } from './case.ts';
 import type { Case } from './case.ts';
 
-const page = 'Expressions.UpdateExpressions';
+const docPage = 'Expressions.UpdateExpressions';
 const N = (n: number): object => ({ N: String(n) });
 const L = (...elements: number[]): object => ({ L: elements.map(N) });
 const M = (entries: object): object => ({ M: entries });
@@ -96,17 +96,17 @@ const paths: readonly (readonly [paths: string, found: object])[] = [
 
 export const documents: readonly Case[] = [
   ...rows.map(([before, expression, values, after]): Case => ({
-    ...{ says: describeUpdate(before, expression), page },
+    ...{ title: describeUpdate(before, expression), docPage },
     steps: [put(before), update(expression, values)],
     response: attributes(after),
   })),
   ...invalidUpdates.map(([before, expression, values, message]): Case => ({
-    ...{ says: `Rejects ${describeUpdate(before, expression)}`, page },
+    ...{ title: `Rejects ${describeUpdate(before, expression)}`, docPage },
     steps: [put(before), update(expression, values)],
-    refused: ['ValidationException', message],
+    expectedError: ['ValidationException', message],
   })),
   ...paths.map(([ProjectionExpression, expectedItem]): Case => ({
-    ...{ says: `Projects ${ProjectionExpression}`, page: 'Expressions.ProjectionExpressions' },
+    ...{ title: `Projects ${ProjectionExpression}`, docPage: 'Expressions.ProjectionExpressions' },
     steps: [
       put({ a: M({ b: L(1, 2), c: N(3) }), l: L(1, 2, 3), 'x.y': N(1) }),
       get({
@@ -120,14 +120,14 @@ export const documents: readonly Case[] = [
   })),
   {
     ...{
-      says: 'An update that only removes attributes does not create an item',
-      page: 'API_UpdateItem',
+      title: 'An update that only removes attributes does not create an item',
+      docPage: 'API_UpdateItem',
     },
     steps: [update('REMOVE a'), get()],
     response: {},
   },
   {
-    ...{ says: 'An update creates the item if it does not exist', page: 'API_UpdateItem' },
+    ...{ title: 'An update creates the item if it does not exist', docPage: 'API_UpdateItem' },
     steps: [update('ADD a :a', { ':a': N(1) }), get()],
     response: { Item: { ...key, a: N(1) } },
   },

@@ -40,9 +40,9 @@ const queryIndex = (IndexName: string, extra: object): Step => [
   },
 ];
 const errorCase = (IndexName: string, extra: object, message: string): Case => ({
-  says: `${IndexName}: ${JSON.stringify(extra)}`,
-  ...{ page: 'SecondaryIndexes', steps: [queryIndex(IndexName, extra)] },
-  refused: ['ValidationException', message],
+  title: `${IndexName}: ${JSON.stringify(extra)}`,
+  ...{ docPage: 'SecondaryIndexes', steps: [queryIndex(IndexName, extra)] },
+  expectedError: ['ValidationException', message],
 });
 const filter = { FilterExpression: 'attribute_exists(a) OR b = a' };
 const startKey = { ...key, s: S('x') };
@@ -89,8 +89,8 @@ const put = (s: string, extra: object): Step => [
   { TableName: 'with-global', Item: { ...key, s: S(s), ...extra } },
 ];
 const fetchCase: Case = {
-  says: 'For every matching item, DynamoDB must perform an additional read of the table: a fetch.',
-  page: 'LSI',
+  title: 'For every matching item, DynamoDB must perform an additional read of the table: a fetch.',
+  docPage: 'LSI',
   steps: [
     put('1', { t: S('1'), a: one }),
     put('2', { t: S('2'), a: S('x'.repeat(5_000)) }),

@@ -42,8 +42,9 @@ const provisioned = { ProvisionedThroughput: units };
 
 const accepted: readonly Case[] = [
   {
-    says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set, even if the request also creates an index.',
-    page: 'API_UpdateTable',
+    title:
+      'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set, even if the request also creates an index.',
+    docPage: 'API_UpdateTable',
     steps: [
       createTable('indexed-switch'),
       update('indexed-switch', [create('by-g', provisioned)], {
@@ -57,8 +58,9 @@ const accepted: readonly Case[] = [
     },
   },
   {
-    says: 'CREATING - The index is being created. Backfilling: Indicates whether the index is currently backfilling.',
-    page: 'API_GlobalSecondaryIndexDescription',
+    title:
+      'CREATING - The index is being created. Backfilling: Indicates whether the index is currently backfilling.',
+    docPage: 'API_GlobalSecondaryIndexDescription',
     steps: [createTable('indexed1'), update('indexed1', [create('by-g')])],
     partialResponse: {
       TableDescription: {
@@ -70,8 +72,8 @@ const accepted: readonly Case[] = [
     },
   },
   {
-    says: 'UPDATING - The index is being updated.',
-    page: 'API_GlobalSecondaryIndexDescription',
+    title: 'UPDATING - The index is being updated.',
+    docPage: 'API_GlobalSecondaryIndexDescription',
     steps: [
       createIndexedTable('indexed-anew', provisioned, provisioned),
       update(
@@ -92,16 +94,17 @@ const accepted: readonly Case[] = [
     },
   },
   {
-    says: 'DELETING - The index is being deleted.',
-    page: 'API_GlobalSecondaryIndexDescription',
+    title: 'DELETING - The index is being deleted.',
+    docPage: 'API_GlobalSecondaryIndexDescription',
     steps: [createIndexedTable('indexed2'), update('indexed2', [remove('by-g')], {})],
     partialResponse: {
       TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'DELETING' }] },
     },
   },
   {
-    says: 'Update: The name of an existing global secondary index, along with new provisioned throughput settings',
-    page: 'API_GlobalSecondaryIndexUpdate',
+    title:
+      'Update: The name of an existing global secondary index, along with new provisioned throughput settings',
+    docPage: 'API_GlobalSecondaryIndexUpdate',
     steps: [
       createIndexedTable('indexed3', provisioned, provisioned),
       update('indexed3', [
@@ -126,22 +129,23 @@ const accepted: readonly Case[] = [
     },
   },
   {
-    says: 'For indexes that were created during a CreateTable operation, the Backfilling attribute does not appear in the DescribeTable output.',
-    page: 'API_GlobalSecondaryIndexDescription',
+    title:
+      'For indexes that were created during a CreateTable operation, the Backfilling attribute does not appear in the DescribeTable output.',
+    docPage: 'API_GlobalSecondaryIndexDescription',
     steps: [createIndexedTable('indexed4'), ['DescribeTable', { TableName: 'indexed4' }]],
     partialResponse: {
       Table: { GlobalSecondaryIndexes: [expect.not.objectContaining({ Backfilling: false })] },
     },
   },
   {
-    says: 'Global secondary indexes inherit the read/write capacity mode from the base table.',
-    page: 'GSI.OnlineOps',
+    title: 'Global secondary indexes inherit the read/write capacity mode from the base table.',
+    docPage: 'GSI.OnlineOps',
     steps: [
       createIndexedTable('indexed5', provisioned, provisioned),
       ['UpdateTable', { TableName: 'indexed5', ...onDemand }],
       ['UpdateTable', { TableName: 'indexed5', BillingMode: 'PROVISIONED', ...provisioned }],
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: ProvisionedThroughput must be specified for index: by-g',
     ],
@@ -151,8 +155,8 @@ const accepted: readonly Case[] = [
 const rejected: readonly Case[] = [
   ...Object.entries({ create: create('two', provisioned), remove: remove('by-g') }).map(
     ([name, action]): Case => ({
-      says: `You can only perform one of the following operations at once: modify the provisioned throughput, ${name} an index.`,
-      page: 'API_UpdateTable',
+      title: `You can only perform one of the following operations at once: modify the provisioned throughput, ${name} an index.`,
+      docPage: 'API_UpdateTable',
       steps: [
         createIndexedTable(`indexed-${name}`, provisioned, provisioned),
         update(`indexed-${name}`, [action], {
@@ -160,57 +164,61 @@ const rejected: readonly Case[] = [
           ProvisionedThroughput: { ...units, ReadCapacityUnits: 9 },
         }),
       ],
-      refused: [
+      expectedError: [
         'ValidationException',
         'One or more parameter values were invalid: You cannot create or delete index while updating table IOPS',
       ],
     }),
   ),
   {
-    says: 'You can create or delete only one global secondary index per UpdateTable operation.',
-    page: 'API_UpdateTable',
+    title: 'You can create or delete only one global secondary index per UpdateTable operation.',
+    docPage: 'API_UpdateTable',
     steps: [createTable('indexed6'), update('indexed6', [create('one'), create('two')])],
-    refused: [
+    expectedError: [
       'LimitExceededException',
       'Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously per table',
     ],
   },
   {
-    says: 'One action for each index can be requested.',
-    page: 'API_UpdateTable',
+    title: 'One action for each index can be requested.',
+    docPage: 'API_UpdateTable',
     steps: [createIndexedTable('indexed7'), update('indexed7', [remove('by-g'), create('by-g')])],
-    refused: ['ValidationException', 'One or more parameter values were invalid: Only one global'],
+    expectedError: [
+      'ValidationException',
+      'One or more parameter values were invalid: Only one global',
+    ],
   },
   {
-    says: 'AttributeDefinitions must include the key element(s) of the new index.',
-    page: 'API_UpdateTable',
+    title: 'AttributeDefinitions must include the key element(s) of the new index.',
+    docPage: 'API_UpdateTable',
     steps: [createTable('indexed8'), update('indexed8', [create('by-g')], {})],
-    refused: ['ValidationException', 'Invalid KeySchema: Some index key attribute have no'],
+    expectedError: ['ValidationException', 'Invalid KeySchema: Some index key attribute have no'],
   },
   {
-    says: 'The operation tried to access a nonexistent table or index.',
-    page: 'API_UpdateTable',
+    title: 'The operation tried to access a nonexistent table or index.',
+    docPage: 'API_UpdateTable',
     steps: [createTable('indexed9'), update('indexed9', [remove('by-g')], {})],
-    refused: ['ResourceNotFoundException', 'Requested resource not found'],
+    expectedError: ['ResourceNotFoundException', 'Requested resource not found'],
   },
   {
-    says: 'The name must be unique among all other indexes on this table.',
-    page: 'API_CreateGlobalSecondaryIndexAction',
+    title: 'The name must be unique among all other indexes on this table.',
+    docPage: 'API_CreateGlobalSecondaryIndexAction',
     steps: [createIndexedTable('indexed10'), update('indexed10', [create('by-g')])],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'If using provisioned mode, you must provide ProvisionedThroughput settings for the index',
-    page: 'GSI.OnlineOps',
+    title:
+      'If using provisioned mode, you must provide ProvisionedThroughput settings for the index',
+    docPage: 'GSI.OnlineOps',
     steps: [createTable('indexed11', provisioned), update('indexed11', [create('by-g')])],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: by-g',
     ],
   },
   {
-    says: 'An attribute must have the same type in all keys of a table and its indexes.',
-    page: 'API_AttributeDefinition',
+    title: 'An attribute must have the same type in all keys of a table and its indexes.',
+    docPage: 'API_AttributeDefinition',
     steps: [
       createTable('indexed12'),
       update('indexed12', [create('by-g')], {
@@ -220,25 +228,25 @@ const rejected: readonly Case[] = [
         ],
       }),
     ],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'For each index in the array, you can request one action',
-    page: 'API_UpdateTable',
+    title: 'For each index in the array, you can request one action',
+    docPage: 'API_UpdateTable',
     steps: [
       createIndexedTable('indexed13'),
       update('indexed13', [{ ...remove('by-g'), ...create('two') }]),
     ],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'An update that leaves the throughput of an index unchanged is rejected.',
-    page: 'API_UpdateTable',
+    title: 'An update that leaves the throughput of an index unchanged is rejected.',
+    docPage: 'API_UpdateTable',
     steps: [
       createIndexedTable('indexed14', provisioned, provisioned),
       update('indexed14', [{ Update: { IndexName: 'by-g', ...provisioned } }]),
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'The provisioned throughput for the index by-g will not change. The requested value equals',
     ],

@@ -19,15 +19,20 @@ const update = (TableName: string, UpdateExpression: string, value?: object, ext
     ...extra,
   },
 ];
-const errorCase = (title: string, page: string, steps: readonly Step[], message: string): Case => {
-  return { says: title, page, steps, refused: ['ValidationException', message] };
+const errorCase = (
+  title: string,
+  docPage: string,
+  steps: readonly Step[],
+  message: string,
+): Case => {
+  return { title, docPage, steps, expectedError: ['ValidationException', message] };
 };
 
 const globalIndexTable = 'with-global';
 const notValidPrefix = 'One or more parameter values are not valid. ';
 const emptyKeyMessage =
   'The AttributeValue for a key attribute cannot contain an empty string value.';
-const attempted = 'The update expression attempted to update';
+const attemptedUpdatePrefix = 'The update expression attempted to update';
 
 const keys: readonly Case[] = [
   errorCase(
@@ -62,7 +67,7 @@ const keys: readonly Case[] = [
     'must have a length greater than zero if the attribute is used as a key attribute for a table or index',
     'HowItWorks.NamingRulesDataTypes',
     [update(globalIndexTable, 'SET g = :v', S(''))],
-    `${notValidPrefix}${attempted} a secondary index key to a value that is not supported. ${emptyKeyMessage}`,
+    `${notValidPrefix}${attemptedUpdatePrefix} a secondary index key to a value that is not supported. ${emptyKeyMessage}`,
   ),
   errorCase(
     'the data types for the index key attributes must match, even if the condition is false',
@@ -71,16 +76,16 @@ const keys: readonly Case[] = [
     `${invalid}Type mismatch for Index Key g Expected: S Actual: N IndexName: keys-only`,
   ),
   errorCase(
-    `${attempted} the secondary index key to unsupported type.`,
+    `${attemptedUpdatePrefix} the secondary index key to unsupported type.`,
     'API_TransactWriteItems',
     [put(globalIndexTable, { a: one }), update(globalIndexTable, 'SET g = a')],
-    `${attempted} the secondary index key to unsupported type`,
+    `${attemptedUpdatePrefix} the secondary index key to unsupported type`,
   ),
   errorCase(
-    `${attempted} the secondary index key beyond allowed size limits.`,
+    `${attemptedUpdatePrefix} the secondary index key beyond allowed size limits.`,
     'API_TransactWriteItems',
     [put(globalIndexTable, { a: stringOfSize(2_049) }), update(globalIndexTable, 'SET g = a')],
-    `${attempted} the secondary index key beyond allowed size limits`,
+    `${attemptedUpdatePrefix} the secondary index key beyond allowed size limits`,
   ),
 ];
 
@@ -95,8 +100,8 @@ const combinedLimit =
 
 const sizes: readonly Case[] = [
   {
-    says: `${combinedLimit}: an item at the limit is accepted`,
-    page: 'Constraints',
+    title: `${combinedLimit}: an item at the limit is accepted`,
+    docPage: 'Constraints',
     steps: [put(localIndexTable, { n: one, b: stringOfSize(maxStringBytes) })],
     response: {},
   },
@@ -116,8 +121,8 @@ const sizes: readonly Case[] = [
     'Item size to update has exceeded the maximum allowed size',
   ),
   {
-    says: `${combinedLimit}: a transaction that exceeds it is cancelled`,
-    page: 'Constraints',
+    title: `${combinedLimit}: a transaction that exceeds it is cancelled`,
+    docPage: 'Constraints',
     steps: [
       put(localIndexTable, { b: stringOfSize(maxStringBytes + 1) }),
       [

@@ -49,30 +49,30 @@ const enableTableAndIndex = [
   update('ENABLE'),
   update('ENABLE', { ...index, ...throttledKeysMode }),
 ];
-const page = 'API_UpdateContributorInsights';
+const docPage = 'API_UpdateContributorInsights';
 
 export const insights: readonly Case[] = [
   {
-    says: 'a new table has insights disabled',
-    page,
+    title: 'a new table has insights disabled',
+    docPage,
     steps: [createTable(TableName), describe()],
     response: withStatus('DISABLED'),
   },
   {
-    says: 'a new table has no insights to list',
-    page,
+    title: 'a new table has no insights to list',
+    docPage,
     steps: [list()],
     response: { ContributorInsightsSummaries: [] },
   },
   {
-    says: 'all keys are counted unless a mode is given',
-    page,
+    title: 'all keys are counted unless a mode is given',
+    docPage,
     steps: [update('ENABLE')],
     response: { ...withStatus('ENABLING'), ...allKeysMode },
   },
   {
-    says: 'List of names of the associated contributor insights rules.',
-    page,
+    title: 'List of names of the associated contributor insights rules.',
+    docPage,
     steps: [update('ENABLE'), describe()],
     partialResponse: {
       ...withStatus('ENABLED'),
@@ -82,8 +82,8 @@ export const insights: readonly Case[] = [
     },
   },
   {
-    says: 'an index has its own mode',
-    page,
+    title: 'an index has its own mode',
+    docPage,
     steps: [...enableTableAndIndex, describe(index)],
     partialResponse: {
       ...withStatus('ENABLED'),
@@ -93,8 +93,8 @@ export const insights: readonly Case[] = [
     },
   },
   {
-    says: 'a list of ContributorInsightsSummary for a table and all its global secondary indexes',
-    page,
+    title: 'a list of ContributorInsightsSummary for a table and all its global secondary indexes',
+    docPage,
     steps: [...enableTableAndIndex, list()],
     response: {
       ContributorInsightsSummaries: [
@@ -104,8 +104,8 @@ export const insights: readonly Case[] = [
     },
   },
   {
-    says: 'A token to go to the next page if there is one.',
-    page,
+    title: 'A token to go to the next page if there is one.',
+    docPage,
     steps: [...enableTableAndIndex, list({ MaxResults: 1 })],
     partialResponse: {
       ContributorInsightsSummaries: [allKeysMode],
@@ -113,8 +113,8 @@ export const insights: readonly Case[] = [
     },
   },
   {
-    says: 'insights can be disabled again',
-    page,
+    title: 'insights can be disabled again',
+    docPage,
     steps: [update('ENABLE'), update('DISABLE'), describe()],
     partialResponse: withStatus('DISABLED'),
   },
@@ -125,10 +125,10 @@ export const insights: readonly Case[] = [
     list({ TableName: 'none' }),
   ].map((step): Case => {
     return {
-      says: `rejects a nonexistent table or index: ${JSON.stringify(step)}`,
-      page,
+      title: `rejects a nonexistent table or index: ${JSON.stringify(step)}`,
+      docPage,
       steps: [step],
-      refused: ['ResourceNotFoundException'],
+      expectedError: ['ResourceNotFoundException'],
     };
   }),
   ...[
@@ -137,10 +137,10 @@ export const insights: readonly Case[] = [
     list({ NextToken: '?' }),
   ].map((step): Case => {
     return {
-      says: `rejects an invalid parameter: ${JSON.stringify(step)}`,
-      page,
+      title: `rejects an invalid parameter: ${JSON.stringify(step)}`,
+      docPage,
       steps: [step],
-      refused: ['ValidationException'],
+      expectedError: ['ValidationException'],
     };
   }),
 ];

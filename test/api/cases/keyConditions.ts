@@ -5,7 +5,7 @@ import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
 import { putNumbered, N, one, queryNumbers, S } from './builders.ts';
 
-const k = { ':k': key.k };
+const partitionKeyValue = { ':k': key.k };
 const query = (
   condition: string,
   values: object = {},
@@ -15,13 +15,13 @@ const query = (
   'Query',
   {
     ...{ TableName: table, ConsistentRead: true, KeyConditionExpression: condition },
-    ExpressionAttributeValues: { ...k, ...values },
+    ExpressionAttributeValues: { ...partitionKeyValue, ...values },
     ...extra,
   },
 ];
 const errorCase = (title: string, step: Step, message: string): Case => ({
-  ...{ says: title, page: 'Query.KeyConditionExpressions', steps: [step] },
-  refused: ['ValidationException', message],
+  ...{ title, docPage: 'Query.KeyConditionExpressions', steps: [step] },
+  expectedError: ['ValidationException', message],
 });
 const n = { ':n': one };
 const condition = 'Invalid condition in KeyConditionExpression: ';
@@ -104,7 +104,7 @@ const queryResult = (...sortKeys: string[]): object => ({
   Items: sortKeys.map((sortKey) => ({ ...key, n: N(sortKey) })),
   ...{ Count: sortKeys.length, ScannedCount: sortKeys.length },
 });
-const page = 'API_Query';
+const docPage = 'API_Query';
 const startingKeys: readonly Case[] = [
   errorCase(
     'A starting key must be in the queried range',
@@ -122,21 +122,21 @@ const startingKeys: readonly Case[] = [
     'The provided starting key does not match the range key predicate',
   ),
   {
-    says: 'A starting key need not belong to an existing item.',
-    ...{ page, steps: [...putThreeItems, queryNumbers(startKey('1.5'))] },
+    title: 'A starting key need not belong to an existing item.',
+    ...{ docPage, steps: [...putThreeItems, queryNumbers(startKey('1.5'))] },
     response: queryResult('2', '3'),
   },
   {
-    says: 'A page may end with the last item that a condition allows.',
+    title: 'A page may end with the last item that a condition allows.',
     ...{
-      page,
+      docPage,
       steps: [...putThreeItems, query('k = :k AND n <= :n', { ':n': N('2') }, startKey('2'))],
     },
     response: queryResult(),
   },
   {
-    says: 'The value may come before the attribute in a comparison.',
-    ...{ page, steps: [...putThreeItems, query(':n < n AND k = :k', { ':n': N('2') })] },
+    title: 'The value may come before the attribute in a comparison.',
+    ...{ docPage, steps: [...putThreeItems, query(':n < n AND k = :k', { ':n': N('2') })] },
     response: queryResult('3'),
   },
 ];
@@ -145,8 +145,9 @@ const kilobytes = (count: number): object => S('x'.repeat(count << 10));
 const largeItemKeys = Array.from({ length: 60 }, (_, i) => ({ ...key, n: N(String(i)) }));
 const batches: readonly Case[] = [
   {
-    says: 'If you ask to retrieve 100 items, but each individual item is 300 KB in size, the system returns 52 items (so as not to exceed the 16 MB limit).',
-    page: 'API_BatchGetItem',
+    title:
+      'If you ask to retrieve 100 items, but each individual item is 300 KB in size, the system returns 52 items (so as not to exceed the 16 MB limit).',
+    docPage: 'API_BatchGetItem',
     steps: [
       ...largeItemKeys.map((item): Step => [
         'PutItem',
@@ -170,10 +171,10 @@ const batches: readonly Case[] = [
     },
   },
   {
-    says: 'Keys: Minimum number of 1 item.',
-    page: 'API_KeysAndAttributes',
+    title: 'Keys: Minimum number of 1 item.',
+    docPage: 'API_KeysAndAttributes',
     steps: [['BatchGetItem', { RequestItems: { numbers: { Keys: [] } } }]],
-    refused: [
+    expectedError: [
       'ValidationException',
       "1 validation error detected: Value at 'RequestItems.numbers.member.Keys' failed to satisfy constraint: Member must have length greater than or equal to 1",
     ],

@@ -63,18 +63,20 @@ const [a, b, c] = [
   item('b', { n: { N: '-2' }, t: { S: 'ü' } }),
   item('c', { n: { N: '9' }, t: { S: 'u\u0000' } }),
 ];
-const lsi = 'LSI';
+const lsiDocPage = 'LSI';
 
 export const localIndexes: readonly Case[] = [
   {
-    says: 'The data in a local secondary index is organized by the same partition key as the base table, but with a different sort key.',
-    page: lsi,
+    title:
+      'The data in a local secondary index is organized by the same partition key as the base table, but with a different sort key.',
+    docPage: lsiDocPage,
     steps: [...putItems, query('by-n')],
     response: queryResult(b, c, a),
   },
   {
-    says: 'KEYS_ONLY – Each item in the index consists only of the table partition key and sort key values, plus the index key values.',
-    page: lsi,
+    title:
+      'KEYS_ONLY – Each item in the index consists only of the table partition key and sort key values, plus the index key values.',
+    docPage: lsiDocPage,
     steps: [...putItems, query('by-t')],
     response: queryResult(
       item('d', { t: { S: 'u' } }),
@@ -83,8 +85,9 @@ export const localIndexes: readonly Case[] = [
     ),
   },
   {
-    says: 'INCLUDE – In addition to the attributes described in KEYS_ONLY, the secondary index will include other non-key attributes that you specify.',
-    page: lsi,
+    title:
+      'INCLUDE – In addition to the attributes described in KEYS_ONLY, the secondary index will include other non-key attributes that you specify.',
+    docPage: lsiDocPage,
     steps: [...putItems, query('by-n-with-a', { ScanIndexForward: false, Limit: 1 })],
     response: {
       ...queryResult(item('a', { n: { N: '10' }, a: { S: 'x' } })),
@@ -92,20 +95,23 @@ export const localIndexes: readonly Case[] = [
     },
   },
   {
-    says: 'If you query a local secondary index, you can request attributes that are not projected into the index. DynamoDB automatically fetches those attributes from the table.',
-    page: lsi,
+    title:
+      'If you query a local secondary index, you can request attributes that are not projected into the index. DynamoDB automatically fetches those attributes from the table.',
+    docPage: lsiDocPage,
     steps: [...putItems, query('by-n-with-a', { ProjectionExpression: 'b' })],
     response: queryResult({}, {}, { b: { S: 'y' } }),
   },
   {
-    says: 'ALL_ATTRIBUTES - If you query a local secondary index, then for each matching item in the index, DynamoDB fetches the entire item from the parent table.',
-    page: 'API_Query',
+    title:
+      'ALL_ATTRIBUTES - If you query a local secondary index, then for each matching item in the index, DynamoDB fetches the entire item from the parent table.',
+    docPage: 'API_Query',
     steps: [...putItems, query('by-n-with-a', { Select: 'ALL_ATTRIBUTES' })],
     response: queryResult(b, c, a),
   },
   {
-    says: 'The number of capacity units consumed will also be the same whether or not you use a FilterExpression.',
-    page: 'API_Query',
+    title:
+      'The number of capacity units consumed will also be the same whether or not you use a FilterExpression.',
+    docPage: 'API_Query',
     steps: [
       ...putItems,
       query('by-n-with-a', {
@@ -120,8 +126,9 @@ export const localIndexes: readonly Case[] = [
     },
   },
   {
-    says: 'When you add, modify, or delete an item, all of the local secondary indexes are updated: a modified sort key.',
-    page: lsi,
+    title:
+      'When you add, modify, or delete an item, all of the local secondary indexes are updated: a modified sort key.',
+    docPage: lsiDocPage,
     steps: [
       ...putItems,
       [
@@ -138,8 +145,8 @@ export const localIndexes: readonly Case[] = [
     response: queryResult(b, item('a', { n: { N: '8.5' } }), c),
   },
   {
-    says: 'The index is sparse: an item appears in it only if its sort key attribute is there.',
-    page: lsi,
+    title: 'The index is sparse: an item appears in it only if its sort key attribute is there.',
+    docPage: lsiDocPage,
     steps: [
       ...putItems,
       ['DeleteItem', { TableName: 'with-local', Key: item('b', {}) }],
@@ -149,8 +156,8 @@ export const localIndexes: readonly Case[] = [
     response: queryResult(c),
   },
   {
-    says: 'A key condition can use BETWEEN on the sort key of the index.',
-    page: 'API_Query',
+    title: 'A key condition can use BETWEEN on the sort key of the index.',
+    docPage: 'API_Query',
     steps: [
       ...putItems,
       query('by-n', {
@@ -169,8 +176,8 @@ export const localIndexes: readonly Case[] = [
       ['begins_with(t, :t)', ['d', 'c']],
     ] as const
   ).map(([condition, sortKeys]): Case => ({
-    says: `A string sorts before the strings that it is a prefix of: ${condition}`,
-    page: 'API_Query',
+    title: `A string sorts before the strings that it is a prefix of: ${condition}`,
+    docPage: 'API_Query',
     steps: [
       ...putItems,
       query('by-t', {
@@ -182,8 +189,8 @@ export const localIndexes: readonly Case[] = [
     response: queryResult(...sortKeys.map((s) => ({ s: { S: s } }))),
   })),
   {
-    says: 'ExclusiveStartKey of an index has the keys of the table and of the index.',
-    page: 'API_Query',
+    title: 'ExclusiveStartKey of an index has the keys of the table and of the index.',
+    docPage: 'API_Query',
     steps: [
       ...putItems,
       query('by-n', {
@@ -194,17 +201,17 @@ export const localIndexes: readonly Case[] = [
     response: queryResult({ s: { S: 'c' } }, { s: { S: 'a' } }),
   },
   {
-    says: 'The data type of an index key attribute must be the defined one.',
-    page: lsi,
+    title: 'The data type of an index key attribute must be the defined one.',
+    docPage: lsiDocPage,
     steps: [put('a', { n: { S: '1' } })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Type mismatch for Index Key n Expected: N Actual: S IndexName: by-n',
     ],
   },
   {
-    says: 'An update must also give an index key attribute the defined type.',
-    page: lsi,
+    title: 'An update must also give an index key attribute the defined type.',
+    docPage: lsiDocPage,
     steps: [
       put('a', {}),
       [
@@ -217,11 +224,14 @@ export const localIndexes: readonly Case[] = [
         },
       ],
     ],
-    refused: ['ValidationException', 'One or more parameter values were invalid: Type mismatch'],
+    expectedError: [
+      'ValidationException',
+      'One or more parameter values were invalid: Type mismatch',
+    ],
   },
   {
-    says: 'Select ALL_PROJECTED_ATTRIBUTES is for indexes.',
-    page: 'API_Query',
+    title: 'Select ALL_PROJECTED_ATTRIBUTES is for indexes.',
+    docPage: 'API_Query',
     steps: [...putItems, query('by-t', { Select: 'ALL_PROJECTED_ATTRIBUTES', Limit: 1 })],
     response: {
       ...queryResult(item('d', { t: { S: 'u' } })),
@@ -229,28 +239,28 @@ export const localIndexes: readonly Case[] = [
     },
   },
   {
-    says: 'IndexName must name an index of the table.',
-    page: 'API_Query',
+    title: 'IndexName must name an index of the table.',
+    docPage: 'API_Query',
     steps: [query('other')],
-    refused: ['ValidationException', 'The table does not have the specified index: other'],
+    expectedError: ['ValidationException', 'The table does not have the specified index: other'],
   },
   {
-    says: 'The key schema must begin with the same partition key as the table.',
-    page: 'API_LocalSecondaryIndex',
+    title: 'The key schema must begin with the same partition key as the table.',
+    docPage: 'API_LocalSecondaryIndex',
     steps: [
       [
         'CreateTable',
         table('more', [index('bad', 's', { ProjectionType: 'ALL' }, 't'), ...indexes]),
       ],
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Index KeySchema does not have the same leading hash key',
     ],
   },
   {
-    says: 'You can define a maximum of five local secondary indexes.',
-    page: 'API_CreateTable',
+    title: 'You can define a maximum of five local secondary indexes.',
+    docPage: 'API_CreateTable',
     steps: [
       [
         'CreateTable',
@@ -262,16 +272,16 @@ export const localIndexes: readonly Case[] = [
         ),
       ],
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Number of LocalSecondaryIndexes exceeds',
     ],
   },
   {
-    says: 'The name of an index must be unique among all other indexes on this table.',
-    page: 'API_LocalSecondaryIndex',
+    title: 'The name of an index must be unique among all other indexes on this table.',
+    docPage: 'API_LocalSecondaryIndex',
     steps: [['CreateTable', table('more', [...indexes, indexes[0]!])]],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Duplicate index name: by-n',
     ],

@@ -4,11 +4,16 @@
 import { attributes, get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
-const naming = 'HowItWorks.NamingRulesDataTypes';
+const namingRulesDocPage = 'HowItWorks.NamingRulesDataTypes';
 const invalid = 'One or more parameter values were invalid: ';
-const errorCase = (title: string, step: Step, message: string, page = naming): Case => ({
-  ...{ says: title, page, steps: [step] },
-  refused: ['ValidationException', message],
+const errorCase = (
+  title: string,
+  step: Step,
+  message: string,
+  docPage = namingRulesDocPage,
+): Case => ({
+  ...{ title, docPage, steps: [step] },
+  expectedError: ['ValidationException', message],
 });
 
 const nines = '9'.repeat(38);
@@ -26,7 +31,7 @@ const normalizedNumbers = Object.entries({
   ...{ [nines]: nines, [`0.${nines}`]: `0.${nines}`, [`${nines}000`]: `${nines}000` },
   '9.9999999999999999999999999999999999999E+125': `${nines}${'0'.repeat(88)}`,
 }).map(([input, N]): Case => ({
-  ...{ says: `A number is normalized: ${input}`, page: naming },
+  ...{ title: `A number is normalized: ${input}`, docPage: namingRulesDocPage },
   steps: [put({ a: { N: input } }), get()],
   response: { Item: { ...key, a: { N } } },
 }));
@@ -53,7 +58,10 @@ const invalidNumbers = Object.entries({
 const exactlyOneType = 'must contain exactly one of the supported datatypes';
 const values: readonly Case[] = [
   {
-    ...{ says: 'does support empty string and binary values within a set', page: naming },
+    ...{
+      title: 'does support empty string and binary values within a set',
+      docPage: namingRulesDocPage,
+    },
     steps: [put({ a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } }), get()],
     response: { Item: { ...key, a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } } },
   },
@@ -99,11 +107,11 @@ const values: readonly Case[] = [
   ),
   ...[{ S: 1 }, { N: 1 }, { SS: 'x' }, { L: {} }, { M: [] }, { BOOL: 'true' }].map((a): Case => ({
     ...{
-      says: `Rejects the wrong JSON type: ${JSON.stringify(a)}`,
-      page: 'Programming.LowLevelAPI',
+      title: `Rejects the wrong JSON type: ${JSON.stringify(a)}`,
+      docPage: 'Programming.LowLevelAPI',
     },
     steps: [put({ a })],
-    refused: ['SerializationException'],
+    expectedError: ['SerializationException'],
   })),
 ];
 
@@ -117,50 +125,50 @@ const hashKeySizeMessage = `${invalid}Size of hashkey has exceeded the maximum s
 const rangeKeySizeMessage = `${invalid}Aggregated size of all range keys has exceeded the size limit of 1024 bytes`;
 const invalidKeys = ['GetItem', 'DeleteItem', 'UpdateItem'].flatMap((operation) => {
   const step = (Key: object, TableName = 'plain'): Step => [operation, { TableName, Key }];
-  const page = `API_${operation}`;
+  const docPage = `API_${operation}`;
   return [
-    errorCase(`${operation} rejects a missing key`, step({}), schemaMismatchMessage, page),
+    errorCase(`${operation} rejects a missing key`, step({}), schemaMismatchMessage, docPage),
     errorCase(
       `${operation} rejects a key with the wrong attribute`,
       step({ other: key.k }),
       schemaMismatchMessage,
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects a key with an extra attribute`,
       step({ ...key, other: key.k }),
       schemaMismatchMessage,
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects a key of the wrong type`,
       step({ k: { N: '1' } }),
       schemaMismatchMessage,
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects a missing sort key`,
       step(key, 'numbers'),
       schemaMismatchMessage,
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects an empty key`,
       step({ k: { S: '' } }),
       emptyKeyMessage('string', 'k'),
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects an oversized key`,
       step({ k: { S: oversizedKey } }),
       hashKeySizeMessage,
-      page,
+      docPage,
     ),
     errorCase(
       `${operation} rejects an oversized sort key`,
       step({ ...key, s: { S: oversizedKey.slice(1024) } }, 'texts'),
       rangeKeySizeMessage,
-      page,
+      docPage,
     ),
   ];
 });
@@ -202,7 +210,7 @@ const putKeys: readonly Case[] = [
     rangeKeySizeMessage,
   ),
   {
-    ...{ says: 'The maximum length is 2048 bytes.', page: 'Limits' },
+    ...{ title: 'The maximum length is 2048 bytes.', docPage: 'Limits' },
     steps: [
       putItem({ k: { S: longestKey }, a: { N: '1' } }),
       [
@@ -213,7 +221,7 @@ const putKeys: readonly Case[] = [
     partialResponse: { Attributes: { a: { N: '1' } } },
   },
   {
-    ...{ says: 'Different notations of a number are the same key', page: naming },
+    ...{ title: 'Different notations of a number are the same key', docPage: namingRulesDocPage },
     steps: [
       putItem({ ...key, n: { N: '10.0' }, a: { N: '1' } }, 'numbers'),
       ['GetItem', { TableName: 'numbers', ConsistentRead: true, Key: { ...key, n: { N: '1e1' } } }],
@@ -221,7 +229,7 @@ const putKeys: readonly Case[] = [
     response: { Item: { ...key, n: { N: '10' }, a: { N: '1' } } },
   },
   {
-    ...{ says: 'PutItem replaces the whole item', page: 'API_PutItem' },
+    ...{ title: 'PutItem replaces the whole item', docPage: 'API_PutItem' },
     steps: [put({ a: { N: '1' } }), put({ b: { N: '1' } }, { ReturnValues: 'ALL_OLD' })],
     response: attributes({ a: { N: '1' } }),
   },

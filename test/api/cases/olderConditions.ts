@@ -6,7 +6,7 @@ import { attributes, key, put } from './case.ts';
 import type { Case } from './case.ts';
 import { B, putNumbered, invalid, legacyCondition, N, one, query, S, set } from './builders.ts';
 
-const page = 'LegacyConditionalParameters';
+const docPage = 'LegacyConditionalParameters';
 const item = {
   ...{ s: { S: 'Company' }, n: { N: '5' }, b: { B: 'AQL/' }, yes: { BOOL: true } },
   ...{ none: { NULL: true }, ss: { SS: ['Red', 'Blue'] }, ns: { NS: ['1', '2'] } },
@@ -92,10 +92,10 @@ const conditionOf = ([operator, name, values]: Row): object => ({
 });
 
 const expectedCases = rows.map((row): Case => ({
-  says: `Expected: ${describeRow(row)}`,
-  page: `${page}.Expected`,
+  title: `Expected: ${describeRow(row)}`,
+  docPage: `${docPage}.Expected`,
   steps: [put(item), put({}, { Expected: conditionOf(row), ReturnValues: 'ALL_OLD' })],
-  ...(row[3] ? { response: attributes(item) } : { refused: conditionFailed }),
+  ...(row[3] ? { response: attributes(item) } : { expectedError: conditionFailed }),
 }));
 
 const { n: _n, ...otherAttributes } = item;
@@ -104,17 +104,17 @@ const filterCases = rows
   .map((row): Case => {
     const storedItem = { ...key, n: { N: '1' }, ...otherAttributes };
     return {
-      says: `QueryFilter: ${describeRow(row)}`,
-      page: `${page}.QueryFilter`,
+      title: `QueryFilter: ${describeRow(row)}`,
+      docPage: `${docPage}.QueryFilter`,
       steps: [putNumbered('1', otherAttributes), query({ QueryFilter: conditionOf(row) })],
       response: { Items: row[3] ? [storedItem] : [], Count: row[3] ? 1 : 0, ScannedCount: 1 },
     };
   });
 
 const invalidExpectedCase = (title: string, condition: object, message: string): Case => ({
-  ...{ says: title, page: 'API_ExpectedAttributeValue' },
+  ...{ title, docPage: 'API_ExpectedAttributeValue' },
   steps: [put({}, { Expected: { a: condition } })],
-  refused: ['ValidationException', message],
+  expectedError: ['ValidationException', message],
 });
 const wrongCountCase = (operator: string, ...values: object[]): Case =>
   invalidExpectedCase(
@@ -192,12 +192,12 @@ const conditionalDeleteCase = (
   holds: boolean,
   extra: object = {},
 ): Case => ({
-  ...{ says: title, page: 'API_ExpectedAttributeValue' },
+  ...{ title, docPage: 'API_ExpectedAttributeValue' },
   steps: [
     put({ a: one, b: one }),
     ['DeleteItem', { TableName: 'plain', Key: key, Expected: condition, ...extra }],
   ],
-  ...(holds ? { response: {} } : { refused: conditionFailed }),
+  ...(holds ? { response: {} } : { expectedError: conditionFailed }),
 });
 const or = { ConditionalOperator: 'OR' };
 const existsAndOperatorCases: readonly Case[] = [
@@ -244,25 +244,25 @@ const existsAndOperatorCases: readonly Case[] = [
     or,
   ),
   {
-    ...{ says: 'ConditionalOperator requires a map of conditions', page },
+    ...{ title: 'ConditionalOperator requires a map of conditions', docPage },
     steps: [put({}, { ConditionalOperator: 'AND' })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'ConditionalOperator cannot be used without Filter or Expected',
     ],
   },
   {
-    ...{ says: 'ConditionalOperator requires at least two conditions', page },
+    ...{ title: 'ConditionalOperator requires at least two conditions', docPage },
     steps: [put({}, { ...or, Expected: { a: { Exists: false } } })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'ConditionalOperator can only be used when Filter or Expected has two or more elements',
     ],
   },
   {
-    ...{ says: 'ConditionalOperator: AND | OR', page },
+    ...{ title: 'ConditionalOperator: AND | OR', docPage },
     steps: [put({}, { ConditionalOperator: 'NOT', Expected: { a: { Exists: false } } })],
-    refused: [
+    expectedError: [
       'ValidationException',
       "1 validation error detected: Value 'NOT' at 'conditionalOperator' failed to satisfy constraint: Member must satisfy enum value set: [OR, AND]",
     ],

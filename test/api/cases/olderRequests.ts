@@ -17,13 +17,13 @@ import {
   set,
 } from './builders.ts';
 
-const page = 'LegacyConditionalParameters';
+const docPage = 'LegacyConditionalParameters';
 const legacyUpdate = (AttributeUpdates: object, extra: object = {}): Step => [
   'UpdateItem',
   { TableName: 'plain', Key: key, AttributeUpdates, ReturnValues: 'ALL_NEW', ...extra },
 ];
 const updateCase = (title: string, before: object, changes: object, after: object): Case => ({
-  ...{ says: title, page: 'API_AttributeValueUpdate' },
+  ...{ title, docPage: 'API_AttributeValueUpdate' },
   steps: [put(before), legacyUpdate(changes)],
   response: attributes(after),
 });
@@ -33,9 +33,9 @@ const updateErrorCase = (
   changes: object,
   message: string,
 ): Case => ({
-  ...{ says: title, page: 'API_AttributeValueUpdate' },
+  ...{ title, docPage: 'API_AttributeValueUpdate' },
   steps: [put(before), legacyUpdate(changes)],
-  refused: ['ValidationException', message],
+  expectedError: ['ValidationException', message],
 });
 const add = (Value: object): object => ({ a: { Action: 'ADD', Value } });
 const deleteElements = (Value: object): object => ({ a: { Action: 'DELETE', Value } });
@@ -120,17 +120,17 @@ const updates: readonly Case[] = [
     `${invalid}Cannot update attribute k. This attribute is part of the key`,
   ),
   {
-    ...{ says: 'DELETE - Nothing happens; there is no attribute to delete.', page },
+    ...{ title: 'DELETE - Nothing happens; there is no attribute to delete.', docPage },
     steps: [legacyUpdate({ a: { Action: 'DELETE' } }), get()],
     response: {},
   },
   {
-    ...{ says: 'PUT creates a new item with the specified primary key', page },
+    ...{ title: 'PUT creates a new item with the specified primary key', docPage },
     steps: [legacyUpdate({ a: { Value: one } }), get()],
     response: { Item: { ...key, a: one } },
   },
   {
-    ...{ says: 'Expected can be combined with AttributeUpdates', page: 'API_UpdateItem' },
+    ...{ title: 'Expected can be combined with AttributeUpdates', docPage: 'API_UpdateItem' },
     steps: [
       put({ a: one }),
       legacyUpdate(
@@ -143,8 +143,8 @@ const updates: readonly Case[] = [
 ];
 
 const keyRangeCase = (operator: string, values: string[], ...expectedKeys: string[]): Case => ({
-  says: `KeyConditions: ${operator} ${values.join(', ')}`,
-  page: `${page}.KeyConditions`,
+  title: `KeyConditions: ${operator} ${values.join(', ')}`,
+  docPage: `${docPage}.KeyConditions`,
   steps: [
     ...['-5', '0', '1', '10'].map((n) => putNumbered(n)),
     query({
@@ -159,9 +159,9 @@ const keyRangeCase = (operator: string, values: string[], ...expectedKeys: strin
   },
 });
 const queryErrorCase = (title: string, extra: object, message: string): Case => ({
-  ...{ says: title, page: `${page}.KeyConditions` },
+  ...{ title, docPage: `${docPage}.KeyConditions` },
   steps: [query(extra)],
-  refused: ['ValidationException', message],
+  expectedError: ['ValidationException', message],
 });
 const reads: readonly Case[] = [
   keyRangeCase('EQ', ['1'], '1'),
@@ -217,8 +217,8 @@ const reads: readonly Case[] = [
   ),
   {
     ...{
-      says: 'If a FilterExpression is present, it is applied after',
-      page: `${page}.KeyConditions`,
+      title: 'If a FilterExpression is present, it is applied after',
+      docPage: `${docPage}.KeyConditions`,
     },
     steps: [
       putNumbered('1', { a: one }),
@@ -228,7 +228,7 @@ const reads: readonly Case[] = [
     response: { Items: [{ ...key, n: one, a: one }], Count: 1, ScannedCount: 2 },
   },
   {
-    ...{ says: 'ScanFilter evaluates the scan results', page: `${page}.ScanFilter` },
+    ...{ title: 'ScanFilter evaluates the scan results', docPage: `${docPage}.ScanFilter` },
     steps: [
       put({ own: S('KEY'), a: one }),
       [
@@ -244,30 +244,33 @@ const reads: readonly Case[] = [
     partialResponse: { Items: [{ a: one }] },
   },
   {
-    ...{ says: 'AttributesToGet omits missing attributes', page: `${page}.AttributesToGet` },
+    ...{ title: 'AttributesToGet omits missing attributes', docPage: `${docPage}.AttributesToGet` },
     steps: [put({ a: one, b: one }), get({ AttributesToGet: ['a', 'other'] })],
     response: { Item: { a: one } },
   },
   {
-    ...{ says: 'AttributesToGet cannot reach into a document', page: `${page}.AttributesToGet` },
+    ...{
+      title: 'AttributesToGet cannot reach into a document',
+      docPage: `${docPage}.AttributesToGet`,
+    },
     steps: [put({ m: { M: { a: one } } }), get({ AttributesToGet: ['m.a'] })],
     response: { Item: {} },
   },
   {
-    ...{ says: 'AttributesToGet rejects duplicate names', page: `${page}.AttributesToGet` },
+    ...{ title: 'AttributesToGet rejects duplicate names', docPage: `${docPage}.AttributesToGet` },
     steps: [get({ AttributesToGet: ['a', 'b', 'a'] })],
-    refused: ['ValidationException', `${invalid}Duplicate value in attribute name: a`],
+    expectedError: ['ValidationException', `${invalid}Duplicate value in attribute name: a`],
   },
   {
-    ...{ says: 'Array Members: Minimum number of 1 item.', page: 'API_GetItem' },
+    ...{ title: 'Array Members: Minimum number of 1 item.', docPage: 'API_GetItem' },
     steps: [get({ AttributesToGet: [] })],
-    refused: [
+    expectedError: [
       'ValidationException',
       "1 validation error detected: Value '[]' at 'attributesToGet' failed to satisfy constraint: Member must have length greater than or equal to 1",
     ],
   },
   {
-    ...{ says: 'BatchGetItem supports AttributesToGet', page: `${page}.AttributesToGet` },
+    ...{ title: 'BatchGetItem supports AttributesToGet', docPage: `${docPage}.AttributesToGet` },
     steps: [
       put({ a: one, b: one }),
       [
@@ -280,10 +283,10 @@ const reads: readonly Case[] = [
 ];
 
 const mixedParametersCase = (step: Step, legacyParameters: string, expressions: string): Case => ({
-  says: `DynamoDB does not allow mixing: ${step[0]} with ${legacyParameters} and ${expressions}`,
-  page,
+  title: `DynamoDB does not allow mixing: ${step[0]} with ${legacyParameters} and ${expressions}`,
+  docPage,
   steps: [step],
-  refused: [
+  expectedError: [
     'ValidationException',
     'Can not use both expression and non-expression parameters in the same request: ' +
       `Non-expression parameters: {${legacyParameters}} Expression parameters: {${expressions}}`,

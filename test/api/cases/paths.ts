@@ -8,11 +8,11 @@ const item = {
   l: { L: [S('a'), one, { L: [N('7')] }, { M: { q: S('z') } }] },
   m: { M: { a: one, b: { M: { c: S('deep') } }, 'x.y': S('dotted') } },
 };
-const page = 'Expressions.Attributes';
+const docPage = 'Expressions.Attributes';
 
 const projectionCase = (path: string, expectedItem: object, names?: object): Case => ({
-  says: `${path} returns ${JSON.stringify(expectedItem)}`,
-  page,
+  title: `${path} returns ${JSON.stringify(expectedItem)}`,
+  docPage,
   steps: [
     put(item),
     get({ ProjectionExpression: path, ...(names && { ExpressionAttributeNames: names }) }),
@@ -31,8 +31,8 @@ const projections: readonly Case[] = [
 ];
 
 const errorCase = (title: string, path: string, message: string, extra: object = {}): Case => ({
-  ...{ says: title, page, steps: [get({ ProjectionExpression: path, ...extra })] },
-  refused: ['ValidationException', message],
+  ...{ title, docPage, steps: [get({ ProjectionExpression: path, ...extra })] },
+  expectedError: ['ValidationException', message],
 });
 const errors: readonly Case[] = [
   errorCase(
@@ -59,8 +59,8 @@ const errors: readonly Case[] = [
 ];
 
 const filterCase = (filter: string, values: object, holds: boolean): Case => ({
-  says: `${filter} is ${holds}`,
-  page: 'Expressions.OperatorsAndFunctions',
+  title: `${filter} is ${holds}`,
+  docPage: 'Expressions.OperatorsAndFunctions',
   steps: [
     put(item),
     [

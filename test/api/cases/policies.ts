@@ -37,15 +37,15 @@ const get: Step = ['GetResourcePolicy', { ResourceArn }];
 const remove = (extra: object = {}): Step => ['DeleteResourcePolicy', { ResourceArn, ...extra }];
 const revision = { RevisionId: expect.stringMatching(/^\d+$/) as unknown };
 
-const page = 'API_PutResourcePolicy';
-const successCase = (title: string, steps: readonly Step[], part: object): Case => ({
-  says: title,
-  page,
+const docPage = 'API_PutResourcePolicy';
+const successCase = (title: string, steps: readonly Step[], expectedFields: object): Case => ({
+  title,
+  docPage,
   steps,
-  partialResponse: part,
+  partialResponse: expectedFields,
 });
 const errorCase = (title: string, steps: readonly Step[], name: string, message = ''): Case => {
-  return { says: title, page, steps, refused: [`${name}Exception`, message] };
+  return { title, docPage, steps, expectedError: [`${name}Exception`, message] };
 };
 const malformedPolicyCase = (title: string, text: string, reason = ''): Case =>
   errorCase(title, [put(text)], 'Validation', `${invalid}Invalid policy document: ${reason}`);
@@ -70,8 +70,8 @@ const storage: readonly Case[] = [
     revision,
   ),
   {
-    says: 'DeleteResourcePolicy is an idempotent operation',
-    page,
+    title: 'DeleteResourcePolicy is an idempotent operation',
+    docPage,
     steps: [remove(), remove()],
     response: {},
   },
@@ -198,8 +198,8 @@ const enforcement: readonly Case[] = [
     { TableArn: ResourceArn, S3Bucket: 'bucket' },
   ]),
   {
-    says: 'a deleted policy is no longer enforced',
-    page,
+    title: 'a deleted policy is no longer enforced',
+    docPage,
     steps: [put(policy(deny)), remove(), ['GetItem', item]],
     response: {},
   },

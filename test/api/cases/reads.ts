@@ -25,14 +25,15 @@ const queryResult = (...sortKeys: string[]): object => {
     ScannedCount: sortKeys.length,
   };
 };
-const page = 'API_Query';
+const docPage = 'API_Query';
 /** These characters are in ascending order in UTF-8, but not in UTF-16. */
 const characters = ['\uff21', '\u{1f600}', '\u{1f601}'];
 
 export const reads: readonly Case[] = [
   {
-    says: 'DynamoDB collates and compares strings using the bytes of the underlying UTF-8 string encoding',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title:
+      'DynamoDB collates and compares strings using the bytes of the underlying UTF-8 string encoding',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       ...characters.map((S): Step => [
         'PutItem',
@@ -51,14 +52,15 @@ export const reads: readonly Case[] = [
     response: { Items: [{ ...key, s: { S: characters[1] } }], Count: 1, ScannedCount: 1 },
   },
   {
-    says: 'If the data type of the sort key is Number, the results are returned in numeric order',
-    page,
+    title: 'If the data type of the sort key is Number, the results are returned in numeric order',
+    docPage,
     steps: [...putNumbers, query('k = :k', {})],
     response: queryResult('-20', '-1', '0.5', '9', '10'),
   },
   {
-    says: 'If ScanIndexForward is false, DynamoDB reads the results in reverse order by sort key value',
-    page,
+    title:
+      'If ScanIndexForward is false, DynamoDB reads the results in reverse order by sort key value',
+    docPage,
     steps: [
       ...putNumbers,
       query('k = :k AND n < :n', { ':n': { N: '9' } }, { ScanIndexForward: false }),
@@ -66,8 +68,9 @@ export const reads: readonly Case[] = [
     response: queryResult('0.5', '-1', '-20'),
   },
   {
-    says: 'sortKeyName BETWEEN :sortkeyval1 AND :sortkeyval2 - true if the sort key value is greater than or equal to :sortkeyval1, and less than or equal to :sortkeyval2.',
-    page,
+    title:
+      'sortKeyName BETWEEN :sortkeyval1 AND :sortkeyval2 - true if the sort key value is greater than or equal to :sortkeyval1, and less than or equal to :sortkeyval2.',
+    docPage,
     steps: [
       ...putNumbers,
       query('k = :k AND n BETWEEN :a AND :b', { ':a': { N: '-1' }, ':b': { N: '9' } }),
@@ -75,20 +78,21 @@ export const reads: readonly Case[] = [
     response: queryResult('-1', '0.5', '9'),
   },
   {
-    says: 'If DynamoDB processes the number of items up to the limit while processing the results, it stops the operation and returns the matching values up to that point, and a key in LastEvaluatedKey',
-    page,
+    title:
+      'If DynamoDB processes the number of items up to the limit while processing the results, it stops the operation and returns the matching values up to that point, and a key in LastEvaluatedKey',
+    docPage,
     steps: [...putNumbers, query('k = :k', {}, { Limit: 2 })],
     response: { ...queryResult('-20', '-1'), LastEvaluatedKey: { ...key, n: { N: '-1' } } },
   },
   {
-    says: 'Use the value that was returned for LastEvaluatedKey in the previous operation.',
-    page,
+    title: 'Use the value that was returned for LastEvaluatedKey in the previous operation.',
+    docPage,
     steps: [...putNumbers, query('k = :k', {}, { ExclusiveStartKey: { ...key, n: { N: '-1' } } })],
     response: queryResult('0.5', '9', '10'),
   },
   {
-    says: 'A FilterExpression is applied after the items have already been read',
-    page,
+    title: 'A FilterExpression is applied after the items have already been read',
+    docPage,
     steps: [
       ...putNumbers,
       query('k = :k', { ':yes': { BOOL: true } }, { FilterExpression: 'odd = :yes' }),
@@ -96,8 +100,9 @@ export const reads: readonly Case[] = [
     response: { ...queryResult('9'), ScannedCount: 5 },
   },
   {
-    says: 'COUNT - Returns the number of matching items, rather than the matching items themselves.',
-    page,
+    title:
+      'COUNT - Returns the number of matching items, rather than the matching items themselves.',
+    docPage,
     steps: [
       ...putNumbers,
       [
@@ -111,14 +116,15 @@ export const reads: readonly Case[] = [
     response: { Count: 5, ScannedCount: 5 },
   },
   {
-    says: 'You must specify the partition key name and value as an equality condition.',
-    page: 'Query.KeyConditionExpressions',
+    title: 'You must specify the partition key name and value as an equality condition.',
+    docPage: 'Query.KeyConditionExpressions',
     steps: [query('n = :n AND k > :k', { ':n': { N: '9' } })],
-    refused: ['ValidationException', 'Query key condition not supported'],
+    expectedError: ['ValidationException', 'Query key condition not supported'],
   },
   {
-    says: 'Whenever DynamoDB compares binary values, it treats each byte of the binary data as unsigned.',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title:
+      'Whenever DynamoDB compares binary values, it treats each byte of the binary data as unsigned.',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       ...['gA==', 'fw==', 'fwA=', '/w=='].map((B): Step => {
         return ['PutItem', { TableName: 'bytes', Item: { ...key, b: { B } } }];
@@ -135,8 +141,8 @@ export const reads: readonly Case[] = [
     response: { Items: [{ b: { B: 'fw==' } }, { b: { B: 'fwA=' } }], Count: 2, ScannedCount: 2 },
   },
   {
-    says: 'BatchGetItem: If a requested item does not exist, it is not returned in the result.',
-    page: 'API_BatchGetItem',
+    title: 'BatchGetItem: If a requested item does not exist, it is not returned in the result.',
+    docPage: 'API_BatchGetItem',
     steps: [
       putNumbers[0]!,
       [
@@ -157,8 +163,9 @@ export const reads: readonly Case[] = [
     response: { Responses: { numbers: [{ n: { N: '10' } }] }, UnprocessedKeys: {} },
   },
   {
-    says: 'You try to perform multiple operations on the same item in the same BatchWriteItem request.',
-    page: 'API_BatchWriteItem',
+    title:
+      'You try to perform multiple operations on the same item in the same BatchWriteItem request.',
+    docPage: 'API_BatchWriteItem',
     steps: [
       [
         'BatchWriteItem',
@@ -172,17 +179,19 @@ export const reads: readonly Case[] = [
         },
       ],
     ],
-    refused: ['ValidationException', 'Provided list of item keys contains duplicates'],
+    expectedError: ['ValidationException', 'Provided list of item keys contains duplicates'],
   },
   {
-    says: 'For a composite primary key, you must provide values for both the partition key and the sort key.',
-    page: 'API_GetItem',
+    title:
+      'For a composite primary key, you must provide values for both the partition key and the sort key.',
+    docPage: 'API_GetItem',
     steps: [['GetItem', { TableName: 'numbers', Key: key }]],
-    refused: ['ValidationException', 'The provided key element does not match the schema'],
+    expectedError: ['ValidationException', 'The provided key element does not match the schema'],
   },
   {
-    says: 'TableName: You can also provide the Amazon Resource Name (ARN) of the table in this parameter.',
-    page: 'API_GetItem',
+    title:
+      'TableName: You can also provide the Amazon Resource Name (ARN) of the table in this parameter.',
+    docPage: 'API_GetItem',
     steps: [
       put({ a: { N: '1' } }),
       get({ TableName: arn, ProjectionExpression: 'a', ReturnConsumedCapacity: 'TOTAL' }),
@@ -193,8 +202,8 @@ export const reads: readonly Case[] = [
     },
   },
   {
-    says: 'BatchGetItem: A map of one or more table names or table ARNs',
-    page: 'API_BatchGetItem',
+    title: 'BatchGetItem: A map of one or more table names or table ARNs',
+    docPage: 'API_BatchGetItem',
     steps: [
       put({}),
       ['BatchGetItem', { RequestItems: { [arn]: { Keys: [key], ConsistentRead: true } } }],

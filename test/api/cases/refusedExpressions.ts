@@ -3,12 +3,12 @@ import { put, update } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const a = { ':a': { N: '1' } };
-const errorCase = (title: string, page: string, step: Step, message: string): Case => ({
-  ...{ says: title, page, steps: [step] },
-  refused: ['ValidationException', message],
+const errorCase = (title: string, docPage: string, step: Step, message: string): Case => ({
+  ...{ title, docPage, steps: [step] },
+  expectedError: ['ValidationException', message],
 });
 
-const functions = 'Expressions.OperatorsAndFunctions';
+const functionsDocPage = 'Expressions.OperatorsAndFunctions';
 const conditionErrorCase = (
   title: string,
   text: string,
@@ -17,7 +17,7 @@ const conditionErrorCase = (
 ): Case =>
   errorCase(
     title,
-    functions,
+    functionsDocPage,
     put({}, { ConditionExpression: text, ...(values && { ExpressionAttributeValues: values }) }),
     `Invalid ConditionExpression: ${reason}`,
   );

@@ -3,9 +3,9 @@ import { get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const a = { ':a': { N: '1' } };
-const errorCase = (title: string, page: string, step: Step, message: string): Case => ({
-  ...{ says: title, page, steps: [step] },
-  refused: ['ValidationException', message],
+const errorCase = (title: string, docPage: string, step: Step, message: string): Case => ({
+  ...{ title, docPage, steps: [step] },
+  expectedError: ['ValidationException', message],
 });
 
 const projectionErrorCase = (title: string, text: string, reason: string): Case =>
@@ -24,9 +24,9 @@ const largeValue = { S: 'x'.repeat(400_000) };
 const sixLargeValues = Object.fromEntries([...'abcdef'].map((name) => [`:${name}`, largeValue]));
 const limits: readonly Case[] = [
   {
-    ...{ says: 'The maximum length of any single expression attribute name is 255 bytes.' },
+    ...{ title: 'The maximum length of any single expression attribute name is 255 bytes.' },
     ...{
-      page: 'Limits',
+      docPage: 'Limits',
       steps: [
         put({}),
         get({ ProjectionExpression: longestName, ...names({ [longestName]: 'k' }) }),

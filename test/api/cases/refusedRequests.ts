@@ -9,8 +9,8 @@ const errorCase = (
   message: string,
   name = 'ValidationException',
 ): Case => ({
-  ...{ says: title, page: `API_${step[0]}`, steps: [step] },
-  refused: [name, message],
+  ...{ title, docPage: `API_${step[0]}`, steps: [step] },
+  expectedError: [name, message],
 });
 const validationPrefix = '1 validation error detected: Value ';
 const memberMust = 'failed to satisfy constraint: Member must ';

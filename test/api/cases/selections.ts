@@ -34,8 +34,8 @@ const operators = (
     ['Comments are ignored', '/* first */ n = 1 -- AND n = 2', [1]],
   ] as const
 ).map(([title, where, numbers]): Case => ({
-  says: `${title}: ${where}`,
-  page: 'ql-operators',
+  title: `${title}: ${where}`,
+  docPage: 'ql-operators',
   steps: [...putThreeItems, run(`SELECT n FROM numbers WHERE k = ? AND ${where}`)],
   response: result(...numbers),
 }));
@@ -49,8 +49,8 @@ const secondPageToken = Buffer.from('[10,null]').toString('base64url');
 
 const partitions: readonly Case[] = [
   {
-    says: 'The WHERE clause condition must specify a partition key: each side of an OR does',
-    page: 'ql-reference.select',
+    title: 'The WHERE clause condition must specify a partition key: each side of an OR does',
+    docPage: 'ql-reference.select',
     steps: [
       ...putThreeItems,
       run('SELECT n FROM numbers WHERE (k = ? AND n = 1) OR (k = ? AND n = 3) ORDER BY n DESC'),
@@ -58,46 +58,53 @@ const partitions: readonly Case[] = [
     response: result(3, 1),
   },
   {
-    says: 'ORDER BY on several partition keys cannot use only the sort key',
-    page: 'ql-reference.select',
+    title: 'ORDER BY on several partition keys cannot use only the sort key',
+    docPage: 'ql-reference.select',
     steps: [run(`${selectInList(1)} ORDER BY n`)],
-    refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
+    expectedError: [
+      'ValidationException',
+      'Must have hash key in ORDER BY clause when more than one',
+    ],
   },
   {
-    says: 'ORDER BY on several partition keys cannot start with the sort key',
-    page: 'ql-reference.select',
+    title: 'ORDER BY on several partition keys cannot start with the sort key',
+    docPage: 'ql-reference.select',
     steps: [run(`${selectInList(1)} ORDER BY n, k`)],
-    refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
+    expectedError: [
+      'ValidationException',
+      'Must have hash key in ORDER BY clause when more than one',
+    ],
   },
   {
-    says: 'IN: Results are returned in pages of up to 10 items.',
-    page: 'ql-operators',
+    title: 'IN: Results are returned in pages of up to 10 items.',
+    docPage: 'ql-operators',
     steps: [...putThreeItems, run(selectInList(9))],
     response: result(1, 2, 3),
   },
   {
-    says: 'If the IN list contains more values, you must use the NextToken returned in the response',
-    page: 'ql-operators',
+    title:
+      'If the IN list contains more values, you must use the NextToken returned in the response',
+    docPage: 'ql-operators',
     steps: [...putThreeItems, run(selectInList(10))],
     response: { Items: [], NextToken: secondPageToken },
   },
   {
-    says: 'use the NextToken returned in the response to retrieve subsequent pages.',
-    page: 'ql-operators',
+    title: 'use the NextToken returned in the response to retrieve subsequent pages.',
+    docPage: 'ql-operators',
     steps: [...putThreeItems, run(selectInList(10), { NextToken: secondPageToken })],
     response: result(1, 2, 3),
   },
   {
-    says: 'IN: at max 50 hash attribute values',
-    page: 'ql-operators',
+    title: 'IN: at max 50 hash attribute values',
+    docPage: 'ql-operators',
     steps: [run(selectInList(49))],
     partialResponse: { NextToken: expect.any(String) },
   },
   {
-    says: 'IN: 51 hash attribute values are rejected',
-    page: 'ql-operators',
+    title: 'IN: 51 hash attribute values are rejected',
+    docPage: 'ql-operators',
     steps: [run(selectInList(50))],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
 ];
 
@@ -116,8 +123,8 @@ const ranges = (
     ["n > 3 AND n < 'x'", []],
   ] as const
 ).map(([where, numbers]): Case => ({
-  says: `Limit counts only the items that satisfy every condition on the sort key: ${where}`,
-  page: 'API_ExecuteStatement',
+  title: `Limit counts only the items that satisfy every condition on the sort key: ${where}`,
+  docPage: 'API_ExecuteStatement',
   steps: [
     ...putThreeItems,
     run(`SELECT n FROM numbers WHERE k = ? AND ${where}`, { Limit: numbers.length + 1 }),
@@ -127,8 +134,8 @@ const ranges = (
 
 const lists: readonly Case[] = [
   {
-    says: 'A condition may compare a sort key with a value that exceeds the key size limit',
-    page: 'ql-reference.select',
+    title: 'A condition may compare a sort key with a value that exceeds the key size limit',
+    docPage: 'ql-reference.select',
     steps: [
       ['PutItem', { TableName: 'texts', Item: { ...key, s: S('b') } }],
       run("SELECT s FROM texts WHERE k = ? AND s > 'a' AND s < ?", {
@@ -138,14 +145,14 @@ const lists: readonly Case[] = [
     response: { Items: [{ s: S('b') }] },
   },
   {
-    says: 'Two projected paths cannot end in the same name',
-    page: 'ql-reference.select',
+    title: 'Two projected paths cannot end in the same name',
+    docPage: 'ql-reference.select',
     steps: [run('SELECT a.x, b.x FROM numbers WHERE k = ?')],
-    refused: ['ValidationException', 'Duplicate identifiers in select clause: x'],
+    expectedError: ['ValidationException', 'Duplicate identifiers in select clause: x'],
   },
   {
-    says: 'A projection may name an attribute twice',
-    page: 'ql-reference.select',
+    title: 'A projection may name an attribute twice',
+    docPage: 'ql-reference.select',
     steps: [...putThreeItems, run('SELECT n, n FROM numbers WHERE k = ?')],
     response: result(1, 2, 3),
   },

@@ -21,32 +21,33 @@ const selectAll = run('SELECT * FROM plain WHERE k = ?');
 
 const writes: readonly Case[] = [
   {
-    says: 'INSERT INTO table VALUE item',
-    page: 'ql-reference.insert',
+    title: 'INSERT INTO table VALUE item',
+    docPage: 'ql-reference.insert',
     steps: [run(insert), selectAll],
     response: items(insertedItem),
   },
   {
-    says: 'SET path = data: a sum may be in parentheses',
-    page: 'ql-reference.update',
+    title: 'SET path = data: a sum may be in parentheses',
+    docPage: 'ql-reference.update',
     steps: [run(insert), run('UPDATE plain SET a = (a + 1) WHERE k = ? RETURNING MODIFIED NEW *')],
     response: items({ a: { N: '2' } }),
   },
   {
-    says: 'For the write operations this value will be empty.',
-    page: 'API_ExecuteStatement',
+    title: 'For the write operations this value will be empty.',
+    docPage: 'API_ExecuteStatement',
     steps: [run(insert)],
     response: noItems,
   },
   {
-    says: 'If the DynamoDB table already has an item with the same primary key as the primary key of the item being inserted, DuplicateItemException is returned.',
-    page: 'ql-reference.insert',
+    title:
+      'If the DynamoDB table already has an item with the same primary key as the primary key of the item being inserted, DuplicateItemException is returned.',
+    docPage: 'ql-reference.insert',
     steps: [run(insert), run(insert)],
-    refused: ['DuplicateItemException', 'Duplicate primary key exists in table'],
+    expectedError: ['DuplicateItemException', 'Duplicate primary key exists in table'],
   },
   {
-    says: 'Number Set <<number1, number2>>; String Set <<string1, string2>>',
-    page: 'ql-reference.data-types',
+    title: 'Number Set <<number1, number2>>; String Set <<string1, string2>>',
+    docPage: 'ql-reference.data-types',
     steps: [
       run("INSERT INTO plain VALUE {'k': ?, 'n': <<1, 4.5>>, 's': <<'it''s', 'b'>>}"),
       selectAll,
@@ -54,8 +55,9 @@ const writes: readonly Case[] = [
     response: items({ k: key, n: { NS: ['1', '4.5'] }, s: { SS: ["it's", 'b'] } }),
   },
   {
-    says: 'Boolean TRUE | FALSE: Not case sensitive. Number 1, 1.0, 1e0: Numbers can be positive, negative, or zero.',
-    page: 'ql-reference.data-types',
+    title:
+      'Boolean TRUE | FALSE: Not case sensitive. Number 1, 1.0, 1e0: Numbers can be positive, negative, or zero.',
+    docPage: 'ql-reference.data-types',
     steps: [
       run("insert into plain value {'k': ?, 't': true, 'f': FALSE, 'n': -1.50, 'e': 1e2}"),
       selectAll,
@@ -66,8 +68,8 @@ const writes: readonly Case[] = [
     }),
   },
   {
-    says: 'UPDATE "Music" SET AwardsWon=1 SET AwardDetail={…} WHERE … RETURNING ALL NEW *',
-    page: 'ql-reference.update',
+    title: 'UPDATE "Music" SET AwardsWon=1 SET AwardDetail={…} WHERE … RETURNING ALL NEW *',
+    docPage: 'ql-reference.update',
     steps: [
       run(insert),
       run('UPDATE "plain" SET a=a+2 SET c.d[0]=? REMOVE b WHERE k=? RETURNING ALL NEW *', [
@@ -81,14 +83,16 @@ const writes: readonly Case[] = [
     }),
   },
   {
-    says: 'MODIFIED OLD *: Returns only the updated attributes, as they appeared before the update operation.',
-    page: 'ql-reference.update',
+    title:
+      'MODIFIED OLD *: Returns only the updated attributes, as they appeared before the update operation.',
+    docPage: 'ql-reference.update',
     steps: [run(insert), run("UPDATE plain SET b='three' WHERE k=? RETURNING MODIFIED OLD *")],
     response: items({ b: { S: 'two' } }),
   },
   {
-    says: 'LIST_APPEND: adds a value to a list type. SET_ADD: adds a value to a number or string set. SET_DELETE: removes a value',
-    page: 'ql-reference.update',
+    title:
+      'LIST_APPEND: adds a value to a list type. SET_ADD: adds a value to a number or string set. SET_DELETE: removes a value',
+    docPage: 'ql-reference.update',
     steps: [
       run("INSERT INTO plain VALUE {'k': ?, 'l': [1], 's': <<'a'>>, 'n': <<1, 2>>}"),
       run(
@@ -102,41 +106,47 @@ const writes: readonly Case[] = [
     }),
   },
   {
-    says: 'If the WHERE clause of the UPDATE statement does not evaluate to true for any item in the DynamoDB table, ConditionalCheckFailedException is returned.',
-    page: 'ql-reference.update',
+    title:
+      'If the WHERE clause of the UPDATE statement does not evaluate to true for any item in the DynamoDB table, ConditionalCheckFailedException is returned.',
+    docPage: 'ql-reference.update',
     steps: [run('UPDATE plain SET a=1 WHERE k=?')],
-    refused: ['ConditionalCheckFailedException', 'The conditional request failed'],
+    expectedError: ['ConditionalCheckFailedException', 'The conditional request failed'],
   },
   {
-    says: 'condition: This condition must resolve to a single primary key value.',
-    page: 'ql-reference.update',
+    title: 'condition: This condition must resolve to a single primary key value.',
+    docPage: 'ql-reference.update',
     steps: [run('UPDATE numbers SET a=1 WHERE k=?')],
-    refused: ['ValidationException', 'Where clause does not contain a mandatory equality on all'],
+    expectedError: [
+      'ValidationException',
+      'Where clause does not contain a mandatory equality on all',
+    ],
   },
   {
-    says: 'ALL OLD *: The content of the old item is returned.',
-    page: 'ql-reference.delete',
+    title: 'ALL OLD *: The content of the old item is returned.',
+    docPage: 'ql-reference.delete',
     steps: [run(insert), run("DELETE FROM plain WHERE k=? AND b='two' RETURNING ALL OLD *")],
     response: items(insertedItem),
   },
   {
-    says: 'If the DynamoDB table does not have any item with the same primary key as that of the item for which the DELETE is issued, SUCCESS is returned with 0 items deleted.',
-    page: 'ql-reference.delete',
+    title:
+      'If the DynamoDB table does not have any item with the same primary key as that of the item for which the DELETE is issued, SUCCESS is returned with 0 items deleted.',
+    docPage: 'ql-reference.delete',
     steps: [run('DELETE FROM plain WHERE k=? AND a=1')],
     response: noItems,
   },
   {
-    says: 'If the table has an item with same primary key, but the condition in the WHERE clause of the DELETE statement evaluates to false, ConditionalCheckFailedException is returned.',
-    page: 'ql-reference.delete',
+    title:
+      'If the table has an item with same primary key, but the condition in the WHERE clause of the DELETE statement evaluates to false, ConditionalCheckFailedException is returned.',
+    docPage: 'ql-reference.delete',
     steps: [run(insert), run('DELETE FROM plain WHERE k=? AND a=2')],
-    refused: ['ConditionalCheckFailedException'],
+    expectedError: ['ConditionalCheckFailedException'],
   },
 ];
 
-const insertNumbers = [3, 1, 2].map((n) =>
-  run(`INSERT INTO numbers VALUE {'k': ?, 'n': ${n}, 'o': ${n}}`),
+const insertNumbers = [3, 1, 2].map((sortKey) =>
+  run(`INSERT INTO numbers VALUE {'k': ?, 'n': ${sortKey}, 'o': ${sortKey}}`),
 );
-const n = (...sortKeys: readonly number[]): object =>
+const itemsWithSortKeys = (...sortKeys: readonly number[]): object =>
   items(...sortKeys.map((value) => ({ n: { N: String(value) } })));
 
 const order = (name: string, line: number): object => {
@@ -149,44 +159,44 @@ const putOrders = [order('a', 1), order('b', 2), order('b', 1), order('c', 1), o
 
 const reads: readonly Case[] = [
   {
-    says: 'ORDER BY key: The default order is ascending (ASC)',
-    page: 'ql-reference.select',
+    title: 'ORDER BY key: The default order is ascending (ASC)',
+    docPage: 'ql-reference.select',
     steps: [...insertNumbers, run('SELECT n FROM "numbers" WHERE k=? ORDER BY n')],
-    response: n(1, 2, 3),
+    response: itemsWithSortKeys(1, 2, 3),
   },
   {
-    says: 'specify DESC if you want the results returned in descending order.',
-    page: 'ql-reference.select',
+    title: 'specify DESC if you want the results returned in descending order.',
+    docPage: 'ql-reference.select',
     steps: [...insertNumbers, run('SELECT n FROM "numbers" WHERE k=? AND n > 1 ORDER BY n DESC')],
-    response: n(3, 2),
+    response: itemsWithSortKeys(3, 2),
   },
   {
-    says: 'WHERE Total BETWEEN 500 AND 600; Total IN [500, 600]',
-    page: 'ql-reference.select',
+    title: 'WHERE Total BETWEEN 500 AND 600; Total IN [500, 600]',
+    docPage: 'ql-reference.select',
     steps: [
       ...insertNumbers,
       run('SELECT n FROM numbers WHERE k=? AND o IN [1, 3] AND n BETWEEN 2 AND 3 AND NOT o = 7'),
     ],
-    response: n(3),
+    response: itemsWithSortKeys(3),
   },
   {
-    says: 'The following SELECT statements will result in a full table scan: WHERE OrderID > 1',
-    page: 'ql-reference.select',
+    title: 'The following SELECT statements will result in a full table scan: WHERE OrderID > 1',
+    docPage: 'ql-reference.select',
     steps: [
       ...insertNumbers,
       run('SELECT n FROM numbers WHERE (o = 2 OR o = 9) AND k >= ? AND k <= ?', [key, key]),
     ],
-    response: n(2),
+    response: itemsWithSortKeys(2),
   },
   {
-    says: 'SELECT Devices.FireStick.DateWatched[0]: document paths in the SELECT clause',
-    page: 'ql-reference.select',
+    title: 'SELECT Devices.FireStick.DateWatched[0]: document paths in the SELECT clause',
+    docPage: 'ql-reference.select',
     steps: [run(insert), run('SELECT c.d[1], c.e, b FROM plain WHERE k=?')],
     response: items({ 'd[1]': { S: 'x' }, e: { NULL: true }, b: { S: 'two' } }),
   },
   {
-    says: 'WHERE OrderID IN [1, 2, 3] ORDER BY OrderID DESC',
-    page: 'ql-reference.select',
+    title: 'WHERE OrderID IN [1, 2, 3] ORDER BY OrderID DESC',
+    docPage: 'ql-reference.select',
     steps: [
       ...putOrders,
       run('SELECT k, n FROM numbers WHERE k IN [?, ?, ?] ORDER BY k DESC', keys),
@@ -194,8 +204,8 @@ const reads: readonly Case[] = [
     response: items(order('c', 1), order('c', 2), order('b', 1), order('b', 2), order('a', 1)),
   },
   {
-    says: 'WHERE OrderID = 1 OR OrderID = 2, resumed from a NextToken',
-    page: 'ql-reference.select',
+    title: 'WHERE OrderID = 1 OR OrderID = 2, resumed from a NextToken',
+    docPage: 'ql-reference.select',
     steps: [
       ...putOrders,
       run("SELECT k, n FROM numbers WHERE (k='order c' OR k='order b') AND n < 5", [], {
@@ -205,19 +215,19 @@ const reads: readonly Case[] = [
     response: items(order('b', 2), order('c', 1), order('c', 2)),
   },
   {
-    says: 'SELECT * FROM "TableName"."IndexName"',
-    page: 'ql-reference.select',
+    title: 'SELECT * FROM "TableName"."IndexName"',
+    docPage: 'ql-reference.select',
     steps: [
       ...[5, 7, 6].map((value) =>
         run(`INSERT INTO "with-local" VALUE {'k': ?, 's': 's${value}', 'n': ${value}}`),
       ),
       run('SELECT n FROM "with-local"."by-n" WHERE k=? AND n > 5 ORDER BY n DESC'),
     ],
-    response: n(7, 6),
+    response: itemsWithSortKeys(7, 6),
   },
   {
-    says: 'MISSING, ATTRIBUTE_TYPE, BEGINS_WITH, CONTAINS and SIZE',
-    page: 'ql-functions',
+    title: 'MISSING, ATTRIBUTE_TYPE, BEGINS_WITH, CONTAINS and SIZE',
+    docPage: 'ql-functions',
     steps: [
       run(insert),
       run(
@@ -228,8 +238,8 @@ const reads: readonly Case[] = [
     response: items({ a: { N: '1' } }),
   },
   {
-    says: 'Limit: a key in LastEvaluatedKey',
-    page: 'API_ExecuteStatement',
+    title: 'Limit: a key in LastEvaluatedKey',
+    docPage: 'API_ExecuteStatement',
     steps: [...insertNumbers, run('SELECT n FROM numbers WHERE k=?', [key], { Limit: 2 })],
     partialResponse: {
       Items: [{ n: { N: '1' } }, { n: { N: '2' } }],
@@ -238,22 +248,23 @@ const reads: readonly Case[] = [
     },
   },
   {
-    says: 'nested within each other, up to 32 levels deep',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title: 'nested within each other, up to 32 levels deep',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [run(`INSERT INTO plain VALUE {'k': ?, 'a': ${'['.repeat(31)}1${']'.repeat(31)}}`)],
     response: { Items: [] },
   },
   {
-    says: 'Parameters: Type: Array of AttributeValue objects',
-    page: 'API_ExecuteStatement',
+    title: 'Parameters: Type: Array of AttributeValue objects',
+    docPage: 'API_ExecuteStatement',
     steps: [run('SELECT * FROM plain WHERE a = <<?>>', ['x'])],
-    refused: ['SerializationException', 'Unexpected value type in payload'],
+    expectedError: ['SerializationException', 'Unexpected value type in payload'],
   },
   {
-    says: 'NextToken: Set this value to get remaining results, if NextToken was returned in the statement response.',
-    page: 'API_ExecuteStatement',
+    title:
+      'NextToken: Set this value to get remaining results, if NextToken was returned in the statement response.',
+    docPage: 'API_ExecuteStatement',
     steps: [run('SELECT * FROM numbers', [], { NextToken: 'none of ours' })],
-    refused: ['ValidationException', 'Invalid NextToken'],
+    expectedError: ['ValidationException', 'Invalid NextToken'],
   },
 ];
 
@@ -281,10 +292,10 @@ const errors: readonly Case[] = [
   ["SELECT * FROM plain WHERE k = 'a' LIMIT 1", 'Unsupported clause: LIMIT at 1:35:5'],
   [`SELECT * FROM plain WHERE a = ${'['.repeat(4_000)}`, "Statement wasn't well formed"],
 ].map(([statement = '', message = '']) => ({
-  says: `An invalid statement is rejected: ${statement.slice(0, 50)}`,
-  page: 'API_ExecuteStatement',
+  title: `An invalid statement is rejected: ${statement.slice(0, 50)}`,
+  docPage: 'API_ExecuteStatement',
   steps: [run(statement, [])],
-  refused: ['ValidationException', message],
+  expectedError: ['ValidationException', message],
 }));
 
 const batch = (...Statements: readonly object[]): Step => ['BatchExecuteStatement', { Statements }];
@@ -295,8 +306,9 @@ const batchEntry = (Statement: string, extra: object = {}): object => ({
 
 const batches: readonly Case[] = [
   {
-    says: 'A HTTP 200 response does not mean that all statements in the BatchExecuteStatement succeeded.',
-    page: 'API_BatchExecuteStatement',
+    title:
+      'A HTTP 200 response does not mean that all statements in the BatchExecuteStatement succeeded.',
+    docPage: 'API_BatchExecuteStatement',
     steps: [
       run(insert),
       run("INSERT INTO numbers VALUE {'k': ?, 'n': 1}"),
@@ -331,8 +343,9 @@ const batches: readonly Case[] = [
     },
   },
   {
-    says: 'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes.',
-    page: 'API_BatchExecuteStatement',
+    title:
+      'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes.',
+    docPage: 'API_BatchExecuteStatement',
     steps: [
       run(insert),
       batch(
@@ -355,22 +368,23 @@ const batches: readonly Case[] = [
     },
   },
   {
-    says: 'The entire batch must consist of either read statements or write statements, you cannot mix both in one batch.',
-    page: 'API_BatchExecuteStatement',
+    title:
+      'The entire batch must consist of either read statements or write statements, you cannot mix both in one batch.',
+    docPage: 'API_BatchExecuteStatement',
     steps: [batch(batchEntry('SELECT a FROM plain WHERE k=?'), batchEntry(insert))],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'A batch cannot write the same item twice, as in BatchWriteItem.',
-    page: 'API_BatchWriteItem',
+    title: 'A batch cannot write the same item twice, as in BatchWriteItem.',
+    docPage: 'API_BatchWriteItem',
     steps: [batch(batchEntry(insert), batchEntry('DELETE FROM plain WHERE k=?'))],
-    refused: ['ValidationException', 'Provided list of item keys contains duplicates'],
+    expectedError: ['ValidationException', 'Provided list of item keys contains duplicates'],
   },
   {
-    says: 'Statements: Array Members: Minimum number of 1 item. Maximum number of 25 items.',
-    page: 'API_BatchExecuteStatement',
+    title: 'Statements: Array Members: Minimum number of 1 item. Maximum number of 25 items.',
+    docPage: 'API_BatchExecuteStatement',
     steps: [batch()],
-    refused: ['ValidationException', '1 validation error detected: Value'],
+    expectedError: ['ValidationException', '1 validation error detected: Value'],
   },
 ];
 

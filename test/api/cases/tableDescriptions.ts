@@ -24,11 +24,11 @@ const index = (IndexName: string, KeySchema: readonly object[], extra: object = 
   ...{ IndexName, KeySchema, Projection: { ProjectionType: 'ALL' }, ...extra },
 });
 const units = { ReadCapacityUnits: 5, WriteCapacityUnits: 5 };
-const page = 'API_TableDescription';
+const docPage = 'API_TableDescription';
 
 const descriptions: readonly Case[] = [
   {
-    ...{ says: 'CREATING - The table is being created.', page },
+    ...{ title: 'CREATING - The table is being created.', docPage },
     steps: [
       createTable('described1', {
         AttributeDefinitions: attributeDefinitions('z', 'k', 'g'),
@@ -49,7 +49,7 @@ const descriptions: readonly Case[] = [
     },
   },
   {
-    ...{ says: 'ACTIVE - The table is ready for use.', page },
+    ...{ title: 'ACTIVE - The table is ready for use.', docPage },
     steps: [
       createTable('described2', { OnDemandThroughput: { MaxReadRequestUnits: 10 } }),
       describe('described2'),
@@ -66,8 +66,8 @@ const descriptions: readonly Case[] = [
     },
   },
   {
-    says: 'If table is already in the DELETING state, no error is returned.',
-    page: 'API_DeleteTable',
+    title: 'If table is already in the DELETING state, no error is returned.',
+    docPage: 'API_DeleteTable',
     steps: [
       createTable('described3', { BillingMode: 'PROVISIONED', ProvisionedThroughput: units }),
       ['DeleteTable', { TableName: 'described3' }],
@@ -81,8 +81,8 @@ const descriptions: readonly Case[] = [
     },
   },
   {
-    says: 'UPDATING - The table/index configuration is being updated.',
-    page,
+    title: 'UPDATING - The table/index configuration is being updated.',
+    docPage,
     steps: [
       createTable('described4', { BillingMode: 'PROVISIONED', ProvisionedThroughput: units }),
       [
@@ -100,8 +100,8 @@ const descriptions: readonly Case[] = [
 ];
 
 const errorCase = (title: string, extra: object, message: string): Case => ({
-  ...{ says: title, page: 'API_CreateTable', steps: [createTable('refused', extra)] },
-  refused: ['ValidationException', message],
+  ...{ title, docPage: 'API_CreateTable', steps: [createTable('refused', extra)] },
+  expectedError: ['ValidationException', message],
 });
 const localIndex = (KeySchema: readonly object[]): object => ({
   LocalSecondaryIndexes: [index('loc', KeySchema)],
@@ -143,7 +143,7 @@ const errors: readonly Case[] = [
       },
       `${invalid}ProvisionedThroughput is not specified for index: by-g`,
     ),
-    page: 'github.com/awsdocs/amazon-dynamodb-developer-guide/issues/246',
+    docPage: 'github.com/awsdocs/amazon-dynamodb-developer-guide/issues/246',
   },
   errorCase(
     'An array of attributes that describe the key schema for the table and indexes: index keys must be defined too',
@@ -168,8 +168,9 @@ const item = (s: string): object => ({ ...key, s: { S: s } });
 const returnMetrics = { ReturnItemCollectionMetrics: 'SIZE' };
 const collections: readonly Case[] = [
   {
-    says: 'ItemCollectionMetrics is only returned if the ReturnItemCollectionMetrics parameter was specified.',
-    page: 'API_PutItem',
+    title:
+      'ItemCollectionMetrics is only returned if the ReturnItemCollectionMetrics parameter was specified.',
+    docPage: 'API_PutItem',
     steps: [
       createTable(collectionsTable, {
         AttributeDefinitions: attributeDefinitions('k', 's', 'l'),
@@ -180,14 +181,15 @@ const collections: readonly Case[] = [
     response: { ItemCollectionMetrics: collection },
   },
   {
-    says: 'If the table does not have any local secondary indexes, this information is not returned in the response.',
-    page: 'API_PutItem',
+    title:
+      'If the table does not have any local secondary indexes, this information is not returned in the response.',
+    docPage: 'API_PutItem',
     steps: [['PutItem', { TableName: 'plain', Item: key, ...returnMetrics }]],
     response: {},
   },
   {
-    says: 'Each entry consists of: ItemCollectionKey, SizeEstimateRangeGB',
-    page: 'API_BatchWriteItem',
+    title: 'Each entry consists of: ItemCollectionKey, SizeEstimateRangeGB',
+    docPage: 'API_BatchWriteItem',
     steps: [
       [
         'BatchWriteItem',
@@ -205,8 +207,9 @@ const collections: readonly Case[] = [
     response: { UnprocessedItems: {}, ItemCollectionMetrics: { [collectionsTable]: [collection] } },
   },
   {
-    says: 'One or more items in the BatchWriteItem request are not valid: the whole batch is rejected',
-    page: 'API_BatchWriteItem',
+    title:
+      'One or more items in the BatchWriteItem request are not valid: the whole batch is rejected',
+    docPage: 'API_BatchWriteItem',
     steps: [
       [
         'BatchWriteItem',
@@ -217,7 +220,7 @@ const collections: readonly Case[] = [
         },
       ],
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       `${invalid}Type mismatch for Index Key l Expected: S Actual: N`,
     ],

@@ -23,9 +23,9 @@ const update = (TableName: string, settings: object): Step => [
 ];
 const describe = (TableName: string): Step => ['DescribeTable', { TableName }];
 
-const page = 'ServiceQuotas';
+const docPage = 'ServiceQuotas';
 const descriptionCase = (title: string, steps: readonly Step[], Table: object): Case => {
-  return { says: title, page, steps, partialResponse: { Table } };
+  return { title, docPage, steps, partialResponse: { Table } };
 };
 const errorCase = (
   title: string,
@@ -33,7 +33,7 @@ const errorCase = (
   message = invalid,
   name = 'Validation',
 ): Case => {
-  return { says: title, page, steps, refused: [`${name}Exception`, message] };
+  return { title, docPage, steps, expectedError: [`${name}Exception`, message] };
 };
 
 const index = { IndexName: 'again', KeySchema, Projection: { ProjectionType: 'ALL' } };
@@ -44,10 +44,10 @@ const decreasedOnce = {
   },
 };
 const classes = ['STANDARD_INFREQUENT_ACCESS', 'STANDARD', 'STANDARD_INFREQUENT_ACCESS'];
-const warm = (settings: object): object => ({ WarmThroughput: settings });
+const warmThroughput = (settings: object): object => ({ WarmThroughput: settings });
 const onDemandLimits = (settings: object): object => ({ OnDemandThroughput: settings });
 const warmUnits = (ReadUnitsPerSecond: number, WriteUnitsPerSecond: number): object =>
-  warm({ ReadUnitsPerSecond, WriteUnitsPerSecond });
+  warmThroughput({ ReadUnitsPerSecond, WriteUnitsPerSecond });
 const withIndexUnits = (count: number): object => ({
   ...units(count),
   GlobalSecondaryIndexUpdates: [{ Update: { IndexName: 'again', ...units(count) } }],
@@ -78,23 +78,23 @@ const throughput: readonly Case[] = [
       createTable('limits3', {
         ...onDemand,
         ...onDemandLimits({ MaxReadRequestUnits: 10 }),
-        ...warm({ ReadUnitsPerSecond: 13_000 }),
+        ...warmThroughput({ ReadUnitsPerSecond: 13_000 }),
       }),
       update('limits3', {
         ...onDemandLimits({ MaxWriteRequestUnits: 20 }),
-        ...warm({ WriteUnitsPerSecond: 5_000 }),
+        ...warmThroughput({ WriteUnitsPerSecond: 5_000 }),
       }),
       describe('limits3'),
     ],
     {
       ...onDemandLimits({ MaxReadRequestUnits: 10, MaxWriteRequestUnits: 20 }),
-      ...warm({ ReadUnitsPerSecond: 13_000, WriteUnitsPerSecond: 5_000 }),
+      ...warmThroughput({ ReadUnitsPerSecond: 13_000, WriteUnitsPerSecond: 5_000 }),
     },
   ),
   descriptionCase(
     'a table that switches to on-demand keeps its provisioned units as warm throughput',
     [createTable('limits3a', units(20_000)), update('limits3a', onDemand), describe('limits3a')],
-    warm({ ReadUnitsPerSecond: 20_000, WriteUnitsPerSecond: 20_000 }),
+    warmThroughput({ ReadUnitsPerSecond: 20_000, WriteUnitsPerSecond: 20_000 }),
   ),
   descriptionCase(
     'decreasing the units of a table and an index leaves their warm throughput unchanged',
@@ -131,7 +131,7 @@ const throughput: readonly Case[] = [
     },
   ),
   errorCase('warm throughput cannot be decreased', [
-    update('plain', warm({ ReadUnitsPerSecond: 11_999 })),
+    update('plain', warmThroughput({ ReadUnitsPerSecond: 11_999 })),
   ]),
   errorCase('you must specify MaxReadRequestUnits, MaxWriteRequestUnits, or both', [
     update('plain', onDemandLimits({})),
@@ -190,8 +190,9 @@ const definitions: readonly Case[] = [
     ),
   ),
   {
-    says: 'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes, and cannot read an index',
-    page: 'API_BatchExecuteStatement',
+    title:
+      'Each read statement in a BatchExecuteStatement must specify an equality condition on all key attributes, and cannot read an index',
+    docPage: 'API_BatchExecuteStatement',
     steps: [
       [
         'BatchExecuteStatement',
@@ -226,8 +227,8 @@ const encryption: readonly Case[] = [
     encrypted(keyArn),
   ),
   {
-    says: 'To enable server-side encryption: the table stays ACTIVE',
-    page: 'cli/update-table',
+    title: 'To enable server-side encryption: the table stays ACTIVE',
+    docPage: 'cli/update-table',
     steps: [createTable('sse5', onDemand), update('sse5', { SSESpecification: { Enabled: true } })],
     partialResponse: {
       TableDescription: { TableStatus: 'ACTIVE', SSEDescription: { Status: 'UPDATING' } },

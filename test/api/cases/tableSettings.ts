@@ -39,8 +39,9 @@ const manyTags = (count: number): readonly object[] =>
 
 const billing: readonly Case[] = [
   {
-    says: 'ProvisionedThroughput: The new provisioned throughput settings for the specified table or index.',
-    page: 'API_UpdateTable',
+    title:
+      'ProvisionedThroughput: The new provisioned throughput settings for the specified table or index.',
+    docPage: 'API_UpdateTable',
     steps: [
       createTable('settings1'),
       update('settings1', { ProvisionedThroughput: units(7, 3) }),
@@ -58,17 +59,17 @@ const billing: readonly Case[] = [
     },
   },
   {
-    says: 'The requested value equals the current value.',
-    page: 'API_UpdateTable',
+    title: 'The requested value equals the current value.',
+    docPage: 'API_UpdateTable',
     steps: [createTable('settings2'), update('settings2', { ProvisionedThroughput: units(5, 5) })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'The provisioned throughput for the table will not change. The requested value equals the current value.',
     ],
   },
   {
-    says: 'PAY_PER_REQUEST sets the billing mode to On-demand capacity mode.',
-    page: 'API_UpdateTable',
+    title: 'PAY_PER_REQUEST sets the billing mode to On-demand capacity mode.',
+    docPage: 'API_UpdateTable',
     steps: [createTable('settings3'), update('settings3', onDemand), describe('settings3')],
     partialResponse: {
       Table: {
@@ -78,20 +79,22 @@ const billing: readonly Case[] = [
     },
   },
   {
-    says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set.',
-    page: 'API_UpdateTable',
+    title:
+      'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set.',
+    docPage: 'API_UpdateTable',
     steps: [
       createTable('settings4', onDemand),
       update('settings4', { BillingMode: 'PROVISIONED' }),
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is PROVISIONED',
     ],
   },
   {
-    says: 'LastUpdateToPayPerRequestDateTime: Represents the time when PAY_PER_REQUEST was last set as the read/write capacity mode.',
-    page: 'API_BillingModeSummary',
+    title:
+      'LastUpdateToPayPerRequestDateTime: Represents the time when PAY_PER_REQUEST was last set as the read/write capacity mode.',
+    docPage: 'API_BillingModeSummary',
     steps: [
       createTable('settings5', onDemand),
       update('settings5', { BillingMode: 'PROVISIONED', ProvisionedThroughput: units(1, 2) }),
@@ -108,20 +111,21 @@ const billing: readonly Case[] = [
     },
   },
   {
-    says: 'Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST',
-    page: 'API_UpdateTable',
+    title:
+      'Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST',
+    docPage: 'API_UpdateTable',
     steps: [
       createTable('settings6', onDemand),
       update('settings6', { ProvisionedThroughput: units(1, 2) }),
     ],
-    refused: ['ValidationException', 'One or more parameter values were invalid: Neither'],
+    expectedError: ['ValidationException', 'One or more parameter values were invalid: Neither'],
   },
 ];
 
 const others: readonly Case[] = [
   {
-    says: 'TableClass: The table class of the table to be updated.',
-    page: 'API_UpdateTable',
+    title: 'TableClass: The table class of the table to be updated.',
+    docPage: 'API_UpdateTable',
     steps: [
       createTable('settings7'),
       update('settings7', { TableClass: 'STANDARD_INFREQUENT_ACCESS' }),
@@ -130,8 +134,8 @@ const others: readonly Case[] = [
     partialResponse: { Table: { TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' } } },
   },
   {
-    says: 'TableId: Pattern: [0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}',
-    page: 'API_SourceTableDetails',
+    title: 'TableId: Pattern: [0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}',
+    docPage: 'API_SourceTableDetails',
     steps: [describe('plain')],
     partialResponse: {
       Table: {
@@ -141,49 +145,56 @@ const others: readonly Case[] = [
     },
   },
   {
-    says: 'UpdateTable needs something to update.',
-    page: 'API_UpdateTable',
+    title: 'UpdateTable needs something to update.',
+    docPage: 'API_UpdateTable',
     steps: [update('plain', {})],
-    refused: ['ValidationException', 'At least one of ProvisionedThroughput, BillingMode'],
+    expectedError: ['ValidationException', 'At least one of ProvisionedThroughput, BillingMode'],
   },
   {
-    says: 'The operation tried to access a nonexistent table or index.',
-    page: 'API_UpdateTable',
+    title: 'The operation tried to access a nonexistent table or index.',
+    docPage: 'API_UpdateTable',
     steps: [update('constructor', onDemand)],
-    refused: ['ResourceNotFoundException', 'Requested resource not found: Table: constructor'],
+    expectedError: [
+      'ResourceNotFoundException',
+      'Requested resource not found: Table: constructor',
+    ],
   },
   {
-    says: 'You receive a ValidationException if you try to disable a stream on a table that does not have a stream.',
-    page: 'API_UpdateTable',
+    title:
+      'You receive a ValidationException if you try to disable a stream on a table that does not have a stream.',
+    docPage: 'API_UpdateTable',
     steps: [update('plain', { StreamSpecification: { StreamEnabled: false } })],
-    refused: ['ValidationException', 'The table does not have a stream to disable'],
+    expectedError: ['ValidationException', 'The table does not have a stream to disable'],
   },
   {
-    says: 'A request that disables a stream cannot specify a view type',
-    page: 'github.com/hashicorp/terraform-provider-aws/issues/1134',
+    title: 'A request that disables a stream cannot specify a view type',
+    docPage: 'github.com/hashicorp/terraform-provider-aws/issues/1134',
     steps: [
       update('plain', {
         StreamSpecification: { StreamEnabled: false, StreamViewType: 'NEW_IMAGE' },
       }),
     ],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: If stream is being disabled, then UpdateViewType must not be specified',
     ],
   },
   {
-    says: 'Deletion protection keeps a table from being deleted.',
-    page: 'WorkingWithTables.Basics',
+    title: 'Deletion protection keeps a table from being deleted.',
+    docPage: 'WorkingWithTables.Basics',
     steps: [
       createTable('settings8'),
       update('settings8', { DeletionProtectionEnabled: true }),
       ['DeleteTable', { TableName: 'settings8' }],
     ],
-    refused: ['ValidationException', 'Resource cannot be deleted as it is currently protected'],
+    expectedError: [
+      'ValidationException',
+      'Resource cannot be deleted as it is currently protected',
+    ],
   },
   {
-    says: 'A table whose protection was switched off can be deleted.',
-    page: 'WorkingWithTables.Basics',
+    title: 'A table whose protection was switched off can be deleted.',
+    docPage: 'WorkingWithTables.Basics',
     steps: [
       createTable('settings9', { DeletionProtectionEnabled: true }),
       update('settings9', { DeletionProtectionEnabled: false }),
@@ -194,8 +205,8 @@ const others: readonly Case[] = [
     },
   },
   {
-    says: 'ContinuousBackupsStatus can be one of the following states: ENABLED, DISABLED',
-    page: 'API_DescribeContinuousBackups',
+    title: 'ContinuousBackupsStatus can be one of the following states: ENABLED, DISABLED',
+    docPage: 'API_DescribeContinuousBackups',
     steps: [['DescribeContinuousBackups', { TableName: 'plain' }]],
     response: {
       ContinuousBackupsDescription: {
@@ -205,17 +216,19 @@ const others: readonly Case[] = [
     },
   },
   {
-    says: 'TableNotFoundException: A source table with the name TableName does not currently exist',
-    page: 'API_DescribeContinuousBackups',
+    title:
+      'TableNotFoundException: A source table with the name TableName does not currently exist',
+    docPage: 'API_DescribeContinuousBackups',
     steps: [['DescribeContinuousBackups', { TableName: 'constructor' }]],
-    refused: ['TableNotFoundException', 'Table not found: constructor'],
+    expectedError: ['TableNotFoundException', 'Table not found: constructor'],
   },
 ];
 
 const tags: readonly Case[] = [
   {
-    says: 'If you try to add an existing tag (same key), the existing tag value will be updated to the new value.',
-    page: 'API_Tag',
+    title:
+      'If you try to add an existing tag (same key), the existing tag value will be updated to the new value.',
+    docPage: 'API_Tag',
     steps: [
       createTable('tagged1', { Tags: [tagEntry('a', 'one'), tagEntry('b', 'two')] }),
       tag('tagged1', [tagEntry('b', 'three'), tagEntry('A', '')]),
@@ -224,8 +237,8 @@ const tags: readonly Case[] = [
     response: { Tags: [tagEntry('a', 'one'), tagEntry('b', 'three'), tagEntry('A', '')] },
   },
   {
-    says: 'UntagResource removes the association of tags from an Amazon DynamoDB resource.',
-    page: 'API_UntagResource',
+    title: 'UntagResource removes the association of tags from an Amazon DynamoDB resource.',
+    docPage: 'API_UntagResource',
     steps: [
       createTable('tagged2', { Tags: [tagEntry('a', 'one'), tagEntry('b', 'two')] }),
       untag('tagged2', ['a', 'none']),
@@ -234,52 +247,56 @@ const tags: readonly Case[] = [
     response: { Tags: [tagEntry('b', 'two')] },
   },
   {
-    says: 'You can add up to 50 tags to a single DynamoDB table.',
-    page: 'API_Tag',
+    title: 'You can add up to 50 tags to a single DynamoDB table.',
+    docPage: 'API_Tag',
     steps: [
       createTable('tagged3', { Tags: manyTags(50) }),
       tag('tagged3', [tagEntry('one more', '')]),
     ],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'AWS-assigned tag names and values are automatically assigned the aws: prefix, which the user cannot assign.',
-    page: 'API_Tag',
+    title:
+      'AWS-assigned tag names and values are automatically assigned the aws: prefix, which the user cannot assign.',
+    docPage: 'API_Tag',
     steps: [tag('plain', [tagEntry('aws:mine', 'a')])],
-    refused: ['ValidationException'],
+    expectedError: ['ValidationException'],
   },
   {
-    says: 'Key: Length Constraints: Minimum length of 1. Maximum length of 128.',
-    page: 'API_Tag',
+    title: 'Key: Length Constraints: Minimum length of 1. Maximum length of 128.',
+    docPage: 'API_Tag',
     steps: [tag('plain', [tagEntry('', 'a')])],
-    refused: [
+    expectedError: [
       'ValidationException',
       "1 validation error detected: Value '' at 'tags.1.member.key' failed to satisfy constraint: Member must have length greater than or equal to 1",
     ],
   },
   {
-    says: 'Tags: The tags to be assigned to the Amazon DynamoDB resource.',
-    page: 'API_TagResource',
+    title: 'Tags: The tags to be assigned to the Amazon DynamoDB resource.',
+    docPage: 'API_TagResource',
     steps: [tag('plain', [])],
-    refused: ['ValidationException', 'Atleast one Tag needs to be provided as Input.'],
+    expectedError: ['ValidationException', 'Atleast one Tag needs to be provided as Input.'],
   },
   {
-    says: 'TagKeys: A list of tag keys. Required: Yes',
-    page: 'API_UntagResource',
+    title: 'TagKeys: A list of tag keys. Required: Yes',
+    docPage: 'API_UntagResource',
     steps: [['UntagResource', { ResourceArn: arn('plain') }]],
-    refused: ['ValidationException', "1 validation error detected: Value null at 'tagKeys'"],
+    expectedError: ['ValidationException', "1 validation error detected: Value null at 'tagKeys'"],
   },
   {
-    says: 'The resource might not be specified correctly',
-    page: 'API_ListTagsOfResource',
+    title: 'The resource might not be specified correctly',
+    docPage: 'API_ListTagsOfResource',
     steps: [listTags('constructor')],
-    refused: ['ResourceNotFoundException', 'Requested resource not found: ResourcArn: arn:aws:'],
+    expectedError: [
+      'ResourceNotFoundException',
+      'Requested resource not found: ResourcArn: arn:aws:',
+    ],
   },
   {
-    says: 'ResourceArn: This value is an Amazon Resource Name (ARN).',
-    page: 'API_ListTagsOfResource',
+    title: 'ResourceArn: This value is an Amazon Resource Name (ARN).',
+    docPage: 'API_ListTagsOfResource',
     steps: [['ListTagsOfResource', { ResourceArn: 'plain' }]],
-    refused: [
+    expectedError: [
       'ValidationException',
       'Invalid TableArn: Invalid ResourceArn provided as input plain',
     ],

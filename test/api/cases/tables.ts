@@ -26,35 +26,39 @@ const protoItem = { [proto]: { S: 'x' } };
 
 export const tables: readonly Case[] = [
   {
-    says: 'Table names and index names must be between 3 and 255 characters long',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title: 'Table names and index names must be between 3 and 255 characters long',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [['CreateTable', table('ab', { k: 'S' })]],
-    refused: [
+    expectedError: [
       'ValidationException',
       "1 validation error detected: Value 'ab' at 'tableName' failed to satisfy constraint: Member must have length greater than or equal to 3",
     ],
   },
   {
-    says: 'In an AWS account, table names must be unique within each Region.',
-    page: 'API_CreateTable',
+    title: 'In an AWS account, table names must be unique within each Region.',
+    docPage: 'API_CreateTable',
     steps: [['CreateTable', table('plain', { k: 'S' })]],
-    refused: ['ResourceInUseException', 'Table already exists: plain'],
+    expectedError: ['ResourceInUseException', 'Table already exists: plain'],
   },
   {
-    says: 'Each primary key attribute must be defined as type string, number, or binary.',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title: 'Each primary key attribute must be defined as type string, number, or binary.',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [['CreateTable', table('other', { k: 'SS' })]],
-    refused: ['ValidationException', "1 validation error detected: Value 'SS' at"],
+    expectedError: ['ValidationException', "1 validation error detected: Value 'SS' at"],
   },
   {
-    says: 'If the specified table does not exist, DynamoDB returns a ResourceNotFoundException.',
-    page: 'API_DeleteTable',
+    title: 'If the specified table does not exist, DynamoDB returns a ResourceNotFoundException.',
+    docPage: 'API_DeleteTable',
     steps: [['DeleteTable', { TableName: 'constructor' }]],
-    refused: ['ResourceNotFoundException', 'Requested resource not found: Table: constructor'],
+    expectedError: [
+      'ResourceNotFoundException',
+      'Requested resource not found: Table: constructor',
+    ],
   },
   {
-    says: 'Table names can contain a-z, A-Z, 0-9, _ (underscore): including names that are special in JavaScript',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title:
+      'Table names can contain a-z, A-Z, 0-9, _ (underscore): including names that are special in JavaScript',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       ['CreateTable', table(proto, { [proto]: 'S' })],
       ['BatchWriteItem', { RequestItems: { [proto]: [{ PutRequest: { Item: protoItem } }] } }],
@@ -63,8 +67,8 @@ export const tables: readonly Case[] = [
     response: { Responses: { [proto]: [protoItem] }, UnprocessedKeys: {} },
   },
   {
-    says: 'ExclusiveStartTableName: The first table name that this operation will evaluate.',
-    page: 'API_ListTables',
+    title: 'ExclusiveStartTableName: The first table name that this operation will evaluate.',
+    docPage: 'API_ListTables',
     steps: [['ListTables', { ExclusiveStartTableName: 'bytes', Limit: 2 }]],
     response: { TableNames: ['numbers', 'plain'], LastEvaluatedTableName: 'plain' },
   },

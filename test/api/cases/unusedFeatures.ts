@@ -15,11 +15,11 @@ const successCase = (
   response: object,
   title: string,
 ): Case => ({
-  ...{ says: title, page: `API_${operation}`, steps: [[operation, request]], response },
+  ...{ title, docPage: `API_${operation}`, steps: [[operation, request]], response },
 });
 const errorCase = (operation: string, request: object, name: string, title: string): Case => ({
-  ...{ says: `${operation}: ${title}`, page: `API_${operation}` },
-  ...{ steps: [[operation, request]], refused: [name] },
+  ...{ title: `${operation}: ${title}`, docPage: `API_${operation}` },
+  ...{ steps: [[operation, request]], expectedError: [name] },
 });
 
 const lists = Object.entries({

@@ -1,7 +1,7 @@
 import { attributes, get, put, update } from './case.ts';
 import type { Case } from './case.ts';
 
-const page = 'Expressions.UpdateExpressions';
+const docPage = 'Expressions.UpdateExpressions';
 const list = (...texts: string[]): object => ({ L: texts.map((S) => ({ S })) });
 
 /** Returns maps nested `levels` deep. */
@@ -14,8 +14,8 @@ const parenthesizedSums = [
   '((a) - (:a))',
   '(a) - (:a)',
 ].map((sum): Case => ({
-  says: `A sum may be in parentheses: ${sum}`,
-  page: 'https://github.com/floci-io/floci/issues/802',
+  title: `A sum may be in parentheses: ${sum}`,
+  docPage: 'https://github.com/floci-io/floci/issues/802',
   steps: [put({ a: { N: '5' } }), update(`SET a = ${sum}, b = a`, { ':a': { N: '1' } })],
   response: attributes({ a: { N: '4' }, b: { N: '5' } }),
 }));
@@ -29,8 +29,8 @@ const missingParents = Object.entries({
     update('DELETE a[0] :a', setValue),
   ],
 }).map(([title, steps]): Case => ({
-  ...{ says: `The parent of a nested attribute must exist: ${title}`, page, steps },
-  refused: [
+  ...{ title: `The parent of a nested attribute must exist: ${title}`, docPage, steps },
+  expectedError: [
     'ValidationException',
     'The document path provided in the update expression is invalid for update',
   ],
@@ -38,22 +38,22 @@ const missingParents = Object.entries({
 
 export const updates: readonly Case[] = [
   {
-    says: 'Removing a nested attribute of an absent item does nothing',
-    page,
+    title: 'Removing a nested attribute of an absent item does nothing',
+    docPage,
     steps: [update('REMOVE a.b'), update('DELETE a.b :a', setValue), get()],
     response: {},
   },
   ...parenthesizedSums,
   ...missingParents,
   {
-    says: 'DELETE from a missing nested set does nothing.',
-    page,
+    title: 'DELETE from a missing nested set does nothing.',
+    docPage,
     steps: [put({ a: nestedMaps(1) }), update('DELETE a.b :a', setValue)],
     response: attributes({ a: nestedMaps(1) }),
   },
   {
-    says: 'If any of these attribute already exist, they are overwritten by the new values.',
-    page,
+    title: 'If any of these attribute already exist, they are overwritten by the new values.',
+    docPage,
     steps: [
       put({ a: { S: 'old' } }),
       update('SET a = :a, b = :b', { ':a': { N: '1' }, ':b': { BOOL: true } }),
@@ -61,14 +61,16 @@ export const updates: readonly Case[] = [
     response: attributes({ a: { N: '1' }, b: { BOOL: true } }),
   },
   {
-    says: 'If the element does not already exist, SET will append the new element at the end of the list.',
-    page,
+    title:
+      'If the element does not already exist, SET will append the new element at the end of the list.',
+    docPage,
     steps: [put({ a: list('Hammer') }), update('SET a[9] = :a', { ':a': { S: 'Nails' } })],
     response: attributes({ a: list('Hammer', 'Nails') }),
   },
   {
-    says: 'If you add multiple elements in a single SET operation, the elements are sorted in order by element number.',
-    page,
+    title:
+      'If you add multiple elements in a single SET operation, the elements are sorted in order by element number.',
+    docPage,
     steps: [
       put({ a: list('0') }),
       update('SET a[7] = :b, a[5] = :a', { ':a': { S: '1' }, ':b': { S: '2' } }),
@@ -76,14 +78,14 @@ export const updates: readonly Case[] = [
     response: attributes({ a: list('0', '1', '2') }),
   },
   {
-    says: 'You can add to or subtract from an existing numeric attribute.',
-    page,
+    title: 'You can add to or subtract from an existing numeric attribute.',
+    docPage,
     steps: [put({ a: { N: '52' } }), update('SET a = a - :a', { ':a': { N: '15' } })],
     response: attributes({ a: { N: '37' } }),
   },
   {
-    says: 'The function takes two lists as input, and appends list2 to list1.',
-    page,
+    title: 'The function takes two lists as input, and appends list2 to list1.',
+    docPage,
     steps: [
       put({ a: list('Hammer') }),
       update('SET a = list_append(:a, a)', { ':a': list('Chisel') }),
@@ -91,8 +93,9 @@ export const updates: readonly Case[] = [
     response: attributes({ a: list('Chisel', 'Hammer') }),
   },
   {
-    says: 'If the item does not contain an attribute at the specified path, then if_not_exists evaluates to value; otherwise, it evaluates to path.',
-    page,
+    title:
+      'If the item does not contain an attribute at the specified path, then if_not_exists evaluates to value; otherwise, it evaluates to path.',
+    docPage,
     steps: [
       put({ a: { N: '1' } }),
       update('SET a = if_not_exists(a, :a), b = if_not_exists(b, :a)', { ':a': { N: '100' } }),
@@ -100,8 +103,8 @@ export const updates: readonly Case[] = [
     response: attributes({ a: { N: '1' }, b: { N: '100' } }),
   },
   {
-    says: 'After removing Hammer and Nails, the remaining elements are shifted.',
-    page,
+    title: 'After removing Hammer and Nails, the remaining elements are shifted.',
+    docPage,
     steps: [
       put({ a: list('Chisel', 'Hammer', 'Nails', 'Hacksaw') }),
       update('REMOVE a[1], a[2], b'),
@@ -109,26 +112,29 @@ export const updates: readonly Case[] = [
     response: attributes({ a: list('Chisel', 'Hacksaw') }),
   },
   {
-    says: 'If the attribute is a number, and the value you are adding is also a number, then the value is mathematically added to the existing attribute.',
-    page,
+    title:
+      'If the attribute is a number, and the value you are adding is also a number, then the value is mathematically added to the existing attribute.',
+    docPage,
     steps: [put({ a: { N: '0.1' } }), update('ADD a :a, b :a', { ':a': { N: '0.2' } })],
     response: attributes({ a: { N: '0.3' }, b: { N: '0.2' } }),
   },
   {
-    says: 'If the attribute is a set, and the value you are adding is also a set, then the value is appended to the existing set.',
-    page,
+    title:
+      'If the attribute is a set, and the value you are adding is also a set, then the value is appended to the existing set.',
+    docPage,
     steps: [put({ a: { SS: ['x'] } }), update('ADD a :a', { ':a': { SS: ['x', 'y'] } })],
     response: attributes({ a: { SS: ['x', 'y'] } }),
   },
   {
-    says: 'The ADD action only supports number and set data types.',
-    page,
+    title: 'The ADD action only supports number and set data types.',
+    docPage,
     steps: [update('ADD a :a', { ':a': { S: 'x' } })],
-    refused: ['ValidationException', 'Invalid UpdateExpression: Incorrect operand type'],
+    expectedError: ['ValidationException', 'Invalid UpdateExpression: Incorrect operand type'],
   },
   {
-    says: 'Use the DELETE action in an update expression to remove one or more elements from a set.',
-    page,
+    title:
+      'Use the DELETE action in an update expression to remove one or more elements from a set.',
+    docPage,
     steps: [
       put({ a: { NS: ['1', '2'] }, b: { SS: ['x'] } }),
       update('DELETE a :a, b :b', { ':a': { NS: ['1', '7'] }, ':b': { SS: ['x'] } }),
@@ -136,17 +142,18 @@ export const updates: readonly Case[] = [
     response: attributes({ a: { NS: ['2'] } }),
   },
   {
-    says: 'However, each action keyword can appear only once.',
-    page,
+    title: 'However, each action keyword can appear only once.',
+    docPage,
     steps: [update('SET a = :a SET b = :a', { ':a': { N: '1' } })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'Invalid UpdateExpression: The "SET" section can only be used once',
     ],
   },
   {
-    says: 'UPDATED_NEW - Returns only the updated attributes, as they appear after the UpdateItem operation.',
-    page: 'API_UpdateItem',
+    title:
+      'UPDATED_NEW - Returns only the updated attributes, as they appear after the UpdateItem operation.',
+    docPage: 'API_UpdateItem',
     steps: [
       put({ a: { N: '1' }, b: { N: '1' } }),
       update('SET a = :a', { ':a': { N: '2' } }, { ReturnValues: 'UPDATED_NEW' }),
@@ -154,25 +161,27 @@ export const updates: readonly Case[] = [
     response: { Attributes: { a: { N: '2' } } },
   },
   {
-    says: "Edits an existing item's attributes, or adds a new item to the table if it does not already exist.",
-    page: 'API_UpdateItem',
+    title:
+      "Edits an existing item's attributes, or adds a new item to the table if it does not already exist.",
+    docPage: 'API_UpdateItem',
     steps: [['UpdateItem', { TableName: 'plain', Key: { k: { S: 'KEY' } } }], get()],
     response: { Item: { k: { S: 'KEY' } } },
   },
   {
-    says: 'These data types can be nested within each other, up to 32 levels deep: the limit also applies to updates.',
-    page: 'HowItWorks.NamingRulesDataTypes',
+    title:
+      'These data types can be nested within each other, up to 32 levels deep: the limit also applies to updates.',
+    docPage: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       put({ a: nestedMaps(31) }),
       update(`SET a${'.a'.repeat(30)} = :a`, { ':a': nestedMaps(3) }),
     ],
-    refused: ['ValidationException', 'Nesting Levels have exceeded supported limits'],
+    expectedError: ['ValidationException', 'Nesting Levels have exceeded supported limits'],
   },
   {
-    says: 'You cannot use UpdateItem to update any primary key attributes.',
-    page: 'WorkingWithItems',
+    title: 'You cannot use UpdateItem to update any primary key attributes.',
+    docPage: 'WorkingWithItems',
     steps: [update('SET k = :a', { ':a': { S: 'x' } })],
-    refused: [
+    expectedError: [
       'ValidationException',
       'One or more parameter values were invalid: Cannot update attribute k. This attribute is part of the key',
     ],

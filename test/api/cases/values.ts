@@ -1,18 +1,18 @@
 import { get, key, put } from './case.ts';
 import type { Case } from './case.ts';
 
-const page = 'HowItWorks.NamingRulesDataTypes';
+const docPage = 'HowItWorks.NamingRulesDataTypes';
 const roundTripCase = (title: string, written: object, expected = written): Case => {
   return {
-    says: title,
-    page,
+    title,
+    docPage,
     steps: [put(written), get()],
     response: { Item: { k: { S: 'KEY' }, ...expected } },
   };
 };
 const nested = (depth: number): object => (depth === 0 ? { S: 'x' } : { L: [nested(depth - 1)] });
 const errorCase = (title: string, written: object, message: string): Case => {
-  return { says: title, page, steps: [put(written)], refused: ['ValidationException', message] };
+  return { title, docPage, steps: [put(written)], expectedError: ['ValidationException', message] };
 };
 /**
  * The longest string that fits in a 400 KB item beside the key and the attribute's name. A case's
@@ -93,16 +93,16 @@ export const values: readonly Case[] = [
       { AttributeUpdates: { [name]: { Value: { S: 'x' } } } },
       { UpdateExpression: 'SET #a = k', ExpressionAttributeNames: { '#a': name } },
     ].map((change): Case => ({
-      says: `An attribute name must be between one character and 64 KB long: ${name.length} in ${Object.keys(change)[0]}`,
-      page: 'Constraints',
+      title: `An attribute name must be between one character and 64 KB long: ${name.length} in ${Object.keys(change)[0]}`,
+      docPage: 'Constraints',
       steps: [['UpdateItem', { TableName: 'plain', Key: key, ...change }]],
-      refused: ['ValidationException'],
+      expectedError: ['ValidationException'],
     })),
   ),
   ...[{ a: { S: 'x' } }, { k: { N: '1' } }].map((Item): Case => ({
-    says: `Primary key attributes specified on an item do not match the schema: ${JSON.stringify(Item)}`,
-    page: 'github.com/aws-samples/aws-serverless-workshop-innovator-island/issues/39',
+    title: `Primary key attributes specified on an item do not match the schema: ${JSON.stringify(Item)}`,
+    docPage: 'github.com/aws-samples/aws-serverless-workshop-innovator-island/issues/39',
     steps: [['BatchWriteItem', { RequestItems: { plain: [{ PutRequest: { Item } }] } }]],
-    refused: ['ValidationException', 'The provided key element does not match the schema'],
+    expectedError: ['ValidationException', 'The provided key element does not match the schema'],
   })),
 ];

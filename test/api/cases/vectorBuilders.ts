@@ -73,9 +73,9 @@ export const singleResult = (Item: object, Score = 0): object => ({
   SearchResults: [{ Item, Score }],
 });
 
-const page = 'VectorSearchWorkingWith';
+const docPage = 'VectorSearchWorkingWith';
 export const eventualCase = (title: string, steps: readonly Step[], response: object): Case => {
-  return { says: title, page, steps, response, isEventual: true };
+  return { title, docPage, steps, response, isEventual: true };
 };
 export const errorCase = (
   title: string,
@@ -83,7 +83,7 @@ export const errorCase = (
   message: string,
   name = 'Validation',
 ): Case => {
-  return { says: title, page, steps, refused: [`${name}Exception`, message] };
+  return { title, docPage, steps, expectedError: [`${name}Exception`, message] };
 };
 
 export const validationErrorPrefix = '1 validation error detected';

@@ -36,8 +36,8 @@ const invalidTableCase = (
 
 export const vectorIndexes: readonly Case[] = [
   {
-    says: 'VectorIndexes: The vector indexes, if any, on the table.',
-    page: 'API_TableDescription',
+    title: 'VectorIndexes: The vector indexes, if any, on the table.',
+    docPage: 'API_TableDescription',
     steps: [['DescribeTable', { TableName }]],
     partialResponse: {
       Table: expect.toSatisfy(
@@ -46,8 +46,8 @@ export const vectorIndexes: readonly Case[] = [
     },
   },
   {
-    says: 'Contains the current state and configuration of a vector index',
-    page: 'API_VectorIndexDescription',
+    title: 'Contains the current state and configuration of a vector index',
+    docPage: 'API_VectorIndexDescription',
     steps: [
       createTable(
         'vectors1',

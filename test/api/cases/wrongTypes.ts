@@ -55,12 +55,12 @@ const scans = Object.entries(expectedMessages).flatMap(([name, messages]) =>
       ? []
       : [
           {
-            says: `${name} rejects ${JSON.stringify(samples[i])}`,
-            page: 'API_Scan',
+            title: `${name} rejects ${JSON.stringify(samples[i])}`,
+            docPage: 'API_Scan',
             // The request also has an invalid Select and no valid table, but the type error is
             // reported first.
             steps: [['Scan', { Select: 'x', [name]: samples[i] }]],
-            refused: ['SerializationException', message],
+            expectedError: ['SerializationException', message],
           },
         ],
   ),
@@ -80,18 +80,18 @@ const values = (
     [{ L: [{ M: { a: 'x' } }] }, 'Unexpected value type in payload'],
   ] as const
 ).map(([value, message]): Case => ({
-  says: `Rejects the attribute value ${JSON.stringify(value)}`,
-  page: 'API_AttributeValue',
+  title: `Rejects the attribute value ${JSON.stringify(value)}`,
+  docPage: 'API_AttributeValue',
   steps: [put({ a: value })],
-  refused: ['SerializationException', message],
+  expectedError: ['SerializationException', message],
 }));
 
 export const wrongTypes: readonly Case[] = [
   ...scans,
   ...values,
   {
-    says: 'Unknown parameters are ignored',
-    page: 'API_GetItem',
+    title: 'Unknown parameters are ignored',
+    docPage: 'API_GetItem',
     steps: [['GetItem', { TableName: 'plain', Key: key, Unknown: [5], constructor: 5 }]],
     response: {},
   },

@@ -14,39 +14,49 @@ import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';
 import { ToyProject } from '../../toolkit/toyProject.ts';
 
-const here = import.meta.dirname;
+const studyDirectory = import.meta.dirname;
 
 it('drives etcd with the protocol code that bisim init writes', () => {
-  expect(readFileSync(join(here, 'protocol.go'), 'utf8')).toBe(go.files['adapter/protocol.go']);
+  expect(readFileSync(join(studyDirectory, 'protocol.go'), 'utf8')).toBe(
+    go.files['adapter/protocol.go'],
+  );
 });
 
 describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3', () => {
   let project: ToyProject;
   beforeAll(() => {
     project = new ToyProject();
-    execFileSync('go', ['build', '-o', join(project.root, 'cluster'), '.'], { cwd: here });
+    execFileSync('go', ['build', '-o', join(project.root, 'cluster'), '.'], {
+      cwd: studyDirectory,
+    });
   }, 900_000);
   afterAll(() => project.remove());
 
   async function replay(flags = '') {
-    const args = ['replay', join(here, 'Election.tla'), '--exec', `./cluster ${flags}`, '--json'];
+    const args = [
+      'replay',
+      join(studyDirectory, 'Election.tla'),
+      '--exec',
+      `./cluster ${flags}`,
+      '--json',
+    ];
     const environment = { TLA2TOOLS_JAR: (await testJar()).path };
     const { stdout } = await runInProcess(project, args, environment);
     return replayReportSchema.parse(JSON.parse(stdout));
   }
 
-  it('takes every edge of the election, and no other step', async () => {
+  it('takes every transition of the election spec, and no other step', async () => {
     const report = await replay();
     expect(report).toMatchObject({ verdict: 'ok', states: 5_989, replayed: report.edges });
   });
 
-  it('is caught forgetting a vote that the application did not persist', async () => {
+  it('fails the replay if it forgets a vote that the application did not persist', async () => {
     const [failure] = (await replay('-fault lost-vote')).failures;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Restart', steps: 2 });
     expect(failure!.differences).toMatchObject([{ variable: 'vote' }]);
   });
 
-  it('is caught with a node that was given the wrong voters', async () => {
+  it('fails the replay if a node was given the wrong voters', async () => {
     const [failure] = (await replay('-fault wrong-voters')).failures;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Campaign', steps: 1 });
   });

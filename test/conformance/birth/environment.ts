@@ -1,6 +1,7 @@
 /**
  * The environment of specs/split/Birth.tla: the disks and processes of the members of a child
- * group.
+ * group, which a split creates. A member's `begun` is the state on disk of its record that the
+ * child has started.
  */
 import type { Constants } from '../../../conformance/binding/binding.ts';
 import * as birth from '../../../src/protocol/birth.ts';
@@ -28,10 +29,10 @@ export interface World {
 export const slot = 7;
 const key = 'item';
 
-const factsOf = ({ members }: World, r: string): ForkedState => birth.begin(r, members, slot);
+const forkedStateOf = ({ members }: World, r: string): ForkedState => birth.begin(r, members, slot);
 
 const startReplica = (world: World, r: string, isNew: boolean): State =>
-  startMember(factsOf(world, r), slot, isNew);
+  startMember(forkedStateOf(world, r), slot, isNew);
 
 const withMember = (world: World, r: string, member: Member): World => {
   return { ...world, at: { ...world.at, [r]: member } };
@@ -40,8 +41,8 @@ const withMember = (world: World, r: string, member: Member): World => {
 export function init(constants: Constants): World {
   const leader = constants.Leader as string;
   const members = [...new Set([leader, ...(constants.Members as ReadonlySet<string>)])];
-  const at = Object.fromEntries(members.map((r): [string, Member] => [r, { begun: 'no' }]));
-  return { members, at, proposed: [], crashes: 0 };
+  const memberById = Object.fromEntries(members.map((r): [string, Member] => [r, { begun: 'no' }]));
+  return { members, at: memberById, proposed: [], crashes: 0 };
 }
 
 /** A member applies the split. Followers start at once, while the leader starts in `lead`. */
@@ -61,7 +62,7 @@ export function lead(world: World): World | undefined {
   const r = world.members[0]!;
   const { begun, state } = world.at[r]!;
   if (begun === 'no' || state !== undefined) return undefined;
-  if (begun !== 'durable' && birth.waitsForDisk(factsOf(world, r))) return undefined;
+  if (begun !== 'durable' && birth.waitsForDisk(forkedStateOf(world, r))) return undefined;
   return withMember(world, r, { begun, state: startReplica(world, r, true) });
 }
 

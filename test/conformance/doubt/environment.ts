@@ -1,6 +1,7 @@
 /**
  * The environment of specs/repair/Doubt.tla: power failures, and elections in which each ballot has
- * a single value instead of a log.
+ * a single value instead of a log. A member is "in doubt" if a power failure may have cost it
+ * durable state, so that its promises cannot be trusted.
  */
 import { init } from '../../../src/protocol/doubt.ts';
 import type { State } from '../../../src/protocol/doubt.ts';
@@ -16,24 +17,24 @@ export interface Promise {
   readonly ballot: number;
   readonly from: string;
   readonly accepted: number;
-  readonly sure: boolean;
+  readonly sure: boolean; // The sender was not in doubt.
 }
 
 export interface World {
   readonly members: Readonly<Record<string, Member>>;
-  readonly asking: readonly number[];
+  readonly asking: readonly number[]; // The ballots whose owners are still collecting promises.
   readonly promises: readonly Promise[];
   /** The value of each ballot, starting with ballot 1. Zero means that it has no value yet. */
   readonly value: readonly number[];
-  readonly joined: readonly (readonly string[])[];
-  readonly lost: readonly string[];
-  readonly holes: number;
+  readonly joined: readonly (readonly string[])[]; // Per ballot: the members that accepted it.
+  readonly lost: readonly string[]; // The members that an operator has declared lost for good.
+  readonly holes: number; // The number of power failures that have left a hole in a log.
   readonly bounds: {
-    readonly odd: string;
-    readonly even: string;
-    readonly torn: readonly string[];
-    readonly frail: readonly string[];
-    readonly mortal: readonly string[];
+    readonly odd: string; // The owner of the odd ballots.
+    readonly even: string; // The owner of the even ballots.
+    readonly torn: readonly string[]; // The members that may lose power during an fsync.
+    readonly frail: readonly string[]; // The `torn` members that may also lose durable data.
+    readonly mortal: readonly string[]; // The members that may be lost for good.
     readonly holeMax: number;
   };
 }
@@ -47,7 +48,8 @@ export const withMember = (world: World, r: string, member: Member): World => ({
 });
 
 /**
- * Records that member `r` promises `ballot`. The caller has checked that its doubt rules allow it.
+ * Records that member `r` promises `ballot`. The caller has checked that src/protocol/doubt.ts
+ * allows it.
  */
 export function promise(world: World, r: string, ballot: number, own: State): World | undefined {
   const { promised, accepted } = world.members[r]!;

@@ -1,6 +1,7 @@
 /**
- * The environment of the global table spec: regions with their replication marks, and a network
- * that never discards a message.
+ * The environment of the global table spec: regions that each hold a copy of one item, and a
+ * network that never discards a message. A region's `marks` are the other regions that may lack its
+ * latest write, and `taken` holds the messages that have been received and acknowledged.
  */
 import type { Copy } from '../../../src/protocol/globalTable.ts';
 

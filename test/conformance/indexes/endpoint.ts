@@ -1,6 +1,7 @@
 /**
- * An endpoint that runs the real feeder and index builder. Each of its requests waits until the binding
- * answers it, so the request that it waits for shows which step of the spec it has reached.
+ * An endpoint that runs the real index builder and feeder. The feeder reads marks (records of items
+ * whose index entries need updating) and applies them to the index. Each request waits until the
+ * binding answers it, so the pending request shows which step of the spec the endpoint has reached.
  */
 import type { Context } from '../../../src/api/context.ts';
 import { IndexFeed } from '../../../src/api/indexes/feed.ts';
@@ -50,14 +51,14 @@ const clock: Clock = {
 export class Endpoint {
   readonly waiting: Request[] = [];
   readonly #environment: EndpointEnvironment;
-  readonly #placed = new RouteCache();
+  readonly #routes = new RouteCache();
   readonly #items = this.#client();
   readonly #feed: IndexFeed;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(environment: EndpointEnvironment) {
     this.#environment = environment;
-    this.#placed.registerTable([plainTable.id, index.id], parts);
+    this.#routes.registerTable([plainTable.id, index.id], parts);
     this.#feed = new IndexFeed(this.#items, clock, () => `${(environment.names += 1)}`);
   }
 
@@ -66,15 +67,15 @@ export class Endpoint {
   }
 
   #client(): Context['items'] {
-    const placed = this.#placed;
+    const routes = this.#routes;
     const groupOf = (key: string): number =>
-      placed.ownerOf(tableOfKey(key), keyHashOfKey(key))?.group ?? itemGroupOf(key, 1);
+      routes.ownerOf(tableOfKey(key), keyHashOfKey(key))?.group ?? itemGroupOf(key, 1);
     const items: Partial<Context['items']> = {
       groupOf,
-      rootOf: (group) => placed.rootOf(group),
-      placeWith: (id, key) => placed.registerIndex(id, tableOfKey(key)),
-      isPlaced: (id) => placed.has(id),
-      groupsOf: (id) => placed.ownersOf(id)!.map(({ group }) => group),
+      rootOf: (group) => routes.rootOf(group),
+      routeIndexWithTable: (id, key) => routes.registerIndex(id, tableOfKey(key)),
+      hasDedicatedGroups: (id) => routes.has(id),
+      groupsOf: (id) => routes.ownersOf(id)!.map(({ group }) => group),
       fetchRange: async () => undefined,
       get: async (key, _, group = groupOf(key)) => {
         const { groups } = this.#environment;
@@ -135,7 +136,7 @@ export class Endpoint {
   }
 
   learnSplits(): void {
-    for (const range of this.#environment.groups.ranges.values()) this.#placed.learn(range);
+    for (const range of this.#environment.groups.ranges.values()) this.#routes.learn(range);
   }
 
   waitsFor(kind: Request['kind']): boolean {

@@ -1,4 +1,10 @@
-/** The steps and variables of specs/indexes/IndexFeed.tla, which the other index specs extend. */
+/**
+ * The steps and variables of specs/indexes/IndexFeed.tla, which the other index specs extend.
+ *
+ * A write leaves a mark, which records that the item's index entries need updating. A feeder takes
+ * some marks, reads the index's write counter (`locate`), reads the item, sends the new entries on
+ * condition that the counter is unchanged, and finally clears the marks.
+ */
 import type { CodeView, Constants } from '../../../conformance/binding/binding.ts';
 import { marksRange } from '../../../src/api/indexes/entries.ts';
 import type { Table } from '../../../src/api/table/table.ts';

@@ -2,6 +2,9 @@
  * The groups of a table with one item and one global index. Each group is a map, and the leader's
  * production code decides what a change writes. The item and its index entries start in different
  * groups.
+ *
+ * A mark records that an item's index entries need updating. A fence makes a group reject writes
+ * that are based on an outdated table record.
  */
 import { entryKey, indexesOf, marksRange } from '../../../src/api/indexes/entries.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';

@@ -1,6 +1,7 @@
 /**
  * Decodes a state of specs/membership/Membership.tla into the code's state. The clock is set to 0,
- * so that a deadline equals the time remaining.
+ * so that a deadline equals the time remaining. The strings are the names of the spec's variables,
+ * which are documented there.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
@@ -111,7 +112,10 @@ export function decode(model: Model, vars: Constants): World {
       waits: d.grants(variable('waits', id)),
     };
   };
-  /** The storage records the kept slot only if the log does not already imply it. */
+  /**
+   * `kept` is the durable commit index, and `opened` the slot that began the epoch. If they are
+   * equal, the log implies the index, so the storage records only the truncation point, `first`.
+   */
   const stored = (id: string): number => {
     const [kept, opened] = [variable('kept', id), variable('opened', id)];
     return (kept === opened ? variable('first', id) : kept) as number;

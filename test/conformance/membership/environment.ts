@@ -9,13 +9,13 @@ import type { Image } from '../../../src/protocol/replication/state.ts';
 import { pruneMessages } from './actions.ts';
 import { remainingLease } from './network.ts';
 import type { World } from './world.ts';
-import { at, keptOf, storageOf } from './world.ts';
+import { at, durableCommitOf, storageOf } from './world.ts';
 
 /**
- * Returns the configuration that the storage persists with a log: the one in force at its first
- * slot, or that of the replica's epoch if it is older. The latter happens because a replica may
- * learn that the end of its epoch is chosen, and truncate it, before its move to the next epoch is
- * durable.
+ * Returns the configuration that the storage persists with a log: the one in force at the log's
+ * first slot, or that of the replica's durable epoch if that is older. The durable epoch can be
+ * older because a replica may learn that the reconfiguration is chosen, and truncate that entry,
+ * before its own move to the next epoch is durable.
  */
 function storedConfiguration({ model, lin }: World, { log, promised }: Image): EpochStart {
   for (let slot = log.base; slot > 0; slot -= 1) {
@@ -40,12 +40,12 @@ function recoverState(world: World, state: State): State {
   return restart({ identity, first, image, kept: at(stored, id), nowMs: now }).state;
 }
 
-/** The storage persists the slots that a replica knows to be chosen. */
+/** Persists a replica's commit index. */
 export function keep(world: World, r: string): World | undefined {
-  if (world.alive[r] !== true || !world.model.keeping.has(r)) return undefined;
-  const kept = keepable(at(world.replicas, r));
-  if (kept <= keptOf(world, r)) return undefined;
-  return pruneMessages({ ...world, stored: { ...world.stored, [r]: kept } });
+  if (world.alive[r] !== true || !world.model.persistingCommit.has(r)) return undefined;
+  const durableCommit = keepable(at(world.replicas, r));
+  if (durableCommit <= durableCommitOf(world, r)) return undefined;
+  return pruneMessages({ ...world, stored: { ...world.stored, [r]: durableCommit } });
 }
 
 /** Discards all state that is not durable. */
@@ -56,10 +56,10 @@ export function crash(world: World, r: string): World | undefined {
   const state = at(replicas, r);
   const recovered = { ...recoverState(world, state), grants: [] };
   // A replica that is still waiting to join loses a copy that was not durable, and copies again.
-  const kept = recovered.epoch === 0 ? recovered.log.length : at(world.stored, r);
+  const durableCommit = recovered.epoch === 0 ? recovered.log.length : at(world.stored, r);
   return pruneMessages({
     ...world,
-    stored: { ...world.stored, [r]: kept },
+    stored: { ...world.stored, [r]: durableCommit },
     crashes: crashes + 1,
     alive: { ...alive, [r]: false },
     replicas: { ...replicas, [r]: recovered },

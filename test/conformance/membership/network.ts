@@ -18,11 +18,11 @@ export function remainingLease(world: World, { sentAtMs }: { readonly sentAtMs: 
 
 function reachableFrom({ model }: World, ballot: Ballot): readonly string[] {
   const from = ballot.replica;
-  return model.replicas.filter((q) => q !== from && !model.cut.has(`${from}>${q}`));
+  return model.replicas.filter((q) => q !== from && !model.brokenLinks.has(`${from}>${q}`));
 }
 
 function canReachOwner({ model }: World, from: string, ballot: Ballot): boolean {
-  return !model.cut.has(`${from}>${ballot.replica}`);
+  return !model.brokenLinks.has(`${from}>${ballot.replica}`);
 }
 
 /**

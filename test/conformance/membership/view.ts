@@ -1,4 +1,7 @@
-/** Converts a `World` to the variables of specs/membership/Membership.tla. */
+/**
+ * Converts a `World` to the variables of specs/membership/Membership.tla, which documents each of
+ * them.
+ */
 import { memo } from '../../../conformance/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { Message, State } from '../../../src/protocol/membership/state.ts';
@@ -6,7 +9,7 @@ import type { Command, CommandLog } from '../../../src/protocol/replication/comm
 import type { Grant } from '../../../src/protocol/replication/state.ts';
 import { remainingLease } from './network.ts';
 import type { Model, World } from './world.ts';
-import { at, mapByName, keptOf, timeRemaining, nameOf, numberOf } from './world.ts';
+import { at, mapByName, durableCommitOf, timeRemaining, nameOf, numberOf } from './world.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
 
@@ -106,7 +109,7 @@ export function view(world: World): View {
     barrier: perReplica(({ barrier }) => barrier),
     acked: perReplica(({ acked }) => counts(acked, 0)),
     commit: perReplica(({ commit }) => commit),
-    kept: mapByName(model.replicas, (r) => keptOf(world, r)),
+    kept: mapByName(model.replicas, (r) => durableCommitOf(world, r)),
     first: perReplica(({ log }) => log.base),
     grants: perReplica((state) => grants(state.grants)),
     held: perReplica(({ held }) => counts(held, now)),

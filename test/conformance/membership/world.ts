@@ -23,16 +23,16 @@ export interface Model {
   readonly replicas: readonly string[];
   readonly storage: readonly string[];
   readonly zones: ByReplica<string>;
-  readonly first: readonly string[];
+  readonly first: readonly string[]; // The members of the first epoch.
   readonly owners: ReadonlyMap<number, string>;
-  readonly rounds: number;
+  readonly rounds: number; // Greater than any round within an epoch.
   readonly leader: string;
   readonly calls: readonly string[];
   readonly plans: Readonly<Record<string, Plan>>;
   readonly lease: number;
-  readonly cut: ReadonlySet<string>;
-  readonly renewing: ReadonlySet<string>;
-  readonly keeping: ReadonlySet<string>;
+  readonly brokenLinks: ReadonlySet<string>; // The broken links, as `from>to`.
+  readonly renewing: ReadonlySet<string>; // The leaders that may renew their lease.
+  readonly persistingCommit: ReadonlySet<string>; // The replicas that may persist their commit index.
   readonly crashable: ReadonlySet<string>;
   readonly crashLimit: number;
   /** If true, a write is durable within the step that makes it, as in the spec. */
@@ -43,7 +43,7 @@ export interface World {
   readonly model: Model;
   readonly msgs: readonly Message[];
   readonly made: readonly string[];
-  readonly lin: readonly Command[];
+  readonly lin: readonly Command[]; // The linearization: all committed commands, in order.
   readonly alive: ByReplica<boolean>;
   readonly crashes: number;
   readonly now: number;
@@ -66,7 +66,7 @@ export function mapByName<T>(names: readonly string[], value: (name: string) => 
 }
 
 /** Returns the number of slots that a replica durably knows to be chosen. */
-export function keptOf(world: World, r: string): number {
+export function durableCommitOf(world: World, r: string): number {
   const state = at(world.replicas, r);
   const { epoch } = durable(state).promised;
   const opened = epoch === state.epoch ? state.opened : epochStartSlot(world.lin, epoch);
@@ -109,9 +109,9 @@ function readModel(constants: Constants): Model {
       ]),
     ),
     lease: constants['Lease'] as number,
-    cut: new Set([...cut].map(([from, to]) => `${from}>${to}`)),
+    brokenLinks: new Set([...cut].map(([from, to]) => `${from}>${to}`)),
     renewing: new Set(sorted(constants['Renewing'])),
-    keeping: new Set(sorted(constants['Keeping'])),
+    persistingCommit: new Set(sorted(constants['Keeping'])),
     crashable: new Set(sorted(constants['Crashable'])),
     crashLimit: constants['CrashLimit'] as number,
     atomicFsync: true,
@@ -119,7 +119,8 @@ function readModel(constants: Constants): Model {
 }
 
 /**
- * Decodes a ballot number, epoch * Rounds + round. A ballot without an owner is an epoch's base.
+ * Decodes a ballot number, epoch * Rounds + round. The ballot with which an epoch starts has no
+ * owner.
  */
 export function ballotOf(model: Model, bal: number): Ballot {
   const [epoch, round] = [Math.floor(bal / model.rounds), bal % model.rounds];

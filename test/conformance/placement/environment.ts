@@ -1,4 +1,7 @@
-/** The environment's actions in specs/placement/Placement.tla: client writes and disk losses. */
+/**
+ * The environment's actions in specs/placement/Placement.tla: client writes and disk losses. A
+ * group accepts writes in the phase 'made', once its creation has been confirmed.
+ */
 import { isQuorum } from '../../../src/protocol/replication/operators.ts';
 import type { Disk, State } from '../../../src/protocol/placement.ts';
 

@@ -1,7 +1,7 @@
 /**
  * The groups of one table, and the real archive that they write. Slot 1 of the first group creates
- * an item at every key hash, so real slots are one higher than the spec's. An item's value is the
- * number of the group that holds it, followed by its write count.
+ * an item at every key hash (a "place" in the spec), so real slots are one higher than the spec's.
+ * An item's value is the number of the group that holds it, followed by its write count.
  */
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { init, split } from '../../../src/protocol/split.ts';
@@ -63,23 +63,23 @@ const rangeWrite = (group: number, log: readonly Entry[]): KeyValue => ({
 });
 
 async function addSegment(archive: Archive, { group, after, log }: Upload): Promise<void> {
-  const fresh = log.slice(after).map((entry, i) => ({ ...entry, slot: after + i + 2 }));
-  const entries = fresh.map(({ kind, place, slot }) => {
+  const newEntries = log.slice(after).map((entry, i) => ({ ...entry, slot: after + i + 2 }));
+  const entries = newEntries.map(({ kind, place, slot }) => {
     const logPrefix = log.slice(0, slot - 1);
     const write = kind === 'write' ? itemOf(group, logPrefix, place) : rangeWrite(group, logPrefix);
     return encodeArchivedCommand(slot, { kind: 'write', call: `${slot}`, ...write });
   });
   await archive.add(group, entries, {
-    marks: fresh.map(({ slot, at }) => ({ slot, atMs: timeMs(at) })),
+    marks: newEntries.map(({ slot, at }) => ({ slot, atMs: timeMs(at) })),
   });
 }
 
 async function addSnapshot(
   archive: Archive,
   { group, log, now }: Upload,
-  places: readonly number[],
+  keyHashes: readonly number[],
 ) {
-  const ownItems = places
+  const ownItems = keyHashes
     .filter((place) => place >= group)
     .map((place) => itemOf(group, log, place));
   const items = async function* (): AsyncGenerator<Item> {
@@ -106,15 +106,20 @@ function memoryStore(): ObjectStore {
 /** Builds the archive. Only a restore reads it, so it is not written until one is attempted. */
 export async function buildArchive(
   uploads: readonly Upload[],
-  places: readonly number[],
+  keyHashes: readonly number[],
 ): Promise<ObjectStore> {
   const store = memoryStore();
   const archive = new Archive(store);
-  const also = places.map((place) => itemOf(1, [], place));
-  const first = encodeArchivedCommand(1, { kind: 'write', call: '1', ...rangeWrite(1, []), also });
+  const initialItems = keyHashes.map((place) => itemOf(1, [], place));
+  const first = encodeArchivedCommand(1, {
+    kind: 'write',
+    call: '1',
+    ...rangeWrite(1, []),
+    also: initialItems,
+  });
   await archive.add(1, [first], { marks: [{ slot: 1, atMs: 0 }] });
   for (const upload of uploads) {
-    if (upload.group > 1 && upload.after === 0) await addSnapshot(archive, upload, places);
+    if (upload.group > 1 && upload.after === 0) await addSnapshot(archive, upload, keyHashes);
     else await addSegment(archive, upload);
   }
   return store;

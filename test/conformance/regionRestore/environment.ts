@@ -1,6 +1,11 @@
 /**
  * The environment of specs/backup/RegionRestore.tla: two groups that run the spec's workload, their
  * archive, and a restore composed of the protocol's functions.
+ *
+ * A pass reads the commit slot of every group, one group at a time. Two consecutive passes form a
+ * mark, which brackets a consistent point. A restore picks a `cut` (one slot per group) between two
+ * marks. Its result is 'proved' if the cut is known to be consistent, and 'warned' if the archive
+ * lacks entries that are needed to tell.
  */
 import * as protocol from '../../../src/protocol/regionRestore.ts';
 import type { Mark, Slots, State } from '../../../src/protocol/regionRestore.ts';
@@ -22,7 +27,7 @@ export type Result =
 export interface Model {
   readonly isTransfer: boolean;
   readonly passesMax: number;
-  readonly lags: boolean;
+  readonly lags: boolean; // If false, every step is archived as soon as it is committed.
   readonly lossesMax: number;
 }
 
@@ -120,10 +125,12 @@ function computeRestore(
   });
   const cut = protocol.closed(start, model.isTransfer ? [steps] : []);
   if (groups.some((g) => cut.get(g)! < archived[g - 1]!.first)) return { status: 'refused' };
-  const isHidden = groups.some((g) => archived[g - 1]!.first > protocol.window(g, between).after);
+  const hasArchiveGap = groups.some(
+    (g) => archived[g - 1]!.first > protocol.window(g, between).after,
+  );
   const queued = steps.filter(({ phase }) => !model.isTransfer && phase !== 2);
   return {
-    status: isSettled || !isHidden ? 'proved' : 'warned',
+    status: isSettled || !hasArchiveGap ? 'proved' : 'warned',
     cut: groups.map((g) => Math.min(cut.get(g)!, archived[g - 1]!.last)),
     requeued: queued.some((s) => protocol.isRequeued({ ...s, isDequeued: s.phase === 3 }, cut)),
     promised: [...start.values()],

@@ -1,6 +1,8 @@
 /**
- * The environment's actions in specs/repair/Repair.tla: damage to a copy, true and false detections
- * of damage, operator actions, and the rebuilding of a copy.
+ * The environment's actions in specs/repair/Repair.tla: damage to a copy, true (`find`) and false
+ * (`mistake`) detections of damage, operator actions, and the rebuilding of a copy. `holding` lists
+ * the replicas that hold a copy, and `accused` those that have reported damage and stopped. A
+ * replica is `whole` if it holds a copy and has reported no damage.
  */
 import { whole } from '../../../src/protocol/repair.ts';
 import type { State } from '../../../src/protocol/repair.ts';
@@ -17,7 +19,7 @@ export interface World {
 const without = (replicas: readonly string[], r: string): string[] =>
   replicas.filter((other) => other !== r);
 
-function accuse(world: World, r: string): World {
+function reportDamage(world: World, r: string): World {
   const { group } = world;
   return { ...world, group: { ...group, accused: [...group.accused, r] } };
 }
@@ -30,13 +32,13 @@ export function damage(world: World, r: string): World | undefined {
 
 export function find(world: World, r: string): World | undefined {
   const { group, damaged } = world;
-  return whole(group).includes(r) && damaged.includes(r) ? accuse(world, r) : undefined;
+  return whole(group).includes(r) && damaged.includes(r) ? reportDamage(world, r) : undefined;
 }
 
 export function mistake(world: World, r: string): World | undefined {
   const { group, damaged, mistakes, mistakeMax } = world;
   if (mistakes >= mistakeMax || damaged.includes(r) || !whole(group).includes(r)) return undefined;
-  return { ...accuse(world, r), mistakes: mistakes + 1 };
+  return { ...reportDamage(world, r), mistakes: mistakes + 1 };
 }
 
 export function build(world: World, r: string): World | undefined {

@@ -1,6 +1,7 @@
 /**
  * Runs the actions of specs/replication/Replication.tla that call production code, and applies
- * their outputs to the environment.
+ * their outputs to the environment. A call is 'taken' once a leader has received it, and `late` if
+ * an earlier attempt may still take effect. `lin` lists all committed commands in order.
  */
 import type { ReplicaId } from '../../../src/protocol/replication/ballot.ts';
 import { persisted } from '../../../src/protocol/replication/append.ts';
@@ -114,7 +115,7 @@ export function storeReaderOf(state: State): (key: string) => string | null {
 }
 
 /** Returns a leader's deduplication table: the calls in the last `memory` slots of its log. */
-export function knownCallsOf({ log }: State, { memory }: Model): KnownCalls {
+export function knownCallsOf({ log }: State, { deduplicationWindow: memory }: Model): KnownCalls {
   const forgotten = Math.max(0, log.length - memory);
   const slotOf = (call: string): number | undefined => {
     for (let slot = log.length; slot > forgotten; slot -= 1) {
@@ -126,7 +127,7 @@ export function knownCallsOf({ log }: State, { memory }: Model): KnownCalls {
   return { slotOf, forgotten };
 }
 
-export function markTaken(world: World | undefined, c: string): World | undefined {
+export function markReceived(world: World | undefined, c: string): World | undefined {
   if (world === undefined || callOf(world, c).status !== 'invoked') return world;
   const call: CallState = { ...callOf(world, c), status: 'taken' };
   return { ...world, calls: { ...world.calls, [c]: call } };

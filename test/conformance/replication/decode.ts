@@ -1,6 +1,7 @@
 /**
  * Decodes a state of specs/replication/Replication.tla into the code's state. All clocks are set to
- * 0, so that a deadline equals the time remaining.
+ * 0, so that a deadline equals the time remaining. The strings are the names of the spec's
+ * variables, which are documented there.
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';

@@ -1,4 +1,7 @@
-/** Derives the client history from a step: the invocation or the completion of a call. */
+/**
+ * Derives the client history from a step: the invocation or the completion of a call. A call that
+ * is 'taken' has been received by a leader, but not yet answered.
+ */
 import type { HistoryEvent } from '../../../conformance/binding/binding.ts';
 import type { CallState, Op, World } from './world.ts';
 import { none } from './world.ts';

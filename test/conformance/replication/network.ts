@@ -23,7 +23,7 @@ export function remainingLease(
 
 /** Returns the replicas that the leader of a ballot can reach. */
 export function reachableFrom(world: World, ballot: Ballot): readonly ReplicaId[] {
-  return world.model.reached[ballot.replica] ?? [];
+  return world.model.reachable[ballot.replica] ?? [];
 }
 
 function isReachable(world: World, ballot: Ballot, q: ReplicaId): boolean {
@@ -31,7 +31,7 @@ function isReachable(world: World, ballot: Ballot, q: ReplicaId): boolean {
 }
 
 function reaches(world: World, from: ReplicaId, to: ReplicaId): boolean {
-  return world.model.reached[from]?.includes(to) === true;
+  return world.model.reachable[from]?.includes(to) === true;
 }
 
 /** Returns the messages of a type that can reach replica `r`. */
@@ -128,8 +128,8 @@ function mayJoin(world: World, q: ReplicaId, ballot: Ballot): boolean {
 
 function isUsefulGrant(world: World, message: Message & { type: 'grant' }): boolean {
   const owner = message.ballot.replica;
-  const held = (replicaOf(world, owner).held[message.from] ?? 0) - nowOf(world, owner);
-  return remainingLease(world, message) > Math.max(0, held);
+  const currentLeaseLeft = (replicaOf(world, owner).held[message.from] ?? 0) - nowOf(world, owner);
+  return remainingLease(world, message) > Math.max(0, currentLeaseLeft);
 }
 
 function isUsefulTo(

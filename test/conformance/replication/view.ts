@@ -1,6 +1,6 @@
 /**
- * Converts a `World` to the variables of specs/replication/Replication.tla. Parts that do not
- * depend on a clock are cached by the identity of the code's value.
+ * Converts a `World` to the variables of specs/replication/Replication.tla, which documents each of
+ * them. Parts that do not depend on a clock are cached by the identity of the code's value.
  */
 import { memo } from '../../../conformance/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
@@ -108,7 +108,7 @@ export function createViews(ops: Readonly<Record<string, Op>>) {
   );
   const votes = memo((promises: State['votes']): TlaValue => new Set(promises.map(untimedMessage)));
   const lin = memo((commands: readonly Command[]): TlaValue => commands.map(command));
-  return { command, log, message, unsynced, votes, lin, sharing: new PartInterner() };
+  return { command, log, message, unsynced, votes, lin, interner: new PartInterner() };
 }
 
 type Views = ReturnType<typeof createViews>;
@@ -133,7 +133,7 @@ const replicaViews = new WeakMap<State, ReplicaView>();
 function partOfCounts(v: Views, members: readonly string[], c: State['held'], now: number): Part {
   let key = '';
   for (const q of members) key += `${Math.max(0, (c[q] ?? 0) - now)},`;
-  return v.sharing.intern('counts', key, () => {
+  return v.interner.intern('counts', key, () => {
     const record: Record<string, TlaValue> = {};
     for (const q of members) record[q] = Math.max(0, (c[q] ?? 0) - now);
     return record;
@@ -146,12 +146,12 @@ function partOfGrants(v: Views, grants: readonly Grant[], now: number): Part {
     .map((grant) => `${bal(grant.ballot)}:${grant.untilMs - now}`)
     .sort()
     .join();
-  return v.sharing.intern('grants', key, () => viewOfGrants(grants, now));
+  return v.interner.intern('grants', key, () => viewOfGrants(grants, now));
 }
 
 function partOfWaiting(v: Views, waiting: readonly PendingReply[]): Part {
   const key = waiting.map((w) => `${w.call}:${w.slot}:${w.ok}:${w.value ?? ''}`).sort();
-  return v.sharing.intern('waiting', key.join(), () => {
+  return v.interner.intern('waiting', key.join(), () => {
     const views = waiting.map((w) => ({
       call: w.call,
       slot: w.slot,
@@ -164,14 +164,14 @@ function partOfWaiting(v: Views, waiting: readonly PendingReply[]): Part {
 
 function partOfWrites(v: Views, writes: State['unsynced']): Part {
   return writes.length === 0
-    ? v.sharing.intern('list', 'writes', () => [])
-    : v.sharing.byIdentity(v.unsynced(writes) as TlaValue & object);
+    ? v.interner.intern('list', 'writes', () => [])
+    : v.interner.byIdentity(v.unsynced(writes) as TlaValue & object);
 }
 
 function partOfVotes(v: Views, votes: State['votes']): Part {
   return votes.length === 0
-    ? v.sharing.intern('list', 'votes', () => new Set())
-    : v.sharing.byIdentity(v.votes(votes) as TlaValue & object);
+    ? v.interner.intern('list', 'votes', () => new Set())
+    : v.interner.byIdentity(v.votes(votes) as TlaValue & object);
 }
 
 const logParts = new WeakMap<CommandLog, Part>();
@@ -180,7 +180,7 @@ function partOfLog(v: Views, log: CommandLog): Part {
   let part = logParts.get(log);
   if (part === undefined) {
     const names = log.slice(1).map(v.command);
-    part = v.sharing.intern('log', JSON.stringify(names), () => names);
+    part = v.interner.intern('log', JSON.stringify(names), () => names);
     logParts.set(log, part);
   }
   return part;
@@ -192,21 +192,21 @@ function viewOfReplica(v: Views, state: State, now: number): ReplicaView {
   if (cached !== undefined && cached.now === now) return cached;
   const { members } = state.group;
   const parts: Readonly<Record<Variable, Part>> = {
-    promised: v.sharing.scalar(bal(state.promised)),
-    logBallot: v.sharing.scalar(bal(state.logBallot)),
+    promised: v.interner.scalar(bal(state.promised)),
+    logBallot: v.interner.scalar(bal(state.logBallot)),
     log: partOfLog(v, state.log),
     unsynced: partOfWrites(v, state.unsynced),
-    phase: v.sharing.scalar(state.phase),
-    ballot: v.sharing.scalar(bal(state.ballot)),
+    phase: v.interner.scalar(state.phase),
+    ballot: v.interner.scalar(bal(state.ballot)),
     votes: partOfVotes(v, state.votes),
-    barrier: v.sharing.scalar(state.barrier),
+    barrier: v.interner.scalar(state.barrier),
     acked: partOfCounts(v, members, state.acked, 0),
-    commit: v.sharing.scalar(state.commit),
+    commit: v.interner.scalar(state.commit),
     waiting: partOfWaiting(v, state.waiting),
     grants: partOfGrants(v, state.grants, now),
     held: partOfCounts(v, members, state.held, now),
     waits: partOfGrants(v, state.waits, now),
-    relinquished: v.sharing.scalar(bal(state.relinquished)),
+    relinquished: v.interner.scalar(bal(state.relinquished)),
   };
   const replicaView = { now, parts: replicaVariables.map((name) => parts[name]) };
   replicaViews.set(state, replicaView);
@@ -240,7 +240,7 @@ function combineReplicas(
 ): TlaValue {
   let key = '';
   for (const replicaView of views) key += `${replicaView.parts[i]!.key}|`;
-  return v.sharing.intern('replicas', key, () => {
+  return v.interner.intern('replicas', key, () => {
     const record: Record<string, TlaValue> = {};
     replicas.forEach((r, n) => {
       record[r] = views[n]!.parts[i]!.value;
@@ -255,7 +255,7 @@ function viewOfCalls(v: Views, world: World): TlaValue {
     const { status, since, value, late } = world.calls[c]!;
     key += `${c}:${status}:${since}:${value}:${late},`;
   }
-  return v.sharing.intern('calls', key, () => ({ ...world.calls }) as unknown as TlaValue).value;
+  return v.interner.intern('calls', key, () => ({ ...world.calls }) as unknown as TlaValue).value;
 }
 
 function viewOfReplicas<T extends TlaValue>(
@@ -265,7 +265,7 @@ function viewOfReplicas<T extends TlaValue>(
 ): TlaValue {
   let key = '';
   for (const r of world.model.replicas) key += `${r}:${String(values[r])},`;
-  return v.sharing.intern('environment', key, () => ({ ...values })).value;
+  return v.interner.intern('environment', key, () => ({ ...values })).value;
 }
 
 export function view(world: World): View {

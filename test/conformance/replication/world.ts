@@ -25,26 +25,27 @@ export interface Model {
   readonly calls: readonly string[];
   readonly ops: Readonly<Record<string, Op>>;
   /** The writes that are retried if no reply arrives. */
-  readonly again: ReadonlySet<TlaValue>;
+  readonly retriedCalls: ReadonlySet<TlaValue>;
   /** How many recent slots a leader deduplicates against. */
-  readonly memory: number;
+  readonly deduplicationWindow: number;
   readonly lease: number;
   readonly drift: number;
   /** For each replica, the replicas that its messages can reach. */
-  readonly reached: Readonly<Record<ReplicaId, readonly ReplicaId[]>>;
+  readonly reachable: Readonly<Record<ReplicaId, readonly ReplicaId[]>>;
   readonly atomicFsync: boolean;
   readonly suspendable: ReadonlySet<TlaValue>;
   /** The leaders that may be asked to hand over. */
   readonly yielding: ReadonlySet<TlaValue>;
   readonly crashable: ReadonlySet<TlaValue>;
   /** The replicas whose commit slot may survive a crash. */
-  readonly keeping: ReadonlySet<TlaValue>;
+  readonly persistingCommit: ReadonlySet<TlaValue>;
   readonly crashLimit: number;
 }
 
 export interface CallState {
+  /** 'taken' means that a leader has received the call but not yet answered it. */
   readonly status: 'idle' | 'invoked' | 'taken' | 'ok' | 'failed' | 'unknown';
-  readonly since: number;
+  readonly since: number; // The length of `lin` at the invocation, where that is needed.
   readonly value: string;
   /** An earlier attempt may still take effect. */
   readonly late: boolean;
@@ -54,10 +55,10 @@ export interface World {
   readonly model: Model;
   readonly msgs: readonly Message[];
   readonly calls: Readonly<Record<string, CallState>>;
-  readonly lin: readonly Command[];
+  readonly lin: readonly Command[]; // The linearization: all committed commands, in order.
   readonly alive: Readonly<Record<ReplicaId, boolean>>;
   readonly crashes: number;
-  readonly missed: Readonly<Record<ReplicaId, number>>;
+  readonly missed: Readonly<Record<ReplicaId, number>>; // The ticks that each clock has missed.
   readonly now: Readonly<Record<ReplicaId, number>>;
   readonly replicas: Readonly<Record<ReplicaId, State>>;
 }
@@ -141,18 +142,18 @@ function readModel(constants: Constants): Model {
     leader: constants['Leader'] === none ? undefined : String(constants['Leader']),
     calls: ([...setOf(constants, 'Call')] as string[]).sort(),
     ops: constants['Op'] as unknown as Readonly<Record<string, Op>>,
-    again: setOf(constants, 'Again'),
-    memory: Number(constants['Memory']),
+    retriedCalls: setOf(constants, 'Again'),
+    deduplicationWindow: Number(constants['Memory']),
     lease,
     drift,
-    reached: mapByName(replicas, (from) =>
+    reachable: mapByName(replicas, (from) =>
       replicas.filter((to) => to !== from && !cut.some(([p, q]) => p === from && q === to)),
     ),
     atomicFsync: constants['AtomicFsync'] === true,
     suspendable: setOf(constants, 'Suspendable'),
     yielding: setOf(constants, 'Yielding'),
     crashable: setOf(constants, 'Crashable'),
-    keeping: setOf(constants, 'Keeping'),
+    persistingCommit: setOf(constants, 'Keeping'),
     crashLimit: Number(constants['CrashLimit']),
   };
 }

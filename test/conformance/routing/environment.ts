@@ -8,7 +8,7 @@ import type { Owner, Owners, Range } from '../../../src/protocol/split.ts';
 import { redirect } from '../../../src/protocol/routing.ts';
 import type { Call, State } from '../../../src/protocol/routing.ts';
 import { ownsKeyRange } from '../../../src/services/node/serving/keyOwnership.ts';
-import { itemMark, tableIdLength } from '../../../src/storage/placement.ts';
+import { itemKeyPrefix, tableIdLength } from '../../../src/storage/placement.ts';
 
 /**
  * A range read in progress. `from` is where it continues, or null once it has finished. `group` is
@@ -32,13 +32,13 @@ export interface World {
   /** The range of each existing group, by group number. */
   readonly ranges: ReadonlyMap<number, Range>;
   readonly news: readonly { readonly to: string; readonly owner: Owner }[];
-  readonly memds: Readonly<Record<string, Owners>>;
+  readonly memds: Readonly<Record<string, Owners>>; // Each metadata instance's routing table.
   readonly routers: Readonly<Record<string, Router>>;
   readonly asks: readonly { readonly router: string; readonly place: string }[];
   /** For each key hash, the group that holds the last acknowledged write. */
   readonly acked: Readonly<Record<string, number>>;
   readonly bounds: {
-    readonly places: readonly string[];
+    readonly keyHashes: readonly string[];
     readonly groupsMax: number;
     readonly callsMax: number;
     readonly readers: ReadonlySet<string>;
@@ -76,7 +76,14 @@ export function split(
 }
 
 export const firstRange = (bounds: World['bounds']): Range => {
-  return { table: '', group: 1, from: bounds.places[0]!, until: null, generation: 1, child: null };
+  return {
+    table: '',
+    group: 1,
+    from: bounds.keyHashes[0]!,
+    until: null,
+    generation: 1,
+    child: null,
+  };
 };
 
 export function withRouter(world: World, r: string, change: Partial<Router>): World {
@@ -97,20 +104,20 @@ function nextPageRange(world: World, r: string): Range | undefined {
 
 /** Returns the first key with this hash. Null yields a key after all hashes. */
 const keyAt = (keyHash: string | null): string =>
-  itemMark + '0'.repeat(tableIdLength) + (keyHash ?? '\u007f');
+  itemKeyPrefix + '0'.repeat(tableIdLength) + (keyHash ?? '\u007f');
 
 /**
- * Reads one page. A request names the end that its router has cached, so the page extends as far as
- * the group allows.
+ * Reads one page. In production a request ends where the router's cached range ends. Here the page
+ * extends to the furthest end that the group accepts.
  */
 export function readPage(world: World, r: string): World | undefined {
   const { read, seen } = world.routers[r]!;
   const range = nextPageRange(world, r);
   if (range === undefined) return undefined;
-  const ends = [...world.bounds.places.filter((keyHash) => keyHash > read.from!), null];
+  const ends = [...world.bounds.keyHashes.filter((keyHash) => keyHash > read.from!), null];
   const until = ends.findLast((end) => ownsKeyRange(range, keyAt(read.from), keyAt(end)));
   if (until === undefined) return undefined;
-  const page = world.bounds.places.filter(
+  const page = world.bounds.keyHashes.filter(
     (keyHash) => keyHash >= read.from! && owns(range, keyHash),
   );
   return withRouter(world, r, { read: { from: until, group: 0 }, seen: [...seen, ...page] });

@@ -1,7 +1,7 @@
 /**
  * The actions of specs/split/Split.tla: the logs of the parent and its children, their members and
  * leaders, and what clients have observed. A majority takes each step atomically, provided that the
- * replicas' production code allows it. A "place" in the spec is a key hash.
+ * replicas' production code allows it.
  */
 import * as epoch from '../../../src/protocol/membership/epoch.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
@@ -30,33 +30,35 @@ export type Items = Readonly<Record<string, readonly ItemVersion[]>>;
 export interface ChildState {
   readonly serves: boolean;
   readonly slot: number;
-  readonly tokens: readonly string[];
+  readonly tokens: readonly string[]; // The writes in the child's deduplication table.
   readonly items: Items;
 }
 
 export interface World {
-  readonly whole: Range;
-  readonly places: readonly string[];
-  readonly placeOf: Readonly<Record<string, string>>;
+  readonly whole: Range; // The parent's range before any split.
+  readonly keyHashes: readonly string[];
+  readonly keyHashOf: Readonly<Record<string, string>>;
   readonly leaders: readonly string[];
-  readonly telling: readonly string[];
+  readonly telling: readonly string[]; // The replicas that may report their range to routers.
   readonly log: readonly Entry[];
   readonly commit: number;
   readonly term: number;
-  readonly leased: boolean;
-  readonly limit: number;
+  readonly leased: boolean; // The previous leader's lease may still be valid.
+  readonly limit: number; // The last slot that the previous leader knows to be chosen.
   /** Sorted, like the lists in `forked`, because the order is not part of the state. */
   readonly members: readonly string[];
   readonly applied: Readonly<Record<string, number>>;
-  /** `forked` and `child` are indexed by the child's group number. */
+  /**
+   * The replicas that have created each child, and each child's state, by the child's group number.
+   */
   readonly forked: Readonly<Record<number, readonly string[]>>;
   readonly child: Readonly<Record<number, ChildState>>;
-  readonly known: Owners;
-  readonly shown: Items;
+  readonly known: Owners; // The routers' routing table.
+  readonly shown: Items; // The version of each item that clients last observed.
 }
 
-export const emptyItems = ({ places }: Pick<World, 'places'>): Items =>
-  Object.fromEntries(places.map((place) => [place, []]));
+export const emptyItems = ({ keyHashes }: Pick<World, 'keyHashes'>): Items =>
+  Object.fromEntries(keyHashes.map((keyHash) => [keyHash, []]));
 
 /** Returns the parent's key range after `slots` slots. */
 export function rangeAt({ whole, log }: World, slots: number): Range {
@@ -64,11 +66,11 @@ export function rangeAt({ whole, log }: World, slots: number): Range {
   return last?.range ?? whole;
 }
 
-const keyOf = (place: string): string => `item ${place}`;
+const keyOf = (keyHash: string): string => `item ${keyHash}`;
 
-function commandOf({ placeOf }: World, entry: Entry): Write {
+function commandOf({ keyHashOf }: World, entry: Entry): Write {
   if (entry.type === 'put')
-    return { kind: 'write', call: entry.write, key: keyOf(placeOf[entry.write]!), value: '' };
+    return { kind: 'write', call: entry.write, key: keyOf(keyHashOf[entry.write]!), value: '' };
   const { range } = entry;
   return {
     kind: 'write',
@@ -95,12 +97,12 @@ function splitSlot({ log, commit }: World, child: number): number {
 }
 
 function itemHistory(
-  { log, placeOf }: World,
-  place: string,
+  { log, keyHashOf }: World,
+  keyHash: string,
   slots: number,
 ): readonly ItemVersion[] {
   return log.slice(0, slots).flatMap((entry, i) => {
-    const writesItem = entry.type === 'put' && placeOf[entry.write] === place;
+    const writesItem = entry.type === 'put' && keyHashOf[entry.write] === keyHash;
     return writesItem ? { write: entry.write, at: i + 1 } : [];
   });
 }
@@ -110,18 +112,18 @@ function inheritedWrites(world: World, slot: number): readonly string[] {
   const parentTable = new DeduplicationTable();
   parentTable.trackLog(commandsOf(world), world.commit);
   const childTable = parentTable.fork(slot);
-  return Object.keys(world.placeOf).filter((write) => childTable.slotOf(write) !== undefined);
+  return Object.keys(world.keyHashOf).filter((write) => childTable.slotOf(write) !== undefined);
 }
 
 export function put(world: World, write: string): World | undefined {
-  const { log, placeOf } = world;
+  const { log, keyHashOf } = world;
   if (log.some((entry) => entry.type === 'put' && entry.write === write)) return undefined;
-  if (!owns(rangeAtLeader(world), placeOf[write]!)) return undefined;
+  if (!owns(rangeAtLeader(world), keyHashOf[write]!)) return undefined;
   return { ...world, log: [...log, { type: 'put', write }] };
 }
 
 export function commit(world: World): World | undefined {
-  const { log, placeOf } = world;
+  const { log, keyHashOf } = world;
   const entry = log[world.commit];
   if (entry === undefined) return undefined;
   const leader = leaderState(world, world.leaders[world.term - 1]!, world.commit);
@@ -129,8 +131,11 @@ export function commit(world: World): World | undefined {
   if (step === undefined) return undefined;
   const after = { ...world, commit: step.state.commit };
   if (entry.type === 'split') return after;
-  const place = placeOf[entry.write]!;
-  return { ...after, shown: { ...world.shown, [place]: itemHistory(world, place, after.commit) } };
+  const keyHash = keyHashOf[entry.write]!;
+  return {
+    ...after,
+    shown: { ...world.shown, [keyHash]: itemHistory(world, keyHash, after.commit) },
+  };
 }
 
 const isDeposed = ({ leased, leaders, term }: World, replica: string): boolean =>
@@ -149,7 +154,15 @@ function leaderState(world: World, id: string, applied: number): State {
   const waits = world.leased && !isDeposed(world, id);
   const { members } = world;
   const log = commandsOf(world);
-  return buildLeader({ id, members, log, commit: applied, barrier, held: barrier + 1, waits });
+  return buildLeader({
+    id,
+    members,
+    log,
+    commit: applied,
+    barrier,
+    followerLogLength: barrier + 1,
+    waits,
+  });
 }
 
 const childRangeAt = (world: World, slot: number): Required<Range> | undefined =>
@@ -188,14 +201,14 @@ export function endLease(world: World): World | undefined {
   return world.leased ? { ...world, leased: false, limit: 0 } : undefined;
 }
 
-export function read(world: World, replica: string, place: string): World | undefined {
+export function read(world: World, replica: string, keyHash: string): World | undefined {
   const { leaders, term, shown } = world;
   const applied = world.applied[replica]!;
   if (!isDeposed(world, replica) && leaders[term - 1] !== replica) return undefined;
-  const args = { call: '', key: keyOf(place), applied: () => null, nowMs };
+  const args = { call: '', key: keyOf(keyHash), applied: () => null, nowMs };
   if (epoch.strongRead(leaderState(world, replica, applied), args) === undefined) return undefined;
-  if (!owns(rangeAt(world, applied), place)) return undefined;
-  return { ...world, shown: { ...shown, [place]: itemHistory(world, place, applied) } };
+  if (!owns(rangeAt(world, applied), keyHash)) return undefined;
+  return { ...world, shown: { ...shown, [keyHash]: itemHistory(world, keyHash, applied) } };
 }
 
 /**
@@ -231,8 +244,8 @@ export function serve(world: World, child: number): World | undefined {
   if (world.child[child]!.serves || slot === 0) return undefined;
   if (candidateOf(world, child)?.phase !== 'leader') return undefined;
   const range = childRangeAt(world, slot)!;
-  const items = world.places.map((place): [string, readonly ItemVersion[]] => {
-    return [place, owns(range, place) ? itemHistory(world, place, slot) : []];
+  const items = world.keyHashes.map((keyHash): [string, readonly ItemVersion[]] => {
+    return [keyHash, owns(range, keyHash) ? itemHistory(world, keyHash, slot) : []];
   });
   const state = {
     serves: true,
@@ -243,35 +256,35 @@ export function serve(world: World, child: number): World | undefined {
   return { ...world, child: { ...world.child, [child]: state } };
 }
 
-function childServes(world: World, child: number, place: string): boolean {
-  return world.child[child]!.serves && owns(childRangeAt(world, splitSlot(world, child))!, place);
+function childServes(world: World, child: number, keyHash: string): boolean {
+  return world.child[child]!.serves && owns(childRangeAt(world, splitSlot(world, child))!, keyHash);
 }
 
 export function putThere(world: World, child: number, write: string): World | undefined {
-  const place = world.placeOf[write]!;
+  const keyHash = world.keyHashOf[write]!;
   const state = world.child[child]!;
-  if (!childServes(world, child, place) || state.tokens.includes(write)) return undefined;
+  if (!childServes(world, child, keyHash) || state.tokens.includes(write)) return undefined;
   const slot = state.slot + 1;
-  const written = [...state.items[place]!, { write, at: slot }];
-  const items = { ...state.items, [place]: written };
+  const written = [...state.items[keyHash]!, { write, at: slot }];
+  const items = { ...state.items, [keyHash]: written };
   const after = { ...state, slot, tokens: [...state.tokens, write], items };
   return {
     ...world,
     child: { ...world.child, [child]: after },
-    shown: { ...world.shown, [place]: written },
+    shown: { ...world.shown, [keyHash]: written },
   };
 }
 
-export function readThere(world: World, child: number, place: string): World | undefined {
-  if (!childServes(world, child, place)) return undefined;
-  return { ...world, shown: { ...world.shown, [place]: world.child[child]!.items[place]! } };
+export function readThere(world: World, child: number, keyHash: string): World | undefined {
+  if (!childServes(world, child, keyHash)) return undefined;
+  return { ...world, shown: { ...world.shown, [keyHash]: world.child[child]!.items[keyHash]! } };
 }
 
 /**
- * Returns a replica's call handler. A node reads the range from it to report to clients and the
- * metadata service. Nothing else may be used.
+ * Returns a replica's call tracker, from which a node reads the range that it reports to clients
+ * and the metadata service. Only the range is available, and the other dependencies throw.
  */
-function callsOf(world: World, replica: string): CallTracker {
+function callTrackerOf(world: World, replica: string): CallTracker {
   const applied = world.applied[replica]!;
   const { leaders, term } = world;
   const unreachable = (): never => {
@@ -287,7 +300,7 @@ function callsOf(world: World, replica: string): CallTracker {
   return new CallTracker({
     state,
     items,
-    isOut: unreachable,
+    isOutOfService: unreachable,
     act: unreachable,
     nowMs: unreachable,
     tokens: [],
@@ -296,5 +309,5 @@ function callsOf(world: World, replica: string): CallTracker {
 
 export function tell(world: World, replica: string): World | undefined {
   if (!world.telling.includes(replica)) return undefined;
-  return { ...world, known: learn(world.known, callsOf(world, replica).range!) };
+  return { ...world, known: learn(world.known, callTrackerOf(world, replica).range!) };
 }

@@ -31,7 +31,7 @@ export interface LeaderOptions {
   /** The number of slots that the leader recovered in its election. */
   readonly barrier: number;
   /** The number of slots that every follower holds. */
-  readonly held: number;
+  readonly followerLogLength: number;
   /** Whether the previous leader's lease may still be valid. */
   readonly waits: boolean;
 }
@@ -43,7 +43,7 @@ export function buildLeader({
   log,
   commit,
   barrier,
-  held,
+  followerLogLength: held,
   waits,
 }: LeaderOptions): State {
   const ballot = { epoch: 1, round: 1, replica: id };
@@ -61,18 +61,18 @@ export function buildLeader({
  * Starts a member of a child from the state that it persisted at the fork, with its items applied
  * up to slot `applied`.
  */
-export function startMember(facts: ForkedState, applied: number, isNew: boolean): State {
-  const image = { ...facts, log: CommandLog.of([], facts.base), tokens: [] };
+export function startMember(forkedState: ForkedState, applied: number, isNew: boolean): State {
+  const image = { ...forkedState, log: CommandLog.of([], forkedState.base), tokens: [] };
   const items = { applied, apply: () => undefined, copy: () => undefined };
-  const identity = { id: facts.replica, ...leaseTimes };
-  const first = facts.configuration;
+  const identity = { id: forkedState.replica, ...leaseTimes };
+  const first = forkedState.configuration;
   return initialState({
     identity,
     first,
     image,
     isNew,
     items,
-    takesItems: true,
+    willStoreItems: true,
     nowMs: () => nowMs,
   }).start;
 }

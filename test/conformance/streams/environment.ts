@@ -9,7 +9,7 @@ type StreamRecord = {
   readonly group: number;
   readonly slot: number;
   readonly place: number;
-  readonly nth: number;
+  readonly nth: number; // The number of this write among the writes to its key hash.
 };
 
 export interface World {
@@ -19,7 +19,7 @@ export interface World {
   readonly records: readonly StreamRecord[];
   readonly cursors: readonly (ShardName & { readonly slot: number })[];
   readonly closed: readonly ShardName[];
-  readonly seen: readonly (readonly number[])[];
+  readonly seen: readonly (readonly number[])[]; // Per key hash: the `nth` of each record read.
 }
 
 function advanceOwner({ groups }: World, p: number) {

@@ -8,16 +8,21 @@ import { init } from '../../../src/protocol/transaction.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
 import { ownsKey } from '../../../src/services/node/serving/keyOwnership.ts';
 import { readGuardedItem, guardWrites } from '../../../src/services/transactions/guards.ts';
-import { hasKeyHash, isFence, itemMark, tableIdLength } from '../../../src/storage/placement.ts';
+import {
+  hasKeyHash,
+  isFence,
+  itemKeyPrefix,
+  tableIdLength,
+} from '../../../src/storage/placement.ts';
 
 export interface Bounds {
   readonly Ops: readonly (readonly string[])[];
-  readonly Tokens: readonly number[];
-  readonly Upper: ReadonlySet<number>;
+  readonly Tokens: readonly number[]; // Each transaction's idempotency token.
+  readonly Upper: ReadonlySet<number>; // The keys that a split moves to the child.
   readonly ReadKeys: ReadonlySet<number>;
   readonly Recovered: ReadonlySet<number>;
   readonly WritesMax: number;
-  readonly Kept: number;
+  readonly Kept: number; // How long the ledger retains a finished transaction.
   readonly TimeMax: number;
 }
 
@@ -40,7 +45,7 @@ export interface World {
   readonly bounds: Bounds;
   readonly items: readonly Omit<State, 'floor'>[];
   readonly owner: readonly number[];
-  readonly floors: readonly Stamp[];
+  readonly floors: readonly Stamp[]; // Per group: the timestamp of items that store none.
   readonly ledger: readonly (Entry | undefined)[];
   readonly now: number;
   readonly txs: readonly Progress[];
@@ -51,7 +56,7 @@ export interface World {
 const table = '0'.repeat(tableIdLength);
 
 /** A key's number doubles as its key hash. */
-const keyOf = (k: number): string => `${itemMark}${table}${k}`;
+const keyOf = (k: number): string => `${itemKeyPrefix}${table}${k}`;
 
 /**
  * Returns a group's key range, or undefined if it does not exist yet. The keys in `Upper` sort

@@ -19,8 +19,8 @@ export type Flag = 'right' | 'wrong';
 export interface DiskRecord {
   readonly body: string;
   readonly sum: string;
-  readonly through: number;
-  readonly whole: boolean;
+  readonly through: number; // The last position that was synced when this record was written.
+  readonly whole: boolean; // False if a crash cut the record short.
 }
 export interface Bounds extends Limits {
   readonly segmentSize: number;

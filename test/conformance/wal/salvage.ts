@@ -1,7 +1,8 @@
 /**
- * Salvages a damaged log with production code. `LogScanResult` classifies the damage and withholds the
- * records after it, `DamageMap` decides whether the tail may be dropped, and logRepair patches the
- * other records.
+ * Salvages a damaged log with production code. `LogScanResult` classifies the damage and withholds
+ * the records after it, `DamageMap` decides whether the tail may be dropped, and logRepair patches
+ * the other records. A `verdict` record stores the classification, and a `doubt` record notes that
+ * a dropped tail may have held acknowledged entries.
  */
 import * as logRepair from '../../../src/protocol/logRepair.ts';
 import { DamageMap } from '../../../src/storage/log/damageMap.ts';
@@ -24,51 +25,60 @@ const entryOf = (text: string): LogEntry => {
   const body = Buffer.from(text);
   return { group, kind: 0, body, sum: checksum(body) };
 };
-const right = entryOf('right');
-const wrong = entryOf('wrong');
+const intactEntry = entryOf('right');
+const damagedEntry = entryOf('wrong');
 
 function headerOf(
-  fields: Pick<RecordHeader, 'group' | 'kind' | 'position' | 'through'>,
+  fields: Pick<RecordHeader, 'group' | 'kind' | 'position' | 'durableThrough'>,
 ): RecordHeader {
-  const before = { group: noGroup, kind: 0, slot: 0 };
-  return { ...fields, slot: 0, back: 0, before, previous: 0, bodySum: 0, bodyLength: 0, sum: 0 };
+  const previousOwner = { group: noGroup, kind: 0, slot: 0 };
+  return {
+    ...fields,
+    slot: 0,
+    groupBackDistance: 0,
+    previousOwner,
+    previousHeaderSum: 0,
+    bodySum: 0,
+    bodyLength: 0,
+    sum: 0,
+  };
 }
 
 /** Appends one of the log's bookkeeping records, after a sync of everything before it. */
-function append(reading: LogScanResult, kind: number, body: Buffer): void {
-  const { position } = reading.chain;
-  const header = headerOf({ group: noGroup, kind, position, through: position - 1 });
-  reading.add({ position, valid: true, whole: true, header, body, end: 0 });
+function append(scan: LogScanResult, kind: number, body: Buffer): void {
+  const { position } = scan.chain;
+  const header = headerOf({ group: noGroup, kind, position, durableThrough: position - 1 });
+  scan.add({ position, valid: true, whole: true, header, body, end: 0 });
 }
 
 function open(world: World): LogScanResult {
-  const reading = new LogScanResult();
+  const scan = new LogScanResult();
   for (const { position, through, valid, whole } of readBack(world)) {
-    const header = headerOf({ group, kind: right.kind, position, through });
-    reading.add({ position, valid, whole, header, ...(valid && { body: right.body }), end: 0 });
+    const header = headerOf({ group, kind: intactEntry.kind, position, durableThrough: through });
+    scan.add({ position, valid, whole, header, ...(valid && { body: intactEntry.body }), end: 0 });
   }
-  const { damageWithoutVerdict: unjudged } = reading;
-  if (unjudged.length > 0) append(reading, internalKind.verdict, encodeVerdict(unjudged));
-  return reading;
+  const { damageWithoutVerdict: unjudged } = scan;
+  if (unjudged.length > 0) append(scan, internalKind.verdict, encodeVerdict(unjudged));
+  return scan;
 }
 
 /** The peers offer a damaged and an intact copy of each acknowledged record. */
-function patchCorrupt(reading: LogScanResult, acked: number): void {
-  const corrupt = reading.damage.filter(({ reason }) => reason === 'corrupt');
+function patchCorrupt(scan: LogScanResult, acked: number): void {
+  const corrupt = scan.damage.filter(({ reason }) => reason === 'corrupt');
   let state = logRepair.init<Uint8Array>(
-    new Map(corrupt.map((record) => [record.position, [right.sum]])),
+    new Map(corrupt.map((record) => [record.position, [intactEntry.sum]])),
   );
   for (const { position } of corrupt) {
-    for (const copy of position <= acked ? [wrong, right] : [])
+    for (const copy of position <= acked ? [damagedEntry, intactEntry] : [])
       state = logRepair.receive(state, { position, copy })?.state ?? state;
   }
   for (const { position } of corrupt) {
     const step = logRepair.patch(state, { position });
     for (const { copy } of step?.outputs ?? [])
       append(
-        reading,
+        scan,
         internalKind.repair,
-        encodeRepair({ position, entry: { ...right, ...copy } }),
+        encodeRepair({ position, entry: { ...intactEntry, ...copy } }),
       );
     state = step?.state ?? state;
   }
@@ -79,18 +89,18 @@ const damageOf = ({ damage, lastPositions: lastOf, doubts }: LogScanResult): Dam
 
 /** The records that the replica continues with, by position; none if it has to be rebuilt. */
 export function salvage(world: World): ReadonlyMap<number, DiskRecord> {
-  const reading = open(world);
-  if (!damageOf(reading).isTorn(group)) patchCorrupt(reading, world.acked);
-  const damage = damageOf(reading);
+  const scan = open(world);
+  if (!damageOf(scan).isTorn(group)) patchCorrupt(scan, world.acked);
+  const damage = damageOf(scan);
   const salvaged = new Map<number, DiskRecord>();
   if (damage.affects(group)) {
     if (!damage.isTorn(group)) return salvaged;
-    append(reading, internalKind.doubt, encodeCover({ group, position: reading.chain.position }));
+    append(scan, internalKind.doubt, encodeCover({ group, position: scan.chain.position }));
   }
-  const isReliable = reading.reliabilityFilter();
+  const isReliable = scan.reliabilityFilter();
   for (const { position, valid } of readBack(world)) {
-    if (!isReliable(right, position)) continue;
-    const copy = reading.repairs.get(position)?.entry;
+    if (!isReliable(intactEntry, position)) continue;
+    const copy = scan.repairs.get(position)?.entry;
     if (valid) salvaged.set(position, world.file[position - world.start]!);
     else if (copy !== undefined)
       salvaged.set(position, { body: copy.body.toString(), sum: 'right', through: 0, whole: true });

@@ -1,4 +1,9 @@
-/** Unit tests of src/protocol/membership/change.ts: the guard and the effect of each action. */
+/**
+ * Unit tests of src/protocol/membership/change.ts: the guard and the effect of each action. In a
+ * replica's state, `opened` is the slot of the reconfiguration that began its epoch, `held` the
+ * expiry of each member's lease grant, and `waits` the leases of earlier leaders that must expire
+ * first.
+ */
 import { describe, expect, it } from 'vitest';
 import { announce, install, reconfigure } from '../../../src/protocol/membership/change.ts';
 import { init } from '../../../src/protocol/membership/state.ts';

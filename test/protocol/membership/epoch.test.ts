@@ -1,5 +1,9 @@
 /**
  * Unit tests of src/protocol/membership/epoch.ts, which adds epoch checks to Replication's guards.
+ * A "stop sign" is the reconfiguration entry that ends an epoch, here `swap`, and `opened` is the
+ * slot of the one that began the current epoch. The "barrier" is the slot that a new leader must
+ * commit before it serves. `held` is the expiry of each member's lease grant, and `waits` lists the
+ * leases of earlier leaders.
  */
 import { describe, expect, it } from 'vitest';
 import * as epoch from '../../../src/protocol/membership/epoch.ts';

@@ -39,7 +39,10 @@ export function member(
   return { ...init(identity(id), firstConfiguration), ...joined, ...overrides };
 }
 
-/** Replica a as the leader of the first epoch, with a valid lease at time 0. */
+/**
+ * Replica a as the leader of the first epoch. At time 0 it holds valid lease grants (`held`) from a
+ * majority.
+ */
 export function leader(commands: readonly Command[] = [], overrides: Partial<State> = {}): State {
   const held = { a: 2_000, b: 2_000 };
   return { ...member('a', commands), phase: 'leader', ballot: b11, held, ...overrides };

@@ -1,6 +1,7 @@
 /**
  * Unit tests of src/protocol/membership/recovery.ts: a replica restarts in the epoch that it had
- * entered.
+ * entered. `image` is its durable state, `kept` the last slot that its storage has durably applied,
+ * and `opened` the slot of the reconfiguration that began the epoch.
  */
 import { describe, expect, it } from 'vitest';
 import { restart } from '../../../src/protocol/membership/recovery.ts';
@@ -43,7 +44,7 @@ describe('Restart', () => {
     expect(state).toMatchObject({ epoch: 0, commit: 2, log: { base: 1 } });
     expect(outputs).toEqual([]);
   });
-  it('uses the stored configuration if the stop sign was truncated', () => {
+  it('uses the stored configuration if the reconfiguration entry was truncated', () => {
     const { promised, logBallot, log } = nextEpochMember('b');
     const stored = { epoch: 2, members: ['a', 'b', 'd'], storage: ['a', 'b'], opened: 2 };
     const image = { promised, logBallot, log: log.truncate(2) };

@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { truncate } from '../../../src/protocol/membership/truncation.ts';
 import { base } from '../../../src/protocol/membership/state.ts';
-import { at, keptOf } from '../../conformance/membership/world.ts';
+import { at, durableCommitOf } from '../../conformance/membership/world.ts';
 import { perform } from '../../conformance/membership/actions.ts';
 import type { World } from '../../conformance/membership/world.ts';
 import type { Bounds } from './schedules.ts';
@@ -35,7 +35,11 @@ describe('random schedules', () => {
     const finalEpochCounts = new Map<number, number>();
     fc.assert(
       fc.property(bounds, fc.integer(), (scheduleBounds, schedule) => {
-        const { world, steps, broken } = runSchedule(scheduleBounds, schedule, 1_500);
+        const {
+          world,
+          steps,
+          violatedInvariant: broken,
+        } = runSchedule(scheduleBounds, schedule, 1_500);
         for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
         const last = Math.max(...world.model.replicas.map((r) => at(world.replicas, r).epoch));
         finalEpochCounts.set(last, (finalEpochCounts.get(last) ?? 0) + 1);
@@ -55,7 +59,7 @@ describe('the invariants', () => {
   it('catch a member that truncates slots that another has not persisted', () => {
     const truncateTooMuch = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
-      const through = keptOf(world, r);
+      const through = durableCommitOf(world, r);
       return perform(world, r, (state) => truncate(state, { through }));
     };
     const scheduleBounds = {
@@ -69,7 +73,8 @@ describe('the invariants', () => {
     const broken = Array.from(
       { length: 10 },
       (_, i) =>
-        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, { Truncate: truncateTooMuch }).broken,
+        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, { Truncate: truncateTooMuch })
+          .violatedInvariant,
     );
     expect(broken).toContain('NeededInv');
   });
@@ -88,7 +93,7 @@ describe('the invariants', () => {
     const scheduleBounds = { ...others, changes: 2, ballots: 3, calls: 2, crashes: 0, lease: 2 };
     const broken = Array.from(
       { length: 30 },
-      (_, i) => runSchedule(scheduleBounds, i, 400, { Install: installTooEarly }).broken,
+      (_, i) => runSchedule(scheduleBounds, i, 400, { Install: installTooEarly }).violatedInvariant,
     );
     expect(broken).toContain('CaughtUpInv');
   });

@@ -8,7 +8,7 @@ import { invariants } from '../../../src/protocol/membership/invariants.ts';
 import type { ObservedGroup } from '../../../src/protocol/membership/invariants.ts';
 import { binding } from '../../conformance/membership.ts';
 import { fsync, init, perform } from '../../conformance/membership/actions.ts';
-import { at, keptOf } from '../../conformance/membership/world.ts';
+import { at, durableCommitOf } from '../../conformance/membership/world.ts';
 import type { Model, Plan, World } from '../../conformance/membership/world.ts';
 import { seededRandom } from '../replication/schedules.ts';
 
@@ -29,7 +29,9 @@ const names = (letter: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
 
 /**
- * Epoch e has the members r(e), r(e + 1) and r(e + 2), so each change replaces the oldest member.
+ * Builds a model in which epoch e has the members r(e), r(e + 1) and r(e + 2), so each change
+ * replaces the oldest member. `owners` maps each ballot number to the replica that may campaign
+ * with it.
  */
 export function modelOfBounds(bounds: Bounds): Model {
   const replicas = names('r', bounds.changes + 3);
@@ -59,9 +61,9 @@ export function modelOfBounds(bounds: Bounds): Model {
     calls: names('c', bounds.calls),
     plans,
     lease: bounds.lease,
-    cut: new Set(),
+    brokenLinks: new Set(),
     renewing: new Set(replicas),
-    keeping: new Set(bounds.truncation ? replicas : []),
+    persistingCommit: new Set(bounds.truncation ? replicas : []),
     crashable: new Set(replicas),
     crashLimit: bounds.crashes,
     atomicFsync: bounds.atomicFsync,
@@ -160,7 +162,7 @@ export function toObserved(world: World): ObservedGroup {
     state: at(world.replicas, r),
     alive: alive[r] === true,
     nowMs: now,
-    kept: keptOf(world, r),
+    kept: durableCommitOf(world, r),
   }));
   return { replicas, lin, first: model.first, zoneOf: (r) => at(model.zones, r) };
 }
@@ -169,10 +171,13 @@ export interface Outcome {
   readonly world: World;
   readonly steps: readonly string[];
   /** The invariant that was violated, if any. */
-  readonly broken?: string;
+  readonly violatedInvariant?: string;
 }
 
-/** Runs one schedule of `tries` attempted steps, and checks every invariant after each step. */
+/**
+ * Runs one schedule of `tries` attempted steps, and checks every invariant after each step. The
+ * world's `lin` is the sequence of chosen commands, which may only grow.
+ */
 export function runSchedule(
   bounds: Bounds,
   seed: number,
@@ -190,11 +195,11 @@ export function runSchedule(
     if (next === world) continue;
     const isAppendOnly = isPrefix(world, next);
     world = next;
-    if (!isAppendOnly) return { world, steps, broken: 'AppendOnlyProp' };
+    if (!isAppendOnly) return { world, steps, violatedInvariant: 'AppendOnlyProp' };
     const group = toObserved(world);
     const violated = Object.keys(invariants).find((name) => invariants[name]?.(group) === false);
     if (violated !== undefined && (bounds.lease > 0 || !leaseInvariants.has(violated))) {
-      return { world, steps, broken: violated };
+      return { world, steps, violatedInvariant: violated };
     }
   }
   return { world, steps };

@@ -109,18 +109,20 @@ describe('Truncate', () => {
 });
 
 describe('Copy', () => {
-  const waiting = init(identity('d'));
-  const before: EpochStart = { ...firstConfiguration, opened: 0 };
-  const after: EpochStart = { ...nextConfiguration, opened: 2 };
+  const nonMember = init(identity('d'));
+  const firstEpochStart: EpochStart = { ...firstConfiguration, opened: 0 };
+  const secondEpochStart: EpochStart = { ...nextConfiguration, opened: 2 };
   it("starts the log where the source's starts, and waits to become a member", () => {
     const { state } = expectEnabled(
-      copy(waiting, { start: 2, entries: [write('z')], from: before }),
+      copy(nonMember, { start: 2, entries: [write('z')], from: firstEpochStart }),
     );
     expect(state).toMatchObject({ epoch: 0, commit: 3, log: { base: 2, length: 3 } });
     expect(state.unsynced).toHaveLength(1);
   });
   it('continues from the copy when the replica becomes a member', () => {
-    const { state } = expectEnabled(copy(waiting, { start: 1, entries: [], from: before }));
+    const { state } = expectEnabled(
+      copy(nonMember, { start: 1, entries: [], from: firstEpochStart }),
+    );
     const received = {
       type: 'epoch',
       ...nextConfiguration,
@@ -132,7 +134,7 @@ describe('Copy', () => {
   });
   it('enters the epoch that the copy ends in, if the replica is a member of it', () => {
     const { state } = expectEnabled(
-      copy(waiting, { start: 4, entries: [write('y')], from: after }),
+      copy(nonMember, { start: 4, entries: [write('y')], from: secondEpochStart }),
     );
     expect(state).toMatchObject({ epoch: 2, opened: 2, commit: 5, log: { base: 4, length: 5 } });
     expect(state.promised).toEqual(base(2));
@@ -141,23 +143,31 @@ describe('Copy', () => {
     expect(promised).toMatchObject([{ type: 'promise', start: 4, entries: [write('y')] }]);
   });
   it('waits if the copy ends before the epoch, or if the replica is not a member of it', () => {
-    const early = expectEnabled(copy(waiting, { start: 1, entries: [], from: after })).state;
+    const early = expectEnabled(
+      copy(nonMember, { start: 1, entries: [], from: secondEpochStart }),
+    ).state;
     expect(early).toMatchObject({ epoch: 0, commit: 1 });
     const other = expectEnabled(
-      copy(init(identity('e')), { start: 5, entries: [], from: after }),
+      copy(init(identity('e')), { start: 5, entries: [], from: secondEpochStart }),
     ).state;
     expect(other).toMatchObject({ epoch: 0, commit: 5 });
   });
   it('does not install an epoch that began before the end of the copy', () => {
-    const { state } = expectEnabled(copy(waiting, { start: 5, entries: [], from: before }));
+    const { state } = expectEnabled(
+      copy(nonMember, { start: 5, entries: [], from: firstEpochStart }),
+    );
     const received = { type: 'epoch', ...nextConfiguration, start: 2, entries: [] } as const;
     expect(install(state, { message: received })).toBeUndefined();
   });
   it('is disabled on a member, and for a copy that adds nothing', () => {
-    expect(copy(member('b', log), { start: 5, entries: [], from: before })).toBeUndefined();
-    const once = expectEnabled(copy(waiting, { start: 3, entries: [], from: before })).state;
-    expect(copy(once, { start: 2, entries: [write('z')], from: before })).toBeUndefined();
+    expect(
+      copy(member('b', log), { start: 5, entries: [], from: firstEpochStart }),
+    ).toBeUndefined();
+    const once = expectEnabled(
+      copy(nonMember, { start: 3, entries: [], from: firstEpochStart }),
+    ).state;
+    expect(copy(once, { start: 2, entries: [write('z')], from: firstEpochStart })).toBeUndefined();
     const noConfiguration: EpochStart = { epoch: 0, members: [], storage: [], opened: 0 };
-    expect(copy(waiting, { start: 1, entries: [], from: noConfiguration })).toBeUndefined();
+    expect(copy(nonMember, { start: 1, entries: [], from: noConfiguration })).toBeUndefined();
   });
 });

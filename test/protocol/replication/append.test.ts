@@ -63,7 +63,7 @@ describe('Commit', () => {
     expect(step.state.commit).toBe(1);
     expect(step.outputs[0]).toEqual({ kind: 'apply', first: 1, commands: [write('a')] });
   });
-  it('is disabled while older leases are valid, below the barrier, and for a slot without a quorum', () => {
+  it('is disabled while older leases are valid, below the leader’s first slot (the barrier), and for a slot without a quorum', () => {
     const waits = [{ ballot: b2, untilMs: 5 }];
     const state = leader([write('a')], { acked, waits });
     expect(commit(state, { nowMs: 4 })).toBeUndefined();

@@ -1,4 +1,9 @@
-/** Tests when each action of src/protocol/replication/calls.ts is enabled, and what it does. */
+/**
+ * Tests when each action of src/protocol/replication/calls.ts is enabled, and what it does. A
+ * "call" is a client request. `known` is the deduplication table, and `forgotten` the slot through
+ * which its entries have been evicted. The "barrier" is the slot that a new leader must commit
+ * before it serves.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   eventualRead,

@@ -84,7 +84,7 @@ describe('Promise', () => {
 });
 
 describe('ReceivePromise', () => {
-  it('adopts the whole of the best log and appends the barrier', () => {
+  it('adopts the whole of the best log, and appends a no-op as the barrier that it must commit before serving', () => {
     const own = candidate({
       log: CommandLog.of([write('mine'), write('too')]),
       logBallot: noBallot,

@@ -46,19 +46,21 @@ const longRunBounds: Bounds = {
 describe('random schedules', () => {
   it(`keep every invariant in ${numRuns} schedules`, { timeout: 240_000 }, () => {
     const actionCounts = new Map<string, number>();
-    let answered = 0;
+    let successfulCalls = 0;
     fc.assert(
       fc.property(bounds, fc.integer(), (sampled, schedule) => {
         const outcome = runSchedule(sampled, schedule, 160);
         for (const step of outcome.steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
-        answered += Object.values(outcome.world.calls).filter((c) => c.status === 'ok').length;
+        successfulCalls += Object.values(outcome.world.calls).filter(
+          (c) => c.status === 'ok',
+        ).length;
         expect(outcome.broken).toBeUndefined();
       }),
       { numRuns, seed },
     );
     expect([...actionCounts.keys()].sort()).toHaveLength(28);
     expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
-    expect(answered).toBeGreaterThan(1_000);
+    expect(successfulCalls).toBeGreaterThan(1_000);
   });
 
   it('keep every invariant over more than 50 slots', { timeout: 120_000 }, () => {

@@ -1,4 +1,8 @@
-/** Tests when each action of src/protocol/replication/lease.ts is enabled, and what it does. */
+/**
+ * Tests when each action of src/protocol/replication/lease.ts is enabled, and what it does.
+ * `grants` are the leases that a replica has granted, `held` is the time until which a leader may
+ * rely on each member's grant, and `waits` are the leases of earlier leaders that it must wait out.
+ */
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import {

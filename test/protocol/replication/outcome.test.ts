@@ -8,7 +8,10 @@ describe('Told', () => {
     { result: 'throttled', first: 'throttled', inDoubt: 'unknown' },
     { result: 'unanswered', first: 'unknown', inDoubt: 'unknown' },
     { result: 'unknown', first: 'unknown', inDoubt: 'unknown' },
-  ])('$result means $first, or $inDoubt for a write in doubt', ({ result, first, inDoubt }) => {
-    expect([told(result, false), told(result, true)]).toEqual([first, inDoubt]);
-  });
+  ])(
+    'reports $result to the client as $first, or as $inDoubt if an earlier attempt has an unknown outcome',
+    ({ result, first, inDoubt }) => {
+      expect([told(result, false), told(result, true)]).toEqual([first, inDoubt]);
+    },
+  );
 });

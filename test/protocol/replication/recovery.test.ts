@@ -1,4 +1,8 @@
-/** Tests when each action of src/protocol/replication/recovery.ts is enabled, and what it does. */
+/**
+ * Tests when each action of src/protocol/replication/recovery.ts is enabled, and what it does.
+ * `Keepable` is the highest commit index that a replica may persist, and `kept` the one that it did
+ * persist.
+ */
 import { describe, expect, it } from 'vitest';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';

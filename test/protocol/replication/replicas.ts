@@ -29,7 +29,10 @@ export function member(id: string, ballot: Ballot, commands: readonly Command[] 
   return { ...init(group(id)), promised: ballot, logBallot: ballot, log: CommandLog.of(commands) };
 }
 
-/** Returns r1 as the leader of ballot 1, with a lease that is valid at time 0. */
+/**
+ * Returns r1 as the leader of ballot 1. At time 0 it holds valid lease grants (`held`) from a
+ * majority.
+ */
 export function leader(commands: readonly Command[] = [], overrides: Partial<State> = {}): State {
   return {
     ...member('r1', b1, commands),

@@ -65,16 +65,16 @@ export function modelOfBounds(bounds: Bounds): Model {
     leader: bounds.steadyLeader ? storage[0] : undefined,
     calls,
     ops,
-    again: new Set(calls.filter((c) => ops[c]!.kind === 'put' || ops[c]!.kind === 'cas')),
-    memory: bounds.calls,
+    retriedCalls: new Set(calls.filter((c) => ops[c]!.kind === 'put' || ops[c]!.kind === 'cas')),
+    deduplicationWindow: bounds.calls,
     lease: bounds.lease,
     drift: bounds.drift,
-    reached: mapByName(replicas, (from) => replicas.filter((to) => to !== from)),
+    reachable: mapByName(replicas, (from) => replicas.filter((to) => to !== from)),
     atomicFsync: bounds.atomicFsync,
     suspendable: new Set(replicas),
     yielding: new Set(storage),
     crashable: new Set(replicas),
-    keeping: new Set(replicas),
+    persistingCommit: new Set(replicas),
     crashLimit: bounds.crashes,
   };
 }
@@ -143,14 +143,14 @@ function attempt(
   const { model } = world;
   const act = overrides[action] ?? binding.actions[action];
   if (act === undefined) throw new Error(`no action ${action}`);
-  const slow = [none, none, none, ...model.replicas];
+  const slowClockChoices = [none, none, none, ...model.replicas];
   const choicesOf = binding.choices?.[action];
   for (let i = 0; i < triesMax; i += 1) {
     const args: Record<string, TlaValue> = {
       r: pick(model.replicas, random) ?? 'r1',
       c: pick(model.calls, random) ?? 'c1',
       b: 1 + random(model.ballots.size - 1),
-      slow: pick(slow, random) ?? none,
+      slow: pick(slowClockChoices, random) ?? none,
     };
     const choice =
       choicesOf === undefined ? undefined : pick([...choicesOf(world, args, {})], random);

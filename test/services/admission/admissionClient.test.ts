@@ -8,18 +8,18 @@ import type {
   AdmissionClientOptions,
 } from '../../../src/services/admission/admissionClient.ts';
 
-const payer: Payer = { id: 't', kind: 'write', partitions: 4, units: 10, isOnDemand: true };
+const onDemandTable: Payer = { id: 't', kind: 'write', partitions: 4, units: 10, isOnDemand: true };
 let clock: SimulatedClock;
 let admission: AdmissionClient;
 
 beforeEach(() => {
   clock = new SimulatedClock();
   const server = new TableBuckets({ run: 'first', nowMs: clock.nowMs });
-  const ask: AdmissionClientOptions['requestFromServer'] = (_, tokenRequest) =>
+  const requestTokens: AdmissionClientOptions['requestFromServer'] = (_, tokenRequest) =>
     Promise.resolve(server.answer(tokenRequest));
   admission = new AdmissionClient({
     clock,
-    requestFromServer: ask,
+    requestFromServer: requestTokens,
     router: 'r',
     isEnforced: true,
     servers: ['n1'],
@@ -32,7 +32,7 @@ async function countAdmitted(table: Payer, partition: 'serves' | 'refuses'): Pro
   const request = async (): Promise<void> => {
     const charge = admission.includeDebt(1, 'write', await admission.take(table, 1));
     count += 1;
-    if (partition === 'refuses') admission.refund(table, { group: 1, units: 1, toll: charge });
+    if (partition === 'refuses') admission.refund(table, { group: 1, units: 1, charge });
   };
   for (let i = 0; i < 500; i += 1) {
     request().catch(() => undefined);
@@ -42,19 +42,19 @@ async function countAdmitted(table: Payer, partition: 'serves' | 'refuses'): Pro
 }
 
 it('refunds a table exactly what it paid for requests that a partition rejects', async () => {
-  expect(await countAdmitted(payer, 'refuses')).toBe(500);
-  expect(await countAdmitted(payer, 'serves')).toBeLessThan(110);
+  expect(await countAdmitted(onDemandTable, 'refuses')).toBe(500);
+  expect(await countAdmitted(onDemandTable, 'serves')).toBeLessThan(110);
 });
 
-it('keeps the debt to a partition until a served request has carried it there', async () => {
-  admission.addDebt(payer, 1, 9);
-  await countAdmitted(payer, 'refuses');
+it('keeps the unpaid cost owed to a partition until a request that carries the charge is served', async () => {
+  admission.addDebt(onDemandTable, 1, 9);
+  await countAdmitted(onDemandTable, 'refuses');
   expect([1, 2].map(() => admission.createUnenforcedCharge(1, 'write', 1).cost)).toEqual([
     10_000, 1_000,
   ]);
 });
 
 it('admits more for an on-demand table once its warm throughput is raised', async () => {
-  expect(await countAdmitted(payer, 'serves')).toBeLessThan(110);
-  expect(await countAdmitted({ ...payer, units: 1_000 }, 'serves')).toBeGreaterThan(480);
+  expect(await countAdmitted(onDemandTable, 'serves')).toBeLessThan(110);
+  expect(await countAdmitted({ ...onDemandTable, units: 1_000 }, 'serves')).toBeGreaterThan(480);
 });

@@ -13,7 +13,12 @@ const page = read('lessons.md').replaceAll(/\s+/g, ' ');
 
 type Range = readonly [least: number, most: number];
 
-/** The ranges that the page claims. A regenerated figure must still lie within them. */
+/**
+ * The range that the page claims for each measure of a figure. A regenerated figure must still lie
+ * within them. A measure that ends in `Times` is the factor by which a value grows on a cold start,
+ * such as the metadata load of the conventional design (`oldTimes`) and of triad (`askedTimes`).
+ * The `served` measures are the first, highest and last request rates.
+ */
 const claims: Readonly<Record<string, Readonly<Record<string, Range>>>> = {
   coldStart: {
     warmHits: [0.9975, 1],

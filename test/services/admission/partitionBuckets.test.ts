@@ -1,6 +1,7 @@
 /**
  * Tests the token buckets of many partitions on one node. Each partition has its own state, which
- * is compared with the protocol's single state for all partitions.
+ * is compared with the protocol's single state for all partitions. A partition's `share` is its
+ * part of the table's capacity, in units per second.
  */
 import { expect, it } from 'vitest';
 import {
@@ -24,7 +25,7 @@ function bucketsAt(time: { nowMs: number }): PartitionBuckets {
   return new PartitionBuckets({ node: 'n1', nowMs: () => time.nowMs, startedMs: 0 });
 }
 
-it('decides like a single state for all partitions, whenever each was last used', () => {
+it('makes the same admission decisions as one combined state, however long each partition was idle', () => {
   const random = new SeededRandom(7);
   const time = { nowMs: 0 };
   const buckets = bucketsAt(time);
@@ -100,7 +101,7 @@ it('admits a request that costs more than a full bucket, and further ones once t
   expect(buckets.admit({ ...request, cost: 1_000 })).not.toBe('throttled');
 });
 
-it('keeps the larger share until no request reports it any more', () => {
+it('keeps a partition at the larger capacity share until requests have stopped reporting that share', () => {
   const time = { nowMs: 0 };
   const buckets = bucketsAt(time);
   const request = { partition: '1', term: 1, followers: [], kind: 'write' } as const;

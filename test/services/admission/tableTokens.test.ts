@@ -45,7 +45,11 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
   const random = new SeededRandom(3);
   const stepMs = 50;
   const admitted: number[] = [];
-  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
   for (let atMs = 0; atMs < 600_000; atMs += stepMs) {
     admitted.push(0);
     // The load is three times the rate, and one router sends half of it.
@@ -71,7 +75,7 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
     highest = Math.max(highest, excess);
   }
   expect(highest).toBeLessThanOrEqual(boundUnits);
-  expect(counts.alone).toBe(0);
+  expect(counts.serverUnreachable).toBe(0);
   // The table's whole capacity is served: its burst, plus its rate for the entire run.
   const capacity = bucketCap / unit + 600 * rate;
   expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
@@ -81,7 +85,11 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
 it('throttles no request below the limit, whether the server stops, restarts or stays down', async () => {
   const cluster = new Cluster(provisioned, 3);
   const { clock, routers } = cluster;
-  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
   const load = async (seconds: number): Promise<void> => {
     for (let i = 0; i < seconds * 80; i += 1) {
       void Promise.resolve(routers[i % 3]!.take(unit)).then((result) => (counts[result] += 1));
@@ -91,13 +99,13 @@ it('throttles no request below the limit, whether the server stops, restarts or 
   await load(5);
   cluster.server = undefined;
   await load(5);
-  expect(counts.alone).toBeGreaterThan(0);
+  expect(counts.serverUnreachable).toBeGreaterThan(0);
   cluster.server = cluster.newServer('second');
   await load(5);
   cluster.server = cluster.newServer('third');
   await load(5);
   expect(counts.throttled).toBe(0);
-  expect(counts.admitted + counts.alone).toBe(20 * 80);
+  expect(counts.admitted + counts.serverUnreachable).toBe(20 * 80);
 });
 
 it('grants no burst after too many server restarts, if routers do not report the bucket level', async () => {
@@ -121,7 +129,11 @@ it('grants no burst after too many server restarts, if routers do not report the
 
 it('throttles no request below the limit even if servers repeatedly restart with no state', async () => {
   const cluster = new Cluster({ units: 50, isOnDemand: false }, 1);
-  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
   for (let i = 0; i < 60 * 30; i += 1) {
     // Every ten seconds the server is down for two seconds, and then a new one starts.
     const second = Math.floor(i / 30) % 10;
@@ -133,7 +145,7 @@ it('throttles no request below the limit even if servers repeatedly restart with
   await cluster.clock.advance(1_000);
   expect(counts.throttled).toBe(0);
   expect(counts.admitted).toBeGreaterThan(1_000);
-  expect(counts.admitted + counts.alone).toBe(60 * 30);
+  expect(counts.admitted + counts.serverUnreachable).toBe(60 * 30);
 });
 
 it('charges a request’s extra cost before admitting the next request', async () => {
@@ -156,7 +168,11 @@ it('throttles at once when a large table has no tokens, and never delays a reque
   const router = routers[0]!;
   // Use up the burst capacity.
   router.addDebt(300_000 * unit);
-  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
   let longestMs = 0;
   for (let i = 0; i < 1_500; i += 1) {
     const atMs = clock.nowMs();

@@ -24,7 +24,7 @@ import { SeededRandom } from '../../simulation/seededRandom.ts';
 /** Creates a monitor whose time starts at the beginning of a window. */
 function setUp(canaries: readonly string[] = []) {
   const events = new EventQueue();
-  const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
+  const clocks = { rate: 1, monotonicLagUs: 0, wallOffsetUs: 0 };
   const { clock, wallMs } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
   const startMs = wallMs();
   const changes: string[] = [];
@@ -46,11 +46,11 @@ function setUp(canaries: readonly string[] = []) {
       send: async (report) =>
         send(() => availability.addReport({ ...report, by: 'endpoint' }), report),
     });
-  const newCanary = (zone: string, ask: CanaryOptions['callApi']): Canary =>
+  const newCanary = (zone: string, callEndpoint: CanaryOptions['callApi']): Canary =>
     new Canary({
       zone,
       clock,
-      callApi: ask,
+      callApi: callEndpoint,
       send: async (report) => availability.addReport(report),
       onChange: () => undefined,
     });
@@ -60,9 +60,9 @@ function setUp(canaries: readonly string[] = []) {
     clock,
     clocks,
     events,
-    pass: advance,
-    reporterOf: newReporter,
-    canaryOf: newCanary,
+    advance,
+    newReporter,
+    newCanary,
   };
 }
 
@@ -77,7 +77,7 @@ function countWrites(
 
 describe('availability', () => {
   it('is the share of successful requests per window across all endpoints, averaged over windows', async () => {
-    const { availability, pass: advance, reporterOf: newReporter } = setUp();
+    const { availability, advance, newReporter } = setUp();
     countWrites(newReporter(), { good: 1, failed: 1 });
     countWrites(newReporter(), { good: 1, failed: 1 });
     await advance(2 * windowMs);
@@ -93,14 +93,14 @@ describe('availability', () => {
   });
 
   it('counts a late or duplicated report once, in its original window', async () => {
-    const { availability, pass: advance, reporterOf: newReporter } = setUp();
-    let state = 'away';
+    const { availability, advance, newReporter } = setUp();
+    let state = 'unreachable';
     const reporter = newReporter((deliver) => {
-      if (state !== 'away') deliver();
-      if (state !== 'well') throw new Error(state);
+      if (state !== 'unreachable') deliver();
+      if (state !== 'healthy') throw new Error(state);
     });
     countWrites(reporter, { failed: 7 });
-    for (const next of ['answers are lost', 'well', 'well']) {
+    for (const next of ['answers are lost', 'healthy', 'healthy']) {
       await advance(windowMs);
       state = next;
     }
@@ -110,7 +110,7 @@ describe('availability', () => {
   });
 
   it('tracks a bounded number of tables, but counts every request for the service', async () => {
-    const { availability, clocks, pass: advance, reporterOf: newReporter } = setUp();
+    const { availability, clocks, advance, newReporter } = setUp();
     const sizes: number[] = [];
     const reporter = newReporter((deliver, { batches }) => {
       sizes.push(batches.flatMap(({ rows }) => rows).length);
@@ -123,12 +123,12 @@ describe('availability', () => {
     const { service, tables } = availability.status();
     expect(Math.max(...sizes)).toBeLessThanOrEqual(rowsMax);
     expect([service.served!.lately.write.requests, tables.length]).toEqual([12_000, tablesMax]);
-    clocks.setUs = 25 * windowMs * 1_000;
+    clocks.wallOffsetUs = 25 * windowMs * 1_000;
     expect(availability.status().tables).toEqual([]);
   });
 
   it('sets no timers at an idle endpoint', async () => {
-    const { availability, events, pass: advance, reporterOf: newReporter } = setUp();
+    const { availability, events, advance, newReporter } = setUp();
     countWrites(newReporter(), { good: 1 });
     await advance(6_000);
     availability.close();
@@ -154,15 +154,15 @@ describe('an alarm', () => {
     [{ good: 495, failed: 5 }, []],
     [{ good: 0, failed: 4 }, []],
     [{ good: 494, failed: 5 }, ['+service', '+table orders']],
-  ])('for %j is %j', async (counts, raised) => {
-    const { changes, pass: advance, reporterOf: newReporter } = setUp();
+  ])('for the write counts %j, raises the alarms %j', async (counts, raised) => {
+    const { changes, advance, newReporter } = setUp();
     countWrites(newReporter(), counts);
     await advance(11_000);
     expect(changes).toEqual(raised);
   });
 
   it('is not raised during a day in which all requests fail for 2.5 s every five minutes', async () => {
-    const { availability, changes, clock, pass: advance, reporterOf: newReporter } = setUp();
+    const { availability, changes, clock, advance, newReporter } = setUp();
     const reporter = newReporter();
     clock.every(500, () => {
       const isFailover = clock.nowMs() % (windowMs + 7_000) > windowMs + 4_000;
@@ -174,7 +174,7 @@ describe('an alarm', () => {
   });
 
   it('is raised for a small table next to a large one, is displayed, and clears once', async () => {
-    const { availability, changes, pass: advance, reporterOf: newReporter } = setUp();
+    const { availability, changes, advance, newReporter } = setUp();
     const reporter = newReporter();
     countWrites(reporter, { good: 9_990, table: 'large' });
     countWrites(reporter, { good: 5, failed: 5 });
@@ -207,16 +207,16 @@ describe('a canary', () => {
       'a read: Denied?',
     ],
     ['never creates its table', async () => ({ error: 'ResourceNotFound', json: {} }), 'NotFound'],
-  ])('raises an alarm if the endpoint %s', async (_, ask, why) => {
-    const { availability, changes, pass: advance, canaryOf: newCanary } = setUp();
-    newCanary('z1', ask);
+  ])('raises an alarm if the endpoint %s', async (_, callEndpoint, expectedReason) => {
+    const { availability, changes, advance, newCanary } = setUp();
+    newCanary('z1', callEndpoint);
     await advance(90_000);
     expect([...new Set(changes)]).toEqual(['+canary z1']);
-    expect(availability.status().canaries[0]!.why).toContain(why);
+    expect(availability.status().canaries[0]!.why).toContain(expectedReason);
   });
 
   it('is reported missing after a clean stop only if the config requires it', async () => {
-    const { changes, pass: advance, canaryOf: newCanary } = setUp(['z1']);
+    const { changes, advance, newCanary } = setUp(['z1']);
     const throttled = async () => ({ error: 'Throttling', json: {} });
     const canaries = ['z1', 'z2'].map((zone) => newCanary(zone, throttled));
     await advance(2 * canarySilenceMaxMs);
@@ -245,12 +245,15 @@ it.each([
     ['a'],
   ],
   ['PutItem', undefined, 'write', []],
-])('%s of %j is a %s of %j', (operation, request, kind, tables) => {
-  expect(subjectOf(operation, request)).toEqual({ kind, tables });
-});
+])(
+  'classifies the operation %s with the request %j as a %s of the tables %j',
+  (operation, request, kind, tables) => {
+    expect(subjectOf(operation, request)).toEqual({ kind, tables });
+  },
+);
 
 it('a restarted canary does not mistake its previous run’s value for its own lost writes', async () => {
-  const { changes, pass: advance, canaryOf: newCanary } = setUp();
+  const { changes, advance, newCanary } = setUp();
   const Item = { by: { S: 'the last run' }, probe: { S: '7' } };
   newCanary('z1', async (operation) => ({ json: operation === 'GetItem' ? { Item } : {} }));
   await advance(windowMs);
@@ -260,7 +263,7 @@ it('a restarted canary does not mistake its previous run’s value for its own l
 describe('another region of a global table', () => {
   /** Simulates an idle endpoint that replicates two tables to `west` and one to `north`. */
   function setUpReplication() {
-    const { availability, changes, clock, pass: advance } = setUp();
+    const { availability, changes, clock, advance } = setUp();
     const clocks = { clock, nowMs: () => clock.nowMs() };
     const links = ['west', 'west', 'north'].map(
       (region, i) => new ReplicationLink(`table${i}`, { region } as Member, clocks),
@@ -271,13 +274,16 @@ describe('another region of a global table', () => {
       regionProblems: () => findRegionProblems(links, clocks),
       send: async (report) => availability.addReport(JSON.parse(JSON.stringify(report))),
     });
-    const run = async (seconds: number, west: 'well' | 'lost' | 'stuck'): Promise<void> => {
+    const run = async (
+      seconds: number,
+      west: 'healthy' | 'unreachable' | 'stuck',
+    ): Promise<void> => {
       for (let second = 0; second < seconds; second += 1) {
         for (const link of links) {
-          const state = link.to.region === 'west' ? west : 'well';
-          link.heartbeatError = state === 'lost' ? 'connection refused\n' : undefined;
-          if (state !== 'lost') link.lastHeartbeatMs = clock.nowMs();
-          if (state === 'well') link.replicatedUntilMs = clock.nowMs();
+          const state = link.to.region === 'west' ? west : 'healthy';
+          link.heartbeatError = state === 'unreachable' ? 'connection refused\n' : undefined;
+          if (state !== 'unreachable') link.lastHeartbeatMs = clock.nowMs();
+          if (state === 'healthy') link.replicatedUntilMs = clock.nowMs();
         }
         await advance(1_000);
       }
@@ -287,14 +293,14 @@ describe('another region of a global table', () => {
 
   it('raises one alarm while it is unreachable, but none for a restart', async () => {
     const { run, changes, alarmText } = setUpReplication();
-    await run(15, 'lost');
-    await run(30, 'well');
+    await run(15, 'unreachable');
+    await run(30, 'healthy');
     expect(changes).toEqual([]);
-    await run(300, 'lost');
+    await run(300, 'unreachable');
     expect(alarmText()).toMatch(
       /region west is unreachable, .* \d+ s behind: connection refused\?$/m,
     );
-    await run(75, 'well');
+    await run(75, 'healthy');
     expect(changes).toEqual(['+region west', '-region west']);
   });
 

@@ -23,7 +23,7 @@ import { connect } from '../../../src/services/requests/client.ts';
 import { scrub } from '../../../src/services/scrub/scrub.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { directoryStore } from '../../../src/storage/archive/directoryStore.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { RebuiltCopy } from '../../../src/storage/log/rebuild.ts';
 import { groupOf } from '../../../src/storage/placement.ts';
 import { addInitialSnapshot } from '../../storage/archive/entries.ts';
@@ -59,10 +59,10 @@ beforeAll(async () => {
     const all = writesOfGroup(group).map(({ key, value }, i) =>
       encodeArchivedCommand(i + 1, { kind: 'write', call: `call ${group} ${i}`, key, value }),
     );
-    const marks = writesOfGroup(group).map(({ atMs }, i) => ({ slot: i + 1, atMs }));
+    const slotTimes = writesOfGroup(group).map(({ atMs }, i) => ({ slot: i + 1, atMs }));
     // Write segments of five seconds, as a leader does.
     for (let at = 0; at < all.length; at += 5) {
-      const part = { marks: marks.slice(at, at + 5) };
+      const part = { marks: slotTimes.slice(at, at + 5) };
       expect(await archive.add(group, all.slice(at, at + 5), part)).toBe(at + 5);
     }
   }
@@ -135,7 +135,7 @@ it('leaves a group empty before its first write, or if it was not selected', asy
 });
 
 it('gives no replica to a node that has left, and restores a backup that lacks only such nodes', async () => {
-  const grown = join(root, 'grown');
+  const replacedNodesFolder = join(root, 'grown');
   const region = await readRegion(join(sourceFolder(), 'region.json'));
   const [n1, n2, n3] = region.nodes as [NodeEntry, NodeEntry, NodeEntry];
   const replaceNode = (node: NodeEntry, id: string, port: number): NodeEntry[] => [
@@ -143,11 +143,11 @@ it('gives no replica to a node that has left, and restores a backup that lacks o
     { ...node, id, address: { ...node.address, port }, http: { ...node.http, port: port + 1 } },
   ];
   const nodes = [...replaceNode(n1, 'n4', 9_004), ...replaceNode(n2, 'n5', 9_006), n3];
-  mkdirSync(grown);
-  writeFileSync(join(grown, 'region.json'), JSON.stringify({ ...region, nodes }));
+  mkdirSync(replacedNodesFolder);
+  writeFileSync(join(replacedNodesFolder, 'region.json'), JSON.stringify({ ...region, nodes }));
   const [data, atMs] = [join(root, 'without leavers'), startMs + 100_000];
 
-  await restoreTo({ from: grown, data, atMs, assignAddresses });
+  await restoreTo({ from: replacedNodesFolder, data, atMs, assignAddresses });
 
   const restored = await readRegion(join(data, 'region.json'));
   const holders = restored.groups.map(({ members }) => members.map(({ node }) => node).sort());
@@ -227,8 +227,15 @@ it('includes in a backup everything that a point-in-time restore needs from the 
   await restore({ data, backup });
   const archive = new Archive(directoryStore(join(data, 'archive')));
   expect([await archive.verify(1), await archive.snapshots(1).slots()]).toEqual([[], [300]]);
-  const again = { from: data, data: join(root, 'again'), atMs: startMs + 300_000, assignAddresses };
-  expect((await restoreTo(again)).groups.map(({ slot }) => slot)).toEqual([301, 301]);
+  const secondRestoreOptions = {
+    from: data,
+    data: join(root, 'again'),
+    atMs: startMs + 300_000,
+    assignAddresses,
+  };
+  expect((await restoreTo(secondRestoreOptions)).groups.map(({ slot }) => slot)).toEqual([
+    301, 301,
+  ]);
 });
 
 it('rejects a backup that was interrupted while its archive was being copied', async () => {
@@ -248,8 +255,9 @@ it.each([
   const store = directoryStore(join(region, 'archive'));
   const archive = new Archive(store);
   await addInitialSnapshot(archive, 1, { slot: 5, atMs: startMs });
-  const marks = [{ slot: 6, atMs: startMs }];
-  if (writes > 0) await archive.add(1, [encodeArchivedCommand(6, { kind: 'noop' })], { marks });
+  const slotTimes = [{ slot: 6, atMs: startMs }];
+  if (writes > 0)
+    await archive.add(1, [encodeArchivedCommand(6, { kind: 'noop' })], { marks: slotTimes });
   copyFileSync(join(sourceFolder(), 'region.json'), join(region, 'region.json'));
   for (const name of await store.list(`group-0000000001.${lost}`)) await store.delete(name);
 
@@ -266,9 +274,17 @@ it.each([
 it('restores although one leader’s clock was behind its predecessor’s', async () => {
   const region = join(root, 'clocks');
   const archive = new Archive(directoryStore(join(region, 'archive')));
-  const marked = (slot: number, atMs: number) => ({ marks: [{ slot, atMs }] });
-  await archive.add(1, [encodeArchivedCommand(1, { kind: 'noop' })], marked(1, startMs + 2_000));
-  await archive.add(1, [encodeArchivedCommand(2, { kind: 'noop' })], marked(2, startMs + 1_000));
+  const withSlotTime = (slot: number, atMs: number) => ({ marks: [{ slot, atMs }] });
+  await archive.add(
+    1,
+    [encodeArchivedCommand(1, { kind: 'noop' })],
+    withSlotTime(1, startMs + 2_000),
+  );
+  await archive.add(
+    1,
+    [encodeArchivedCommand(2, { kind: 'noop' })],
+    withSlotTime(2, startMs + 1_000),
+  );
   copyFileSync(join(sourceFolder(), 'region.json'), join(region, 'region.json'));
   const options = {
     from: region,

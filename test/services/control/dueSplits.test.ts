@@ -9,7 +9,7 @@ import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
 import { partitionPrefix } from '../../../src/services/requests/keyLayout.ts';
 import { table, fullRange } from '../metadata/metadataCluster.ts';
 
-const hot = (group: number, generation = 1): MeasuredGroup => {
+const hotGroup = (group: number, generation = 1): MeasuredGroup => {
   return {
     range: { ...fullRange, group, generation },
     bytes: 0,
@@ -22,11 +22,13 @@ it('returns every split that is due, and ignores traffic from before a group’s
   const due = new DueSplits(100);
   const splitPoints = (loads: readonly MeasuredGroup[], nowMs: number): string[] =>
     due.find(table, loads, nowMs).map(({ at }) => at);
-  expect(splitPoints([hot(1), hot(2), { ...hot(3), bytes: 100, middle: 'm' }], 0)).toEqual(['m']);
+  expect(
+    splitPoints([hotGroup(1), hotGroup(2), { ...hotGroup(3), bytes: 100, middle: 'm' }], 0),
+  ).toEqual(['m']);
   due.retainOnly([table]);
-  expect(splitPoints([hot(1), hot(2)], loadWindowMs)).toEqual(['at1', 'at2']);
-  expect(splitPoints([hot(1, 2), hot(2)], 2 * loadWindowMs)).toEqual(['at2']);
-  expect(splitPoints([hot(1, 2)], 3 * loadWindowMs)).toEqual(['at1']);
+  expect(splitPoints([hotGroup(1), hotGroup(2)], loadWindowMs)).toEqual(['at1', 'at2']);
+  expect(splitPoints([hotGroup(1, 2), hotGroup(2)], 2 * loadWindowMs)).toEqual(['at2']);
+  expect(splitPoints([hotGroup(1, 2)], 3 * loadWindowMs)).toEqual(['at1']);
 });
 
 it('recognizes a single hot item, regardless of earlier requests to an index', () => {

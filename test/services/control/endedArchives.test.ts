@@ -48,21 +48,22 @@ it('does not list every object of a live group', async () => {
   expect([listed, (await plain.list(groupName(deletedGroup))).length]).toEqual([1_000 + 1, 2]);
 });
 
-it("counts the days by the region's clocks too, and asks for them only when something is due", async () => {
+it("measures retention by the other nodes' clocks too, and queries them only when a removal is due", async () => {
   const store = diskStore(memoryDisk());
   await store.put(manifestName(deletedGroup), Buffer.alloc(0));
-  const [behind, early, ahead, unreachable] = [
+  const [localClockBehind, notYetDue, localClockAhead, unreachable] = [
     retentionAt(0, 100),
     retentionAt(101),
     retentionAt(200, 101),
     retentionAt(200),
   ];
-  for (const times of [behind, early, ahead]) await removeExpiredGroups(store, new Set(), times);
+  for (const times of [localClockBehind, notYetDue, localClockAhead])
+    await removeExpiredGroups(store, new Set(), times);
   unreachable.regionMs.mockRejectedValue(new Error('nobody answers'));
   await expect(removeExpiredGroups(store, new Set(), unreachable)).rejects.toThrow(
     'nobody answers',
   );
-  expect(early.regionMs).not.toHaveBeenCalled();
+  expect(notYetDue.regionMs).not.toHaveBeenCalled();
   expect(await store.list('group-')).toContain(manifestName(deletedGroup));
 });
 

@@ -135,7 +135,7 @@ function watchedRegion({ hasPower = true } = {}) {
       nowMs += ms;
       slowUntilMs = nowMs + lateMs;
     },
-    async pass(ms: number): Promise<void> {
+    async advance(ms: number): Promise<void> {
       for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs += stepMs;
         for (const run of timers) run();
@@ -149,16 +149,24 @@ describe('a healer', () => {
   // A healthy region is polled every five seconds, but an unresponsive node triggers a poll at
   // once.
   it.each([
-    ...[0, 1_250, 2_500, 4_000].map((restMs) => ({ restMs, hasPower: true, what: 'process' })),
-    ...[0, 1_250, 2_500, 4_000].map((restMs) => ({ restMs, hasPower: false, what: 'machine' })),
+    ...[0, 1_250, 2_500, 4_000].map((sincePollMs) => ({
+      sincePollMs,
+      hasPower: true,
+      component: 'process',
+    })),
+    ...[0, 1_250, 2_500, 4_000].map((sincePollMs) => ({
+      sincePollMs,
+      hasPower: false,
+      component: 'machine',
+    })),
   ])(
-    'requests a log replica as soon as a $what has failed, $restMs ms after a healthy poll',
-    async ({ restMs, hasPower }) => {
-      const { requests, close, kill, nowMs, pass } = watchedRegion({ hasPower });
-      await pass(6_000 + restMs);
+    'requests a log replica as soon as a $component has failed, $sincePollMs ms after a healthy poll',
+    async ({ sincePollMs, hasPower }) => {
+      const { requests, close, kill, nowMs, advance } = watchedRegion({ hasPower });
+      await advance(6_000 + sincePollMs);
       kill();
       const killedMs = nowMs();
-      await pass(10_000);
+      await advance(10_000);
       close();
       expect(requests[0]?.node).toBe('l1');
       const lateMs = requests[0]!.atMs - killedMs;
@@ -167,18 +175,18 @@ describe('a healer', () => {
     },
   );
 
-  it('replaces no node for a silence that its own pause caused', async () => {
-    const { requests, close, pass, pauseFor } = watchedRegion();
-    await pass(6_000);
+  it('replaces no node that seems unresponsive only because the healer itself was paused', async () => {
+    const { requests, close, advance, pauseFor } = watchedRegion();
+    await advance(6_000);
     pauseFor(10_000, 1_000);
-    await pass(10_000);
+    await advance(10_000);
     close();
     expect(requests).toEqual([]);
   });
 
   it('leaves a healthy region alone', async () => {
-    const { requests, close, polls, pass } = watchedRegion();
-    await pass(60_000);
+    const { requests, close, polls, advance } = watchedRegion();
+    await advance(60_000);
     close();
     expect(requests).toEqual([]);
     expect(polls()).toBeGreaterThan(5);

@@ -1,6 +1,7 @@
 /**
  * Tests which changes the healer requests for the statuses that nodes report. It must request one
- * change at a time, and never a harmful one.
+ * change at a time, and never a harmful one. A member is "in doubt" if it may have lost the tail of
+ * its log. "Remains" are a group's damaged data on a node that has no replica of that group.
  */
 import { describe, expect, it } from 'vitest';
 import { HealingPlanner, lagMax } from '../../../src/services/control/healing.ts';
@@ -58,25 +59,34 @@ function replica(id: string, overrides: Partial<GroupStatus> = {}): GroupStatus 
 
 /**
  * Plans the healing of a region. `statuses` gives each node's replicas, or the number of
- * milliseconds for which the node has been down. Returns the requested changes (`found`), and
- * whether the region is healthy (`whole`).
+ * milliseconds for which the node has been down. Returns the requested changes, each with the node
+ * that receives it, and whether the region is healthy.
  */
 function planHealing(
   statuses: Record<string, readonly GroupStatus[] | number>,
-  modes: Record<string, LogMode> = {},
-  regionConfig = region,
-  damagedAt: readonly string[] = [],
-  doubtfulAt: readonly string[] = [],
-  remainsAt: readonly string[] = [],
-  lowAt: readonly string[] = [],
+  {
+    modes = {},
+    regionConfig = region,
+    damagedNodes = [],
+    nodesInDoubt = [],
+    nodesWithRemains = [],
+    nodesLowOnSpace = [],
+  }: {
+    readonly modes?: Record<string, LogMode>;
+    readonly regionConfig?: RegionConfig;
+    readonly damagedNodes?: readonly string[];
+    readonly nodesInDoubt?: readonly string[];
+    readonly nodesWithRemains?: readonly string[];
+    readonly nodesLowOnSpace?: readonly string[];
+  } = {},
 ): unknown {
   const all = new Map<string, PolledNode>(
     regionConfig.nodes.map(({ id, zone }) => {
       const groups = statuses[id] ?? [];
       if (typeof groups === 'number') return [id, { status: undefined, downMs: groups }];
       const { [id]: mode = 'up' } = modes;
-      const damaged = damagedAt.includes(id) ? [1] : [];
-      const doubtful = doubtfulAt.includes(id) ? [1] : [];
+      const damaged = damagedNodes.includes(id) ? [1] : [];
+      const doubtful = nodesInDoubt.includes(id) ? [1] : [];
       const common = { node: id, zone, region: 'local', mode, peers: [] };
       const status = {
         ...common,
@@ -84,8 +94,8 @@ function planHealing(
         groups,
         damaged,
         doubtful,
-        remains: remainsAt.includes(id) ? [1] : [],
-        ...(lowAt.includes(id) && {
+        remains: nodesWithRemains.includes(id) ? [1] : [],
+        ...(nodesLowOnSpace.includes(id) && {
           terms: { ...buildHandshakeInfo(regionConfig, id, ''), isLow: true },
         }),
       };
@@ -93,8 +103,8 @@ function planHealing(
     }),
   );
   const healing = new HealingPlanner(regionConfig, all, failureTimeoutMs);
-  const found = healing.plan().map(({ node, op }) => [node, op]);
-  return { found, whole: healing.isHealthy };
+  const requests = healing.plan().map(({ node, op }) => [node, op]);
+  return { requests, isHealthy: healing.isHealthy };
 }
 
 const leader = replica('n1-1', { serving: true, phase: 'leader' });
@@ -103,37 +113,40 @@ const follower = replica('n3-1');
 describe('a group with a missing member', () => {
   it('is left alone until the member has been down for long enough, and while it has no leader', () => {
     const n2 = [replica('n2-1')];
-    expect(planHealing({ n1: [leader], n2, n3: [follower] })).toEqual({ found: [], whole: true });
+    expect(planHealing({ n1: [leader], n2, n3: [follower] })).toEqual({
+      requests: [],
+      isHealthy: true,
+    });
     expect(planHealing({ n1: [leader], n2: failureTimeoutMs - 1, n3: [follower] })).toEqual({
-      found: [],
-      whole: true,
+      requests: [],
+      isHealthy: true,
     });
     expect(planHealing({ n1: [replica('n1-1')], n2: failureTimeoutMs, n3: [follower] })).toEqual({
-      found: [],
-      whole: false,
+      requests: [],
+      isHealthy: false,
     });
   });
 
   it('gets a log replica, which catches up first and is then proposed for the observed epoch', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
     expect(planHealing({ n1: [leader], n2: failureTimeoutMs, n3: [follower] })).toEqual({
-      found: [build],
-      whole: false,
+      requests: [build],
+      isHealthy: false,
     });
     const newcomer = replica('l1-a', { epoch: 0, members: [], storage: [], copied: 8 });
     const behind = replica('n1-1', { serving: true, commit: 9 + lagMax });
     expect(
       planHealing({ n1: [behind], n2: failureTimeoutMs, n3: [follower], l1: [newcomer] }),
     ).toEqual({
-      found: [build],
-      whole: false,
+      requests: [build],
+      isHealthy: false,
     });
     const change = { epoch: 1, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
     expect(
       planHealing({ n1: [leader], n2: failureTimeoutMs, n3: [follower], l1: [newcomer] }),
     ).toEqual({
-      found: [['n1', { kind: 'reconfigure', ...change }]],
-      whole: false,
+      requests: [['n1', { kind: 'reconfigure', ...change }]],
+      isHealthy: false,
     });
   });
 
@@ -147,14 +160,14 @@ describe('a group with a missing member', () => {
         l1: [replica('l1-a', epoch)],
       });
     for (const plan of [planWithProgress(0), planWithProgress(4), planWithProgress(7, 8)])
-      expect(plan).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
-    expect(planWithProgress(8, 8)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
+      expect(plan).toMatchObject({ requests: [['n2', { kind: 'build', source: 'n1' }]] });
+    expect(planWithProgress(8, 8)).toMatchObject({ requests: [['n1', { kind: 'reconfigure' }]] });
   });
 
   it('gets a log replica at once if the node is up but has lost its replica', () => {
     expect(planHealing({ n1: [leader], n2: [], n3: [follower] })).toEqual({
-      found: [['l1', { kind: 'build', source: 'n1' }]],
-      whole: false,
+      requests: [['l1', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
   });
 
@@ -162,18 +175,20 @@ describe('a group with a missing member', () => {
   it('gets a log replica if the node has only a same-named replica of another group', () => {
     const other = replica('n2-1', { group: 2 });
     const quarantined = { n2: 'quarantined' } as const;
-    expect(planHealing({ n1: [leader], n2: [other], n3: [follower] }, quarantined)).toEqual({
-      found: [['l1', { kind: 'build', source: 'n1' }]],
-      whole: false,
+    expect(
+      planHealing({ n1: [leader], n2: [other], n3: [follower] }, { modes: quarantined }),
+    ).toEqual({
+      requests: [['l1', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
   });
 
   it('gets a log replica at once if a node’s disk is full, and sends that node no requests', () => {
     const statuses = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
     const full = { n2: 'readOnly' } as const;
-    expect(planHealing(statuses, full)).toEqual({
-      found: [['l1', { kind: 'build', source: 'n1' }]],
-      whole: false,
+    expect(planHealing(statuses, { modes: full })).toEqual({
+      requests: [['l1', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
     const members = ['n1-1', 'l1-a', 'n3-1'];
     const storage = ['n1-1', 'n3-1'];
@@ -184,22 +199,22 @@ describe('a group with a missing member', () => {
       n3: [{ ...follower, ...next }],
       l1: [replica('l1-a', { role: 'log', ...next })],
     };
-    expect(planHealing(after, full)).toEqual({ found: [], whole: false });
+    expect(planHealing(after, { modes: full })).toEqual({ requests: [], isHealthy: false });
     expect(planHealing({ ...after, n2: [] })).toEqual({
-      found: [['n2', { kind: 'build', source: 'n1' }]],
-      whole: false,
+      requests: [['n2', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
     // A log that is damaged elsewhere still accepts the writes of a new replica.
-    expect(planHealing({ ...after, n2: [] }, { n2: 'quarantined' })).toEqual({
-      found: [['n2', { kind: 'build', source: 'n1' }]],
-      whole: false,
+    expect(planHealing({ ...after, n2: [] }, { modes: { n2: 'quarantined' } })).toEqual({
+      requests: [['n2', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
   });
 
   it('gets a storage replica if no host for a log replica is left', () => {
     expect(planHealing({ n1: [leader], n2: [], n3: [follower], l1: 5 })).toEqual({
-      found: [['n2', { kind: 'build', source: 'n1' }]],
-      whole: false,
+      requests: [['n2', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
   });
 });
@@ -212,13 +227,16 @@ describe('a group with damaged replicas', () => {
 
   it('replaces one while both others are healthy, and then retires it so that it can be rebuilt', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
-    expect(planHealing(all, {}, region, ['n3'])).toEqual({ found: [build], whole: false });
+    expect(planHealing(all, { damagedNodes: ['n3'] })).toEqual({
+      requests: [build],
+      isHealthy: false,
+    });
     const newcomer = replica('l1-2', { epoch: 0, members: [], storage: [], copied: 9 });
     const members = ['n1-1', 'n2-1', 'l1-2'];
     const change = { epoch: 1, members, storage: ['n1-1', 'n2-1'] };
-    expect(planHealing({ ...all, l1: [newcomer] }, {}, region, ['n3'])).toEqual({
-      found: [['n1', { kind: 'reconfigure', ...change }]],
-      whole: false,
+    expect(planHealing({ ...all, l1: [newcomer] }, { damagedNodes: ['n3'] })).toEqual({
+      requests: [['n1', { kind: 'reconfigure', ...change }]],
+      isHealthy: false,
     });
     const later = { ...change, epoch: 2 };
     const replaced = {
@@ -227,17 +245,17 @@ describe('a group with damaged replicas', () => {
       n3: [follower],
       l1: [replica('l1-2', { ...later, role: 'log' })],
     };
-    expect(planHealing(replaced, {}, region, ['n3'])).toEqual({
-      found: [retireRequest('n3')],
-      whole: false,
+    expect(planHealing(replaced, { damagedNodes: ['n3'] })).toEqual({
+      requests: [retireRequest('n3')],
+      isHealthy: false,
     });
   });
 
   it('retires the damaged replica first if no other node can host the group', () => {
     const regionConfig = { ...region, nodes: nodes.filter(({ id }) => id !== 'l1') };
-    expect(planHealing(all, {}, regionConfig, ['n3'])).toEqual({
-      found: [retireRequest('n3')],
-      whole: false,
+    expect(planHealing(all, { regionConfig, damagedNodes: ['n3'] })).toEqual({
+      requests: [retireRequest('n3')],
+      isHealthy: false,
     });
   });
 
@@ -246,21 +264,24 @@ describe('a group with damaged replicas', () => {
     ['all of them are damaged', all, {}, ['n1', 'n2', 'n3']],
     ['another node does not answer', { ...all, n2: 10 }, {}, ['n3']],
     ['the disk of another node is full', all, { n2: 'readOnly' as const }, ['n1']],
-  ])('keeps the damaged replicas if %s', (_, statuses, modes, damagedAt) => {
-    const { found, whole: isHealthy } = planHealing(statuses, modes, region, damagedAt) as {
-      found: readonly [string, { readonly kind: string }][];
-      whole: boolean;
+  ])('keeps the damaged replicas if %s', (_, statuses, modes, damagedNodes) => {
+    const { requests, isHealthy } = planHealing(statuses, { modes, damagedNodes }) as {
+      requests: readonly [string, { readonly kind: string }][];
+      isHealthy: boolean;
     };
-    expect(found.filter(([, { kind }]) => kind === 'retire')).toEqual([]);
+    expect(requests.filter(([, { kind }]) => kind === 'retire')).toEqual([]);
     expect(isHealthy).toBe(false);
   });
 
   it('counts as unhealthy while a member is in doubt', () => {
-    expect(planHealing(all, {}, region, [], ['n2'])).toEqual({ found: [], whole: false });
+    expect(planHealing(all, { nodesInDoubt: ['n2'] })).toEqual({ requests: [], isHealthy: false });
   });
 
   it('keeps a damaged replica while another member is in doubt and needs all others to recover', () => {
-    expect(planHealing(all, {}, region, ['n3'], ['n2'])).toEqual({ found: [], whole: false });
+    expect(planHealing(all, { damagedNodes: ['n3'], nodesInDoubt: ['n2'] })).toEqual({
+      requests: [],
+      isHealthy: false,
+    });
   });
 
   it('is rebuilt on the same node although another is free, which also repairs that node', () => {
@@ -274,13 +295,13 @@ describe('a group with damaged replicas', () => {
     };
     const regionConfig = { ...region, nodes: [n4, ...nodes] };
     const build = { kind: 'build', source: 'n2' };
-    expect(planHealing(statuses, {}, regionConfig, ['n1'])).toEqual({
-      found: [['n1', build]],
-      whole: false,
+    expect(planHealing(statuses, { regionConfig, damagedNodes: ['n1'] })).toEqual({
+      requests: [['n1', build]],
+      isHealthy: false,
     });
-    expect(planHealing(statuses, {}, regionConfig)).toEqual({
-      found: [['n4', build]],
-      whole: false,
+    expect(planHealing(statuses, { regionConfig })).toEqual({
+      requests: [['n4', build]],
+      isHealthy: false,
     });
   });
 
@@ -292,7 +313,9 @@ describe('a group with damaged replicas', () => {
       n3: [replica('n3-1', later)],
       l1: [replica('l1-2', { ...later, role: 'log' })],
     };
-    expect(JSON.stringify(planHealing(withLogReplica, {}, region, ['n3']))).not.toContain('retire');
+    expect(JSON.stringify(planHealing(withLogReplica, { damagedNodes: ['n3'] }))).not.toContain(
+      'retire',
+    );
     const built = {
       epoch: 3,
       members: ['n1-7', 'n2-1', 'n3-1'],
@@ -303,26 +326,29 @@ describe('a group with damaged replicas', () => {
       n2: [replica('n2-1', { ...built, serving: true, phase: 'leader' })],
       n3: [replica('n3-1', built)],
     };
-    const found = [['l1', { kind: 'build', source: 'n2' }]];
-    expect(planHealing(after, {}, region, ['n3'])).toEqual({ found, whole: false });
+    const requests = [['l1', { kind: 'build', source: 'n2' }]];
+    expect(planHealing(after, { damagedNodes: ['n3'] })).toEqual({ requests, isHealthy: false });
   });
 });
 
 describe('a group with a log replica', () => {
   const members = ['n1-1', 'l1-a', 'n3-1'];
-  const now = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
-  const n1 = [replica('n1-1', { ...now, serving: true })];
-  const [n3, l1] = [[replica('n3-1', now)], [replica('l1-a', { ...now, role: 'log' })]];
+  const currentConfiguration = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
+  const n1 = [replica('n1-1', { ...currentConfiguration, serving: true })];
+  const [n3, l1] = [
+    [replica('n3-1', currentConfiguration)],
+    [replica('l1-a', { ...currentConfiguration, role: 'log' })],
+  ];
 
   it('retires a removed replica that is too far behind, and then builds a storage replica there', () => {
     const truncated = [{ ...n1[0]!, base: 10 }];
     expect(planHealing({ n1: truncated, n2: [replica('n2-1')], n3, l1 })).toEqual({
-      found: [['n2', { kind: 'retire', replica: 'n2-1', epoch: 1 }]],
-      whole: false,
+      requests: [['n2', { kind: 'retire', replica: 'n2-1', epoch: 1 }]],
+      isHealthy: false,
     });
     expect(planHealing({ n1, n2: [], n3, l1 })).toEqual({
-      found: [['n2', { kind: 'build', source: 'n1' }]],
-      whole: false,
+      requests: [['n2', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
     const newcomer = replica('n2-b', { epoch: 0, members: [], storage: [] });
     const change = {
@@ -331,49 +357,63 @@ describe('a group with a log replica', () => {
       storage: ['n1-1', 'n3-1', 'n2-b'],
     };
     expect(planHealing({ n1, n2: [newcomer], n3, l1 })).toEqual({
-      found: [['n1', { kind: 'reconfigure', ...change }]],
-      whole: false,
+      requests: [['n1', { kind: 'reconfigure', ...change }]],
+      isHealthy: false,
     });
   });
 
   describe('and a node that has returned', () => {
     const statuses = { n1, n2: [replica('n2-1')], n3, l1 };
     const kinds = (result: unknown): string[] =>
-      (result as { found: [string, { kind: string }][] }).found.map(
+      (result as { requests: [string, { kind: string }][] }).requests.map(
         ([node, { kind }]) => `${kind} ${node}`,
       );
-    const spare = { ...region, nodes: [{ ...nodes[1]!, id: 'n4' }, ...nodes] };
+    const regionWithSpareNode = { ...region, nodes: [{ ...nodes[1]!, id: 'n4' }, ...nodes] };
 
     it('resumes from its old replica, even if another node is free', () => {
-      const found = [['n2', { kind: 'resume', replica: 'n2-1', epoch: 1, source: 'n1' }]];
-      expect(planHealing(statuses)).toEqual({ found, whole: false });
-      expect(planHealing(statuses, {}, spare)).toEqual({ found, whole: false });
+      const requests = [
+        ['n2', { kind: 'rebuildFromItems', replica: 'n2-1', epoch: 1, source: 'n1' }],
+      ];
+      expect(planHealing(statuses)).toEqual({ requests, isHealthy: false });
+      expect(planHealing(statuses, { regionConfig: regionWithSpareNode })).toEqual({
+        requests,
+        isHealthy: false,
+      });
     });
 
     it('copies nothing elsewhere while that node may be restarting', () => {
-      expect(kinds(planHealing({ ...statuses, n2: restartGraceMs - 1 }, {}, spare))).toEqual([]);
-      expect(kinds(planHealing({ ...statuses, n2: restartGraceMs }, {}, spare))).toEqual([
-        'build n4',
-      ]);
+      expect(
+        kinds(
+          planHealing(
+            { ...statuses, n2: restartGraceMs - 1 },
+            { regionConfig: regionWithSpareNode },
+          ),
+        ),
+      ).toEqual([]);
+      expect(
+        kinds(
+          planHealing({ ...statuses, n2: restartGraceMs }, { regionConfig: regionWithSpareNode }),
+        ),
+      ).toEqual(['build n4']);
     });
 
     it('copies to a node that has free space, but resumes on one that has none', () => {
-      const planWithLowSpace = (now: typeof statuses, node: string) =>
-        planHealing(now, {}, spare, [], [], [], [node]);
+      const planWithLowSpace = (nodeStatuses: typeof statuses, node: string) =>
+        planHealing(nodeStatuses, { regionConfig: regionWithSpareNode, nodesLowOnSpace: [node] });
       expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n2'))).toEqual(['build n4']);
       expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n4'))).toEqual(['build n2']);
       expect(kinds(planWithLowSpace(statuses, 'n2'))).toEqual(['resume n2']);
     });
 
     it('does not resume from a replica that is damaged or in doubt', () => {
-      expect(kinds(planHealing(statuses, {}, region, ['n2']))).toEqual(['retire n2']);
-      expect(kinds(planHealing(statuses, {}, region, [], ['n2']))).toEqual(['retire n2']);
+      expect(kinds(planHealing(statuses, { damagedNodes: ['n2'] }))).toEqual(['retire n2']);
+      expect(kinds(planHealing(statuses, { nodesInDoubt: ['n2'] }))).toEqual(['retire n2']);
     });
 
     it('does not ask an earlier version to resume', () => {
       const regionConfig = { ...region, nodes: nodes.with(1, { ...nodes[1]!, id: 'earlier' }) };
       const old = replica('earlier-1', { members: ['n1-1', 'earlier-1', 'n3-1'] });
-      expect(kinds(planHealing({ n1, earlier: [old], n3, l1 }, {}, regionConfig))).toEqual([
+      expect(kinds(planHealing({ n1, earlier: [old], n3, l1 }, { regionConfig }))).toEqual([
         'retire earlier',
       ]);
     });
@@ -385,7 +425,7 @@ describe('a group with a log replica', () => {
       expect(kinds(planHealing({ ...statuses, n3: diverged }))).toEqual(['retire n2']);
     });
 
-    it('keeps the old replica while a member that could vouch for it is briefly silent', () => {
+    it('keeps the old replica while a member that could confirm its membership is briefly unresponsive', () => {
       expect(kinds(planHealing({ ...statuses, n3: failureTimeoutMs - 1 }))).toEqual([]);
     });
   });
@@ -395,90 +435,110 @@ describe('a group with a log replica', () => {
     const regionConfig = { ...region, nodes: [...nodes, another] };
     const waiting = { epoch: 0, members: [], storage: [], copied: 0 };
     const n2 = [replica('n2-x', waiting)];
-    expect(planHealing({ n1, n2, n3: failureTimeoutMs, l1 }, {}, regionConfig)).toEqual({
-      found: [['l2', { kind: 'build', source: 'n1' }]],
-      whole: false,
+    expect(planHealing({ n1, n2, n3: failureTimeoutMs, l1 }, { regionConfig })).toEqual({
+      requests: [['l2', { kind: 'build', source: 'n1' }]],
+      isHealthy: false,
     });
     // A log replica copies little, so it is retired and rebuilt when it is needed.
     const l2 = [replica('l2-x', { ...waiting, role: 'log' })];
     const retired = ['l2', { kind: 'retire', replica: 'l2-x', epoch: 0 }];
     const built = ['n2', { kind: 'build', source: 'n1' }];
-    expect(planHealing({ n1, n2: [], n3, l1, l2 }, {}, regionConfig)).toEqual({
-      found: [retired, built],
-      whole: false,
+    expect(planHealing({ n1, n2: [], n3, l1, l2 }, { regionConfig })).toEqual({
+      requests: [retired, built],
+      isHealthy: false,
     });
   });
 
   it('stays unchanged while no node is free, and retires a copy that is no longer needed', () => {
-    expect(planHealing({ n1, n2: failureTimeoutMs, n3, l1 })).toEqual({ found: [], whole: false });
+    expect(planHealing({ n1, n2: failureTimeoutMs, n3, l1 })).toEqual({
+      requests: [],
+      isHealthy: false,
+    });
     const newcomer = replica('l1-b', { epoch: 0, members: [], storage: [] });
     const n2 = [replica('n2-1')];
     expect(planHealing({ n1: [leader], n2, n3: [follower], l1: [newcomer] })).toEqual({
-      found: [['l1', { kind: 'retire', replica: 'l1-b', epoch: 0 }]],
-      whole: true,
+      requests: [['l1', { kind: 'retire', replica: 'l1-b', epoch: 0 }]],
+      isHealthy: true,
     });
   });
 });
 
-describe('zones', () => {
+describe('zone rules', () => {
   const host = (id: string, zone: string) => {
     return { ...nodes[id.startsWith('l') ? 3 : 0]!, id, zone };
   };
   const regionWith = (...extraNodes: ReturnType<typeof host>[]): RegionConfig => {
     return { ...region, nodes: [...nodes.slice(0, 3), ...extraNodes] };
   };
-  const builds = (node: string) => ({ found: [[node, { kind: 'build', source: 'n1' }]] });
+  const buildRequestOn = (node: string) => ({
+    requests: [[node, { kind: 'build', source: 'n1' }]],
+  });
   const failed = { n1: [leader], n2: failureTimeoutMs, n3: [follower] };
 
   it('leave a member unreplaced rather than give one zone a quorum', () => {
     const crowded = regionWith(host('l1', 'z3'), host('n4', 'z1'));
-    expect(planHealing(failed, {}, crowded)).toEqual({ found: [], whole: false });
-    expect(planHealing({ ...failed, n2: [] }, {}, crowded)).toMatchObject(builds('n2'));
+    expect(planHealing(failed, { regionConfig: crowded })).toEqual({
+      requests: [],
+      isHealthy: false,
+    });
+    expect(planHealing({ ...failed, n2: [] }, { regionConfig: crowded })).toMatchObject(
+      buildRequestOn('n2'),
+    );
   });
 
   it('choose the log host in the zone of the failed member', () => {
     const logHostPerZone = regionWith(host('l1', 'z1'), host('l2', 'z2'), host('l3', 'z3'));
-    expect(planHealing(failed, {}, logHostPerZone)).toMatchObject(builds('l2'));
+    expect(planHealing(failed, { regionConfig: logHostPerZone })).toMatchObject(
+      buildRequestOn('l2'),
+    );
   });
 
   const members = ['n1-1', 'l1-a', 'n3-1'];
-  const now = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
+  const currentConfiguration = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
   const withLogReplica = {
-    n1: [replica('n1-1', { ...now, serving: true })],
+    n1: [replica('n1-1', { ...currentConfiguration, serving: true })],
     n2: failureTimeoutMs,
-    n3: [replica('n3-1', now)],
-    l1: [replica('l1-a', { ...now, role: 'log' })],
+    n3: [replica('n3-1', currentConfiguration)],
+    l1: [replica('l1-a', { ...currentConfiguration, role: 'log' })],
   };
 
   it('move a log replica only if that takes it out of another member’s zone', () => {
-    const [near, plan] = [host('l1', 'z3'), host('l1', 'z2')];
-    expect(planHealing(withLogReplica, {}, regionWith(near, host('l2', 'z2')))).toMatchObject(
-      builds('l2'),
-    );
-    expect(planHealing(withLogReplica, {}, regionWith(near, host('l2', 'z1')))).toMatchObject({
-      found: [],
+    const [hostInMemberZone, hostInOwnZone] = [host('l1', 'z3'), host('l1', 'z2')];
+    expect(
+      planHealing(withLogReplica, { regionConfig: regionWith(hostInMemberZone, host('l2', 'z2')) }),
+    ).toMatchObject(buildRequestOn('l2'));
+    expect(
+      planHealing(withLogReplica, { regionConfig: regionWith(hostInMemberZone, host('l2', 'z1')) }),
+    ).toMatchObject({
+      requests: [],
     });
-    expect(planHealing(withLogReplica, {}, regionWith(plan, host('l2', 'z4')))).toMatchObject({
-      found: [],
+    expect(
+      planHealing(withLogReplica, { regionConfig: regionWith(hostInOwnZone, host('l2', 'z4')) }),
+    ).toMatchObject({
+      requests: [],
     });
   });
 
   it('replace the log replica while a failed member cannot be replaced', () => {
     const statuses = { ...withLogReplica, n2: [], n3: failureTimeoutMs };
-    expect(planHealing(statuses, {}, regionWith(host('l1', 'z2')))).toMatchObject(builds('n2'));
+    expect(planHealing(statuses, { regionConfig: regionWith(host('l1', 'z2')) })).toMatchObject(
+      buildRequestOn('n2'),
+    );
   });
 
   it('do not stop a single-zone region from healing', () => {
-    const one = { ...region, nodes: nodes.map((node) => ({ ...node, zone: 'z1' })) };
-    expect(planHealing(failed, {}, one)).toMatchObject(builds('l1'));
+    const singleZoneRegion = { ...region, nodes: nodes.map((node) => ({ ...node, zone: 'z1' })) };
+    expect(planHealing(failed, { regionConfig: singleZoneRegion })).toMatchObject(
+      buildRequestOn('l1'),
+    );
   });
 });
 
 describe('the name of a replica', () => {
   it('identifies its node, and is unique', () => {
     const [group] = region.groups;
-    const [one, other] = [newReplicaName('n2-x'), newReplicaName('n2-x')];
-    expect([nodeOf(group, one), one === other]).toEqual(['n2-x', false]);
+    const [singleZoneRegion, other] = [newReplicaName('n2-x'), newReplicaName('n2-x')];
+    expect([nodeOf(group, singleZoneRegion), singleZoneRegion === other]).toEqual(['n2-x', false]);
     expect([nodeOf(group, 'n3-1'), nodeOf(undefined, '')]).toEqual(['n3', '']);
   });
 });
@@ -486,13 +546,13 @@ describe('the name of a replica', () => {
 describe('the remains of a damaged replica', () => {
   const healthy = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
   const planWithRemains = (statuses: Parameters<typeof planHealing>[0], node: string): unknown =>
-    planHealing(statuses, {}, region, [], [], [node]);
+    planHealing(statuses, { nodesWithRemains: [node] });
 
   it('are discarded if a leader serves without a member on that node', () => {
     const retire = ['l1', { kind: 'retire', replica: '', epoch: 0 }];
-    expect(planWithRemains(healthy, 'l1')).toMatchObject({ found: [retire] });
+    expect(planWithRemains(healthy, 'l1')).toMatchObject({ requests: [retire] });
     expect(planWithRemains({ ...healthy, n1: [replica('n1-1')] }, 'l1')).toMatchObject({
-      found: [],
+      requests: [],
     });
   });
 

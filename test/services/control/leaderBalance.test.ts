@@ -12,7 +12,7 @@ class Region {
   readonly #balance = new LeaderBalancer();
   /** The leader of each group, indexed by group number minus 1. */
   readonly leaders: string[];
-  change = (node: ObservedNode): ObservedNode => node;
+  overrideNode = (node: ObservedNode): ObservedNode => node;
   #nowMs = 0;
 
   constructor(...leaderCounts: number[]) {
@@ -35,10 +35,10 @@ class Region {
   }
 
   /** Polls every five seconds and returns the number of moves. `winner` wins each election. */
-  pass(ms: number, winner = (to: string, _from: string): string => to): number {
+  pollFor(ms: number, winner = (to: string, _from: string): string => to): number {
     let moves = 0;
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += 5_000) {
-      const nodes = ids.map((id) => this.change(this.#observed(id)));
+      const nodes = ids.map((id) => this.overrideNode(this.#observed(id)));
       this.#balance.observe(nodes, this.#nowMs);
       const move = this.#balance.next(this.#nowMs);
       if (move === undefined) continue;
@@ -55,14 +55,14 @@ const onN3 =
   (change: (node: ObservedNode) => Partial<ObservedNode>) =>
   (node: ObservedNode): ObservedNode =>
     node.entry.id === 'n3' ? { ...node, ...change(node) } : node;
-const n3Reports = (overrides: Partial<NodeStatus>): Region['change'] =>
+const n3Reports = (overrides: Partial<NodeStatus>): Region['overrideNode'] =>
   onN3(({ status }) => ({ status: { ...status!, ...overrides } }));
 
 describe('leader balancing', () => {
   it('waits for the nodes to settle, makes the fewest moves, and stops', () => {
     const region = new Region(0, 10, 0);
-    expect(region.pass(settleMs)).toBe(0);
-    expect(region.pass(600_000)).toBe(6);
+    expect(region.pollFor(settleMs)).toBe(0);
+    expect(region.pollFor(600_000)).toBe(6);
     expect(region.leaderCounts).toEqual([3, 4, 3]);
   });
 
@@ -71,7 +71,7 @@ describe('leader balancing', () => {
     [5, 3, 3],
     [52, 50, 48],
   ])('tolerates %i, %i and %i leaders', (...leaderCounts) => {
-    expect(new Region(...leaderCounts).pass(2 * settleMs)).toBe(0);
+    expect(new Region(...leaderCounts).pollFor(2 * settleMs)).toBe(0);
   });
 
   it.each([
@@ -83,8 +83,8 @@ describe('leader balancing', () => {
     ['keeps restarting', onN3(() => ({ run: {} }))],
   ])('gives no leader to a node that %s', (_, change) => {
     const region = new Region(7, 4, 0);
-    region.change = change;
-    region.pass(10 * settleMs);
+    region.overrideNode = change;
+    region.pollFor(10 * settleMs);
     expect(region.leaderCounts[2]).toBe(0);
   });
 
@@ -92,8 +92,8 @@ describe('leader balancing', () => {
     const region = new Region(5, 5, 0);
     const hourMs = 3_600_000;
     // After 30 s, then 1, 2, 4, 8 and 16 minutes.
-    expect(region.pass(hourMs, (_, from) => from)).toBe(6);
-    region.pass(hourMs);
+    expect(region.pollFor(hourMs, (_, from) => from)).toBe(6);
+    region.pollFor(hourMs);
     expect(region.leaderCounts[2]).toBe(3);
   });
 });

@@ -1,6 +1,9 @@
 /**
- * Tests which groups without a table record are dropped, and which are kept because they may be
- * newer than the records.
+ * Tests which stray groups, those that no table record lists, are dropped, and which are kept
+ * because they may be newer than the records.
+ * "Remains" are a group's damaged data on a node that has no replica of it. A member is "in doubt"
+ * if it may have lost the tail of its log. In a record, the phase `made` means created, `ending`
+ * being deleted, and `ended` deleted.
  */
 import { expect, it, vi } from 'vitest';
 import type { Range } from '../../../src/protocol/split.ts';
@@ -73,7 +76,7 @@ const record = (table: Placement['table'], phase: 'made' | 'ending' | 'ended'): 
 async function runPasses(
   records: readonly Placement[],
   statuses: readonly (NodeStatus | undefined)[],
-  isSilent = false,
+  areRangeQueriesUnanswered = false,
 ) {
   const [dropped, errors] = [new Set<number>(), [] as unknown[]];
   const change = vi.fn();
@@ -87,7 +90,8 @@ async function runPasses(
   const strays = new StrayGroups({
     nodes: {
       ask: (_, group) => (dropped.add(group), Promise.resolve('unsent')),
-      rangeText: (id, group) => Promise.resolve(isSilent ? undefined : reportedRange(id, group)),
+      rangeText: (id, group) =>
+        Promise.resolve(areRangeQueriesUnanswered ? undefined : reportedRange(id, group)),
     },
     placements: { change },
     logger: { warn: vi.fn(), error: (fields: unknown) => void errors.push(fields) },
@@ -105,7 +109,7 @@ it('drops a node’s groups of a table that was deleted while the node was down'
   expect(await runPasses([], heldByOne)).toEqual({ dropped: [root, child], errors: [] });
 });
 
-it('drops groups that have ended, and those of a table that is being deleted', async () => {
+it('drops deleted groups, and the unlisted groups of a table that is being deleted', async () => {
   expect((await runPasses([record('deleting', 'ended')], heldByTwo)).dropped).toEqual([
     root,
     child,
@@ -118,7 +122,7 @@ it('keeps the groups of a table whose record is lost, and logs that once', async
   expect(await runPasses([], heldByTwo)).toEqual({ dropped: [], errors });
 });
 
-it('keeps the last replicas of such groups until they are recovered', async () => {
+it('keeps a minority of replicas if the other members lost their disks, so that the group can be recovered', async () => {
   expect(await runPasses([], [heldByOne[0]!, node('n2', [], 'new')])).toEqual(noAction);
 });
 
@@ -170,7 +174,7 @@ it.each([
   ['remains', withRemains('n1', child)],
   ['an overdue member', withOverdueMember('n1', child)],
 ])(
-  'keeps a group of no known table while a node is silent or another stray is alive: %s',
+  'keeps a group whose table is unknown while a node is unresponsive or another stray group is alive: %s',
   async (_, n1) => {
     const records = [record('active', 'made')];
     expect(await runPasses(records, [n1, node('n2', []), undefined])).toEqual(noAction);

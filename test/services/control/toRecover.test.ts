@@ -1,6 +1,7 @@
 /**
  * Tests which groups need a forced recovery, and how to recover them, given the statuses of the
- * nodes.
+ * nodes. The result has `plans` for groups to rebuild from one replica, `waiting` for groups that
+ * can continue once a member is declared lost, and `stuck` for groups that cannot be recovered yet.
  */
 import { expect, it } from 'vitest';
 import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
@@ -13,12 +14,12 @@ const [parent, child] = [configuredGroupsMax + 1, configuredGroupsMax + 2];
 const members = ['n1-a', 'n2-a', 'n3-a'];
 
 /**
- * Builds a node's status. For each group, its replica is healthy (`sure`), in doubt (`doubtful`),
- * or has been in doubt for too long (`overdue`).
+ * Builds a node's status. For each group, its replica is `healthy`, is in doubt because it
+ * may have lost the tail of its log (`doubtful`), or has been in doubt for too long (`overdue`).
  */
 function node(
   id: string,
-  replicaStates: Record<number, 'sure' | 'doubtful' | 'overdue'>,
+  replicaStates: Record<number, 'healthy' | 'doubtful' | 'overdue'>,
 ): NodeStatus {
   const groupsIn = (...kinds: string[]): number[] =>
     Object.entries(replicaStates).flatMap(([group, kind]) =>
@@ -46,7 +47,7 @@ function node(
     region: region.region,
     mode: 'up',
     peers: [],
-    groups: groupsIn('sure', 'doubtful').map(status),
+    groups: groupsIn('healthy', 'doubtful').map(status),
     doubtful: groupsIn('doubtful'),
     overdue: groupsIn('overdue').map(status),
     damaged: groupsIn('overdue'),
@@ -57,8 +58,8 @@ const noRecovery = { plans: [], waiting: [], stuck: [] };
 const withoutN3 = { group: parent, members: ['n3-a'], lost: ['n3'], left: ['n1', 'n2'] };
 
 it.each([
-  ['sure', 'doubtful'],
-  ['sure', 'overdue'],
+  ['healthy', 'doubtful'],
+  ['healthy', 'overdue'],
   ['overdue', 'overdue'],
 ] as const)('abandons the third member if the other two are %s and %s', (first, second) => {
   const survivors = [node('n1', { [parent]: first }), node('n2', { [parent]: second })];
@@ -68,14 +69,14 @@ it.each([
 });
 
 it('leaves alone a group that can elect a leader', () => {
-  const [n1, n2] = [node('n1', { [parent]: 'sure' }), node('n2', { [parent]: 'sure' })];
+  const [n1, n2] = [node('n1', { [parent]: 'healthy' }), node('n2', { [parent]: 'healthy' })];
   expect(findGroupsToRecover(region, [n1, n2, undefined])).toEqual(noRecovery);
   const inDoubt = ['n2', 'n3'].map((id) => node(id, { [parent]: 'doubtful' }));
   expect(findGroupsToRecover(region, [n1, ...inDoubt])).toEqual(noRecovery);
 });
 
 it('does not force a group whose member may be waiting for a parent that is in doubt', () => {
-  const n1 = node('n1', { [parent]: 'sure', [child]: 'sure' });
+  const n1 = node('n1', { [parent]: 'healthy', [child]: 'healthy' });
   const found = findGroupsToRecover(region, [
     n1,
     node('n2', { [parent]: 'overdue' }),
@@ -100,9 +101,9 @@ it.each([
     { log: 9, ...ballot(1) },
     { log: 6, commit: 6 },
   ],
-])('continues from the log %s', (_, worse, better) => {
+])('recovery continues from the log %s', (_, worse, better) => {
   const survivors = [worse, better].map((log, i) => {
-    const { groups, ...rest } = node(`n${i + 1}`, { [parent]: 'sure' });
+    const { groups, ...rest } = node(`n${i + 1}`, { [parent]: 'healthy' });
     return { ...rest, groups: [{ ...groups[0]!, members: five, storage: five, ...log }] };
   });
   const { plans } = findGroupsToRecover(region, [...survivors, node('n3', {})]);

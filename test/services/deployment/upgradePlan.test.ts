@@ -1,4 +1,8 @@
-/** Tests which process is restarted next in an upgrade, and how far a region can be rolled back. */
+/**
+ * Tests which process is restarted next in an upgrade, and how far a region can be rolled back.
+ * `reads` is the newest data format that a program can read. A node that has `pinned` a format
+ * refuses to start any program that cannot read it.
+ */
 import { expect, it } from 'vitest';
 import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
 import type { Survey, SurveyedProcess } from '../../../src/services/deployment/survey.ts';
@@ -37,7 +41,7 @@ function surveyOf(
 
 const allUpgraded = Object.fromEntries([...ids, 'e', 'control'].map((name) => [name, next]));
 
-it('upgrades the nodes first, with leaders last among them, and rolls back from the other end', () => {
+it('upgrades the nodes first, with leaders last among them, and rolls back the control plane and endpoints first', () => {
   const upgradeOrder = ['n2', 'n3', 'n1', 'e', 'control'];
   expect(upgradePlan(surveyOf(), next)).toMatchObject({
     verdict: 'go',
@@ -134,7 +138,7 @@ it('does not roll back below the format that any node has pinned', () => {
   expect(upgradePlan(survey, { reads: 4 }).verdict).toBe('go');
 });
 
-it('treats as pinned every format that a version without pins may have written since', () => {
+it('assumes that a program without format pins wrote its newest format, if one has run on the folder', () => {
   const identity = {
     region: 'shop',
     node: 'n1',

@@ -26,22 +26,22 @@ const folder = mkdtempSync(join(tmpdir(), 'triad-machines-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it.each([
-  { asked: undefined, does: 'process.exit(0)', failed: 1 },
-  { asked: 'SIGTERM', does: 'process.exit(1)', failed: 1 },
-  { asked: 'SIGTERM', does: 'process.exit(0)', failed: 0 },
-  { asked: 'SIGKILL', does: '', failed: 0 },
+  { sentSignal: undefined, handlerCode: 'process.exit(0)', failed: 1 },
+  { sentSignal: 'SIGTERM', handlerCode: 'process.exit(1)', failed: 1 },
+  { sentSignal: 'SIGTERM', handlerCode: 'process.exit(0)', failed: 0 },
+  { sentSignal: 'SIGKILL', handlerCode: '', failed: 0 },
 ] as const)(
-  'counts $failed failures for a process that receives $asked and runs $does',
+  'counts $failed failures for a process that receives $sentSignal and runs $handlerCode',
   async (testCase) => {
     const findings = new Findings();
-    const script = `for (const event of ['SIGTERM', 'message']) process.on(event, () => { ${testCase.does} });
+    const script = `for (const event of ['SIGTERM', 'message']) process.on(event, () => { ${testCase.handlerCode} });
     process.send('up');`;
     const program = () => [process.execPath, '-e', script] as const;
     const { signal } = new AbortController();
     const child = launch({ folder, program, findings, signal }, 'n1', []);
     await once(child, 'message');
-    if (testCase.asked === undefined) child.send('end');
-    else child.kill(testCase.asked);
+    if (testCase.sentSignal === undefined) child.send('end');
+    else child.kill(testCase.sentSignal);
     await once(child, 'exit');
     expect(findings.failed).toBe(testCase.failed);
   },
@@ -78,7 +78,7 @@ const runFailingGameday = (dayFolder: string) =>
     seed: 1,
     clients: 1,
     hasOwnDisks: false,
-    patienceMs: 1_000,
+    waitTimeoutMs: 1_000,
     rules: tableRules,
     progress: () => undefined,
     signal: new AbortController().signal,
@@ -89,7 +89,7 @@ it('reports a region that does not start as stuck, keeps the log, and can reuse 
   await expect(runFailingGameday(dayFolder)).rejects.toThrow(Stuck);
   expect(readFileSync(join(dayFolder, 'gameday.log'), 'utf8')).toContain('no way');
   await expect(
-    checkPreflight({ folder: dayFolder, hasOwnDisks: false, hasNodes: true }),
+    checkPreflight({ folder: dayFolder, hasOwnDisks: false, hasNodesFlag: true }),
   ).resolves.toBeUndefined();
 });
 

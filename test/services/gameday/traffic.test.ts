@@ -1,6 +1,8 @@
 /**
  * Checks that game day traffic detects a faulty store. Each test injects a fault between the
- * traffic and a correct store.
+ * traffic and a correct store. Failures are named after the check that found them: `lost` for a
+ * lost acknowledged write, `answers` for a wrong response, and `books` for a failed audit of the
+ * bank's records.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Bank, bankTable } from '../../../src/services/gameday/bank.ts';
@@ -22,28 +24,31 @@ import { startedEndpoint } from '../../api/startedEndpoint.ts';
 import type { StartedEndpoint } from '../../api/startedEndpoint.ts';
 
 let endpoint: StartedEndpoint;
-let calls: EndpointClient;
+let endpointClient: EndpointClient;
 beforeAll(async () => {
   endpoint = await startedEndpoint();
-  calls = createEndpointClient({ host: '127.0.0.1', port: Number(new URL(endpoint.url).port) });
-  await calls.call('CreateTable', ordersTable('orders'));
+  endpointClient = createEndpointClient({
+    host: '127.0.0.1',
+    port: Number(new URL(endpoint.url).port),
+  });
+  await endpointClient.call('CreateTable', ordersTable('orders'));
 });
 afterAll(async () => {
-  await calls.close();
+  await endpointClient.close();
   await endpoint.close();
 });
 
-const acknowledged: EndpointResponse = { is: 'ok', body: {} };
-const dropped: Call = () => Promise.resolve(acknowledged);
-const unanswered: Call = async (...request) => {
-  await calls.call(...request);
-  return { is: 'unknown', body: {} };
+const acknowledged: EndpointResponse = { outcome: 'ok', body: {} };
+const acknowledgeWithoutApplying: Call = () => Promise.resolve(acknowledged);
+const applyWithoutResponding: Call = async (...request) => {
+  await endpointClient.call(...request);
+  return { outcome: 'unknown', body: {} };
 };
 
 /** Creates a customer whose next requests are handled by `faults`, one request each. */
 function newCustomer(name: string, faults: Call[]): Customer {
   const waiter = new Waiter(realClock, new AbortController().signal, 120_000);
-  const call: Call = (...request) => (faults.shift() ?? calls.call)(...request);
+  const call: Call = (...request) => (faults.shift() ?? endpointClient.call)(...request);
   return { name, random: new SeededRandom(1, name), call, waiter, findings: new Findings() };
 }
 
@@ -55,7 +60,7 @@ it.each(['read', 'change', 'remove'] as const)('detects a lost update on %s', as
   const customer = newCustomer(action, faults);
   const orders = new Orders(customer, 'orders');
   await orders.place();
-  faults.push(dropped);
+  faults.push(acknowledgeWithoutApplying);
   await orders.change();
   await orders[action]();
   await orders.read();
@@ -65,11 +70,11 @@ it.each(['read', 'change', 'remove'] as const)('detects a lost update on %s', as
 });
 
 it('treats a write whose response was lost as applied, not as a fault', async () => {
-  const faults = [unanswered];
+  const faults = [applyWithoutResponding];
   const customer = newCustomer('patient', faults);
   const orders = new Orders(customer, 'orders');
   await orders.place();
-  faults.push(unanswered);
+  faults.push(applyWithoutResponding);
   await orders.change();
   await orders.list();
   expect(failuresOf(customer)).toEqual([]);
@@ -85,7 +90,9 @@ it.each(['place', 'change', 'remove'] as const)(
     if (action !== 'place') await orders.place();
     const [Item] = orders.acknowledged.values();
     const error = 'ConditionalCheckFailedException';
-    faults.push(() => Promise.resolve({ is: 'refused', error, body: { ...(Item && { Item }) } }));
+    faults.push(() =>
+      Promise.resolve({ outcome: 'refused', error, body: { ...(Item && { Item }) } }),
+    );
     await orders[action]();
     expect(failuresOf(customer)).toEqual([
       expect.stringMatching(/^answers: .* which satisfies it$/),
@@ -97,23 +104,23 @@ it.each(['place', 'change', 'remove'] as const)(
  * Returns a call that cancels a transaction for these reasons. A number stands for a condition that
  * failed on that balance.
  */
-function cancelled(...reasons: readonly (string | number)[]): Call {
+function cancelWithReasons(...reasons: readonly (string | number)[]): Call {
   const CancellationReasons = reasons.map((reason) =>
     typeof reason === 'string'
       ? { Code: reason }
       : { Code: 'ConditionalCheckFailed', Item: { balance: { N: `${reason}` } } },
   );
   const error = 'TransactionCanceledException';
-  return () => Promise.resolve({ is: 'refused', error, body: { CancellationReasons } });
+  return () => Promise.resolve({ outcome: 'refused', error, body: { CancellationReasons } });
 }
 
 it.each([
-  ['an insufficient balance', cancelled(0, 'None', 'None'), []],
-  ['a sufficient balance', cancelled(1_000, 'None', 'None'), ['answers']],
-  ['a missing account', cancelled('ConditionalCheckFailed', 'None', 'None'), ['answers']],
-  ['the receiver', cancelled('None', 0, 'None'), ['answers']],
+  ['an insufficient balance', cancelWithReasons(0, 'None', 'None'), []],
+  ['a sufficient balance', cancelWithReasons(1_000, 'None', 'None'), ['answers']],
+  ['a missing account', cancelWithReasons('ConditionalCheckFailed', 'None', 'None'), ['answers']],
+  ['the receiver', cancelWithReasons('None', 0, 'None'), ['answers']],
 ] as const)(
-  'judges a transfer whose condition failed on %s',
+  'reports the expected failures for a transfer whose condition failed on %s',
   async (_what, fault, expectedChecks) => {
     const customer = newCustomer('banker', [fault]);
     await new Bank('refusing').transfer(customer);
@@ -122,9 +129,9 @@ it.each([
 );
 
 it('does not finish a game day in which no transfer commits', async () => {
-  const conflict = cancelled('TransactionConflict', 'None', 'None');
+  const conflict = cancelWithReasons('TransactionConflict', 'None', 'None');
   const call: Call = (operation, input) =>
-    (operation === 'TransactWriteItems' ? conflict : calls.call)(operation, input);
+    (operation === 'TransactWriteItems' ? conflict : endpointClient.call)(operation, input);
   const waiter = new Waiter(realClock, new AbortController().signal, 0);
   const traffic = new Traffic({ call, seed: 1, clients: 0, waiter, findings: new Findings() });
   await expect(traffic.stop()).rejects.toThrow('no transfer commits');
@@ -132,31 +139,34 @@ it('does not finish a game day in which no transfer commits', async () => {
 
 const partiallyApplied: Call = (operation, input) => {
   const { TransactItems: all } = input as { TransactItems: object[] };
-  return calls.call(operation, { TransactItems: all.slice(1) });
+  return endpointClient.call(operation, { TransactItems: all.slice(1) });
 };
 const appliedTwice: Call = (...request) =>
-  calls.call(...request).then(() => calls.call(...request));
+  endpointClient.call(...request).then(() => endpointClient.call(...request));
 
 it.each([
-  ['transfer', 'whose answer was lost', unanswered, []],
-  ['transfer', 'that was lost', dropped, ['lost']],
+  ['transfer', 'whose answer was lost', applyWithoutResponding, []],
+  ['transfer', 'that was lost', acknowledgeWithoutApplying, ['lost']],
   ['transfer', 'that was done in part', partiallyApplied, ['books', 'books']],
-  ['visit', 'that was lost', dropped, ['lost']],
+  ['visit', 'that was lost', acknowledgeWithoutApplying, ['lost']],
   ['visit', 'that was done twice', appliedTwice, ['books']],
-] as const)('judges a %s %s', async (action, how, fault, expectedChecks) => {
-  const TableName = `${action} ${how}`.replaceAll(' ', '-');
-  const faults: Call[] = [];
-  const customer = newCustomer('banker', faults);
-  const bank = new Bank(TableName);
-  await calls.call('CreateTable', bankTable(TableName));
-  await bank.open(customer);
-  faults.push(fault);
-  await bank[action](customer);
-  await expect.poll(() => bank.count(customer), { timeout: 60_000 }).toBe(true);
-  const { body } = await calls.call('Scan', { TableName, ConsistentRead: true });
-  bank.audit(body.Items ?? [], customer.findings);
-  expect(failuresOf(customer).map((text) => text.split(':')[0])).toEqual(expectedChecks);
-});
+] as const)(
+  'reports the expected failures for a %s %s',
+  async (action, how, fault, expectedChecks) => {
+    const TableName = `${action} ${how}`.replaceAll(' ', '-');
+    const faults: Call[] = [];
+    const customer = newCustomer('banker', faults);
+    const bank = new Bank(TableName);
+    await endpointClient.call('CreateTable', bankTable(TableName));
+    await bank.open(customer);
+    faults.push(fault);
+    await bank[action](customer);
+    await expect.poll(() => bank.count(customer), { timeout: 60_000 }).toBe(true);
+    const { body } = await endpointClient.call('Scan', { TableName, ConsistentRead: true });
+    bank.audit(body.Items ?? [], customer.findings);
+    expect(failuresOf(customer).map((text) => text.split(':')[0])).toEqual(expectedChecks);
+  },
+);
 
 it('generates the same outages from the same seed: nodes, racks, zones and the region', () => {
   const hosts = layOutHosts(9);

@@ -47,7 +47,7 @@ const damages: Readonly<Record<string, (items: string) => Promise<void>>> = {
       if (/^MANIFEST/.test(name)) await rm(join(items, name));
   },
   'a bit of a key flips': async (items) => {
-    // Opening the store turns its journal into a table.
+    // Opening the store makes LevelDB flush its journal into an SSTable file.
     await (await diskEngine(await realDisk(join(items, '..')), items)).close();
     const path = join(
       items,

@@ -1,7 +1,8 @@
 /**
  * Tests forced recovery. When two of three nodes lose their disks, an operator recovers the groups
  * from the surviving replica, and the abandoned data is never served again. The last test loses one
- * node while the logs of the other two are in doubt.
+ * node while the other two are "in doubt": their logs have torn tails, so they may have lost
+ * durable records.
  */
 import { execa } from 'execa';
 import type { Result } from 'execa';

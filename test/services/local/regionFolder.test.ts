@@ -27,10 +27,10 @@ function failAfterCreating(...paths: string[]): () => Promise<never> {
 }
 
 it.each([
-  { others: [], left: [] },
-  { others: ['regions/b'], left: ['regions', 'regions/b'] },
-  { others: ['regions/a/b'], left: ['regions', 'regions/a', 'regions/a/b'] },
-])('keeps $others after a failed start', async ({ others, left: remaining }) => {
+  { others: [], remaining: [] },
+  { others: ['regions/b'], remaining: ['regions', 'regions/b'] },
+  { others: ['regions/a/b'], remaining: ['regions', 'regions/a', 'regions/a/b'] },
+])('a failed start keeps the unrelated folders $others', async ({ others, remaining }) => {
   const start = failAfterCreating('regions/a/n1/items', 'regions/a/archive/some', ...others);
   await expect(inRegionFolder(await layout('regions/a'), start)).rejects.toThrow('it fails');
   expect(listFiles()).toEqual(remaining);

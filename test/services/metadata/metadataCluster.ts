@@ -47,40 +47,40 @@ export class MetadataCluster {
   newProcess(host: string): SimulatedProcess {
     return new SimulatedProcess(host, this.events, this.#random, {
       rate: 1,
-      stoodStillUs: 0,
-      setUs: 0,
+      monotonicLagUs: 0,
+      wallOffsetUs: 0,
     });
   }
 
   /** Starts an instance, and returns its server and a function that stops it. */
   async startServer(
     instance: number,
-  ): Promise<{ readonly server: RouteServer; readonly end: () => void }> {
+  ): Promise<{ readonly server: RouteServer; readonly stop: () => void }> {
     const address = this.instances[instance]!;
-    const newProcess = this.newProcess(address.host);
-    const server = new RouteServer({ region, address, wire: this.#network.wireOf(newProcess) });
+    const simulated = this.newProcess(address.host);
+    const server = new RouteServer({ region, address, wire: this.#network.wireOf(simulated) });
     await server.start();
-    return { server, end: () => newProcess.exit(true) };
+    return { server, stop: () => simulated.exit(true) };
   }
 
   startPublisher(node: string, replicas: ReadonlyMap<number, RoutedReplica>): RoutePublisher {
-    const newProcess = this.newProcess(node);
-    const wire = this.#network.wireOf(newProcess);
+    const simulated = this.newProcess(node);
+    const wire = this.#network.wireOf(simulated);
     return new RoutePublisher({
       instances: this.instances,
       region,
       node,
       replicas,
       wire,
-      clock: newProcess.clock,
+      clock: simulated.clock,
       formerGroupsMax,
     });
   }
 
   newRouter(): Router {
-    const newProcess = this.newProcess('e1');
-    const wire = this.#network.wireOf(newProcess);
-    return new Router({ instances: this.instances, region, wire, clock: newProcess.clock });
+    const simulated = this.newProcess('e1');
+    const wire = this.#network.wireOf(simulated);
+    return new Router({ instances: this.instances, region, wire, clock: simulated.clock });
   }
 
   /** Resets the host's links and drops its traffic, until the returned function is called. */

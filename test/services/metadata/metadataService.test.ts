@@ -15,9 +15,9 @@ const [first, second] = [configuredGroupsMax + 1, configuredGroupsMax + 2];
 const parent = leaderReplica(first, { until: 'M', generation: 2 });
 const child = leaderReplica(second, { from: 'M', generation: 2 });
 
-it('receives all routes from a leader once, and then only the changes', async () => {
+it('the metadata service receives all routes from a leader once, and then only the changes', async () => {
   const cluster = new MetadataCluster();
-  const one = await cluster.startServer(0);
+  const firstInstance = await cluster.startServer(0);
   const others = Array.from({ length: 100 }, (_, i) =>
     leaderReplica(configuredGroupsMax + 10 + i, { table: `${i}`.padStart(16, '0') }),
   );
@@ -26,16 +26,23 @@ it('receives all routes from a leader once, and then only the changes', async ()
   );
   cluster.startPublisher('n1', replicas);
   await cluster.advance(3_000);
-  expect([one.server.news, one.server.routes.partitions]).toEqual([101, 101]);
+  expect([firstInstance.server.updateCount, firstInstance.server.routes.partitions]).toEqual([
+    101, 101,
+  ]);
   replicas.set(first, parent).set(second, child);
   await cluster.advance(500);
-  expect([one.server.news, one.server.routes.partitions]).toEqual([103, 102]);
-  const two = await cluster.startServer(1);
+  expect([firstInstance.server.updateCount, firstInstance.server.routes.partitions]).toEqual([
+    103, 102,
+  ]);
+  const secondInstance = await cluster.startServer(1);
   await cluster.advance(3_000);
-  expect([two.server.news, two.server.routes.digest]).toEqual([102, one.server.routes.digest]);
+  expect([secondInstance.server.updateCount, secondInstance.server.routes.digest]).toEqual([
+    102,
+    firstInstance.server.routes.digest,
+  ]);
 });
 
-it('receives all routes again if it has missed more changes than a node retains', async () => {
+it('the metadata service receives all routes again if it has missed more changes than a node retains', async () => {
   const cluster = new MetadataCluster();
   const removedCount = formerGroupsMax + 50;
   const replicas = new Map<number, RoutedReplica>([[first, leaderReplica(first)]]);
@@ -43,68 +50,76 @@ it('receives all routes again if it has missed more changes than a node retains'
     const group = configuredGroupsMax + 10 + i;
     replicas.set(group, leaderReplica(group, { table: `${i}`.padStart(16, '0') }));
   }
-  const one = await cluster.startServer(0);
+  const firstInstance = await cluster.startServer(0);
   cluster.startPublisher('n1', replicas);
   await cluster.advance(3_000);
   const countLedRoutes = (): number =>
-    [...one.server.routes.all()].filter(({ route }) => route.leader !== '').length;
-  expect([one.server.news, countLedRoutes()]).toEqual([removedCount + 1, removedCount + 1]);
+    [...firstInstance.server.routes.all()].filter(({ route }) => route.leader !== '').length;
+  expect([firstInstance.server.updateCount, countLedRoutes()]).toEqual([
+    removedCount + 1,
+    removedCount + 1,
+  ]);
   const heal = cluster.cutOff('n1');
   for (const group of [...replicas.keys()].slice(1)) replicas.delete(group);
   await cluster.advance(500);
   heal();
   await cluster.advance(10_000);
-  expect([one.server.news, countLedRoutes()]).toEqual([removedCount + 2, 1]);
+  expect([firstInstance.server.updateCount, countLedRoutes()]).toEqual([removedCount + 2, 1]);
 });
 
-it('is queried once for each request of a router, which learns newer routes', async () => {
+it('a router queries the metadata service once per request, and learns newer routes', async () => {
   const cluster = new MetadataCluster();
   const servers = [(await cluster.startServer(0)).server, (await cluster.startServer(1)).server];
   cluster.startPublisher('n1', new Map([parent, child].map((replica) => [replica.group, replica])));
   const router = cluster.newRouter();
   const learned: unknown[] = [];
-  router.learn = (_, { group, from }) => void learned.push([group, from]);
+  router.onRouteChanged = (_, { group, from }) => void learned.push([group, from]);
   await cluster.advance(3_000);
   const stale = { ...fullRange, group: first };
   const current = { ...child.calls.range!, table: undefined };
   router.ask(table, 'Z', stale);
   await cluster.advance(1_000);
   learned.length = 0;
-  const countLookups = (): number => servers.reduce((sum, { asked }) => sum + asked, 0);
+  const countLookups = (): number =>
+    servers.reduce((sum, { lookupCount: asked }) => sum + asked, 0);
   const before = countLookups();
   for (let i = 0; i < 1_000; i += 1) router.ask(table, i % 2 === 0 ? 'Z' : 'N', current);
   router.ask(table, 'Z', stale);
   router.ask('unknown'.padEnd(16), 'Z', stale);
   await cluster.advance(100);
   expect(countLookups() - before).toBe(1_002);
-  expect(router.counts.answered).toBe(router.counts.asked);
+  expect(router.counts.replies).toBe(router.counts.lookups);
   expect(learned).toEqual([[second, 'M']]);
 });
 
-it.each([0, 0.5, 0.9975])('is queried equally often at a cache hit rate of %d', async (hitRate) => {
-  const cluster = new MetadataCluster();
-  const servers = [(await cluster.startServer(0)).server, (await cluster.startServer(1)).server];
-  const countLookups = (): number => servers.reduce((sum, { asked }) => sum + asked, 0);
-  let reads = 0;
-  // The cache's clock is frozen, so no record expires: a request misses only if its table is new.
-  const caches = new EndpointCaches(cluster.newRouter(), new SimulatedClock(), async (source) => {
-    if (source === 'metadata') reads += 1;
-  });
-  await caches.getItem(0, 'opens the link');
-  await cluster.advance(100);
-  const [before, requests] = [countLookups(), 2_000];
-  let cacheHits = 0;
-  for (let i = 0; i < requests; i += 1) {
-    const readsBefore = reads;
-    await caches.getItem(i % 400 < 400 * hitRate ? 0 : 1 + i, `${i}`);
-    if (reads === readsBefore) cacheHits += 1;
-    await cluster.advance(1);
-  }
-  await cluster.advance(100);
-  expect([cacheHits / requests, countLookups() - before]).toEqual([hitRate, requests]);
-});
+it.each([0, 0.5, 0.9975])(
+  'the metadata service is queried once per request at a cache hit rate of %d',
+  async (hitRate) => {
+    const cluster = new MetadataCluster();
+    const servers = [(await cluster.startServer(0)).server, (await cluster.startServer(1)).server];
+    const countLookups = (): number =>
+      servers.reduce((sum, { lookupCount: asked }) => sum + asked, 0);
+    let reads = 0;
+    // The cache's clock is frozen, so no record expires: a request misses only if its table is new.
+    const caches = new EndpointCaches(cluster.newRouter(), new SimulatedClock(), async (source) => {
+      if (source === 'metadata') reads += 1;
+    });
+    await caches.getItem(0, 'opens the link');
+    await cluster.advance(100);
+    const [before, requests] = [countLookups(), 2_000];
+    let cacheHits = 0;
+    for (let i = 0; i < requests; i += 1) {
+      const readsBefore = reads;
+      await caches.getItem(i % 400 < 400 * hitRate ? 0 : 1 + i, `${i}`);
+      if (reads === readsBefore) cacheHits += 1;
+      await cluster.advance(1);
+    }
+    await cluster.advance(100);
+    expect([cacheHits / requests, countLookups() - before]).toEqual([hitRate, requests]);
+  },
+);
 
-it('is skipped while it is down, and queried again once another instance responds', async () => {
+it('a router skips the metadata service while it is down, and queries it again once an instance responds', async () => {
   const cluster = new MetadataCluster();
   const router = cluster.newRouter();
   const lookUpFor = async (ms: number): Promise<void> => {
@@ -114,12 +129,12 @@ it('is skipped while it is down, and queried again once another instance respond
     }
   };
   await lookUpFor(2_000);
-  expect(router.counts).toEqual({ called: 200, asked: 0, answered: 0 });
+  expect(router.counts).toEqual({ requests: 200, lookups: 0, replies: 0 });
   const instances = [await cluster.startServer(0), await cluster.startServer(1)];
   await lookUpFor(3_000);
-  const { answered } = router.counts;
-  expect(answered).toBeGreaterThan(100);
-  instances.find(({ server }) => server.asked > 0)!.end();
+  const { replies } = router.counts;
+  expect(replies).toBeGreaterThan(100);
+  instances.find(({ server }) => server.lookupCount > 0)!.stop();
   await lookUpFor(3_000);
-  expect(router.counts.answered).toBeGreaterThan(answered + 100);
+  expect(router.counts.replies).toBeGreaterThan(replies + 100);
 });

@@ -8,7 +8,7 @@ const step = fc.oneof(
   fc.record({ delete: key }),
 );
 
-it('agrees with a sorted list on exact, floor, ceiling and range lookups', () => {
+it('a prefix tree agrees with a sorted list on exact, floor, ceiling and range lookups', () => {
   fc.assert(
     fc.property(
       fc.array(step, { maxLength: 200 }),
@@ -47,7 +47,7 @@ it('agrees with a sorted list on exact, floor, ceiling and range lookups', () =>
   );
 });
 
-it('uses less than 80 bytes per partition, however often its values were replaced', () => {
+it('a prefix tree uses less than 80 bytes per partition, however often its values were replaced', () => {
   const tree = new PrefixTree();
   const partitions = 20_000;
   const keyOf = (i: number): Buffer =>

@@ -42,17 +42,17 @@ const updatesArbitrary = fc
     fc.tuple(fc.constant(updates.flat()), fc.shuffledSubarray(updates.flat(), { minLength: 0 })),
   );
 
-it('agrees with the spec on the owner of each key hash, and has a digest independent of order', () => {
+it('the route table agrees with the spec on the owner of each key hash, and has a digest independent of order', () => {
   fc.assert(
     fc.property(updatesArbitrary, ([all, some]) => {
-      const [late, inOrder] = [new Routes(), new Routes()];
+      const [outOfOrder, inOrder] = [new Routes(), new Routes()];
       const model = new Map<string, Owners>(tables.map((table) => [table, []]));
       for (const update of some) {
-        late.hear(update);
+        outOfOrder.applyUpdate(update);
         model.set(update.table, hear(model.get(update.table)!, update.route));
       }
       for (const table of tables) {
-        const known = [...late.all()].filter((each) => each.table === table);
+        const known = [...outOfOrder.all()].filter((each) => each.table === table);
         for (const keyHash of keyHashes) {
           const owner = ownerOf(
             known.map(({ route }) => route),
@@ -65,9 +65,9 @@ it('agrees with the spec on the owner of each key hash, and has a digest indepen
           ]);
         }
       }
-      for (const update of all) inOrder.hear(update);
-      for (const update of all.toReversed()) late.hear(update);
-      expect(late.digest).toBe(inOrder.digest);
+      for (const update of all) inOrder.applyUpdate(update);
+      for (const update of all.toReversed()) outOfOrder.applyUpdate(update);
+      expect(outOfOrder.digest).toBe(inOrder.digest);
     }),
   );
 });
@@ -77,7 +77,7 @@ it('keeps the leader of the newest ballot, and has none once that node leaves', 
   const [update] = routeUpdatesOf(tables[0]!, []);
   const leader = (): string => [...routes.all()][0]!.route.leader;
   const reportLeader = (name: string, round: number): boolean =>
-    routes.hear({ ...update!, route: { ...update!.route, leader: name, round } });
+    routes.applyUpdate({ ...update!, route: { ...update!.route, leader: name, round } });
   expect([reportLeader('n2', 3), reportLeader('n1', 2), reportLeader('n2', 3)]).toEqual([
     true,
     false,
@@ -92,18 +92,18 @@ it('keeps the leader of the newest ballot, and has none once that node leaves', 
 
 it('evicts a route without a leader, unless it gets a leader again in the meantime', () => {
   const routes = new Routes();
-  const [gone, back] = tables.map((table) => routeUpdatesOf(table, [])[0]!);
+  const [evictedRoute, recoveredRoute] = tables.map((table) => routeUpdatesOf(table, [])[0]!);
   const publish = (update: RouteUpdate, leader: string, round: number): boolean =>
-    routes.hear({ ...update, route: { ...update.route, leader, round } });
-  for (const update of [gone!, back!]) publish(update, 'n1', 1);
+    routes.applyUpdate({ ...update, route: { ...update.route, leader, round } });
+  for (const update of [evictedRoute!, recoveredRoute!]) publish(update, 'n1', 1);
   const { digest } = routes;
   routes.evictLeaderless();
-  for (const update of [gone!, back!]) publish(update, '', 1);
+  for (const update of [evictedRoute!, recoveredRoute!]) publish(update, '', 1);
   routes.evictLeaderless();
   expect(routes.partitions).toBe(2);
-  publish(back!, 'n1', 1);
+  publish(recoveredRoute!, 'n1', 1);
   routes.evictLeaderless();
-  expect([...routes.all()].map(({ table }) => table)).toEqual([back!.table]);
-  publish(gone!, 'n1', 1);
+  expect([...routes.all()].map(({ table }) => table)).toEqual([recoveredRoute!.table]);
+  publish(evictedRoute!, 'n1', 1);
   expect(routes.digest).toBe(digest);
 });

@@ -1,12 +1,13 @@
 /**
  * The archive of a child group starts with a snapshot of its items, and never with the empty store
- * that a retired replica leaves behind.
+ * that a retired replica leaves behind. The archive's `births` are the records of such base
+ * snapshots.
  */
 import { expect, it, vi } from 'vitest';
 import { startChildArchive } from '../../../src/services/node/archiving/childArchive.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 

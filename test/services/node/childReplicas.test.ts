@@ -9,7 +9,7 @@ import { mayReconfigureParent, splitGroup } from '../../../src/services/node/ser
 import type { CallResult } from '../../../src/services/replica/calls.ts';
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { configuredGroupsMax, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
@@ -29,7 +29,7 @@ const members = ['n1-a', 'n2-a', 'n3-a'];
 const keyOf = (keyHash: string): string => `\0${table}${keyHash.padEnd(22, '-')}`;
 
 /** A small deduplication table, so that idempotency tokens are evicted early. */
-const limits = { ...defaultLimits, tokens: 16, noteMs: 0 };
+const limits = { ...defaultLimits, tokens: 16, commitSampleMs: 0 };
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 
@@ -55,7 +55,7 @@ const newNodes = (): Promise<readonly DurableState[]> =>
 class Cluster {
   readonly nodes: Node[] = [];
   /** All messages to this node are dropped. */
-  cutOff: string | undefined;
+  unreachableNode: string | undefined;
   #timer: Timer | undefined;
 
   /** Starts all nodes, runs `work`, and stops them. */
@@ -82,16 +82,20 @@ class Cluster {
     const noop = (): void => undefined;
     const storage = await NodeStorage.open({
       ...{ disk, itemsFolder: undefined, clock: realClock },
-      ...{ full: noop, failed: noop, engine: () => Promise.resolve(engine) },
+      ...{ onFull: noop, onFailed: noop, engine: () => Promise.resolve(engine) },
     });
-    const identity = { disk: 'a', bears: () => Promise.resolve(), hasForgotten: false };
+    const identity = {
+      disk: 'a',
+      recordRuntimeGroups: () => Promise.resolve(),
+      hasForgotten: false,
+    };
     const hosting = new ReplicaHost(
       {
         ...{ region, node: id, storage, own: identity, limits, clock: realClock },
-        dirty: (replica) => realClock.soon(() => replica.settle()),
+        markDirty: (replica) => realClock.soon(() => replica.settle()),
         send: (to, group, message) =>
           realClock.soon(() => {
-            if (to === this.cutOff) return;
+            if (to === this.unreachableNode) return;
             const receiver = this.nodes.find((node) => node.id === to)?.hosting;
             const nowMs = realClock.nowMs();
             if (receiver?.doubts.intercept(group, message, id, nowMs) === false)
@@ -131,19 +135,22 @@ class Cluster {
     return (await this.leaderOf(group)).storage.itemsOf(group).get(key);
   }
 
-  /** Returns how many members of the group are in doubt. */
+  /**
+   * Returns how many members of the group are in doubt, that is, may have lost the tail of their
+   * logs.
+   */
   countInDoubt(group: number): number {
     return this.nodes.filter(({ hosting }) => hosting.doubts.replicaOf(group)).length;
   }
 
-  async isForked(): Promise<boolean> {
+  async mayChangeParentMembers(): Promise<boolean> {
     const { replica, storage, hosting } = await this.leaderOf(parent);
     const staying = replica.state.group.members;
     return mayReconfigureParent(replica, { items: storage.itemsOf(parent), hosting, staying });
   }
 
   async createParent(): Promise<void> {
-    for (const { hosting } of this.nodes) await hosting.bear(parent, members);
+    for (const { hosting } of this.nodes) await hosting.createInitialMember(parent, members);
     const fullRange = { group: parent, from: '', until: null, generation: 1, table, child: null };
     await this.put(parent, rangeKey, rangeText(fullRange));
     await this.put(parent, keyOf('a'), 'a');
@@ -177,7 +184,7 @@ describe('a group that splits', () => {
       expect(await cluster.split()).toEqual({ status: 'ok', value: null });
       // The parent's members may not be replaced until a majority of the child's exist. That must
       // happen even if no client writes to the child.
-      await expect.poll(() => cluster.isForked(), { timeout: 20_000 }).toBe(true);
+      await expect.poll(() => cluster.mayChangeParentMembers(), { timeout: 20_000 }).toBe(true);
       expect(await cluster.put(child, keyOf('q'), 'q')).toMatchObject({ status: 'ok' });
       const { length } = (await cluster.leaderOf(child)).replica.state.log;
       // The child recognizes a retry of a write from before the split.
@@ -204,14 +211,14 @@ describe('a group that splits', () => {
       await cluster.createParent();
       const leader = await cluster.leaderOf(parent);
       const [lagging, other] = cluster.nodes.filter(({ id }) => id !== leader.id) as [Node, Node];
-      cluster.cutOff = lagging.id;
+      cluster.unreachableNode = lagging.id;
       await cluster.put(parent, keyOf('q'), 'q');
       await cluster.splitParent();
       const next = { epoch: 1, members, storage: [`${leader.id}-a`, `${lagging.id}-a`] };
       const epochOf = ({ hosting }: Node) => hosting.replicas.get(parent)!.state.epoch;
       await expect.poll(() => leader.replica.reconfigure(next), { timeout: 20_000 }).toBe(true);
       await expect.poll(() => epochOf(other), { timeout: 20_000 }).toBe(2);
-      cluster.cutOff = undefined;
+      cluster.unreachableNode = undefined;
       await expect.poll(() => lagging.hosting.replicas.has(child), { timeout: 20_000 }).toBe(true);
       const slotAt = ({ hosting }: Node) =>
         hosting.replicas.get(child)!.calls.tokens.slotOf(`${keyOf('q')} q`);
@@ -224,7 +231,12 @@ describe('a group that splits', () => {
     await run(await newNodes(), async (cluster) => {
       await cluster.createParent();
       for (let i = 0; i < limits.tokens; i += 1) await cluster.put(parent, keyOf('b'), `${i}`);
-      const call = { token: 'moved', key: keyOf('q'), value: 'q', bornMs: realClock.nowMs() };
+      const call = {
+        token: 'moved',
+        key: keyOf('q'),
+        value: 'q',
+        firstAttemptMs: realClock.nowMs(),
+      };
       await cluster.splitParent();
       const { calls } = (await cluster.leaderOf(child)).replica;
       expect(calls.tokens.forgotten).toBeGreaterThan(0);
@@ -281,8 +293,8 @@ describe('a group that splits', () => {
     for (const { disk } of before) await tear(disk);
     const after = (await newNodes()).map(({ engine }, i) => ({ disk: before[i]!.disk, engine }));
     await run(after, async (cluster) => {
-      // The child is quarantined and has no replica yet. It must not be reported as damaged
-      // remains, which the control plane would discard.
+      // The child is quarantined and has no replica yet. It must not be listed in `remains`
+      // (damaged data without a replica), because the control plane would discard it.
       const remaining = cluster.nodes.map(({ storage, hosting }) => [
         storage.quarantined.includes(child),
         hosting.replicas.has(child) || hosting.doubts.replicaOf(child) !== undefined,
@@ -318,12 +330,12 @@ describe('a group that splits', () => {
     await run(durable, async (cluster) => {
       await expect.poll(() => cluster.countInDoubt(parent), { timeout: 20_000 }).toBe(0);
       const leader = await cluster.leaderOf(parent);
-      cluster.cutOff = nodes.find((id) => id !== leader.id);
+      cluster.unreachableNode = nodes.find((id) => id !== leader.id);
       expect(await cluster.splitParent()).toEqual({ status: 'ok', value: null });
       expect(leader.hosting.doubts.replicaOf(child)).toBeDefined();
-      expect(await cluster.isForked()).toBe(false);
-      cluster.cutOff = undefined;
-      await expect.poll(() => cluster.isForked(), { timeout: 20_000 }).toBe(true);
+      expect(await cluster.mayChangeParentMembers()).toBe(false);
+      cluster.unreachableNode = undefined;
+      await expect.poll(() => cluster.mayChangeParentMembers(), { timeout: 20_000 }).toBe(true);
     });
   });
 

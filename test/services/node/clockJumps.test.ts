@@ -19,24 +19,24 @@ function setUpClocks() {
     time.wallMs += wallMs;
     return detector.detectJump();
   };
-  return { at: time, jumps: detector, pass: advance };
+  return { time, detector, advance };
 }
 
 describe('clock jumps', () => {
   it('are reported once, whichever clock jumped ahead', () => {
-    const { pass: advance } = setUpClocks();
+    const { advance } = setUpClocks();
     expect([advance(100), advance(10, 3_010), advance(10)]).toEqual([false, true, false]);
     expect([advance(10, -3_600_000), advance(10)]).toEqual([true, false]);
   });
 
   it('are reported if many short jumps add up to a long one within a lease', () => {
-    const { pass: advance } = setUpClocks();
+    const { advance } = setUpClocks();
     const reported = Array.from({ length: 6 }, () => advance(100, 115));
     expect(reported).toContain(true);
   });
 
   it('are not reported for gradual drift', () => {
-    const { pass: advance } = setUpClocks();
+    const { advance } = setUpClocks();
     const reported = Array.from({ length: 1_000 }, (_, i) =>
       advance(100, i % 10 === 0 ? 101 : 100),
     );
@@ -44,7 +44,7 @@ describe('clock jumps', () => {
   });
 
   it('count toward the elapsed time, which never decreases', () => {
-    const { jumps: detector, pass: advance } = setUpClocks();
+    const { detector, advance } = setUpClocks();
     const before = detector.elapsedMs;
     advance(10, 3_010);
     advance(10, -5_000);

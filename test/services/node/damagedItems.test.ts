@@ -25,7 +25,7 @@ beforeEach(async () => {
   });
   items.apply(1, { first: 1, last: 1, writes });
   await items.close();
-  // Reopening the store turns its journal into a table.
+  // Reopening the store makes LevelDB flush its journal into a table file (SSTable).
   await (await diskEngine(disk, folder)).close();
 });
 afterEach(() => rm(root, { recursive: true }));
@@ -50,8 +50,8 @@ it('stops if a group cannot be removed, and creates a new store at its next star
       disk: await realDisk(root),
       itemsFolder: folder,
       clock: realClock,
-      full: (error) => failures.push(error),
-      failed: (error) => failures.push(error),
+      onFull: (error) => failures.push(error),
+      onFailed: (error) => failures.push(error),
       ...options,
     });
   await damageOneBlock();

@@ -64,7 +64,7 @@ it('accepts no more as a follower than its log can queue, and catches up when th
       StorageNode.start({
         ...{ region, node, disk: node === 'n3' ? disk : memoryDisk(), fresh: true },
         ...{ itemsFolder: undefined, wire: realWire, clock: realClock },
-        stopped: (error) => void stopped.push(error),
+        onFatalError: (error) => void stopped.push(error),
       }),
     ),
   );

@@ -6,7 +6,7 @@ import {
   FilesShort,
   ItemsSetAside,
 } from '../../../src/services/node/disk/diskFailed.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreStopped } from '../../../src/storage/items/storeFailure.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';

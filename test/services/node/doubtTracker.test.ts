@@ -75,7 +75,7 @@ describe('a group whose logs have torn tails', () => {
       region.cut('n2');
       await region.pass(20_000);
       expect(region.serving(1)).toEqual([]);
-      const context = { others: 2, lacking: new Map([[1, 'lost' as const]]) };
+      const context = { peerCount: 2, lacking: new Map([[1, 'lost' as const]]) };
       expect(nodeHealth(region.nodes.get('n3')!, context).reasons).toEqual([
         expect.stringMatching(/group 1 is truncated.*Do not wipe it.*triad recover/),
       ]);
@@ -145,7 +145,7 @@ describe('a group whose logs have torn tails', () => {
 
   it('trusts nothing in a log that has lost a record known to be durable', async () => {
     const isDurable = (header: RecordHeader, last: RecordHeader): boolean =>
-      header.group === 1 && header.position <= last.through;
+      header.group === 1 && header.position <= last.durableThrough;
     await region.restartAll(leaseMs, (disk, node) =>
       node === 'n3' ? tear(disk, isDurable) : resolved,
     );

@@ -1,6 +1,7 @@
 /**
- * A candidate holds back the promises of replicas in doubt until all members have promised. It must
- * then count all of them, starting with the best log.
+ * A replica is "in doubt" if it may have lost the tail of its log. A candidate defers the promises
+ * of such replicas until all members have promised. It must then count all of them, starting with
+ * the best log.
  */
 import { expect, it, vi } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
@@ -51,13 +52,13 @@ it.each([
   ],
 ] as const)('a candidate in doubt %s', (_, start, phase, length) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
-  const trusted = vi.fn();
+  const resolvedSpy = vi.fn();
   const doubts = new DoubtTracker({
     ...{
       replicas: new Map(),
       send: () => undefined,
       nodeOf: (_group, id) => id,
-      onDoubtResolved: trusted,
+      onDoubtResolved: resolvedSpy,
     },
   });
   doubts.add(1, replica);
@@ -65,10 +66,10 @@ it.each([
   expect(state().phase).toBe('candidate');
   doubts.intercept(1, promise('a', 4, start), 'a', 0);
   expect([state().phase, state().log.length]).toEqual([phase, length]);
-  expect(trusted).toHaveBeenCalledTimes(phase === 'leader' ? 1 : 0);
+  expect(resolvedSpy).toHaveBeenCalledTimes(phase === 'leader' ? 1 : 0);
 });
 
-it('a candidate that is not in doubt counts the held promises once a normal promise completes them', () => {
+it('a candidate that is not in doubt counts the deferred promises once the last member has promised', () => {
   const { replica, state } = candidate(['a', 'b', 'c', 'd', 'e']);
   const doubts = new DoubtTracker({
     ...{ replicas: new Map([[1, replica]]), send: () => undefined, nodeOf: (_group, id) => id },
@@ -83,7 +84,7 @@ it('a candidate that is not in doubt counts the held promises once a normal prom
 it.each([
   ['is not waited for', false, 'leader'],
   ['is waited for again once it sends a message', true, 'candidate'],
-])('a member that was declared lost %s', (_, isHeard, phase) => {
+])('a member that was declared lost %s', (_, sendsMessage, phase) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
   const doubts = new DoubtTracker({
     replicas: new Map([[1, replica]]),
@@ -92,7 +93,7 @@ it.each([
     onDoubtResolved: () => undefined,
   });
   doubts.proceedWithout(1, ['a']);
-  if (isHeard) doubts.intercept(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
+  if (sendsMessage) doubts.intercept(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
   doubts.intercept(1 + 2 ** 33, promise('b', 3, 0), 'b', 0);
   expect(state().phase).toBe(phase);
 });

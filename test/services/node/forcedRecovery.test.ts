@@ -61,7 +61,7 @@ async function commandsAfterRecovery(
   return adopted ?? value;
 }
 
-it('uses the archived commands after a child’s first slot, which changes no item', async () => {
+it('recovery uses the archived commands that follow a child’s first slot, since that slot changes no item', async () => {
   const [firstWrite, next] = [write('begins'), write('next')];
   expect(await commandsAfterRecovery(base + 1, [next])).toMatchObject({
     after: base,

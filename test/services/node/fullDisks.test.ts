@@ -31,7 +31,7 @@ async function outcomeOf<T>(work: Promise<T>): Promise<T | Error> {
 
 /** Fills the node's disk, and writes once so that the node notices. */
 async function fillDisk(node: string): Promise<void> {
-  region.full.add(node);
+  region.nodesWithFullDisk.add(node);
   await outcomeOf(client.put('last', node));
   expect(region.nodes.get(node)!.mode).toBe('readOnly');
 }
@@ -53,7 +53,7 @@ it('reads continue, writes fail with the reason, and writes resume once a disk h
     `rejects writes: the disks of ${fullNodes} are full`,
   );
 
-  region.full.delete(other);
+  region.nodesWithFullDisk.delete(other);
   await region.restart(other, leaseMs);
   await region.pass(3 * leaseMs);
   expect(await outcomeOf(client.put('k', 'y'))).toBeUndefined();

@@ -1,4 +1,7 @@
-/** Tests which groups should split because of their request load. */
+/**
+ * Tests which groups should split because of their request load. `places` are the key hashes of
+ * sampled requests, and `hot` is the split point that is proposed for a busy group.
+ */
 import { expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
@@ -51,10 +54,7 @@ it.each([
     const charge = { cost: units * 100, share: 0, isHeld: false };
     for (let i = 0; i < 110; i += 1) {
       const key = partitionPrefix('a'.repeat(16), `${i}`);
-      admission.admits(
-        { id: i, group: 1, key, op: { kind: 'item', isEventual }, toll: charge },
-        replica,
-      );
+      admission.admits({ id: i, group: 1, key, op: { kind: 'item', isEventual }, charge }, replica);
       await clock.advance(100);
     }
     expect('hot' in loadOf(size, admission.consumption.loadOf(1))).toBe(isHot);

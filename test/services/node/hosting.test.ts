@@ -1,6 +1,7 @@
 /**
  * Tests which replicas a node hosts. Its log determines them, so a node with an empty log hosts
- * none.
+ * none. For a group's items, `applied` is the last slot applied, and `kept` the commit index that
+ * is persisted with them.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -32,8 +33,8 @@ function open(disk: Disk, itemsFolder?: string): Promise<NodeStorage> {
     disk,
     itemsFolder,
     clock: realClock,
-    full: doNothing,
-    failed: doNothing,
+    onFull: doNothing,
+    onFailed: doNothing,
   });
 }
 
@@ -52,7 +53,7 @@ async function run<T>(
     storage,
     clock: realClock,
     send: doNothing,
-    dirty: doNothing,
+    markDirty: doNothing,
   };
   const hosting = new ReplicaHost(options, new Map());
   await hosting.start(fresh);
@@ -139,7 +140,7 @@ describe('a node', () => {
       ({ replicas }, storage) => {
         return [1, 2].map((group) => {
           const { state } = replicas.get(group)!;
-          const { applied, kept } = storage.itemsOf(group);
+          const { applied, durableCommit: kept } = storage.itemsOf(group);
           return { group, applied, kept, commit: state.commit, length: state.log.length };
         });
       },
@@ -152,7 +153,7 @@ describe('a node', () => {
     ]);
   });
 
-  // After such a crash, the log is further along in the copy than the items are.
+  // After such a crash, the log has copied more slots than the item store has applied.
   it('continues a log copy whose latest items were lost in a crash', async () => {
     const disk = memoryDisk();
     const entries = [1, 2, 3].map((i) => {
@@ -189,7 +190,7 @@ describe('a node', () => {
     const stored: unknown[] = [];
     const commitState = ({ replicas }: ReplicaHost, storage: NodeStorage): unknown => {
       const { commit, log, epoch } = replicas.get(1)!.state;
-      const { applied, kept } = storage.itemsOf(1);
+      const { applied, durableCommit: kept } = storage.itemsOf(1);
       return { epoch, commit, length: log.length, applied, kept };
     };
     await run(
@@ -250,20 +251,20 @@ describe('a node', () => {
       toLogEntry(1, imageRecord({ ...metadata, base: 5, kept: 5, tokens: [] })),
     );
     await storage.close();
-    const segmentOf = (group: number) => [
+    const segmentsOf = (group: number) => [
       { listed: { first: 1, salt: 0 }, end: 64, slots: new Map([[group, 5]]) },
       { listed: { first: 9, salt: 0 }, end: 64, slots: new Map() },
     ];
     await run(disk, false, async (hosting) => {
       expect([hostedReplicas(hosting), hosting.damagedGroups]).toEqual([[], [1]]);
-      const keptOf = hosting.retentionOf.bind(hosting);
+      const boundRetentionOf = hosting.retentionOf.bind(hosting);
       const dropped = [1, 2].map((group) => {
-        const segments = segmentOf(group);
+        const segments = segmentsOf(group);
         return countDroppableSegments({
           segments,
           firstDamage: undefined,
           isUp: () => true,
-          retentionOf: keptOf,
+          retentionOf: boundRetentionOf,
         });
       });
       expect(dropped).toEqual([0, 1]);
@@ -275,9 +276,16 @@ describe('a node', () => {
   it('creates no configured replica on a disk that has lost records, since it may have had one', async () => {
     const storage = await open(memoryDisk());
     const doNothing = (): void => undefined;
-    const identity = { disk: 'd', bears: () => Promise.resolve(), hasForgotten: true };
+    const identity = {
+      disk: 'd',
+      recordRuntimeGroups: () => Promise.resolve(),
+      hasForgotten: true,
+    };
     const options = { region, node: 'n1', storage, clock: realClock, own: identity };
-    const hosting = new ReplicaHost({ ...options, send: doNothing, dirty: doNothing }, new Map());
+    const hosting = new ReplicaHost(
+      { ...options, send: doNothing, markDirty: doNothing },
+      new Map(),
+    );
     await hosting.start(true);
     expect(hostedReplicas(hosting)).toEqual([]);
     await storage.close();
@@ -330,8 +338,8 @@ describe('a node', () => {
       const hosting = new ReplicaHost(
         {
           ...{ region: { ...region, groups }, node: 'n1', storage, clock: realClock },
-          ...{ send: doNothing, dirty: doNothing },
-          damaged: (group, { message }) => reports.push([group, message]),
+          ...{ send: doNothing, markDirty: doNothing },
+          onDamaged: (group, { message }) => reports.push([group, message]),
         },
         new Map(),
       );
@@ -346,7 +354,7 @@ describe('a node', () => {
         yield { key: Buffer.from('k'), value: Buffer.from('v') };
         throw new ItemsDamaged('a bit of it has flipped');
       });
-      const itemsRequest = { type: 'itemsAsk', copy: 0, after: null } as const;
+      const itemsRequest = { type: 'itemsRequest', copy: 0, after: null } as const;
       hosting.replicas.get(1)!.receive(itemsRequest, 'n2', realClock.nowMs());
       while (reports.length === 0) await new Promise((resolve) => setImmediate(resolve));
       // The damage is reported once, however often it is found.

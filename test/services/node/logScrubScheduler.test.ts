@@ -1,4 +1,7 @@
-/** Tests when a node rereads its log to find damage, and what it logs about the findings. */
+/**
+ * Tests when a node rereads its log to find damage, and what it logs about the findings. In those,
+ * `found` counts the damaged files since startup, including repaired ones.
+ */
 import { expect, it, vi } from 'vitest';
 import { LogScrubScheduler } from '../../../src/services/node/disk/logScrubScheduler.ts';
 import { NodeEventLogger } from '../../../src/services/node/status/nodeEventLogger.ts';
@@ -36,20 +39,20 @@ it('pauses between passes, reads one file per tick, and continues after a failed
     throw failure;
   });
   await tickAt(2_200);
-  expect(scheduler.findings).toEqual({ rotten: [], found: 0, ageMs: 1_000, failure });
+  expect(scheduler.findings).toEqual({ corruptFiles: [], found: 0, ageMs: 1_000, failure });
   for (const atMs of [3_200, 3_300, 3_400]) await tickAt(atMs);
-  expect(scheduler.findings).toEqual({ rotten: [], found: 0, ageMs: 0, failure: undefined });
+  expect(scheduler.findings).toEqual({ corruptFiles: [], found: 0, ageMs: 0, failure: undefined });
 });
 
 it('logs damage and its repair once each, even if both happened between two polls', () => {
-  const logFindings = { rotten: [] as string[], found: 0 };
+  const logFindings = { corruptFiles: [] as string[], found: 0 };
   const replicas = new Map();
   const node = { mode: 'up', slow: false, damagedGroups: [], replicas, logFindings } as const;
   const logger = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const eventLogger = new NodeEventLogger(node, realClock, logger);
   eventLogger.close();
   const linesAfter = (found: number, ...damagedFiles: string[]): readonly number[] => {
-    Object.assign(logFindings, { found, rotten: damagedFiles });
+    Object.assign(logFindings, { found, corruptFiles: damagedFiles });
     eventLogger.poll();
     eventLogger.poll();
     return [logger.error.mock.calls.length, logger.info.mock.calls.length];

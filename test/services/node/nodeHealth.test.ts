@@ -9,17 +9,19 @@ const healthy: HealthSubject = {
   damagedGroups: [],
   hosting: { stoppedGroups: [], shortGroups: [] },
   connectedPeers: ['n2'],
-  archiver: { failing: undefined, sinceWorkedMs: 90_000 },
+  archiver: { failing: undefined, msSinceLastSuccess: 90_000 },
 };
 
-const context: HealthContext = { others: 1, lacking: new Map() };
+const context: HealthContext = { peerCount: 1, lacking: new Map() };
 
 describe('the health of a node', () => {
   it('is good if nothing is wrong, with or without an archive, and for a region’s only node', () => {
     const good = { ready: true, reasons: [], notes: [] };
     expect(nodeHealth(healthy, context)).toEqual(good);
     expect(nodeHealth({ ...healthy, archiver: undefined }, context)).toEqual(good);
-    expect(nodeHealth({ ...healthy, connectedPeers: [] }, { ...context, others: 0 })).toEqual(good);
+    expect(nodeHealth({ ...healthy, connectedPeers: [] }, { ...context, peerCount: 0 })).toEqual(
+      good,
+    );
   });
 
   it.each<[string, Partial<HealthSubject>, boolean, string]>([
@@ -34,14 +36,14 @@ describe('the health of a node', () => {
     ['no links', { connectedPeers: [] }, false, 'no connection to any other node'],
     [
       'a log that cannot be scrubbed',
-      { logFindings: { rotten: [], failure: new Error('EMFILE') } },
+      { logFindings: { corruptFiles: [], failure: new Error('EMFILE') } },
       true,
       'could not be scrubbed: EMFILE',
     ],
     ['a slow disk', { slow: true }, true, 'its disk is slow'],
     [
       'a failing archive',
-      { archiver: { failing: new Error('access denied'), sinceWorkedMs: 61_400 } },
+      { archiver: { failing: new Error('access denied'), msSinceLastSuccess: 61_400 } },
       true,
       'has stalled for 61 s and logs are growing: access denied',
     ],

@@ -70,7 +70,7 @@ describe('the status page of a node', () => {
     const page = statusPage(() => current, 'run');
     const { tag } = page('') as Page;
     current = { ...baseStatus, groups: [{ ...group }] };
-    expect(page(tag!)).toEqual({ known: tag });
+    expect(page(tag!)).toEqual({ matchedEtag: tag });
     current = next;
     expect(JSON.parse((page(tag!) as Page).body)).toEqual(next);
   });

@@ -16,7 +16,7 @@ const rethrow = (error: unknown): never => {
 let storage: NodeStorage;
 beforeEach(async () => {
   const options = { disk: memoryDisk(), itemsFolder: undefined, clock: realClock };
-  storage = await NodeStorage.open({ ...options, full: rethrow, failed: rethrow });
+  storage = await NodeStorage.open({ ...options, onFull: rethrow, onFailed: rethrow });
 });
 afterEach(() => storage.close());
 

@@ -72,7 +72,7 @@ describe('the tracker of peer log positions', () => {
 
   it('ignores a node that was declared lost, for however many groups', async () => {
     await region.stop('n1');
-    for (let group = 0; group < 200; group += 1) await region.running.get('n2')!.giveUp(['n1']);
+    for (let group = 0; group < 200; group += 1) await region.running.get('n2')!.markLost(['n1']);
     region.setPosition('n1', 60, 2);
     await region.start('n1');
     expect([

@@ -1,13 +1,14 @@
 /**
  * Tests groups that are created while the region runs. A disk creates the initial member of each
- * group at most once.
+ * group at most once, in `createInitialMember`, which is named after the spec's action. "Remains" are a group's
+ * damaged data on a node that no longer has a replica of it.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { ReplicaHost } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { copyRecord, toLogEntry } from '../../../src/services/replica/groupRecords.ts';
 import { ItemsDamaged, receiptRange } from '../../../src/storage/items/itemCodec.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { configuredGroupsMax } from '../../../src/storage/placement.ts';
 import { realClock } from '../../../src/platform/clock.ts';
@@ -17,12 +18,12 @@ import { threeNodes } from '../region/threeNodes.ts';
 import { tear } from './tear.ts';
 
 const region = threeNodes({ leaseMs: 1_000, driftMs: 50 }, 1);
-const number = configuredGroupsMax + 7;
+const groupNumber = configuredGroupsMax + 7;
 const members = ['n2-b', 'n1-a', 'n3-c'];
 
 interface NodeParts {
   readonly storage: NodeStorage;
-  readonly own: { readonly disk: string; bears: () => Promise<void> };
+  readonly own: { readonly disk: string; recordRuntimeGroups: () => Promise<void> };
 }
 
 /** Starts node n1 on its disk `a`, runs `work`, and stops the node. */
@@ -34,12 +35,12 @@ async function run<T>(
   const noop = (): void => undefined;
   const storage = await NodeStorage.open({
     ...{ disk, itemsFolder: undefined, clock: realClock },
-    ...{ full: noop, failed: noop },
+    ...{ onFull: noop, onFailed: noop },
     ...(engine !== undefined && { engine: () => Promise.resolve(engine) }),
   });
-  const own = { disk: 'a', bears: () => Promise.resolve(), hasForgotten: false };
+  const own = { disk: 'a', recordRuntimeGroups: () => Promise.resolve(), hasForgotten: false };
   const common = { region, node: 'n1', storage, own, clock: realClock };
-  const hosting = new ReplicaHost({ ...common, send: noop, dirty: noop }, new Map());
+  const hosting = new ReplicaHost({ ...common, send: noop, markDirty: noop }, new Map());
   await hosting.start(false);
   const result = await work(hosting, { storage, own });
   await hosting.close();
@@ -66,29 +67,35 @@ const persistentEngine = async (): Promise<Engine> =>
  * they are retained.
  */
 async function writeAndRetire(hosting: ReplicaHost, { storage }: NodeParts): Promise<void> {
-  await hosting.bear(number, members);
-  storage.itemsOf(number).apply(1, [write]);
+  await hosting.createInitialMember(groupNumber, members);
+  storage.itemsOf(groupNumber).apply(1, [write]);
   hosting.handleDamagedItems(
-    hosting.replicas.get(number)!,
+    hosting.replicas.get(groupNumber)!,
     new ItemsDamaged('a bit of it has flipped'),
   );
-  expect(await hosting.retire(number, 'n1-a', 1)).toBe(true);
+  expect(await hosting.retire(groupNumber, 'n1-a', 1)).toBe(true);
 }
 
 describe('a group that is created while the region runs', () => {
   it('keeps its member on this node after a restart', async () => {
     const disk = memoryDisk();
-    expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
+    expect(await run(disk, (hosting) => hosting.createInitialMember(groupNumber, members))).toBe(
+      true,
+    );
     const hosted = await run(disk, (hosting) => Promise.resolve(hostedReplicas(hosting)));
-    expect(hosted).toEqual([[number, 'n1-a', 1, members]]);
-    expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
+    expect(hosted).toEqual([[groupNumber, 'n1-a', 1, members]]);
+    expect(await run(disk, (hosting) => hosting.createInitialMember(groupNumber, members))).toBe(
+      true,
+    );
   });
 
   it('gets no member here if the member names another disk, or the group is in the config', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
-      expect(await hosting.bear(number, ['n1-older', 'n2-b', 'n3-c'])).toBe(false);
-      expect(await hosting.bear(1, members)).toBe(false);
+      expect(await hosting.createInitialMember(groupNumber, ['n1-older', 'n2-b', 'n3-c'])).toBe(
+        false,
+      );
+      expect(await hosting.createInitialMember(1, members)).toBe(false);
       expect(hostedReplicas(hosting)).toEqual([]);
     });
   });
@@ -96,51 +103,51 @@ describe('a group that is created while the region runs', () => {
   it('is never created again once it was dropped, even if the drop arrived first', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
-      await hosting.bear(number, members);
-      expect(await hosting.drop(number)).toBe(true);
-      expect(await hosting.drop(number + 1)).toBe(true);
-      expect(await hosting.bear(number, members)).toBe(false);
+      await hosting.createInitialMember(groupNumber, members);
+      expect(await hosting.drop(groupNumber)).toBe(true);
+      expect(await hosting.drop(groupNumber + 1)).toBe(true);
+      expect(await hosting.createInitialMember(groupNumber, members)).toBe(false);
     });
     await run(disk, async (hosting) => {
       expect(hostedReplicas(hosting)).toEqual([]);
-      expect(await hosting.bear(number, members)).toBe(false);
-      expect(await hosting.bear(number + 1, members)).toBe(false);
-      expect(await hosting.bear(number + 2, members)).toBe(true);
+      expect(await hosting.createInitialMember(groupNumber, members)).toBe(false);
+      expect(await hosting.createInitialMember(groupNumber + 1, members)).toBe(false);
+      expect(await hosting.createInitialMember(groupNumber + 2, members)).toBe(true);
     });
   });
 
   it('is first recorded in the disk’s identity, even if it arrives as a copy', async () => {
     const creators = [
-      (hosting: ReplicaHost) => hosting.bear(number, members),
-      (hosting: ReplicaHost) => hosting.build(number, 'n2'),
+      (hosting: ReplicaHost) => hosting.createInitialMember(groupNumber, members),
+      (hosting: ReplicaHost) => hosting.build(groupNumber, 'n2'),
     ];
     for (const create of creators) {
       const replicasAtRecording: unknown[] = [];
       await run(memoryDisk(), async (hosting, { own }) => {
-        own.bears = () =>
+        own.recordRuntimeGroups = () =>
           Promise.resolve(void replicasAtRecording.push([...hosting.replicas.keys()]));
         await hosting.build(1, 'n2');
         expect(replicasAtRecording).toEqual([]);
         await create(hosting);
         expect(replicasAtRecording).toEqual([[1]]);
-        expect([...hosting.replicas.keys()]).toEqual([1, number]);
+        expect([...hosting.replicas.keys()]).toEqual([1, groupNumber]);
       });
     }
   });
 
   it('leaves no items once its replica has moved away', async () => {
     await run(memoryDisk(), async (hosting, { storage }) => {
-      await hosting.bear(number, members);
-      storage.itemsOf(number).apply(1, [write]);
-      expect(await hosting.retire(number, 'n1-a', 1)).toBe(true);
-      const isGone = (): void => expect(storage.itemsOf(number).get('key')).toBeNull();
+      await hosting.createInitialMember(groupNumber, members);
+      storage.itemsOf(groupNumber).apply(1, [write]);
+      expect(await hosting.retire(groupNumber, 'n1-a', 1)).toBe(true);
+      const isGone = (): void => expect(storage.itemsOf(groupNumber).get('key')).toBeNull();
       await vi.waitFor(isGone, { timeout: 20_000 });
     });
   });
 
   it('counts toward the bytes that truncation rewrites, even after it is dropped', async () => {
     await run(memoryDisk(), async (hosting) => {
-      for (const group of [number, number + 1]) await hosting.drop(group);
+      for (const group of [groupNumber, groupNumber + 1]) await hosting.drop(group);
       expect(hosting.rewrittenBytes).toBe(2 * 72);
     });
   });
@@ -149,9 +156,9 @@ describe('a group that is created while the region runs', () => {
     await run(memoryDisk(), async (hosting, parts) => {
       await writeAndRetire(hosting, parts);
       const { storage } = parts;
-      expect(storage.itemsOf(number).get('key')).toBe('value');
-      expect(await hosting.drop(number)).toBe(true);
-      expect(storage.itemsOf(number).get('key')).toBeNull();
+      expect(storage.itemsOf(groupNumber).get('key')).toBe('value');
+      expect(await hosting.drop(groupNumber)).toBe(true);
+      expect(storage.itemsOf(groupNumber).get('key')).toBeNull();
     });
   });
 
@@ -166,27 +173,28 @@ describe('a group that is created while the region runs', () => {
     // The disk still remembers the group's number.
     await run(
       disk,
-      async (hosting) => expect(await hosting.bear(number, members)).toBe(false),
+      async (hosting) =>
+        expect(await hosting.createInitialMember(groupNumber, members)).toBe(false),
       engine,
     );
   });
 });
 
 describe('a group whose replica was retired, in a damaged log', () => {
-  const otherGroup = number + 1;
+  const otherGroup = groupNumber + 1;
 
   /**
-   * Returns a disk whose records 1 and 2 create and retire a replica. `then` writes record 3, and
+   * Returns a disk whose records 1 and 2 create and retire a replica. `writeThirdRecord` writes record 3, and
    * any later records belong to another group.
    */
   async function diskWithRetiredReplica(
-    then: (hosting: ReplicaHost) => Promise<unknown>,
+    writeThirdRecord: (hosting: ReplicaHost) => Promise<unknown>,
   ): Promise<Disk> {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
-      await hosting.build(number, 'n2');
-      await hosting.retire(number, hosting.replicas.get(number)!.state.group.id, 0);
-      await then(hosting);
+      await hosting.build(groupNumber, 'n2');
+      await hosting.retire(groupNumber, hosting.replicas.get(groupNumber)!.state.group.id, 0);
+      await writeThirdRecord(hosting);
     });
     return disk;
   }
@@ -195,15 +203,15 @@ describe('a group whose replica was retired, in a damaged log', () => {
     run(
       disk,
       async (hosting, { storage }) => [
-        storage.modeOf(number),
-        hosting.replicas.has(number) || hosting.doubts.replicaOf(number) !== undefined,
-        await hosting.bear(number, members),
+        storage.modeOf(groupNumber),
+        hosting.replicas.has(groupNumber) || hosting.doubts.replicaOf(groupNumber) !== undefined,
+        await hosting.createInitialMember(groupNumber, members),
       ],
       engine,
     );
 
   it('stays retired if the first record of the next replica was torn', async () => {
-    const disk = await diskWithRetiredReplica((hosting) => hosting.build(number, 'n2'));
+    const disk = await diskWithRetiredReplica((hosting) => hosting.build(groupNumber, 'n2'));
     await tear(disk);
     for (let start = 0; start < 2; start += 1)
       expect(await restartAndInspect(disk)).toEqual(['up', false, false]);
@@ -219,22 +227,22 @@ describe('a group whose replica was retired, in a damaged log', () => {
   it('stays retired if its only record is damaged', async () => {
     const disk = memoryDisk();
     await run(disk, async (hosting) => [
-      await hosting.drop(number),
+      await hosting.drop(groupNumber),
       await hosting.drop(otherGroup),
     ]);
-    await tear(disk, ({ group }) => group === number);
+    await tear(disk, ({ group }) => group === groupNumber);
     for (let start = 0; start < 2; start += 1)
       expect(await restartAndInspect(disk)).toEqual(['up', false, false]);
   });
 
   it('is quarantined if a later replica has left records or items', async () => {
     for (const leftover of ['records', 'items']) {
-      const disk = await diskWithRetiredReplica((hosting) => hosting.build(number, 'n2'));
+      const disk = await diskWithRetiredReplica((hosting) => hosting.build(groupNumber, 'n2'));
       const engine = await persistentEngine();
       const writeMore = async (hosting: ReplicaHost, { storage }: NodeParts): Promise<void> => {
         await hosting.drop(otherGroup);
-        if (leftover === 'items') storage.itemsOf(number).apply(1, [write]);
-        else await storage.log.append(toLogEntry(number, copyRecord(0, [write])));
+        if (leftover === 'items') storage.itemsOf(groupNumber).apply(1, [write]);
+        else await storage.log.append(toLogEntry(groupNumber, copyRecord(0, [write])));
       };
       await run(disk, writeMore, engine);
       await tear(disk, ({ position }) => position === 3);
@@ -249,34 +257,42 @@ describe('a group whose replica was retired, in a damaged log', () => {
 describe('the remains of a damaged replica', () => {
   it('are discarded on request, and the group is never created on that disk again', async () => {
     const disk = memoryDisk();
-    await run(disk, (hosting) => hosting.bear(number, members));
+    await run(disk, (hosting) => hosting.createInitialMember(groupNumber, members));
     await tear(disk, ({ position }) => position === 1, 'body');
     await run(disk, async (hosting, { storage }) => {
-      expect([storage.mode, hosting.orphanedDamage]).toEqual(['quarantined', [number]]);
-      expect(await hosting.retire(number, '', 0)).toBe(true);
-      expect([storage.modeOf(number), hosting.orphanedDamage]).toEqual(['up', []]);
-      expect(await hosting.bear(number, members)).toBe(false);
+      expect([storage.mode, hosting.orphanedDamage]).toEqual(['quarantined', [groupNumber]]);
+      expect(await hosting.retire(groupNumber, '', 0)).toBe(true);
+      expect([storage.modeOf(groupNumber), hosting.orphanedDamage]).toEqual(['up', []]);
+      expect(await hosting.createInitialMember(groupNumber, members)).toBe(false);
     });
-    expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(false);
+    expect(await run(disk, (hosting) => hosting.createInitialMember(groupNumber, members))).toBe(
+      false,
+    );
   });
 
   it('count as damaged until they are discarded, if the items were damaged', async () => {
     await run(memoryDisk(), async (hosting, parts) => {
       await writeAndRetire(hosting, parts);
-      expect([hosting.damagedGroups, hosting.orphanedDamage]).toEqual([[number], [number]]);
-      expect(await hosting.retire(number, '', 0)).toBe(true);
+      expect([hosting.damagedGroups, hosting.orphanedDamage]).toEqual([
+        [groupNumber],
+        [groupNumber],
+      ]);
+      expect(await hosting.retire(groupNumber, '', 0)).toBe(true);
       expect([hosting.damagedGroups, hosting.orphanedDamage]).toEqual([[], []]);
     });
   });
 
   it('do not include a replica that is still hosted, even a damaged one', async () => {
     await run(memoryDisk(), async (hosting) => {
-      await hosting.bear(number, members);
+      await hosting.createInitialMember(groupNumber, members);
       hosting.handleDamagedItems(
-        hosting.replicas.get(number)!,
+        hosting.replicas.get(groupNumber)!,
         new ItemsDamaged('a bit of it has flipped'),
       );
-      expect([hosting.orphanedDamage, await hosting.retire(number, '', 0)]).toEqual([[], false]);
+      expect([hosting.orphanedDamage, await hosting.retire(groupNumber, '', 0)]).toEqual([
+        [],
+        false,
+      ]);
     });
   });
 });

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { keyHashOfRange, RangeReader } from '../../../src/services/node/serving/rangeReader.ts';
 import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { ItemsPage, RangeOp } from '../../../src/services/requests/itemRequests.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { partitionPrefix } from '../../../src/storage/placement.ts';
 

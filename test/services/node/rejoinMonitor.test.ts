@@ -30,7 +30,13 @@ const positionOf = (replica: string, overrides: Partial<ReplicaPosition> = {}): 
   };
 };
 const localReplica = (overrides: Partial<LocalReplicaPosition> = {}): LocalReplicaPosition => {
-  return { ...positionOf('n1-1'), length: 9, follows: 'n2-1', granted: false, ...overrides };
+  return {
+    ...positionOf('n1-1'),
+    length: 9,
+    follows: 'n2-1',
+    hasStartupLease: false,
+    ...overrides,
+  };
 };
 const others = [positionOf('n2-1', { serving: true }), positionOf('n3-1')];
 const withLogReplica = { epoch: 2, members: ['l1-7', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
@@ -80,7 +86,7 @@ describe('a restarted node', () => {
     ],
     [
       'the next leader would have to wait out its startup lease',
-      localReplica({ granted: true }),
+      localReplica({ hasStartupLease: true }),
       others,
       'granted',
     ],
@@ -117,12 +123,12 @@ describe('a node that has reported that it has rejoined', () => {
     });
     check();
     await expect.poll(() => monitor.lacking.size, { timeout: 20_000 }).toBe(0);
-    return { rejoining: monitor, look: check };
+    return { monitor, check };
   }
 
   it('withdraws that as soon as one of its replicas changes', async () => {
     const replicas = new Replicas();
-    const { rejoining: monitor } = await rejoinedMonitor(replicas, () => ['n1']);
+    const { monitor } = await rejoinedMonitor(replicas, () => ['n1']);
 
     replicas.set(1, {} as Replica);
 
@@ -148,7 +154,7 @@ describe('a node that has reported that it has rejoined', () => {
       leader: 'n4-7',
     } as unknown as Replica);
     let connected = ['n1', 'n2', 'n3'];
-    const { rejoining: monitor, look: check } = await rejoinedMonitor(replicas, () => connected);
+    const { monitor, check } = await rejoinedMonitor(replicas, () => connected);
 
     connected = ['n1', 'n2'];
     check();

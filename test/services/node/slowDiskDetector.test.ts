@@ -55,7 +55,7 @@ describe('a disk', () => {
     expect([detector.slow, detector.holdBackMs]).toEqual([false, 0]);
   });
 
-  it('is slow under a lagging event loop only if an append takes many turns', () => {
+  it('is slow under a lagging event loop only if an append stays pending for many checks', () => {
     const detector = new SlowDiskDetector({ checkIntervalMs, holdBackMs });
     detector.recordAppend();
     const becameSlow = Array.from({ length: 30 }, (_, turn) =>

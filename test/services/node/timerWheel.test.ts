@@ -24,9 +24,9 @@ describe('the timer wheel', () => {
   });
 
   const step = fc.record({
-    passMs: fc.oneof(fc.nat(300), fc.nat(20_000)),
+    elapsedMs: fc.oneof(fc.nat(300), fc.nat(20_000)),
     woken: fc.array(fc.nat(4), { maxLength: 3 }),
-    restMs: fc.array(fc.oneof(fc.nat(500), fc.nat(20_000)), { minLength: 5, maxLength: 5 }),
+    sleepMs: fc.array(fc.oneof(fc.nat(500), fc.nat(20_000)), { minLength: 5, maxLength: 5 }),
   });
   it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 300 })(
     'misses no deadline, however late a round runs and whichever groups are woken',
@@ -35,7 +35,7 @@ describe('the timer wheel', () => {
       const dueMs = [0, 0, 0, 0, 0];
       for (const group of dueMs.keys()) wheel.wake(group);
       let nowMs = 0;
-      for (const { passMs: elapsedMs, woken, restMs: sleepMs } of steps) {
+      for (const { elapsedMs, woken, sleepMs } of steps) {
         nowMs += elapsedMs;
         for (const group of woken) {
           wheel.wake(group);

@@ -1,4 +1,9 @@
-/** Tests runs of `triad keys` that could lock the processes of a region out of it. */
+/**
+ * Tests runs of `triad keys` that could lock the processes of a region out of it.
+ *
+ * A CA rotation has three steps: `believed` (the new CA is trusted, but the old one still signs),
+ * `signs` (the new CA signs) and `alone` (the old CA is removed).
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +33,7 @@ const runKeys = (overrides: Partial<Parameters<typeof makeKeys>[0]> = {}): Promi
 const readFiles = (): readonly string[] =>
   readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
 
-it('changes nothing if the CA file is missing, or an outdated copy of it was restored', async () => {
+it('`triad keys` changes nothing if the CA file is missing, or an outdated copy of it was restored', async () => {
   await expect(runKeys(rotation)).rejects.toThrow('put authority.pem back');
   await runKeys();
   const path = join(folder, 'authority.pem');
@@ -44,7 +49,7 @@ it('changes nothing if the CA file is missing, or an outdated copy of it was res
   }
 });
 
-it('repeats an interrupted step of a CA rotation, whether or not a rotation is requested', async () => {
+it('`triad keys` repeats an interrupted step of a CA rotation, whether or not a rotation is requested', async () => {
   await runKeys();
   const rename: Disk['rename'] = (from, to) =>
     to === 'n1.node.pem' ? Promise.reject(new Error('cut short')) : disk.rename(from, to);
@@ -56,15 +61,15 @@ it('repeats an interrupted step of a CA rotation, whether or not a rotation is r
   expect([...steps, (await runKeys()).step]).toEqual(['believed', 'signs', 'alone', undefined]);
 });
 
-it('lets only one of two concurrent runs write', async () => {
+it('only one of two concurrent runs of `triad keys` writes', async () => {
   const results = await Promise.allSettled([runKeys(), runKeys()]);
-  const refused = results.flatMap((result) =>
+  const errors = results.flatMap((result) =>
     result.status === 'rejected' ? String(result.reason) : [],
   );
-  expect(refused).toEqual([expect.stringContaining('another `triad keys`')]);
+  expect(errors).toEqual([expect.stringContaining('another `triad keys`')]);
 });
 
-it('reports that certificates expire together with their CA', async () => {
+it('`triad keys` reports that certificates expire together with their CA', async () => {
   const old = await runKeys({ nowMs: Date.now() - 3_644.5 * dayMs });
   expect([old.authorityDaysLeft, (await runKeys()).authorityDaysLeft]).toEqual([undefined, 5]);
   const { expiresMs } = new KeyFile(join(folder, 'client.pem'));

@@ -6,18 +6,18 @@ import { threeNodes } from './threeNodes.ts';
 const region = threeNodes({ leaseMs: 500, driftMs: 10 });
 const [group] = region.groups;
 
-it('accepts a group of three members', () => {
+it('validation accepts a group of three members', () => {
   expect(regionConfigErrors(region)).toEqual([]);
 });
 
-it('rejects a group of one member, which would never have a leader', () => {
+it('validation rejects a group of one member, which would never have a leader', () => {
   const singleMember = { ...group!, members: group!.members.slice(0, 1) };
   expect(regionConfigErrors({ ...region, groups: [singleMember] })).toEqual([
     'group 1 has one member and cannot elect a leader: give it three',
   ]);
 });
 
-it('rejects a metadata instance that has the same name as a node', () => {
+it('validation rejects a metadata instance that has the same name as a node', () => {
   const addressOf = (port: number) => ({ host: '127.0.0.1', port });
   const { id } = region.nodes[0]!;
   const metadata = [{ id, address: addressOf(9_001), http: addressOf(9_002) }];
@@ -27,7 +27,7 @@ it('rejects a metadata instance that has the same name as a node', () => {
   expect(regionConfigErrors({ ...region, metadata: [{ ...metadata[0]!, id: 'm1' }] })).toEqual([]);
 });
 
-it('rejects a canary in a zone that does not exist', () => {
+it('validation rejects a canary in a zone that does not exist', () => {
   expect(regionConfigErrors({ ...region, canaries: [region.nodes[0]!.zone, 'mars'] })).toEqual([
     '`canaries` names mars, but no node is in that zone',
   ]);

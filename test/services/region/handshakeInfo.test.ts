@@ -88,11 +88,11 @@ describe('two nodes', () => {
       // drift allows.
       const fasterMs = (leader.driftMs * fraction) / 10_000;
       const grantEndsMs = latencyMs + grantor.leaseMs + grantor.driftMs - fasterMs;
-      const counted = effectiveLeaseMs(leader, grantor);
-      expect(counted).toBeLessThanOrEqual(leader.leaseMs);
-      expect(counted).toBeLessThanOrEqual(grantEndsMs);
+      const reliedOnMs = effectiveLeaseMs(leader, grantor);
+      expect(reliedOnMs).toBeLessThanOrEqual(leader.leaseMs);
+      expect(reliedOnMs).toBeLessThanOrEqual(grantEndsMs);
       if (leader.driftMs === grantor.driftMs) {
-        expect(counted).toBe(Math.min(leader.leaseMs, grantor.leaseMs));
+        expect(reliedOnMs).toBe(Math.min(leader.leaseMs, grantor.leaseMs));
       }
     },
   );

@@ -1,6 +1,9 @@
 /**
  * Tests mutual TLS on a region's links. A process without keys, or with another region's keys, can
  * neither read nor send anything.
+ *
+ * A CA rotation has three steps: `believed` (the new CA is trusted, but the old one still signs),
+ * `signs` (the new CA signs) and `alone` (the old CA is removed).
  */
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -24,7 +27,7 @@ import { threeNodes } from './threeNodes.ts';
 const stalledMs = 5_000;
 const host = '127.0.0.1';
 const region: RegionConfig = threeNodes({ leaseMs: 1_000, driftMs: 50 }, 1);
-const ignored: LinkEvents = { frame: () => undefined, closed: () => undefined };
+const ignoreEvents: LinkEvents = { frame: () => undefined, closed: () => undefined };
 
 let folder: string;
 let listener: Listener | undefined;
@@ -45,7 +48,7 @@ const file = (name: string, folderName = 'region'): string =>
 /** Starts a listener that answers each frame with the sender's name. */
 async function listen(keys: KeyFile): Promise<void> {
   const events = {
-    ...ignored,
+    ...ignoreEvents,
     frame: (_: Buffer, link: Link) => void link.send(Buffer.from(link.identity?.name ?? 'nobody')),
   };
   listener = await makeWire({ stalledMs, keys }).listen({ host, port: 0 }, events);
@@ -104,7 +107,7 @@ describe('a node with keys', () => {
     await listener!.close();
     listener = await makeWire({ stalledMs }).listen(
       { host, port: 0 },
-      { ...ignored, frame: (_, link) => void link.send(Buffer.from('plain')) },
+      { ...ignoreEvents, frame: (_, link) => void link.send(Buffer.from('plain')) },
     );
     expect(await requestName(new KeyFile(file('n2.node'), true))).toBe('plain');
   });

@@ -82,7 +82,7 @@ async function openLink(from: KeyRing, to: KeyRing): Promise<() => Promise<boole
     });
 }
 
-it('closes links that use the old CA at either end, once that CA is no longer trusted', async () => {
+it('a link that uses the old CA at either end is closed once that CA is no longer trusted', async () => {
   await generateKeys();
   const [running, copied] = [new KeyFile(file('n1.node')), frozenKeysOf('n2.node')];
   const links = [await openLink(copied, running), await openLink(running, copied)];
@@ -97,7 +97,7 @@ it('closes links that use the old CA at either end, once that CA is no longer tr
   expect(await areOpen()).toEqual([false, false, true]);
 });
 
-it('serves no more pages over a keep-alive connection from the old CA', async () => {
+it('a server serves no more pages over a keep-alive connection from the old CA', async () => {
   await generateKeys();
   const [address, agents] = [await freeAddress(), createKeepAliveAgents()];
   const pages = { '/status': () => jsonPage('secret') };
@@ -112,7 +112,7 @@ it('serves no more pages over a keep-alive connection from the old CA', async ()
   await expect(page()).rejects.toThrow();
 });
 
-it('accepts a client that was given the path of its key file before the CA was rotated', async () => {
+it('a node accepts a client that was given the path of its key file before the CA was rotated', async () => {
   await generateKeys();
   let onFrame: (link: Link) => void = () => undefined;
   const address = await listen(new KeyFile(file('n1.node')), (_, link) => onFrame(link));
@@ -124,7 +124,7 @@ it('accepts a client that was given the path of its key file before the CA was r
   expect(link.identity?.name).toBe('client');
 });
 
-it('reports an expiring certificate and an unusable key file at /health and in the log', async () => {
+it('a process reports an expiring certificate and an unusable key file at /health and in the log', async () => {
   const [address, http] = [await freeAddress(), await freeAddress()];
   const region = { ...baseConfig, metadata: [{ id: 'm1', address, http }] };
   await generateKeys({ region, nowMs: Date.now() - 819.5 * 86_400_000 });

@@ -1,4 +1,7 @@
-/** While keys are only offered, one port accepts both TLS and plain connections. */
+/**
+ * While mTLS is optional (`"keys": "offered"` in the config), one port accepts both TLS and plain
+ * connections.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,12 +37,12 @@ async function firstFrame(wire: Wire, length: number): Promise<string> {
 }
 
 it.each([21, 22, 22 + 256, 22 + 3 * 256])(
-  'does not mistake a plain first frame of %i bytes for TLS',
+  'the listener does not mistake a plain first frame of %i bytes for TLS',
   async (length) => {
     expect(await firstFrame(realWire, length)).toBe(`${length} from a plain peer`);
   },
 );
 
-it('authenticates a peer that has keys', async () => {
+it('the listener authenticates a peer that has keys', async () => {
   expect(await firstFrame(securedWire(keys), 22)).toBe('22 from node');
 });

@@ -1,4 +1,8 @@
-/** Generators of ballots, commands, messages and requests that are valid for the codecs. */
+/**
+ * Generators of ballots, commands, messages and requests that are valid for the codecs. The meaning
+ * of each message and its fields is documented in src/services/replica/messageCodec.ts, and that of
+ * each request at the `Request` type.
+ */
 import fc from 'fast-check';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { noop } from '../../../src/protocol/replication/commandLog.ts';
@@ -38,7 +42,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
 
 const entries = fc.array(anyCommand, { maxLength: 4 });
 const grants = fc.array(fc.record({ ballot: anyBallot, leftMs: count }), { maxLength: 3 });
-const opening = fc.record({
+const anyEpochStart = fc.record({
   epoch: count,
   opened: count,
   members: fc.array(replica, { maxLength: 4 }),
@@ -86,34 +90,39 @@ export const anyMessage: fc.Arbitrary<GroupMessage> = fc.oneof(
     start: count,
     entries,
   }),
-  fc.record({ type: literal('copyAsk'), epoch: count, have: count }),
+  fc.record({ type: literal('copyRequest'), epoch: count, chosenThrough: count }),
   fc.record({ type: literal('copy'), start: count, entries }),
   fc.record({ type: literal('kept'), epoch: count, from: replica, kept: count }),
   fc.record({ type: literal('floor'), epoch: count, floor: count }),
-  fc.record({ type: literal('takeUp'), slot: count, from: opening }),
-  fc.record({ type: literal('itemsAsk'), copy: count, after: value }),
+  fc.record({ type: literal('logTruncated'), slot: count, from: anyEpochStart }),
+  fc.record({ type: literal('itemsRequest'), copy: count, after: value }),
   fc.record({
     type: literal('items'),
     copy: count,
     slot: count,
     base: count,
-    from: opening,
+    from: anyEpochStart,
     after: value,
     items: fc.array(fc.record({ key: text, value: text }), { maxLength: 4 }),
     sum: count,
     last: fc.boolean(),
     tokens,
   }),
-  fc.record({ type: literal('holds'), ballot: anyBallot, logBallot: anyBallot, length: count }),
   fc.record({
-    type: literal('partly'),
+    type: literal('logAnnouncement'),
+    ballot: anyBallot,
     logBallot: anyBallot,
-    left: count,
+    length: count,
+  }),
+  fc.record({
+    type: literal('partial'),
+    logBallot: anyBallot,
+    omitted: count,
     message: fc.oneof(anyPromise, anyJoin),
   }),
 );
 
-const requestWithoutValidity: fc.Arbitrary<Request> = fc.record({
+const requestWithoutDeadline: fc.Arbitrary<Request> = fc.record({
   id: count,
   group: count,
   key: text,
@@ -121,12 +130,14 @@ const requestWithoutValidity: fc.Arbitrary<Request> = fc.record({
     fc.record({ kind: literal('put'), token, value }),
     fc.record({ kind: literal('cas'), token, value, expected: value }),
     fc.record({ kind: fc.constantFrom('get' as const, 'eventualGet' as const) }),
-    fc.record({ kind: fc.constantFrom('where' as const, 'archive' as const, 'snapshot' as const) }),
-    fc.record({ kind: literal('wrong'), replica }),
-    fc.record({ kind: literal('again'), first: count, last: count }),
+    fc.record({
+      kind: fc.constantFrom('position' as const, 'archive' as const, 'snapshot' as const),
+    }),
+    fc.record({ kind: literal('markCorrupt'), replica }),
+    fc.record({ kind: literal('rearchive'), first: count, last: count }),
     fc.record({ kind: literal('checksum'), slot: count, waitMs: count }),
     fc.record({ kind: literal('build'), source: text }),
-    fc.record({ kind: literal('resume'), replica, epoch: count, source: text }),
+    fc.record({ kind: literal('rebuildFromItems'), replica, epoch: count, source: text }),
     fc.record({ kind: literal('handOver'), from: replica, to: replica }),
     fc.record({ kind: literal('retire'), replica, epoch: count }),
     fc.record({
@@ -143,7 +154,7 @@ const requestWithoutValidity: fc.Arbitrary<Request> = fc.record({
       lost: fc.array(text, { maxLength: 3 }),
     }),
     fc.record({
-      kind: literal('without'),
+      kind: literal('abandonMembers'),
       members: fc.array(replica, { maxLength: 2 }),
       lost: fc.array(text, { maxLength: 2 }),
     }),
@@ -151,14 +162,14 @@ const requestWithoutValidity: fc.Arbitrary<Request> = fc.record({
 });
 
 export const anyRequest: fc.Arbitrary<Request> = fc.oneof(
-  requestWithoutValidity,
+  requestWithoutDeadline,
   fc.record({
     ...{ id: count, group: count, key: text },
     op: fc.oneof(
       fc.record({ kind: literal('put'), token, value }),
       fc.record({ kind: literal('cas'), token, value, expected: value }),
     ),
-    valid: fc.record({ bornMs: count, untilMs: count }),
+    validity: fc.record({ firstAttemptMs: count, untilMs: count }),
   }),
 );
 

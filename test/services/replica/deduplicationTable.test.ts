@@ -29,9 +29,9 @@ describe('the deduplication table of a log with more writes than it can hold', (
     expect(incremental.forgotten).toBe(0);
     for (const command of commands.slice(tokensMax))
       incremental.trackLog((log = log.append(command)), 0);
-    const again = new DeduplicationTable(incremental.through(tokensMax));
-    again.trackLog(CommandLog.of(commands.slice(tokensMax), tokensMax), tokensMax);
-    for (const tokens of [atOnce, incremental, again]) {
+    const restored = new DeduplicationTable(incremental.through(tokensMax));
+    restored.trackLog(CommandLog.of(commands.slice(tokensMax), tokensMax), tokensMax);
+    for (const tokens of [atOnce, incremental, restored]) {
       expect(tokens.forgotten).toBe(10);
       expect([tokens.slotOf('t10'), tokens.slotOf('t11')]).toEqual([undefined, 11]);
     }
@@ -42,9 +42,9 @@ describe('the deduplication table of a log with more writes than it can hold', (
     const tokens = new DeduplicationTable();
     tokens.trackLog(CommandLog.of(long), 0);
     expect(tokens.forgotten).toBeGreaterThan(0);
-    const again = new DeduplicationTable(tokens.through(15_000));
-    again.trackLog(CommandLog.of(long.slice(15_000), 15_000), 15_000);
-    expect(again.forgotten).toBe(tokens.forgotten);
+    const restored = new DeduplicationTable(tokens.through(15_000));
+    restored.trackLog(CommandLog.of(long.slice(15_000), 15_000), 15_000);
+    expect(restored.forgotten).toBe(tokens.forgotten);
   });
 
   it('lists each token once, even if the end of the log was rewritten', () => {
@@ -62,7 +62,7 @@ describe('the deduplication table of a log with more writes than it can hold', (
   });
 
   it('rejects a request older than the evicted tokens, and accepts any other', () => {
-    const put: string[] = [];
+    const acceptedTokens: string[] = [];
     const results: (CallResult['status'] | undefined)[] = [];
     let nowMs = 0;
     const calls = new CallTracker({
@@ -74,14 +74,14 @@ describe('the deduplication table of a log with more writes than it can hold', (
         get: () => null,
         snapshot: () => expect.unreachable(),
       },
-      isOut: () => false,
-      act: (_, __, args) => 'call' in args && put.push(String(args.call)) > 0,
+      isOutOfService: () => false,
+      act: (_, __, args) => 'call' in args && acceptedTokens.push(String(args.call)) > 0,
       nowMs: () => nowMs,
       tokens: [],
     });
-    const submit = (token: string, bornMs?: number): void =>
+    const submit = (token: string, firstAttemptMs?: number): void =>
       calls.put(
-        { token, key: 'k', value: 'v', ...(bornMs !== undefined && { bornMs }) },
+        { token, key: 'k', value: 'v', ...(firstAttemptMs !== undefined && { firstAttemptMs }) },
         ({ status }) => void results.push(status),
       );
     calls.trackLog(CommandLog.of(commands.slice(0, 5)), 5);
@@ -91,7 +91,7 @@ describe('the deduplication table of a log with more writes than it can hold', (
     submit('new', 10_000);
     submit('of a client that tells no times');
     expect(results).toEqual(['expired']);
-    expect(put).toEqual(['new', 'of a client that tells no times']);
+    expect(acceptedTokens).toEqual(['new', 'of a client that tells no times']);
   });
 });
 
@@ -100,13 +100,13 @@ describe('the deduplication tables of groups that split', () => {
   const steps = fc.array(
     fc.record({
       /** The group to write to, counted from the newest. */
-      which: fc.nat({ max: 1 }),
+      groupIndex: fc.nat({ max: 1 }),
       /** The number of unchosen entries that another leader replaces. */
       replaced: fc.nat({ max: 4 }),
       written: fc.nat({ max: 20 }),
       chosen: fc.nat({ max: 20 }),
       /** If set, the first write reuses the token of the earlier write with this index. */
-      again: fc.option(fc.nat({ max: 200 }), { freq: 2 }),
+      reusedIndex: fc.option(fc.nat({ max: 200 }), { freq: 2 }),
     }),
     { maxLength: 30, size: 'max' },
   );
@@ -123,16 +123,17 @@ describe('the deduplication tables of groups that split', () => {
       const [tokens, copied] = [new DeduplicationTable([], max), new DeduplicationTable([], max)];
       const groups = [{ tokens, copied, log: CommandLog.empty, commit: 0 }];
       let writeCount = 0;
-      for (const { which, replaced, written, chosen, again } of operations) {
-        const group = groups.at(-1 - which) ?? groups[0]!;
-        const follow = (log: CommandLog): void => {
+      for (const { groupIndex, replaced, written, chosen, reusedIndex } of operations) {
+        const group = groups.at(-1 - groupIndex) ?? groups[0]!;
+        const setLog = (log: CommandLog): void => {
           group.log = log;
           for (const table of [group.tokens, group.copied]) table.trackLog(log, group.commit);
         };
-        const kept = Math.max(group.commit, group.log.length - replaced);
-        if (kept < group.log.length) follow(group.log.replaceAfter(kept, []));
-        if (again !== null && again < writeCount) follow(group.log.append(write(`t${again}`)));
-        for (let i = 0; i < written; i += 1) follow(group.log.append(write(`t${writeCount++}`)));
+        const keptLength = Math.max(group.commit, group.log.length - replaced);
+        if (keptLength < group.log.length) setLog(group.log.replaceAfter(keptLength, []));
+        if (reusedIndex !== null && reusedIndex < writeCount)
+          setLog(group.log.append(write(`t${reusedIndex}`)));
+        for (let i = 0; i < written; i += 1) setLog(group.log.append(write(`t${writeCount++}`)));
         const commit = (group.commit = Math.min(group.log.length, group.commit + chosen));
         const copied = new DeduplicationTable(group.copied.through(commit), max);
         const log = CommandLog.of([], commit);

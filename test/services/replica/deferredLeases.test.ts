@@ -1,6 +1,7 @@
 /**
- * Tests when a replica invalidates the repeating lease rounds, so that the next ones are processed
- * individually.
+ * A node renews the leases of its idle groups in batches, called rounds, and skips the per-group
+ * work while each round repeats the previous one. These tests check when a replica invalidates that
+ * shortcut, so that the next rounds are processed group by group.
  */
 import { expect, it } from 'vitest';
 import {
@@ -9,7 +10,7 @@ import {
   DeferredLeases,
 } from '../../../src/services/replica/deferredLeases.ts';
 
-it('invalidates the rounds when a former leader’s renewal arrives late', () => {
+it('a replica invalidates the rounds when a former leader’s renewal arrives late', () => {
   const rounds = new LeaseRounds();
   const leases = new DeferredLeases({ rounds, act: () => true, onHeartbeat: () => undefined });
   const renewal = (replica: string, round: number) => {
@@ -18,20 +19,20 @@ it('invalidates the rounds when a former leader’s renewal arrives late', () =>
   const [newest, former] = [new LeaseRound(), new LeaseRound()];
   leases.join(newest, renewal('c', 5));
   leases.join(newest, renewal('c', 5));
-  const { version: changes } = rounds;
+  const { version: versionBefore } = rounds;
 
   leases.join(former, renewal('b', 4));
 
-  expect(rounds.version).toBeGreaterThan(changes);
+  expect(rounds.version).toBeGreaterThan(versionBefore);
 });
 
-it('does not invalidate the rounds when it renews its own lease in successive rounds', () => {
+it('a replica does not invalidate the rounds when it renews its own lease in successive rounds', () => {
   const rounds = new LeaseRounds();
   const leases = new DeferredLeases({ rounds, act: () => true, onHeartbeat: () => undefined });
   leases.join(new LeaseRound());
-  const { version: changes } = rounds;
+  const { version: versionBefore } = rounds;
 
   leases.join(new LeaseRound());
 
-  expect(rounds.version).toBe(changes);
+  expect(rounds.version).toBe(versionBefore);
 });

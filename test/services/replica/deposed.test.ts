@@ -1,6 +1,7 @@
 /**
- * A leader is deposed by the promise of a higher ballot, but not by late answers to questions that
- * it asked before it won.
+ * Before a replica campaigns, it sends the other members a `question`: do they still hear a leader?
+ * A leader is deposed when it promises a higher ballot, but not by late answers to the questions
+ * that it asked before it won.
  */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
@@ -26,11 +27,11 @@ beforeEach(async () => {
   sent = [];
   const clock = { ...realClock, nowMs: () => nowMs };
   const disk = memoryDisk();
-  const callbacks = { full: noop, failed: noop };
+  const callbacks = { onFull: noop, onFailed: noop };
   storage = await NodeStorage.open({ disk, itemsFolder: undefined, clock, ...callbacks });
   const send = (_node: string, _group: number, message: GroupMessage): void =>
     void sent.push(message);
-  const options = { region, node: 'n1', storage, clock, send, dirty: noop };
+  const options = { region, node: 'n1', storage, clock, send, markDirty: noop };
   const hosting = new ReplicaHost(options, new Map());
   await hosting.start(true);
   replica = hosting.replicas.get(1)!;
@@ -70,7 +71,7 @@ async function win(): Promise<void> {
 
 // Otherwise clients would retry this replica in a tight loop, and never try the others, which are
 // serving.
-it('names no leader, rather than itself, once it has promised another ballot', async () => {
+it('a leader names no leader, rather than itself, once it has promised another ballot', async () => {
   await campaign();
   await win();
   expect(replica.leader).toBe('n1-1');
@@ -81,7 +82,7 @@ it('names no leader, rather than itself, once it has promised another ballot', a
 });
 
 // On an overloaded machine every answer is late, so no leader would ever get to serve.
-it('keeps leading after a late answer that a member hears no leader', async () => {
+it('a leader keeps leading after a late answer that a member hears no leader', async () => {
   await campaign();
   const before = questions().length;
   await advanceUntil(() => questions().length > before);

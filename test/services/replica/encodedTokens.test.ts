@@ -25,7 +25,7 @@ const steps = fc.array(
     written: fc.nat({ max: 60 }),
     chosen: fc.nat({ max: 60 }),
     /** If set, a checkpoint is taken this many slots before the commit index. */
-    before: fc.option(fc.nat({ max: 30 })),
+    checkpointLag: fc.option(fc.nat({ max: 30 })),
   }),
   { maxLength: 30 },
 );
@@ -36,17 +36,18 @@ describe('the idempotency tokens in a checkpoint', () => {
     (operations) => {
       const tokens = new DeduplicationTable([], tokensMax);
       let [log, commit, writeCount] = [CommandLog.empty, 0, 0];
-      for (const { replaced, written, chosen, before } of operations) {
-        const kept = Math.max(commit, log.length - replaced);
-        if (kept < log.length) log = log.replaceAfter(kept, [write(`r${(writeCount += 1)}`)]);
+      for (const { replaced, written, chosen, checkpointLag } of operations) {
+        const keptLength = Math.max(commit, log.length - replaced);
+        if (keptLength < log.length)
+          log = log.replaceAfter(keptLength, [write(`r${(writeCount += 1)}`)]);
         tokens.trackLog(log, commit);
         for (let i = 0; i < written; i += 1) {
           log = log.append(write(`t${(writeCount += 1)}`));
           tokens.trackLog(log, commit);
         }
         commit = Math.min(log.length, commit + chosen);
-        if (before === null) continue;
-        const last = Math.max(0, commit - before);
+        if (checkpointLag === null) continue;
+        const last = Math.max(0, commit - checkpointLag);
         const fullEncoding = new ByteWriter();
         writeTokens(fullEncoding, tokens.through(last));
         expect(tokens.encodedThrough(last).equals(fullEncoding.take())).toBe(true);
@@ -64,7 +65,7 @@ describe('the idempotency tokens in a checkpoint', () => {
       written.advance(slot);
     }
     expect(visits).toBe(10_000);
-    written.through(10_050);
+    written.encodeThrough(10_050);
     expect(visits).toBe(10_050);
   });
 });

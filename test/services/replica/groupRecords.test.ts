@@ -1,6 +1,6 @@
 /**
- * Replaying a group's log records reproduces its durable image, after any sequence of protocol
- * changes.
+ * Replaying a group's log records reproduces its image (the durable state of a replica: its ballots
+ * and its log), after any sequence of protocol changes.
  */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';

@@ -28,7 +28,7 @@ describe('idle groups', () => {
   it('apply lease renewals lazily when their state is read, with the original arrival times', async () => {
     const replicas = groupNumbers.flatMap((group) => region.replicasOf(group));
     const extensionsMs: number[] = [];
-    let untouched = 0;
+    let unchangedCount = 0;
     // Leaders are ticked occasionally, but not in most of these spans.
     for (let span = 0; span < 4; span += 1) {
       const before = replicas.map(({ state }) => state);
@@ -36,13 +36,13 @@ describe('idle groups', () => {
       await region.pass(leaseMs * 0.7);
       for (const [i, replica] of replicas.entries()) {
         if (replica.stateWithoutLeases !== before[i]) continue;
-        untouched += 1;
+        unchangedCount += 1;
         const { phase, group, held } = replica.state;
         if (phase !== 'leader') continue;
         extensionsMs.push(...group.members.map((id) => held[id]! - before[i]!.held[id]!));
       }
     }
-    expect(untouched).toBeGreaterThan(replicas.length);
+    expect(unchangedCount).toBeGreaterThan(replicas.length);
     expect(extensionsMs.length).toBeGreaterThan(0);
     expect(Math.min(...extensionsMs)).toBeGreaterThanOrEqual(Math.floor(leaseMs / 3));
     expect(Math.max(...extensionsMs)).toBeLessThanOrEqual(leaseMs);
@@ -58,7 +58,7 @@ describe('idle groups', () => {
     await region.pass(20_000);
     const { commit } = region.nodes.get(leader!)!.replicas.get(group)!.state;
     const positions = region.replicasOf(group).map(({ state, records }) => {
-      return [state.commit, records.kept(state).needed];
+      return [state.commit, records.retention(state).needed];
     });
     expect(writeStatus).toBe('ok');
     expect(region.nodes.get(leader!)!.archivedOf(group)).toBe(commit);

@@ -1,6 +1,8 @@
 /**
  * Tests log truncation on disk and in memory. Whichever records the truncation rule removes,
- * reading the rest must reproduce the replica's durable image and all of its idempotency tokens.
+ * reading the rest must reproduce the replica's image (its durable ballots and log) and all of its
+ * idempotency tokens. In the records, `base` is the last truncated slot and `kept` is the durable
+ * commit index.
  */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -37,14 +39,14 @@ type Operation =
       readonly commands: readonly Command[];
     }
   /**
-   * `learn` advances the commit index, and `forget` the truncation point, by `share` of the
+   * `commit` advances the commit index, and `truncate` the truncation point, by `fraction` of the
    * possible distance.
    */
-  | { readonly kind: 'learn' | 'forget' | 'restart'; readonly share: number }
-  /** Writes a checkpoint, and removes `share` of the oldest records that may be removed. */
-  | { readonly kind: 'drop'; readonly share: number };
+  | { readonly kind: 'commit' | 'truncate' | 'restart'; readonly fraction: number }
+  /** Writes a checkpoint, and removes `fraction` of the oldest records that may be removed. */
+  | { readonly kind: 'checkpoint'; readonly fraction: number };
 
-const share = fc.double({ min: 0, max: 1, noNaN: true });
+const fraction = fc.double({ min: 0, max: 1, noNaN: true });
 const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ kind: fc.constant('promise' as const), ballot: anyBallot }),
   {
@@ -57,8 +59,8 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
     keep: fc.nat(),
     commands: fc.array(anyCommand, { maxLength: 4 }),
   }),
-  fc.record({ kind: fc.constantFrom('learn' as const, 'forget' as const), share }),
-  fc.record({ kind: fc.constantFrom('drop' as const, 'restart' as const), share }),
+  fc.record({ kind: fc.constantFrom('commit' as const, 'truncate' as const), fraction }),
+  fc.record({ kind: fc.constantFrom('checkpoint' as const, 'restart' as const), fraction }),
 );
 
 /** A replica's image, together with those of its records that are still on disk. */
@@ -89,16 +91,16 @@ class StoredReplica {
         const log = image.log.replaceAfter(keptLength, commands);
         return this.#change({ promised, logBallot: next.ballot, log });
       }
-      case 'learn':
-        this.commit += Math.round(next.share * (length - this.commit));
+      case 'commit':
+        this.commit += Math.round(next.fraction * (length - this.commit));
         return;
-      case 'forget':
-        this.truncatable += Math.round(next.share * (this.commit - this.truncatable));
+      case 'truncate':
+        this.truncatable += Math.round(next.fraction * (this.commit - this.truncatable));
         this.image = { ...image, log: image.log.truncate(this.truncatable) };
         this.records.push(keptRecord(this.commit, this.truncatable));
         return;
-      case 'drop':
-        return this.#drop(next.share);
+      case 'checkpoint':
+        return this.#checkpoint(next.fraction);
       case 'restart': {
         const recovered = this.read();
         this.image = recovered;
@@ -121,7 +123,7 @@ class StoredReplica {
     return { ...command, call: `t${(this.#serial += 1)}` };
   }
 
-  #drop(part: number): void {
+  #checkpoint(fraction: number): void {
     const base = this.truncatable;
     const { promised, logBallot } = this.image;
     const tokens = this.tokens.through(base);
@@ -129,7 +131,7 @@ class StoredReplica {
     const blocking = this.records.findIndex(({ slot }) => slot > base);
     const removableCount = blocking < 0 ? this.records.length : blocking;
     this.records.push(imageRecord({ replica: 'a', ...metadata }));
-    this.records.splice(0, Math.round(part * removableCount));
+    this.records.splice(0, Math.round(fraction * removableCount));
   }
 
   read() {
@@ -224,10 +226,10 @@ describe('the records of a group after truncation', () => {
     for (let slot = 1; slot <= 4; slot += 1) {
       stored.apply({ kind: 'append', command: { kind: 'noop' } });
     }
-    stored.apply({ kind: 'learn', share: 0.5 });
-    stored.apply({ kind: 'forget', share: 1 });
+    stored.apply({ kind: 'commit', fraction: 0.5 });
+    stored.apply({ kind: 'truncate', fraction: 1 });
     expect(stored.truncatable).toBe(2);
-    stored.apply({ kind: 'drop', share: 1 });
+    stored.apply({ kind: 'checkpoint', fraction: 1 });
     expect(stored.read().log.base).toBe(2);
     stored.records.splice(0, 1);
     expect(() => stored.read()).toThrow(Malformed);
@@ -249,10 +251,10 @@ describe('the records of a group after truncation', () => {
     }
     stored.records = allRecords;
     expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
-    stored.apply({ kind: 'learn', share: 1 });
-    stored.apply({ kind: 'forget', share: 1 });
+    stored.apply({ kind: 'commit', fraction: 1 });
+    stored.apply({ kind: 'truncate', fraction: 1 });
     for (let removed = 0; removed < allRecords.length; removed += 1) {
-      stored.apply({ kind: 'drop', share: 1 / (allRecords.length - removed) });
+      stored.apply({ kind: 'checkpoint', fraction: 1 / (allRecords.length - removed) });
       expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
     }
   });

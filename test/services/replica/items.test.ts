@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { ChecksumMarker } from '../../../src/services/replica/checksumMarker.ts';
 import { Items } from '../../../src/services/replica/items.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import type { ItemSnapshot } from '../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 
@@ -34,7 +34,7 @@ async function sumAt(slot: number): Promise<string> {
   return (await reference.checksum(group)).sum;
 }
 
-it('writes all keys of an entry', () => {
+it('applying an entry writes all of its keys', () => {
   const also = [
     { key: 'old', value: null },
     { key: 'new', value: 'k' },
@@ -52,15 +52,15 @@ describe('a checksum at a slot', () => {
     'is computed at exactly that slot, although slots are applied in batches',
     async (batches, at) => {
       await openStore();
-      const { result: reading, cancel: late } = items.checksumAt(at);
+      const { result: pendingChecksum, cancel } = items.checksumAt(at);
       let last = 0;
       for (const [index, count] of batches.entries()) {
         items.apply(last + 1, writes(last + 1, last + count));
         last += count;
         if (index % 3 === 1) await store.commit();
       }
-      late();
-      const result = await reading;
+      cancel();
+      const result = await pendingChecksum;
       if (last < at) expect(result).toEqual({ kind: 'dropped', applied: last });
       else expect(result).toMatchObject({ kind: 'read', slot: at, sum: await sumAt(at) });
       expect((await store.checksum(group)).sum).toBe(await sumAt(last));
@@ -85,22 +85,22 @@ describe('a checksum at a slot', () => {
     async function* noItems() {}
 
     it('is reported as passed if the snapshot is beyond that slot', async () => {
-      const { result: reading } = items.checksumAt(4);
+      const { result: pendingChecksum } = items.checksumAt(4);
       await items.install(9, noItems());
-      expect(await reading).toEqual({ kind: 'passed', applied: 9 });
+      expect(await pendingChecksum).toEqual({ kind: 'passed', applied: 9 });
     });
 
     it('is computed if the snapshot is at that slot', async () => {
-      const { result: reading } = items.checksumAt(9);
+      const { result: pendingChecksum } = items.checksumAt(9);
       await items.install(9, noItems());
-      expect(await reading).toMatchObject({ kind: 'read', slot: 9, items: 0 });
+      expect(await pendingChecksum).toMatchObject({ kind: 'read', slot: 9, items: 0 });
     });
 
     it('stays pending if the snapshot is before that slot', async () => {
-      const { result: reading } = items.checksumAt(10);
+      const { result: pendingChecksum } = items.checksumAt(10);
       await items.install(9, noItems());
       items.apply(10, writes(10, 11));
-      expect(await reading).toMatchObject({ kind: 'read', slot: 10, items: 0 });
+      expect(await pendingChecksum).toMatchObject({ kind: 'read', slot: 10, items: 0 });
     });
   });
 
@@ -121,9 +121,9 @@ describe('a checksum at a slot', () => {
   it('does not report other read errors as damage', async () => {
     const why = 'IO error: items/000005.ldb: Too many open files';
     const copy = { checksum: () => Promise.reject(new Error(why)), close: () => Promise.resolve() };
-    const reading = await new Promise((resolve) => {
+    const pendingChecksum = await new Promise((resolve) => {
       new ChecksumMarker(3, 3, resolve).checksumIfReached(() => copy as unknown as ItemSnapshot);
     });
-    expect(reading).toEqual({ kind: 'unreadable', why });
+    expect(pendingChecksum).toEqual({ kind: 'unreadable', why });
   });
 });

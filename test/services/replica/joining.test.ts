@@ -1,4 +1,7 @@
-/** A join message omits only entries that are chosen, which the member can copy separately. */
+/**
+ * A new leader sends each member a `join` message with the log entries that the member lacks. The
+ * message omits only entries that are chosen, which the member can copy separately.
+ */
 import { describe, expect, it } from 'vitest';
 import { trimJoin } from '../../../src/services/replica/joining.ts';
 

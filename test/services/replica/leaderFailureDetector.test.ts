@@ -14,15 +14,15 @@ const stepMs = 20;
 const timeoutMs = 10_000;
 
 /**
- * Simulates two followers of `a` that last hear it at the given times. Returns when the first of
- * them campaigns.
+ * Simulates two followers of the leader `a`, which last hear it at the given times. Returns the
+ * time between `from` and `to` at which the first of them campaigns.
  */
 function firstCampaignMs(
   lastHeardMs: readonly number[],
   from: number,
   to: number,
 ): number | undefined {
-  let elected: number | undefined;
+  let campaignMs: number | undefined;
   let nowMs = from;
   const followers = new Map<string, LeaderFailureDetector>();
   const questionHandlers = new Map<string, (message: Question) => void>();
@@ -33,7 +33,7 @@ function firstCampaignMs(
       followers.get(self)!.receiveAnswer(answer, nowMs);
     });
     const ask = (message: Question): void => questionHandlers.get(self)!(message);
-    const elect = (): void => void (elected ??= nowMs);
+    const elect = (): void => void (campaignMs ??= nowMs);
     const candidates = members;
     followers.set(
       self,
@@ -49,14 +49,14 @@ function firstCampaignMs(
     );
   }
   const detectors = [...followers.values()];
-  for (; nowMs < to && elected === undefined; nowMs += stepMs) {
+  for (; nowMs < to && campaignMs === undefined; nowMs += stepMs) {
     for (const [i, follower] of detectors.entries()) {
       // A heartbeat every third of a lease is frequent enough.
       if (nowMs <= lastHeardMs[i]! && nowMs % 300 < stepMs) follower.recordHeartbeat('a', nowMs);
       follower.tick(nowMs);
     }
   }
-  return elected;
+  return campaignMs;
 }
 
 describe('two followers', () => {
@@ -64,9 +64,9 @@ describe('two followers', () => {
   it.prop([lastHeard], { seed, numRuns: 300 })(
     'start an election once neither hears the leader, whenever each last heard it',
     ([b, c]) => {
-      const elected = firstCampaignMs([b, c], 0, 3_000 + timeoutMs);
-      expect(elected).toBeDefined();
-      expect(elected! - Math.max(b, c)).toBeLessThan(2_000);
+      const campaignMs = firstCampaignMs([b, c], 0, 3_000 + timeoutMs);
+      expect(campaignMs).toBeDefined();
+      expect(campaignMs! - Math.max(b, c)).toBeLessThan(2_000);
     },
   );
 });
@@ -175,7 +175,7 @@ describe('a starting process', () => {
 });
 
 describe('a restarted leader whose vote would delay the next leader', () => {
-  function restarted(self: string, delaysNextLeader: boolean) {
+  function createRestartedDetector(self: string, delaysNextLeader: boolean) {
     const asked: Question[] = [];
     const detector = new LeaderFailureDetector({
       ...{ self, members, candidates: members, times, nowMs: 0 },
@@ -193,18 +193,18 @@ describe('a restarted leader whose vote would delay the next leader', () => {
   const afterOthersMs = times.suspectMs + times.retryMs;
 
   it('abstains from one election, but not from a second', () => {
-    const { detector } = restarted('a', true);
+    const { detector } = createRestartedDetector('a', true);
     expect([detector.shouldAbstain(1), detector.shouldAbstain(2)]).toEqual([true, false]);
-    expect(restarted('a', false).detector.shouldAbstain(1)).toBe(false);
+    expect(createRestartedDetector('a', false).detector.shouldAbstain(1)).toBe(false);
   });
 
   it.each([
     [true, afterOthersMs],
     [false, times.retryMs],
   ])(
-    'defers to the others, as first candidate, only if they still hear it: %s',
+    'as the first candidate, defers to the others only if they still hear it as the leader (they do: %s)',
     (hears, nextQuestionMs) => {
-      const { detector, asked, nextAskedMs } = restarted('a', true);
+      const { detector, asked, nextAskedMs } = createRestartedDetector('a', true);
       expect(nextAskedMs(0)).toBe(0);
       detector.receiveAnswer({ type: 'answer', from: 'b', number: asked[0]!.number, hears }, 0);
       expect(nextAskedMs(1)).toBe(nextQuestionMs);
@@ -212,7 +212,7 @@ describe('a restarted leader whose vote would delay the next leader', () => {
   );
 
   it('defers to the others if it is not the first candidate', () => {
-    expect(restarted('b', true).nextAskedMs(0)).toBe(afterOthersMs);
-    expect(restarted('b', false).nextAskedMs(0)).toBeLessThan(afterOthersMs);
+    expect(createRestartedDetector('b', true).nextAskedMs(0)).toBe(afterOthersMs);
+    expect(createRestartedDetector('b', false).nextAskedMs(0)).toBeLessThan(afterOthersMs);
   });
 });

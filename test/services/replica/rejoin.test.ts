@@ -23,12 +23,12 @@ let storage: NodeStorage;
 let replica: Replica;
 
 beforeEach(async () => {
-  const callbacks = { full: noop, failed: noop };
+  const callbacks = { onFull: noop, onFailed: noop };
   const disk = memoryDisk();
   storage = await NodeStorage.open({
     ...{ disk, itemsFolder: undefined, clock: realClock, ...callbacks },
   });
-  const options = { region, node: 'n2', storage, clock: realClock, send, dirty: noop };
+  const options = { region, node: 'n2', storage, clock: realClock, send, markDirty: noop };
   const hosting = new ReplicaHost(options, new Map());
   await hosting.start(true);
   replica = hosting.replicas.get(1)!;
@@ -53,7 +53,7 @@ const prepare = { type: 'prepare', ballot, commit: 0 } as const;
 
 // Otherwise the member would receive no more slots of this ballot, and the group would run with one
 // replica fewer.
-it('acknowledges its log length again if it has already joined', async () => {
+it('a member acknowledges its log length again if it has already joined', async () => {
   await responseTo(prepare, 'promise');
   const join = { ballot, to: 'n2-1', start: 0, entries: [{ kind: 'noop' }] } as const;
   const lostAck = await responseTo({ type: 'join', ...join }, 'accepted');
@@ -62,7 +62,7 @@ it('acknowledges its log length again if it has already joined', async () => {
   expect(await responseTo(prepare, 'accepted')).toEqual(lostAck);
 });
 
-it('reports a higher ballot that it has promised to another replica', async () => {
+it('a member reports a higher ballot that it has promised to another replica', async () => {
   const greater: Ballot = { epoch: 1, round: 1, replica: 'n3-1' };
   await responseTo({ ...prepare, ballot: greater }, 'promise');
 
@@ -70,9 +70,9 @@ it('reports a higher ballot that it has promised to another replica', async () =
   expect(replica.state.promised).toEqual(greater);
 });
 
-// The owner of a ballot counts promises as votes, and a promise without its log is not a valid
-// vote.
-it('sends the owner of that higher ballot no promise without its log', async () => {
+// The replica that owns a ballot counts every promise of that ballot as a vote, and a promise that
+// omits the member's log is not a valid vote.
+it('a member does not report a higher ballot to the replica that owns that ballot', async () => {
   await responseTo({ ...prepare, ballot: { ...ballot, round: 2 } }, 'promise');
 
   expect(await responseTo(prepare, 'promise')).toBeUndefined();

@@ -14,7 +14,7 @@ import { group } from '../../protocol/replication/replicas.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 /** A timestamp far in the past, as from a process whose clock is behind. */
-const early = { nowMs: 0 };
+const earlyTimestamp = { nowMs: 0 };
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'triad-trace-'))));
@@ -41,19 +41,19 @@ describe('steps of several nodes', () => {
   it('are ordered by time if they are independent', async () => {
     const [n1, n2] = nodes.map(startRecording);
     n1!.act('Persisted');
-    n2!.act('Promise', early);
+    n2!.act('Promise', earlyTimestamp);
     expect(await readActions()).toEqual(['n2 Promise', 'n1 Persisted']);
   });
 
   it('follow the steps that their node had heard of, whatever its clock says', async () => {
     const [n1, n2, n3] = nodes.map(startRecording);
-    n3!.act('Renew', early);
+    n3!.act('Renew', earlyTimestamp);
     n1!.act('Persisted');
     n2!.tokens!.receive(n1!.tokens!.send(), 'n1');
-    n2!.act('Promise', early);
+    n2!.act('Promise', earlyTimestamp);
     n1!.act('Resend');
     n3!.tokens!.receive(n2!.tokens!.send(), 'n2');
-    n3!.act('Accept', early);
+    n3!.act('Accept', earlyTimestamp);
     expect(await readActions()).toEqual([
       'n3 Renew',
       'n1 Persisted',
@@ -67,8 +67,8 @@ describe('steps of several nodes', () => {
     const [n1, n2] = nodes.map(startRecording);
     n1!.act('Persisted');
     n2!.tokens!.receive(n1!.tokens!.send(), 'n1');
-    n2!.act('Promise', early, 2);
-    n2!.act('Promise', early);
+    n2!.act('Promise', earlyTimestamp, 2);
+    n2!.act('Promise', earlyTimestamp);
     expect(await readActions()).toEqual(['n1 Persisted', 'n2 Promise']);
   });
 });

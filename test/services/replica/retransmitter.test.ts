@@ -104,7 +104,10 @@ describe('futile retransmission', () => {
     group: { ...leader.group, leaseMs: 1_000 },
     held: { b: Infinity, c: untilMs },
   });
-  /** Returns the ticks at which it is detected. The ticks are three leases apart. */
+  /**
+   * Returns the ticks at which the retransmitter reports a stuck member. The ticks are three leases
+   * apart.
+   */
   function detectedAt(states: readonly State[], isLinkNew = true): number[] {
     const retransmitter = new Retransmitter();
     if (isLinkNew) retransmitter.onPossibleMessageLoss();

@@ -60,8 +60,8 @@ class Group {
       disk,
       itemsFolder: undefined,
       clock: realClock,
-      full: rethrow,
-      failed: rethrow,
+      onFull: rethrow,
+      onFailed: rethrow,
     });
     const hosting = new ReplicaHost(
       {
@@ -70,7 +70,7 @@ class Group {
         storage,
         clock,
         send: (to, _, message) => this.#inFlight.push({ from: node, to, message }),
-        dirty: (replica) => this.#dirty.add(replica),
+        markDirty: (replica) => this.#dirty.add(replica),
       },
       new Map(),
     );
@@ -180,7 +180,8 @@ const commands = Array.from({ length: 9 }, (_, i): Command => {
 
 /**
  * Builds a candidate and a member that has promised its ballot, with logs of the given lengths.
- * `round` is the round of the promiser's log.
+ * `round` is the round of the promiser's log. Returns the full promise, the messages that the
+ * promiser sends for it, and the candidate's `SharedLog` (`to`), which receives them.
  */
 function setUpPair(options: { candidate: number; promiser: number; round?: number }) {
   const stateOf = (id: string, length: number, round: number): State => ({
@@ -214,7 +215,7 @@ function setUpPair(options: { candidate: number; promiser: number; round?: numbe
   );
   const prepareMessages = to!.toOutgoing({ type: 'prepare', ballot: ballotOf(7), commit: 1 });
   for (const each of prepareMessages)
-    if (each.type === 'holds') from!.receive(each, () => undefined);
+    if (each.type === 'logAnnouncement') from!.receive(each, () => undefined);
   return { promise, sent: from!.toOutgoing(promise), to: to! };
 }
 
@@ -226,18 +227,18 @@ function reassemble(to: SharedLog, sent: readonly object[]): readonly object[] {
 
 describe('a promise', () => {
   it.each([
-    { candidate: 9, promiser: 9, left: 8 },
-    { candidate: 5, promiser: 9, left: 4 },
-    { candidate: 9, promiser: 5, left: 4 },
+    { candidate: 9, promiser: 9, omitted: 8 },
+    { candidate: 5, promiser: 9, omitted: 4 },
+    { candidate: 9, promiser: 5, omitted: 4 },
   ])(
     'omits the entries that both replicas hold, and is reassembled unchanged: %o',
-    ({ left: omitted, ...lengths }) => {
+    ({ omitted, ...lengths }) => {
       const { promise, sent, to } = setUpPair(lengths);
       expect(sent).toEqual([
         {
-          type: 'partly',
+          type: 'partial',
           logBallot: promise.logBallot,
-          left: omitted,
+          omitted,
           message: { ...promise, entries: promise.entries.slice(omitted) },
         },
       ]);

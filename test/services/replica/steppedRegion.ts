@@ -126,19 +126,24 @@ class FakeNetwork {
       },
       connect: ({ port }, events) => {
         const listener = this.#listening.get(port);
-        if (listener === undefined) return Promise.reject(new Error('nobody listens there'));
+        if (listener === undefined) return Promise.reject(new Error('connection refused'));
         if (this.isolated.has(node) || this.isolated.has(listener.node))
-          return Promise.reject(new Error('it is cut off'));
+          return Promise.reject(new Error('the host is unreachable'));
         let isOpen = true;
         const handlers = new Map<Link, (content: Buffer) => void>();
-        const link = (from: string, to: string, far: () => Link, farEvents: LinkEvents): Link => ({
+        const link = (
+          from: string,
+          to: string,
+          remoteEnd: () => Link,
+          farEvents: LinkEvents,
+        ): Link => ({
           send: (content) => {
             const bytes = Buffer.from(content);
             const isLost = !isOpen || this.isolated.has(from) || this.isolated.has(to);
             const arrive = (): void => {
-              const handler = handlers.get(far());
+              const handler = handlers.get(remoteEnd());
               if (!isOpen) return;
-              if (handler === undefined) farEvents.frame(bytes, far());
+              if (handler === undefined) farEvents.frame(bytes, remoteEnd());
               else handler(bytes);
             };
             if (!isLost) this.#deliver({ from, to, arrive });
@@ -150,20 +155,20 @@ class FakeNetwork {
           close: () => setImmediate(created.closeLinks),
           remote: node,
         });
-        const near: Link = link(node, listener.node, () => far, listener.events);
-        const far: Link = link(listener.node, node, () => near, events);
+        const dialerEnd: Link = link(node, listener.node, () => remoteEnd, listener.events);
+        const remoteEnd: Link = link(listener.node, node, () => dialerEnd, events);
         const created = {
           nodes: [node, listener.node],
           blackholeLinks: () => void (isOpen = false),
           closeLinks: () => {
             isOpen = false;
             if (!this.#links.delete(created)) return;
-            listener.events.closed(far);
-            events.closed(near);
+            listener.events.closed(remoteEnd);
+            events.closed(dialerEnd);
           },
         };
         this.#links.add(created);
-        return Promise.resolve(near);
+        return Promise.resolve(dialerEnd);
       },
     };
   }
@@ -193,11 +198,13 @@ function fillingDisk(isFull: () => boolean): Disk {
 
 export class SteppedRegion {
   /** The nodes whose disks are full. */
-  readonly full = new Set<string>();
+  readonly nodesWithFullDisk = new Set<string>();
   readonly nodes = new Map<string, StorageNode>();
   readonly #time = new ManualTime();
   readonly #network = new FakeNetwork();
-  readonly #disks = new Map(ids.map((node) => [node, fillingDisk(() => this.full.has(node))]));
+  readonly #disks = new Map(
+    ids.map((node) => [node, fillingDisk(() => this.nodesWithFullDisk.has(node))]),
+  );
   readonly #store = diskStore(memoryDisk());
   readonly #region: RegionConfig;
   readonly #limits: Limits;
@@ -230,10 +237,10 @@ export class SteppedRegion {
       wire: this.#network.wireOf(node),
       clock: this.#time.clockOf(node),
       wallMs: this.#time.wallMs,
-      stopped: (error) => {
+      onFatalError: (error) => {
         throw error;
       },
-      archive: { to: new Archive(this.#store), failing: () => undefined },
+      archive: { destination: new Archive(this.#store), onHealthChange: () => undefined },
     });
     this.nodes.set(node, started);
   }

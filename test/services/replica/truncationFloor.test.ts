@@ -1,6 +1,7 @@
 /**
- * Tests how far a log may be truncated: only up to the slots that all members of the epoch and the
- * archive hold.
+ * Tests the truncation floor, which is the slot up to which a log may be truncated. All members of
+ * the epoch and the archive must hold the slots up to it. Each member reports its durable commit
+ * index to the leader in a `kept` message, and the leader announces the floor.
  */
 import { describe, expect, it } from 'vitest';
 import { init } from '../../../src/protocol/membership/state.ts';
@@ -33,7 +34,7 @@ class Member {
       nowMs: () => this.nowMs,
       leader: () => 'b',
       send: (_, message) => this.sent.push(message),
-      applied: () => this.applied,
+      durablyApplied: () => this.applied,
       archived: () => this.archived,
       retainAfter: () => this.retainAfter,
       write: () => Promise.resolve(),

@@ -5,7 +5,7 @@ import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import { realClock } from '../../../src/platform/clock.ts';
 import { realWire } from '../../../src/platform/wire.ts';
 
-it("reports a node's different group count, and does not report it as another region", () => {
+it("the error reports a node's different group count, and does not report it as another region", () => {
   const address = { host: '127.0.0.1', port: 1 };
   const linkOptions = { address, region: 'shop', wire: realWire, clock: realClock };
   const link = new NodeLink({ ...linkOptions, id: 'n1' });

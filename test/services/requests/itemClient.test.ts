@@ -1,6 +1,7 @@
 /**
  * Tests of the item client against a region: updates that the leader evaluates, and ordered range
- * reads.
+ * reads. A write returns the item against which it was evaluated, unless it is blind: its caller
+ * does not need the previous item.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -4,7 +4,7 @@ import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import { realClock } from '../../../src/platform/clock.ts';
 import type { Link, LinkEvents, Wire } from '../../../src/platform/wire.ts';
 
-it('uses a new connection after one that closed before its first request was sent', async () => {
+it('a link uses a new connection after one that closed before its first request was sent', async () => {
   const sent: number[] = [];
   /** The first connection closes as soon as it has received the handshake. */
   const wire: Wire = {
@@ -40,7 +40,7 @@ it('uses a new connection after one that closed before its first request was sen
   expect(sent).toEqual([1, 2]);
 });
 
-it('does not reconnect after it is closed, even if requests continue', async () => {
+it('a link does not reconnect after it is closed, even if requests continue', async () => {
   let dials = 0;
   const pendingCloses: (() => void)[] = [];
   const wire: Wire = {

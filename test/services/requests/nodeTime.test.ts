@@ -1,6 +1,7 @@
 /**
  * Tests of request deadlines, which the client expresses in the node's clock. It knows that clock
- * only from the times that the node has reported.
+ * only from the times that the node has reported. `validity` returns two times in the node's clock:
+ * when the operation started, and its deadline.
  */
 import { expect, it } from 'vitest';
 import { NodeTime } from '../../../src/services/requests/nodeTime.ts';
@@ -13,20 +14,20 @@ function createClock(startMs: number) {
   return { local, clock: { ...realClock, nowMs: () => local.nowMs } };
 }
 
-it("never sets a deadline later than the client's own, however slow the node's response was", () => {
+it("the client never sets a deadline later than its own, however slow the node's response was", () => {
   const { local, clock } = createClock(500);
   // The node's clock is 1,000 ms ahead, and its response takes 300 ms.
   const time = new NodeTime(clock, '1200');
-  expect(time.validity(0, 100)).toEqual({ bornMs: 1_200, untilMs: 1_300 });
+  expect(time.validity(0, 100)).toEqual({ firstAttemptMs: 1_200, untilMs: 1_300 });
   local.nowMs += 50;
   const quicker = new NodeTime(clock, '1540', time);
-  expect(quicker.validity(0, 100)).toEqual({ bornMs: 1_540, untilMs: 1_640 });
+  expect(quicker.validity(0, 100)).toEqual({ firstAttemptMs: 1_540, untilMs: 1_640 });
   local.nowMs += 50;
   const slower = new NodeTime(clock, '1100', quicker);
   expect(slower.validity(0, 100)?.untilMs).toBeGreaterThan(1_600);
 });
 
-it('shortens deadlines to allow for clock drift, and expires its estimate after a minute', () => {
+it('the client shortens deadlines to allow for clock drift, and expires its estimate after a minute', () => {
   const { local, clock } = createClock(0);
   const time = new NodeTime(clock, '1000');
   expect(time.isFresh).toBe(true);
@@ -35,15 +36,15 @@ it('shortens deadlines to allow for clock drift, and expires its estimate after 
   expect(time.validity(0, 100)?.untilMs).toBeLessThan(1_000 + minuteMs + 100);
 });
 
-it("sets no deadline if the node's version does not report its time", () => {
+it("the client sets no deadline if the node's version does not report its time", () => {
   const { clock } = createClock(0);
   expect(new NodeTime(clock, null).validity(0, 100)).toBeUndefined();
 });
 
-it('rounds deadlines to whole milliseconds if the client has a fractional timeout', () => {
+it('the client rounds deadlines to whole milliseconds if it has a fractional timeout', () => {
   const { clock } = createClock(0);
   expect(new NodeTime(clock, '1000').validity(0.25, 333.3)).toEqual({
-    bornMs: 999,
+    firstAttemptMs: 999,
     untilMs: 1_333,
   });
 });

@@ -28,14 +28,14 @@ it.each([
   ['half of the clocks are ahead', [9e6, 5_000, 9e6, 5_000]],
   ['one clock is behind', [0, 5_000, 5_000, 5_000]],
   ['only one machine responds', [undefined, undefined, 5_000, undefined]],
-])('is correct when %s, and advances with the local clock', async (_, datesMs) => {
+])('the region time is correct when %s, and advances with the local clock', async (_, datesMs) => {
   const { local, regionMs } = createRegionTime(datesMs);
   expect(await regionMs()).toBe(5_000);
   local.nowMs += 2_000;
   expect(await regionMs()).toBe(7_000);
 });
 
-it('is unknown until a machine responds', async () => {
+it('the region time is unknown until a machine responds', async () => {
   const datesMs: number[] = [];
   const { local, regionMs } = createRegionTime(datesMs);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
@@ -44,12 +44,12 @@ it('is unknown until a machine responds', async () => {
   expect(await regionMs()).toBe(5_000);
 });
 
-it("ignores the caller's own clock", async () => {
+it("the region time ignores the caller's own clock", async () => {
   const { regionMs } = createRegionTime([9e6], { port: 0 } as RegionTimeOptions['own']);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
 });
 
-it('is also reported by an unhealthy process', async () => {
+it('an unhealthy process also reports its time', async () => {
   const date = new Date(Date.UTC(2030, 0, 2));
   const server = createServer((_, response) =>
     response.writeHead(503, { date: date.toUTCString(), connection: 'close' }).end(),

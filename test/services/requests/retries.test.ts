@@ -70,14 +70,14 @@ function createClient(count: number, respond: Responder): Client {
 }
 
 it.each([
-  { named: ['', 'n0', 'n0'], what: 'names a former leader' },
-  { named: ['n1', 'n0', 'n0'], what: 'names another node as the leader' },
-  { named: ['', '', ''], what: 'knows of no leader' },
-])('backs off between attempts if each node $what', async ({ named }) => {
+  { leaderHints: ['', 'n0', 'n0'], what: 'names a former leader' },
+  { leaderHints: ['n1', 'n0', 'n0'], what: 'names another node as the leader' },
+  { leaderHints: ['', '', ''], what: 'knows of no leader' },
+])('the client backs off between attempts if each node $what', async ({ leaderHints }) => {
   let requestCount = 0;
   const client = createClient(3, (port) => {
     requestCount += 1;
-    return { status: 'notLeader', value: null, leader: named[port] ?? '' };
+    return { status: 'notLeader', value: null, leader: leaderHints[port] ?? '' };
   });
   const failed = client.get('k').catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(1.5 * timeoutMs);
@@ -130,7 +130,7 @@ it.each([
   { length: 1_000_000, limitMs: 10_000, afterMs: 60_000, sentAtSeconds: [0, 3] },
   { length: 300_000, limitMs: 2_000, afterMs: 60_000, sentAtSeconds: [0, 1] },
 ])(
-  'sends $length bytes at seconds $sentAtSeconds, given $limitMs ms and a reply after $afterMs ms',
+  'the client sends $length bytes at seconds $sentAtSeconds, given $limitMs ms and a reply after $afterMs ms',
   async ({ length, limitMs, afterMs, sentAtSeconds }) => {
     const startMs = performance.now();
     const sent: number[] = [];
@@ -179,7 +179,7 @@ describe('a write that is retried', () => {
   }
 
   const redirect: ScriptedResponse = { status: 'refused', value: '{child}' };
-  const inDoubtAttempts: Record<string, readonly ScriptedResponse[]> = {
+  const attemptsWithUnknownOutcome: Record<string, readonly ScriptedResponse[]> = {
     'its leader stepped down': [{ status: 'unknown' }],
     'it timed out': [{ status: 'ok', afterMs: 60_000 }],
     'its leader stepped down and its group split': [{ status: 'unknown' }, redirect],
@@ -200,7 +200,7 @@ describe('a write that is retried', () => {
     expect(await outcomeAfter({ status: 'notLeader' }, redirect, last)).toBe(definite);
   });
 
-  describe.each(Object.entries(inDoubtAttempts))('after %s', (_doubt, first) => {
+  describe.each(Object.entries(attemptsWithUnknownOutcome))('after %s', (_cause, first) => {
     it.each(rejections)('reports an unknown outcome instead of %s', async (_, last) => {
       expect(await outcomeAfter(...first, last)).toBe('OutcomeUnknown');
     });

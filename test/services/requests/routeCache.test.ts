@@ -14,13 +14,13 @@ it('finds the owner of a key hash by following redirects, however often the grou
     ranges.set(parent.group, parent).set(child.group, child);
   }
   for (const keyHash of ['A', 'D', 'L', 'N', 'Q', 'W', 'Z']) {
-    const tables = new RouteCache();
-    tables.registerTable(['t'], [{ from: '', group: 1 }]);
+    const routes = new RouteCache();
+    routes.registerTable(['t'], [{ from: '', group: 1 }]);
     const visited: number[] = [];
-    for (let at = 1; visited.length < ranges.size; at = tables.ownerOf('t', keyHash)!.group) {
+    for (let at = 1; visited.length < ranges.size; at = routes.ownerOf('t', keyHash)!.group) {
       visited.push(at);
       if (owns(ranges.get(at)!, keyHash)) break;
-      tables.learn(ranges.get(at)!);
+      routes.learn(ranges.get(at)!);
     }
     expect(visited.length).toBe(new Set(visited).size);
     expect(owns(ranges.get(visited.at(-1)!)!, keyHash)).toBe(true);

@@ -5,10 +5,10 @@ import { ReferenceCopies } from '../../../src/services/scrub/referenceCopies.ts'
 import type { GroupScrub } from '../../../src/services/scrub/scrubGroup.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
-it('reports a snapshot that cannot be written to the archive, and keeps the verdict', async () => {
+it('a scrub reports a snapshot that cannot be written to the archive, and keeps its verdict', async () => {
   const store = diskStore(memoryDisk());
   const write = (slot: number) =>
     encodeArchivedCommand(slot, { kind: 'write', call: `${slot}`, key: 'k', value: 'v' });

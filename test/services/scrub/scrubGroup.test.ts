@@ -1,4 +1,7 @@
-/** Tests of how a scrub treats replicas that it could not read. */
+/**
+ * Tests of how a scrub treats replicas that it could not read. A copy is `alike` if it equals the
+ * other live replicas but was not compared with the archive, and the verdict is then `partial`.
+ */
 import { expect, it } from 'vitest';
 import type { ChecksumResult } from '../../../src/services/replica/checksumMarker.ts';
 import type { NodeLink } from '../../../src/services/requests/nodeLink.ts';
@@ -13,13 +16,13 @@ const members = ids.map((id) => `${id}-1`);
 function fakeLink(id: string, reading: ChecksumResult): NodeLink {
   const where = { replica: `${id}-1`, serving: id === 'n1', epoch: 1, commit: 5 };
   const ask = ({ op }: Omit<Request, 'id'>) => {
-    const value = op.kind === 'where' ? { ...where, storage: members, members } : reading;
+    const value = op.kind === 'position' ? { ...where, storage: members, members } : reading;
     return Promise.resolve({ id: 1, status: 'ok', value: JSON.stringify(value), leader: '' });
   };
   return { id, ask } as unknown as NodeLink;
 }
 
-it('reports no replica as different if a node could not read its copy', async () => {
+it('a scrub reports no replica as different if a node could not read its copy', async () => {
   const read = { kind: 'read', slot: 5, sum: 'a', items: 1, bytes: 1 } as const;
   const why = 'too many open files';
   const result = await new GroupScrubber({

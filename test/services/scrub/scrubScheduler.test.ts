@@ -1,6 +1,10 @@
 /**
  * Tests of the scrub scheduler. Every group is scrubbed within the period, and findings stay in the
  * status until they are resolved.
+ *
+ * In the status, `told` holds the messages of a finding, and `lacking` counts the groups whose last
+ * scrub was incomplete. A copy is `alike` if it equals the other live replicas but was not compared
+ * with the archive.
  */
 import { expect, it } from 'vitest';
 import { dayMs, ScrubScheduler } from '../../../src/services/scrub/scrubScheduler.ts';
@@ -16,7 +20,7 @@ const result = (group: number, verdict: GroupScrub['verdict'], state: CopyResult
 };
 
 /** Creates a scheduler on a clock that the test advances one minute at a time. */
-function createScheduler(answer: (group: number) => GroupScrub, archives = true, startedMs = 0) {
+function createScheduler(answer: (group: number) => GroupScrub, hasArchive = true, startedMs = 0) {
   let [nowMs, run] = [0, (): void => undefined];
   const clock: Clock = {
     nowMs: () => nowMs,
@@ -31,12 +35,12 @@ function createScheduler(answer: (group: number) => GroupScrub, archives = true,
   const scrubTimes = new Map<number, number[]>(groups.map((group) => [group, [0]]));
   const found: [number, readonly string[]][] = [];
   const failed: number[] = [];
-  const scrubbing = new ScrubScheduler({
+  const scheduler = new ScrubScheduler({
     groups: () => currentGroups,
     everyMs: dayMs,
     clock,
     wallMs: () => startedMs + nowMs,
-    hasArchive: archives,
+    hasArchive,
     scrubGroup: (group) => {
       scrubTimes.set(group, [...(scrubTimes.get(group) ?? []), nowMs]);
       return Promise.resolve().then(() => answer(group));
@@ -51,11 +55,11 @@ function createScheduler(answer: (group: number) => GroupScrub, archives = true,
       for (let turn = 0; turn < 8; turn += 1) await Promise.resolve();
     }
   };
-  return { scrubbing, currentGroups, scrubTimes, found, failed, advance };
+  return { scheduler, currentGroups, scrubTimes, found, failed, advance };
 }
 
-it('compares each group within a day, and spreads the scrubs over the day', async () => {
-  const { scrubbing, scrubTimes, advance } = createScheduler((group) =>
+it('the scheduler compares each group within a day, and spreads the scrubs over the day', async () => {
+  const { scheduler, scrubTimes, advance } = createScheduler((group) =>
     result(group, 'equal', 'equal'),
   );
   await advance(5 * dayMs);
@@ -67,13 +71,13 @@ it('compares each group within a day, and spreads the scrubs over the day', asyn
   const all = [...scrubTimes.values()].flatMap((times) => times.slice(1)).sort((a, b) => a - b);
   const gaps = all.slice(1).map((ms, i) => ms - all[i]!);
   expect(Math.min(...gaps)).toBeGreaterThan(dayMs / groups.length / 2);
-  expect(scrubbing.status).toMatchObject({ compared: groups.length, findings: [] });
-  expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
+  expect(scheduler.status).toMatchObject({ compared: groups.length, findings: [] });
+  expect(scheduler.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
 });
 
-it('reports a difference once, and shows it in the status until the group is equal again', async () => {
+it('the scheduler reports a difference once, and shows it in the status until the group is equal again', async () => {
   let isDifferent = true;
-  const { scrubbing, found, advance } = createScheduler((group) => {
+  const { scheduler, found, advance } = createScheduler((group) => {
     return isDifferent && group === 3
       ? result(group, 'differs', 'differs')
       : result(group, 'equal', 'equal');
@@ -81,38 +85,38 @@ it('reports a difference once, and shows it in the status until the group is equ
   await advance(3 * dayMs);
   const findings = ['n1 n1-1: DIFFERS'];
   expect(found).toEqual([[3, findings]]);
-  expect(scrubbing.status.findings).toEqual([
+  expect(scheduler.status.findings).toEqual([
     { group: 3, seconds: expect.any(Number), told: findings },
   ]);
   isDifferent = false;
   await advance(dayMs / 20);
-  expect(scrubbing.status.findings).toEqual([]);
+  expect(scheduler.status.findings).toEqual([]);
 });
 
-it('soon retries a group that could not be compared, and reports how stale its result is', async () => {
-  const { scrubbing, scrubTimes, failed, advance } = createScheduler((group) => {
+it('the scheduler soon retries a group that could not be compared, and reports how stale its result is', async () => {
+  const { scheduler, scrubTimes, failed, advance } = createScheduler((group) => {
     if (group === 2) throw new Error('no archive answers');
     return group === 5 ? result(group, 'partial', 'unread') : result(group, 'equal', 'equal');
   });
   await advance(2 * dayMs);
   expect(scrubTimes.get(2)!.length).toBeGreaterThan(100);
   expect(scrubTimes.get(5)!.length).toBeGreaterThan(100);
-  expect(scrubbing.status).toMatchObject({ compared: 4, oldestSeconds: (2 * dayMs) / 1_000 });
-  expect([scrubbing.status.lacking, failed.sort()]).toEqual([2, [2, 5]]);
+  expect(scheduler.status).toMatchObject({ compared: 4, oldestSeconds: (2 * dayMs) / 1_000 });
+  expect([scheduler.status.lacking, failed.sort()]).toEqual([2, [2, 5]]);
 });
 
-it('counts matching live replicas as a full comparison if the region has no archive', async () => {
-  const { scrubbing, advance } = createScheduler(
+it('the scheduler counts matching live replicas as a full comparison if the region has no archive', async () => {
+  const { scheduler, advance } = createScheduler(
     (group) => result(group, 'partial', 'alike'),
     false,
   );
   await advance(dayMs);
-  expect(scrubbing.status.compared).toBe(groups.length);
+  expect(scheduler.status.compared).toBe(groups.length);
 });
 
 const equal = (group: number): GroupScrub => result(group, 'equal', 'equal');
 
-it('reaches every group even if the control plane restarts every few hours', async () => {
+it('the scheduler reaches every group even if the control plane restarts every few hours', async () => {
   const compared = new Set<number>();
   for (let startedMs = 0; startedMs < dayMs; startedMs += dayMs / 4) {
     const { scrubTimes, advance } = createScheduler(equal, true, startedMs);
@@ -122,13 +126,13 @@ it('reaches every group even if the control plane restarts every few hours', asy
   expect([...compared].sort()).toEqual(groups);
 });
 
-it('spreads newly added groups over a day, and does not count them as overdue', async () => {
-  const { scrubbing, currentGroups, scrubTimes, advance } = createScheduler(equal);
+it('the scheduler spreads newly added groups over a day, and does not count them as overdue', async () => {
+  const { scheduler, currentGroups, scrubTimes, advance } = createScheduler(equal);
   await advance(2 * dayMs);
   const addedGroups = Array.from({ length: 30 }, (_, i) => 100 + i);
   currentGroups.push(...addedGroups);
   await advance(minuteMs);
-  expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
+  expect(scheduler.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
   await advance(dayMs);
   const firstScrubTimes = addedGroups.map((group) => scrubTimes.get(group)![0]!);
   expect(Math.max(...firstScrubTimes) - Math.min(...firstScrubTimes)).toBeGreaterThan(dayMs / 2);

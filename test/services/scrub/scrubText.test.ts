@@ -61,7 +61,7 @@ describe('the report of a scrub', () => {
   });
 });
 
-it('lists more lost segments than a function call can take as arguments', () => {
+it('the report lists more lost segments than a function call can take as arguments', () => {
   const archive = Array.from({ length: 200_000 }, () => differing.archive[0]!);
   const text = formatScrubReport({ region: 'local', groups: [{ ...differing, archive }] });
   expect(text).toContain('0 groups equal, 1 differ');

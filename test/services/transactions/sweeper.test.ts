@@ -56,7 +56,7 @@ function createSweeper(
   };
 }
 
-it('attempts every transaction in rotation, in each group of the ledger', async () => {
+it('the sweeper attempts every transaction in rotation, in each group of the ledger', async () => {
   const pass = createSweeper([manyAbandoned('a'), manyAbandoned('b')]);
   for (let round = 0; round < 2; round += 1) {
     const attempted = [await pass(), await pass(), await pass()];
@@ -65,7 +65,7 @@ it('attempts every transaction in rotation, in each group of the ledger', async 
   }
 });
 
-it('eventually reaches every transaction, even if new ones arrive faster than it can try them', async () => {
+it('the sweeper eventually reaches every transaction, even if new ones arrive faster than it can try them', async () => {
   const listed = [...manyAbandoned('a'), abandoned('z')];
   const pass = createSweeper([listed]);
   const attempted: string[] = [];
@@ -76,7 +76,7 @@ it('eventually reaches every transaction, even if new ones arrive faster than it
   expect(attempted).toContain('z');
 });
 
-it('recovers a transaction at once when a request has encountered its lock', async () => {
+it('the sweeper recovers a transaction at once when a request has encountered its lock', async () => {
   const pass = createSweeper([[...manyAbandoned('a'), abandoned('z')]]);
   expect(await pass()).not.toContain('z');
   expect(await pass('z')).toContain('z');

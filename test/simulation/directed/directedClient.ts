@@ -17,27 +17,27 @@ export interface DirectedClientOptions {
   readonly host: string;
   readonly timeoutMs: number;
   /**
-   * If set, the client is a DynamoDB endpoint instead of the native client, and this selects its
-   * first kind of read.
+   * If set, the client is a DynamoDB endpoint instead of the native client. Its reads rotate
+   * through GetItem, Query and Scan, and this number is the starting offset.
    */
   readonly firstRead: number | undefined;
 }
 
 export class DirectedClient {
-  readonly keys: KeyClient;
+  readonly keyClient: KeyClient;
   readonly proc: SimulatedProcess;
   readonly endpoint: SimulatedEndpoint | undefined;
   /** The number of this client's requests that have reached a node or been intercepted. */
-  requests = 0;
+  requestCount = 0;
   /** For each node, a function that delivers a duplicate of the last request sent to it. */
-  readonly copies = new Map<string, () => void>();
+  readonly redeliverByNode = new Map<string, () => void>();
   readonly #options: DirectedClientOptions;
   /** The nodes that accept this client's connections. Undefined means all of them. */
-  #admitted: ReadonlySet<string> | undefined;
+  #admittedNodes: ReadonlySet<string> | undefined;
   #isIntercepted = false;
   #isWaiting = false;
   /** The client has abandoned a request, which may therefore still arrive at any node. */
-  #isInDoubt = false;
+  #hasAbandonedRequest = false;
   readonly #linksWithHandshake = new WeakSet<object>();
   readonly #closers: (() => void)[] = [];
 
@@ -45,13 +45,13 @@ export class DirectedClient {
     const { region, host, timeoutMs, firstRead } = options;
     this.#options = options;
     if (firstRead === undefined) {
-      ({ client: this.keys, proc: this.proc } = region.clientOn(host, timeoutMs));
+      ({ client: this.keyClient, proc: this.proc } = region.clientOn(host, timeoutMs));
       return;
     }
     this.endpoint = new SimulatedEndpoint(region, host, false);
     Object.assign(this.endpoint, { timeoutMs, hasWorkers: false });
     this.endpoint.start();
-    this.keys = createEndpointKeyClient(this.endpoint, firstRead);
+    this.keyClient = createEndpointKeyClient(this.endpoint, firstRead);
     this.proc = this.endpoint.proc;
   }
 
@@ -64,15 +64,15 @@ export class DirectedClient {
   }
 
   isRefusedBy(node: string): boolean {
-    return this.#admitted?.has(node) === false;
+    return this.#admittedNodes?.has(node) === false;
   }
 
   /**
-   * Lets one attempt reach this node. If `isIntercepted`, the request is stored in `copies` instead
+   * Lets one attempt reach this node. If `isIntercepted`, the request is stored in `redeliverByNode` instead
    * of being delivered.
    */
   admitTo(node: string, isIntercepted = false): void {
-    this.#admitted = new Set([node]);
+    this.#admittedNodes = new Set([node]);
     this.#isIntercepted = isIntercepted;
   }
 
@@ -82,14 +82,14 @@ export class DirectedClient {
    */
   disconnect(): void {
     const { region, host } = this.#options;
-    this.#admitted = new Set();
-    this.#isInDoubt ||= this.#isWaiting;
+    this.#admittedNodes = new Set();
+    this.#hasAbandonedRequest ||= this.#isWaiting;
     for (const node of region.hosts) this.#closers.push(region.network.strand(host, node));
   }
 
   /** Removes all restrictions, making this an ordinary client. */
   release(): void {
-    this.#admitted = undefined;
+    this.#admittedNodes = undefined;
     this.#isIntercepted = false;
     this.proc.synchronizeWallClock();
     for (const close of this.#closers.splice(0)) close();
@@ -98,23 +98,23 @@ export class DirectedClient {
   requestArrived({ to, link, frame, deliver }: Arrival): void {
     const isHello = !this.#linksWithHandshake.has(link);
     this.#linksWithHandshake.add(link);
-    if (isHello || this.#admitted === undefined) return deliver(frame);
+    if (isHello || this.#admittedNodes === undefined) return deliver(frame);
     // Requests to group 0 only query the node's clock.
     if (readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
-    this.requests += 1;
+    this.requestCount += 1;
     this.#isWaiting = true;
-    this.copies.set(to, () => deliver(frame));
+    this.redeliverByNode.set(to, () => deliver(frame));
     if (this.#isIntercepted) this.disconnect();
     else deliver(frame);
   }
 
   responseArrived({ from, frame, deliver }: Arrival): void {
     deliver(frame);
-    if (this.#admitted === undefined) return;
+    if (this.#admittedNodes === undefined) return;
     if (readResponse(new ByteReader(frame)).status === 'noGroup') return;
     this.#isWaiting = false;
     // TCP does not repeat a request that was answered, and the client relies on that.
-    if (!this.#isInDoubt) this.copies.delete(from);
+    if (!this.#hasAbandonedRequest) this.redeliverByNode.delete(from);
     this.#options.region.events.schedule(1, () => this.disconnect());
   }
 }

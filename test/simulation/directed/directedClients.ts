@@ -50,7 +50,7 @@ export class DirectedClients {
       events,
       random,
       keys: [],
-      restUs: 0,
+      thinkTimeUs: 0,
       repeats: false,
       valueBytes: 0,
     });
@@ -120,7 +120,7 @@ export class DirectedClients {
 
   /** Keys are prefixed, because the clients of the fault phase use the same group. */
   #perform(call: string, { kind, key: name, expected }: SpecOperation): Promise<unknown> {
-    const { keys } = this.clientFor(call);
+    const { keyClient: keys } = this.clientFor(call);
     const key = `directed-${name}`;
     const padded = (value: string): string => value.padEnd(this.#valueBytes);
     const workload = this.#workload;
@@ -148,7 +148,7 @@ export class DirectedClients {
   observe(node: string): Promise<boolean> {
     const observer = this.clientFor(`observer of ${node}`);
     observer.admitTo(node);
-    return this.#read(observer.keys, this.#random.pick(this.#keys));
+    return this.#read(observer.keyClient, this.#random.pick(this.#keys));
   }
 
   async #read(keys: KeyClient, key: string): Promise<boolean> {
@@ -171,7 +171,7 @@ export class DirectedClients {
    * rejected.
    */
   async readAll(): Promise<void> {
-    const { keys, proc } = this.#add('last reader', callTimeoutMs);
+    const { keyClient: keys, proc } = this.#add('last reader', callTimeoutMs);
     while ([...this.#calls.values()].includes('open')) await proc.wait(retryUs);
     for (const key of this.#keys) while (!(await this.#read(keys, key))) await proc.wait(retryUs);
   }

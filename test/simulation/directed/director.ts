@@ -28,7 +28,7 @@ import { NotFollowed, Stage } from './stage.ts';
 
 /** A client that every node has refused retries within this time. */
 const retryUs = 25_000;
-/** Items are committed, and logs archived and truncated, within this time. */
+/** Within this time, nodes commit their items and archive and truncate their logs. */
 const maintenanceUs = 2_000_000;
 const copyUs = 60_000;
 const plainPut: SpecOperation = { kind: 'put', key: 'k', expected: none };
@@ -76,7 +76,12 @@ export class Director {
     });
     const operations = new Map(calls.map((call) => [call, Op?.[call] ?? plainPut]));
     this.clients = new DirectedClients(region, operations, seed);
-    this.#stage = new Stage({ region, clients: this.clients, until, holdsSyncs: !AtomicFsync });
+    this.#stage = new Stage({
+      region,
+      clients: this.clients,
+      until,
+      shouldHoldSyncs: !AtomicFsync,
+    });
   }
 
   /**
@@ -131,11 +136,11 @@ export class Director {
     const stage = this.#stage;
     const { Leader, Rounds = Infinity } = this.#constants;
     const node = this.#layout.nodes.get(Leader) ?? storageNodes[0];
-    await stage.establish(node);
+    await stage.establishLeader(node);
     let isPrepared = false;
     void this.clients.prepare([...this.#layout.nodes.values()]).then(() => (isPrepared = true));
     await stage.waitFor(() => isPrepared, maintenanceUs, 'the clients do not start');
-    await stage.establish(node);
+    await stage.establishLeader(node);
     const leader = stage.replicaOn(node)!;
     const { ballot, log } = leader.state;
     const initial = Math.max(...Object.values(this.#steps[0]?.before.promised ?? {}), 0);
@@ -144,7 +149,7 @@ export class Director {
     this.#roundOffset = ballot.round - (initial % Rounds);
     leader.renew(stage.nowMs(node));
     await stage.settle();
-    stage.hold();
+    stage.startHolding();
     if (Leader !== none) return;
     leader.relinquish();
     await stage.advance(this.#grantUs);
@@ -161,10 +166,10 @@ export class Director {
     await perform(step, this.#steps.slice(index + 1));
     await this.#stage.settle();
     const [name = ''] = step.args;
-    if (this.#layout.nodes.has(name) && step.action !== 'Crash') this.#compare(name, step);
+    if (this.#layout.nodes.has(name) && step.action !== 'Crash') this.#compareWithModel(name, step);
   }
 
-  #compare(name: string, { action, before, after }: SpecStep): void {
+  #compareWithModel(name: string, { action, before, after }: SpecStep): void {
     const state = this.#stage.replicaOn(this.#node(name))?.state;
     if (state === undefined) return;
     const check = (variable: string, isChanged: boolean, agrees: () => boolean): void => {
@@ -226,9 +231,9 @@ export class Director {
       .reverse() as HeldOfType<T>[];
   }
 
-  #deliver(held: HeldMessage | undefined, type: string): Promise<void> {
-    if (held === undefined) throw new NotFollowed(`no such ${type} message was sent`);
-    return this.#stage.deliver(held);
+  #deliver(heldMessage: HeldMessage | undefined, type: string): Promise<void> {
+    if (heldMessage === undefined) throw new NotFollowed(`no such ${type} message was sent`);
+    return this.#stage.deliver(heldMessage);
   }
 
   /** Picks the renewal or grant whose remaining time is closest to `ticks`. */
@@ -266,7 +271,7 @@ export class Director {
     const [client, node] = [this.clients.clientFor(call), this.#node(name)];
     const isLateCopy = before.calls !== undefined && before.calls[call]?.status !== 'invoked';
     if (isLateCopy || this.clients.hasReturned(call)) {
-      const copy = client.copies.get(node);
+      const copy = client.redeliverByNode.get(node);
       if (copy === undefined) throw new NotFollowed('the call has returned already');
       return copy();
     }
@@ -278,10 +283,10 @@ export class Director {
    */
   async #send(call: string, node: string, isIntercepted: boolean): Promise<void> {
     const client = this.clients.clientFor(call);
-    const { requests } = client;
+    const { requestCount: requests } = client;
     client.admitTo(node, isIntercepted);
     this.clients.invoke(call);
-    const isSent = (): boolean => client.requests > requests;
+    const isSent = (): boolean => client.requestCount > requests;
     await this.#stage.waitFor(isSent, retryUs, 'the client does not send its request');
     await this.#stage.settle();
   }
@@ -309,7 +314,7 @@ export class Director {
       const isRequest = (action === 'Put' || action === 'Recognize') && args[1] === call;
       if (!isRequest || before.calls?.[call]?.status === 'invoked') continue;
       const node = this.#node(args[0]!);
-      if (!client.copies.has(node) && !this.clients.hasReturned(call))
+      if (!client.redeliverByNode.has(node) && !this.clients.hasReturned(call))
         await this.#send(call, node, true);
     }
   };
@@ -318,14 +323,14 @@ export class Director {
    * Builds a replica before it becomes a member, as the control plane does. A former member returns
    * under a new name.
    */
-  async #build(name: string, source: string): Promise<Replica> {
+  async #buildReplica(name: string, source: string): Promise<Replica> {
     const node = this.#node(name);
     const { hosting } = this.#stage.region.machine(node).node ?? {};
     const old = this.#stage.replicaOn(node)?.state;
     if (old === undefined) void hosting?.build(directedGroup, source);
     else if (old.epoch > 0)
       void hosting?.resume(directedGroup, {
-        kind: 'resume',
+        kind: 'rebuildFromItems',
         replica: old.group.id,
         epoch: old.epoch,
         source,
@@ -469,7 +474,9 @@ export class Director {
         const present = leader.state.group.members.find(
           (id) => nodeOf(undefined, id) === this.#node(member),
         );
-        members.push(present ?? (await this.#build(member, this.#node(name))).state.group.id);
+        members.push(
+          present ?? (await this.#buildReplica(member, this.#node(name))).state.group.id,
+        );
       }
       await this.#acquireLease(name, before.ballot[name]);
       const storage = members.filter((id) => nodeOf(undefined, id) !== logNode);
@@ -495,7 +502,7 @@ export class Director {
     },
     Copy: async (step, later) => {
       const [name = '', source = ''] = step.args;
-      const replica = await this.#build(name, this.#node(source));
+      const replica = await this.#buildReplica(name, this.#node(source));
       replica.copyLogFrom(this.#node(source));
       const slots = step.after.commit[name]! + this.#slotOffset;
       await this.#stage.runTimers(

@@ -41,7 +41,7 @@ interface PeerLink {
 
 /** Returns undefined for a message that the specs do not model. */
 function protocolMessageIn(message: GroupMessage): HeldMessage['message'] | undefined {
-  if (message.type === 'partly') return message.message;
+  if (message.type === 'partial') return message.message;
   const isProtocol = message.type === 'epoch' || message.type in messageHandlers;
   return isProtocol ? (message as HeldMessage['message']) : undefined;
 }
@@ -50,25 +50,25 @@ export class HeldMessages {
   /** Oldest first. */
   readonly all: HeldMessage[] = [];
   /** Which messages are held. The others are delivered at once. */
-  holds: (type: GroupMessage['type']) => boolean = () => false;
+  shouldHold: (type: GroupMessage['type']) => boolean = () => false;
   /** Null for a connection that does not carry group messages. */
   readonly #links = new WeakMap<object, PeerLink | null>();
   readonly #newestLinks = new Map<string, PeerLink>();
 
   /** Must see every frame between two nodes, from the start of their connection. */
-  arrived(arrival: Arrival): void {
+  onFrameArrived(arrival: Arrival): void {
     const { frame, deliver } = arrival;
     const link = this.#links.get(arrival.link);
-    if (link === undefined) this.#opened(arrival);
+    if (link === undefined) this.#onConnectionOpened(arrival);
     if (link === undefined || link === null) return deliver(frame);
     const reader = new ByteReader(frame);
     const content = readFrameKind(reader);
-    if (content === 'leases') this.#leasesArrived(arrival, link, reader);
-    else if (content === 'messages') this.#messagesArrived(arrival, reader);
+    if (content === 'leases') this.#onLeaseFrame(arrival, link, reader);
+    else if (content === 'messages') this.#onMessageFrame(arrival, reader);
     else deliver(frame);
   }
 
-  #opened({ from, to, link, frame, deliver }: Arrival): void {
+  #onConnectionOpened({ from, to, link, frame, deliver }: Arrival): void {
     const peerLink: PeerLink | null = isPeerHello(frame)
       ? { leases: new LeaseReader(), sentLists: new Set(), deliveredList: new Map(), deliver }
       : null;
@@ -80,14 +80,14 @@ export class HeldMessages {
     return this.#newestLinks.get(`${from} ${to}`)!;
   }
 
-  #messagesArrived(arrival: Arrival, reader: ByteReader): void {
+  #onMessageFrame(arrival: Arrival, reader: ByteReader): void {
     const { frame } = arrival;
     while (reader.remaining > 0) {
       const start = frame.length - reader.remaining;
       const { group, message } = readMessage(reader);
       const bytes = frame.subarray(start, frame.length - reader.remaining);
       const deliver = (): void => this.#newestLink(arrival).deliver(bytes);
-      if (group !== directedGroup || !this.holds(message.type)) deliver();
+      if (group !== directedGroup || !this.shouldHold(message.type)) deliver();
       else this.#hold(arrival, message, deliver);
     }
   }
@@ -96,8 +96,8 @@ export class HeldMessages {
    * A lease frame may refer to the group list of an earlier frame on its connection. If the
    * receiver does not have that list, the same lease is delivered as an ordinary message.
    */
-  #leasesArrived(arrival: Arrival, link: PeerLink, reader: ByteReader): void {
-    const { type, round, each } = link.leases.read(reader);
+  #onLeaseFrame(arrival: Arrival, link: PeerLink, reader: ByteReader): void {
+    const { type, round, forEach: each } = link.leases.read(reader);
     const carriesList = !link.sentLists.has(round);
     link.sentLists.add(round);
     each((group, message) => {
@@ -111,7 +111,7 @@ export class HeldMessages {
         writeMessage(writer, group, message);
         newest.deliver(writer.take());
       };
-      if (this.holds(type)) this.#hold(arrival, message, deliver);
+      if (this.shouldHold(type)) this.#hold(arrival, message, deliver);
       else deliver();
     });
   }

@@ -8,7 +8,10 @@ import type { SpecConstants } from './specValues.ts';
 /** Long enough that the steps between two ticks use only a small part of a lease. */
 export const directedLeaseMs = 600;
 export const logNode = 'l1';
-/** The minimum clock drift that a region needs, for models without drift. */
+/**
+ * The minimum clock drift, as a fraction of the lease. A region needs some drift even if the model
+ * has none.
+ */
 const driftShareMin = 0.01;
 
 export interface Layout {
@@ -25,23 +28,26 @@ export interface Layout {
  */
 export function layoutOf(constants: SpecConstants): Layout | string {
   const { Replica, First = Replica, Storage, Zone, Lease, Drift = 0 } = constants;
-  const first = [...First].sort();
-  const later = [...Replica].filter((name) => !First.has(name)).sort();
-  const nodes = new Map(first.map((name, index): [string, string] => [name, storageNodes[index]!]));
-  for (const name of later) {
+  const initialMembers = [...First].sort();
+  const laterMembers = [...Replica].filter((name) => !First.has(name)).sort();
+  const nodes = new Map(
+    initialMembers.map((name, index): [string, string] => [name, storageNodes[index]!]),
+  );
+  for (const name of laterMembers) {
     const [preferred, other] = Storage.has(name) ? [spareNode, logNode] : [logNode, spareNode];
     nodes.set(name, [...nodes.values()].includes(preferred) ? other : preferred);
   }
-  if (first.length > storageNodes.length || new Set(nodes.values()).size < nodes.size) {
+  if (initialMembers.length > storageNodes.length || new Set(nodes.values()).size < nodes.size) {
     return `the simulated region has no place for ${Replica.size} such replicas`;
   }
   // The storage nodes are always in three zones. If the model's initial members are not, every
   // replica gets its own zone.
-  const isSpread = new Set(first.map((name) => Zone?.[name])).size === first.length;
-  const zoneOf = (node: string, own: string): string => {
-    const name = later.find((each) => nodes.get(each) === node) ?? '';
-    const shared = first.findIndex((each) => Zone?.[each] === Zone?.[name]);
-    return !isSpread || shared < 0 ? own : `z${shared + 1}`;
+  const isSpread =
+    new Set(initialMembers.map((name) => Zone?.[name])).size === initialMembers.length;
+  const zoneOf = (node: string, ownZone: string): string => {
+    const name = laterMembers.find((each) => nodes.get(each) === node) ?? '';
+    const sameZoneIndex = initialMembers.findIndex((each) => Zone?.[each] === Zone?.[name]);
+    return !isSpread || sameZoneIndex < 0 ? ownZone : `z${sameZoneIndex + 1}`;
   };
   const driftShare = Math.max(driftShareMin, Drift / Math.max(1, Lease));
   const times = {

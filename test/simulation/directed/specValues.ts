@@ -8,10 +8,14 @@ export interface SpecMessage {
   readonly bal?: number;
   readonly from?: string;
   readonly to?: string;
+  /** The remaining time of a lease renewal or grant, in ticks. */
   readonly left?: number;
 }
 
-/** Variables that only one of the two specs has are optional. */
+/**
+ * The fields mirror the specs' variables. Variables that only one of the two specs has are
+ * optional.
+ */
 export interface SpecState {
   readonly msgs: ReadonlySet<SpecMessage>;
   readonly promised: ByName<number>;

@@ -16,7 +16,7 @@ import type { HeldMessage } from './heldMessages.ts';
 export class NotFollowed extends Error {}
 
 const quickNetwork = { delayUs: 20, jitterUs: 0, lost: 0 };
-const quickArchive = { answerUs: 500, failing: 0 };
+const quickArchive = { responseDelayUs: 500, failing: 0 };
 const quickDisk = { cachedUs: 5, syncUs: 20 };
 /** Enough for a node to handle a message, sync its log and respond. */
 const stepUs = 600;
@@ -25,14 +25,23 @@ const startUs = 20_000_000;
 const redialUs = 110_000;
 
 /** The specs do not model the messages that copy logs or that report progress for truncation. */
-const unheldTypes = ['copyAsk', 'copy', 'takeUp', 'itemsAsk', 'items', 'holds', 'kept', 'floor'];
-const isHeld = (type: string): boolean => !unheldTypes.includes(type);
+const unheldTypes = [
+  'copyRequest',
+  'copy',
+  'logTruncated',
+  'itemsRequest',
+  'items',
+  'logAnnouncement',
+  'kept',
+  'floor',
+];
+const isHeldType = (type: string): boolean => !unheldTypes.includes(type);
 
 export interface StageOptions {
   readonly region: SimulatedRegion;
   readonly clients: DirectedClients;
   readonly until: Until;
-  readonly holdsSyncs: boolean;
+  readonly shouldHoldSyncs: boolean;
 }
 
 export class Stage {
@@ -55,7 +64,7 @@ export class Stage {
       arrived: (arrival) => {
         if (clients.intercept(arrival)) return;
         const isBetweenNodes = region.machines.has(arrival.from) && region.machines.has(arrival.to);
-        if (isBetweenNodes) this.#messages.arrived(arrival);
+        if (isBetweenNodes) this.#messages.onFrameArrived(arrival);
         else arrival.deliver(arrival.frame);
       },
     };
@@ -86,7 +95,7 @@ export class Stage {
   }
 
   /** Waits until `leader` serves and all replicas have its log. Messages must not be held. */
-  async establish(leader: string): Promise<void> {
+  async establishLeader(leader: string): Promise<void> {
     const isSteady = (): boolean =>
       this.replicaOn(this.region.leader)?.serving === true &&
       isQuiescent(directedGroup, this.#machines);
@@ -98,8 +107,8 @@ export class Stage {
   }
 
   /** Holds messages, timers and fsyncs from now on, until the behaviour releases them. */
-  hold(): void {
-    this.#messages.holds = isHeld;
+  startHolding(): void {
+    this.#messages.shouldHold = isHeldType;
     for (const machine of this.#machines) {
       machine.clocks.postponed = [];
       this.#holdSyncs(machine);
@@ -107,7 +116,7 @@ export class Stage {
   }
 
   #holdSyncs({ state }: Machine): void {
-    if (this.#options.holdsSyncs) state.heldSyncs = [];
+    if (this.#options.shouldHoldSyncs) state.heldSyncs = [];
   }
 
   /** The held messages for a node, oldest first. */
@@ -153,12 +162,12 @@ export class Stage {
   ): Promise<void> {
     if (condition()) return;
     const resume = this.clients.freeze();
-    this.#messages.holds = (type) => isHeld(type) && type !== 'renew' && type !== 'grant';
+    this.#messages.shouldHold = (type) => isHeldType(type) && type !== 'renew' && type !== 'grant';
     this.#releaseTimers();
     try {
       await this.waitFor(condition, withinUs, failureMessage);
     } finally {
-      this.#messages.holds = isHeld;
+      this.#messages.shouldHold = isHeldType;
       for (const { clocks } of this.#machines) clocks.postponed = [];
       resume();
     }

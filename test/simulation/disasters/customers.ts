@@ -12,7 +12,10 @@ export interface CustomersOptions {
   readonly endpoints: () => Endpoints;
   readonly nowMs: () => number;
   /** Retries until the check returns no problem, and throws the last problem after the limit. */
-  readonly within: (seconds: number, check: () => Promise<string | undefined>) => Promise<void>;
+  readonly retryWithin: (
+    seconds: number,
+    check: () => Promise<string | undefined>,
+  ) => Promise<void>;
 }
 
 const clientCount = 3;
@@ -44,8 +47,8 @@ export class Customers {
 
   async createTable(): Promise<void> {
     const endpoints = this.#options.endpoints();
-    await endpoints.askUntilDone('CreateTable', createBank, { already: 'ResourceInUse' });
-    await this.#options.within(settleSeconds, async () => {
+    await endpoints.askUntilDone('CreateTable', createBank, { alreadyDoneError: 'ResourceInUse' });
+    await this.#options.retryWithin(settleSeconds, async () => {
       const { json } = await endpoints.ask('DescribeTable', { TableName: bankTable });
       return JSON.stringify(json).includes('"TableStatus":"ACTIVE"') ? undefined : 'no table';
     });
@@ -102,8 +105,8 @@ export class Customers {
    * Call this while the clients are stopped. The first atomic read that succeeds must be correct.
    */
   async audit(): Promise<void> {
-    await this.#options.within(settleSeconds, async () => {
-      const accounts = await this.#read();
+    await this.#options.retryWithin(settleSeconds, async () => {
+      const accounts = await this.#readAccounts();
       if (typeof accounts === 'string') return accounts;
       const discrepancy = this.ledger.audit(accounts);
       if (discrepancy !== undefined) throw new Error(discrepancy);
@@ -114,7 +117,7 @@ export class Customers {
     });
   }
 
-  async #read(): Promise<Accounts | string> {
+  async #readAccounts(): Promise<Accounts | string> {
     const TransactItems = this.accounts.map((account) => ({ Get: itemAt(account) }));
     const { error, json } = await this.#options
       .endpoints()

@@ -8,7 +8,7 @@
  *   its table.
  */
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
-import { calmTimes } from '../calmRegion.ts';
+import { faultFreeTimes } from '../calmRegion.ts';
 import { randomSmallLimits } from '../randomTimes.ts';
 import { EventQueue } from '../events.ts';
 import { logStates } from '../logStates.ts';
@@ -35,10 +35,10 @@ export const combinationOf = (seed: number): readonly DisasterKind[] =>
 
 function randomTimes(random: SeededRandom): RegionTimes {
   return {
-    ...calmTimes,
-    network: { ...calmTimes.network, jitterUs: random.pick([200, 2_000, 10_000]) },
-    disk: { ...calmTimes.disk, syncUs: random.pick([200, 1_000, 10_000]) },
-    objects: { answerUs: random.between(1, 50) * 1_000, failing: 0 },
+    ...faultFreeTimes,
+    network: { ...faultFreeTimes.network, jitterUs: random.pick([200, 2_000, 10_000]) },
+    disk: { ...faultFreeTimes.disk, syncUs: random.pick([200, 1_000, 10_000]) },
+    objects: { responseDelayUs: random.between(1, 50) * 1_000, failing: 0 },
     groups: random.between(1, 2),
     // With small limits the logs are truncated, so a lost archive cannot be refilled from them.
     limits: random.chance(0.4) ? defaultLimits : randomSmallLimits(random),
@@ -50,7 +50,8 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
   const { customers } = exercise;
   exercise.site.start();
   await customers.createTable();
-  // Like any write, the table's creation may be timestamped as late as the end of its half second.
+  // Writes are timestamped in half-second intervals, so the table's creation may be timestamped as
+  // late as the end of the current interval.
   exercise.restorableFromMs =
     Math.ceil(exercise.site.nowMs / timestampResolutionMs) * timestampResolutionMs;
   customers.start();
@@ -63,31 +64,31 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
       if (!isDue(kind)) continue;
       await repairs.get(kind)?.();
       repairs.delete(kind);
-      exercise.unrepaired = repairs.size;
+      exercise.unrepairedCount = repairs.size;
     }
   };
   for (const kind of combination) {
-    await exercise.seconds(0, 6);
+    await exercise.waitSeconds(0, 6);
     if (disasters[kind].destroysNodes) await repair((each) => disasters[each].destroysNodes);
     const { site } = exercise;
     exercise.beginIncident();
     const pendingRepair = await disasters[kind].strike(exercise);
     if (exercise.site !== site) repairs.clear();
     if (pendingRepair !== undefined) repairs.set(kind, pendingRepair);
-    exercise.unrepaired = repairs.size;
+    exercise.unrepairedCount = repairs.size;
   }
-  await exercise.seconds(0, 6);
+  await exercise.waitSeconds(0, 6);
   await repair(() => true);
-  await exercise.within(serviceSeconds, () => customers.transfer());
+  await exercise.retryWithin(serviceSeconds, () => customers.transfer());
   await customers.stop();
   await customers.audit();
 
   // Whatever happened, the region must again be restorable.
   customers.start();
   await exercise.waitUntilArchived(serviceSeconds);
-  await exercise.seconds(0, 5);
+  await exercise.waitSeconds(0, 5);
   await restoreAfterTotalLoss(exercise);
-  await exercise.within(serviceSeconds, () => customers.transfer());
+  await exercise.retryWithin(serviceSeconds, () => customers.transfer());
 }
 
 export async function runDisasterSimulation(seed: number): Promise<SimulationResult> {
@@ -100,7 +101,7 @@ export async function runDisasterSimulation(seed: number): Promise<SimulationRes
     hasDedicatedGroups: random.chance(0.7),
   });
   const exercise = new Exercise(site, random);
-  const happened = combinationOf(seed);
+  const injectedKinds = combinationOf(seed);
   let [isDone, thrown] = [false, undefined as string | undefined];
   const fail = (error: unknown): void => {
     thrown ??= error instanceof Error ? error.message : String(error);
@@ -108,7 +109,7 @@ export async function runDisasterSimulation(seed: number): Promise<SimulationRes
   const failureNow = (): string | undefined => thrown ?? exercise.site.failure;
   process.on('unhandledRejection', fail);
   try {
-    run(exercise, happened).then(() => (isDone = true), fail);
+    run(exercise, injectedKinds).then(() => (isDone = true), fail);
     await events.until(limitUs, () => isDone || failureNow() !== undefined);
     const failure = failureNow() ?? (isDone ? undefined : 'the exercise does not end');
     if (failure !== undefined) logStates(exercise.site.region);
@@ -120,7 +121,7 @@ export async function runDisasterSimulation(seed: number): Promise<SimulationRes
       simulatedMs: Math.round(events.nowUs / 1_000),
       events: events.count,
       faults: [],
-      happened,
+      injectedKinds,
       leaders: 0,
       changes: 0,
       splits: 0,

@@ -1,4 +1,7 @@
-/** The state that the disasters of one seed share, and helpers that wait in simulated time. */
+/**
+ * A disaster recovery exercise: the state that the disasters of one seed share, and helpers that
+ * wait in simulated time.
+ */
 import type { LogLine } from '../diagram.ts';
 import type { EventQueue } from '../events.ts';
 import type { SeededRandom } from '../seededRandom.ts';
@@ -25,7 +28,7 @@ export class Exercise {
   /** The archive was lost, and is not known to be complete again. */
   isArchiveLost = false;
   /** The number of disasters that have struck and are not yet repaired. */
-  unrepaired = 0;
+  unrepairedCount = 0;
   readonly #events: EventQueue;
   readonly #incidents: Incident[] = [];
 
@@ -37,7 +40,7 @@ export class Exercise {
       random,
       endpoints: () => this.site.endpoints,
       nowMs: () => this.site.nowMs,
-      within: (seconds, check) => this.within(seconds, check),
+      retryWithin: (waitSeconds, check) => this.retryWithin(waitSeconds, check),
     });
   }
 
@@ -64,18 +67,18 @@ export class Exercise {
   }
 
   /** Waits for a random time in this range. */
-  seconds(min: number, max = min): Promise<void> {
+  waitSeconds(min: number, max = min): Promise<void> {
     return this.site.endpoints.wait(this.random.between(min * 1e6, max * 1e6));
   }
 
   /** Retries until the check returns no problem, and throws the last problem after the limit. */
-  async within(
-    seconds: number,
+  async retryWithin(
+    waitSeconds: number,
     check: () => string | undefined | Promise<string | undefined>,
   ): Promise<void> {
-    const endUs = this.#events.nowUs + seconds * 1e6;
+    const endUs = this.#events.nowUs + waitSeconds * 1e6;
     for (let problem = await check(); problem !== undefined; problem = await check()) {
-      if (this.#events.nowUs >= endUs) throw new Error(`${problem} (after ${seconds} s)`);
+      if (this.#events.nowUs >= endUs) throw new Error(`${problem} (after ${waitSeconds} s)`);
       await this.site.endpoints.wait(pollUs);
     }
   }
@@ -84,7 +87,7 @@ export class Exercise {
   async waitUntilArchived(withinSeconds: number): Promise<void> {
     const { site } = this;
     const { nowMs } = site;
-    await this.within(withinSeconds, () =>
+    await this.retryWithin(withinSeconds, () =>
       site.archivedThroughMs >= nowMs ? undefined : 'the archive does not become complete',
     );
     this.isArchiveLost = false;

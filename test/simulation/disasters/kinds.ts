@@ -9,7 +9,10 @@ import { restoreAfterTotalLoss } from './restoring.ts';
 export type Repair = () => Promise<void>;
 
 interface Disaster {
-  /** Two of these at once could destroy every copy, so the first is repaired before the second. */
+  /**
+   * Two such disasters at once could destroy every copy of the data, so the first is repaired
+   * before the second strikes.
+   */
   readonly destroysNodes: boolean;
   /** Injects the disaster, and returns its repair if one is needed. */
   readonly strike: (exercise: Exercise) => Promise<Repair | undefined>;
@@ -24,18 +27,20 @@ const logHost = 'l1';
 
 async function recoverAndReplace(
   exercise: Exercise,
-  lost: readonly string[],
+  lostNodes: readonly string[],
   replace: () => void,
 ): Promise<void> {
   const { site, customers } = exercise;
-  await exercise.within(serviceSeconds, async () => {
-    const failed = (await forceRecovery(site.region, lost)).find(({ why }) => why !== undefined);
+  await exercise.retryWithin(serviceSeconds, async () => {
+    const failed = (await forceRecovery(site.region, lostNodes)).find(
+      ({ why }) => why !== undefined,
+    );
     // This follows the command's own advice for when the only other node has a torn log.
     if (failed?.why?.includes('with an empty folder') === true) replace();
     return failed ? `recovery fails: group ${failed.group}: ${failed.why}` : customers.transfer();
   });
   replace();
-  await exercise.within(readySeconds, () => site.readinessProblem);
+  await exercise.retryWithin(readySeconds, () => site.readinessProblem);
 }
 
 export const disasters = {
@@ -54,17 +59,17 @@ export const disasters = {
       // returns with old data.
       const replaced = random.chance(0.4) ? [second] : [];
       site.stopNodes(replaced);
-      if (replaced.length > 0) await exercise.seconds(5, 8);
+      if (replaced.length > 0) await exercise.waitSeconds(5, 8);
       const lost = [first, replaced.length > 0 ? logHost : second] as const;
       const replacements = [site.destroy([lost[0]])];
-      // The gap is too short for healing. Every quorum during it includes the survivor, so no write
-      // may be lost.
-      await exercise.seconds(0.3, 1);
+      // The gap between the two losses is too short for the control plane to replace a replica.
+      // Every quorum during the gap includes the surviving node, so no write may be lost.
+      await exercise.waitSeconds(0.3, 1);
       replacements.push(site.destroy([lost[1]]));
       site.startNodes(replaced);
       const replace = (): void => replacements.forEach((each) => each());
       return async () => {
-        await exercise.seconds(replaced.length * reconnectSeconds);
+        await exercise.waitSeconds(replaced.length * reconnectSeconds);
         await recoverAndReplace(exercise, lost, replace);
       };
     },
@@ -98,12 +103,12 @@ export const disasters = {
         if (!random.chance(0.6)) break;
         site.region.log(`${node} is disconnected`);
         outages.push(faultInjectors.unplug(site.region, random, node));
-        await exercise.seconds(1, 8);
+        await exercise.waitSeconds(1, 8);
       }
       const replace = site.destroy(lost);
       for (const end of outages) end?.();
       return async () => {
-        await exercise.seconds(outages.length > 0 ? reconnectSeconds : 1);
+        await exercise.waitSeconds(outages.length > 0 ? reconnectSeconds : 1);
         await recoverAndReplace(exercise, lost, replace);
       };
     },
@@ -115,12 +120,13 @@ export const disasters = {
       const { site, random, customers } = exercise;
       const level = random.pick(['low', 'full'] as const);
       site.region.log(`the disks of all storage nodes are ${level}`);
-      const frees = storageNodes.map((node) => fillDisk(site.region, node, level));
-      await exercise.seconds(1, 10);
-      if (exercise.unrepaired === 0) await exercise.within(5, () => customers.checkReadable());
+      const freeSpaceCallbacks = storageNodes.map((node) => fillDisk(site.region, node, level));
+      await exercise.waitSeconds(1, 10);
+      if (exercise.unrepairedCount === 0)
+        await exercise.retryWithin(5, () => customers.checkReadable());
       return async () => {
         site.region.log('space is freed');
-        for (const free of frees) free();
+        for (const free of freeSpaceCallbacks) free();
       };
     },
   },

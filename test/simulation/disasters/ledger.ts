@@ -9,7 +9,7 @@ export interface Transfer {
   readonly to: string;
   readonly amount: number;
   readonly sentMs: number;
-  /** `info` until the outcome is known. */
+  /** `info` means that the outcome is unknown, as in a Jepsen history. */
   status: Status;
   answeredMs: number;
 }
@@ -53,11 +53,11 @@ export class Ledger {
 
   /** Returns the first discrepancy. No transfer may start while the accounts are read. */
   audit(accounts: Accounts): string | undefined {
-    const booked = new Map([...accounts].map(([name, item]) => [name, bookingIdsOf(item)]));
+    const bookingIds = new Map([...accounts].map(([name, item]) => [name, bookingIdsOf(item)]));
     const balances = new Map([...accounts.keys()].map((name) => [name, initialBalance]));
     for (const { id, from, to, amount, status } of this.#transfers.values()) {
       const [debits, credits] = [from, to].map(
-        (name) => booked.get(name)!.filter((each) => each === id).length,
+        (name) => bookingIds.get(name)!.filter((each) => each === id).length,
       ) as [number, number];
       const name = `transfer ${id} of ${amount} from ${from} to ${to}`;
       if (debits !== credits) return `a transaction is torn: ${name}`;

@@ -13,7 +13,10 @@ import { Site } from './site.ts';
 
 /** Leaders keep one timestamp for each half second. */
 export const timestampResolutionMs = 500;
-/** The slots of a completeness mark are read up to this long after the mark's time. */
+/**
+ * A completeness mark records the slot up to which each group was archived at the mark's time.
+ * Those slots are read up to this long after that time.
+ */
 const markSlackMs = 1_000;
 
 async function restore(
@@ -46,23 +49,23 @@ async function restore(
  * region. If the restore is refused for a good reason, the old region is started again instead.
  */
 export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
-  const { site: old, random, customers, restorableFromMs } = exercise;
-  const lostMs = old.nowMs;
-  old.region.log('the whole region is lost');
-  const resume = old.blackOut();
+  const { site: oldSite, random, customers, restorableFromMs } = exercise;
+  const lostMs = oldSite.nowMs;
+  oldSite.region.log('the whole region is lost');
+  const resume = oldSite.blackOut();
   await customers.stop();
   const earlierMs = random.between(restorableFromMs, lostMs);
   const requestedMs =
-    exercise.unrepaired > 0 ? Infinity : random.pick([Infinity, lostMs, earlierMs]);
-  const site = new Site({ ...old.options, seed: random.next() });
+    exercise.unrepairedCount > 0 ? Infinity : random.pick([Infinity, lostMs, earlierMs]);
+  const site = new Site({ ...oldSite.options, seed: random.next() });
   let restored: RestoreResult;
   try {
-    restored = await restore(old, site, requestedMs, random);
+    restored = await restore(oldSite, site, requestedMs, random);
   } catch (error) {
     site.region.dispose();
     const isRefusal = error instanceof RestoreRefused || error instanceof BadConfig;
     if (!isRefusal || !exercise.isArchiveLost) throw error;
-    old.region.log(`the restore is refused: ${error.message}`);
+    oldSite.region.log(`the restore is refused: ${error.message}`);
     resume();
     customers.start();
     return;
@@ -72,7 +75,7 @@ export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
   site.region.log(`restored to ${behindMs} ms before the requested time`);
   for (const warning of restored.warnings) site.region.log(`the restore warns: ${warning}`);
   if (behindMs < 0) throw new Error(`the restore is ${-behindMs} ms later than requested`);
-  if (behindMs > archiveLagMs && exercise.unrepaired === 0)
+  if (behindMs > archiveLagMs && exercise.unrepairedCount === 0)
     throw new Error(`the restore is too old: ${behindMs} ms before the requested time`);
   const { atMs, provenMs } = restored;
   const incidentFreeMs = exercise.lastIncidentFreeMs(atMs);

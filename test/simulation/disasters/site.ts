@@ -48,7 +48,7 @@ export class Site {
   get readinessProblem(): string | undefined {
     const machine = [...this.region.machines.values()].find(({ ready }) => !ready);
     if (machine === undefined) return undefined;
-    const { id, node, around } = machine;
+    const { id, node, healthContext: around } = machine;
     const health = node && around && nodeHealth(node, around);
     return `a node is not ready: ${id}: ${JSON.stringify(health ?? 'it is not running')}`;
   }

@@ -19,7 +19,7 @@ export const usPerSecond = 1_000_000;
 export const idealTimings = {
   network: { delayUs: 500, jitterUs: 200, lost: 0 },
   disk: { cachedUs: 20, syncUs: 1_000 },
-  objects: { answerUs: 5_000, failing: 0 },
+  objects: { responseDelayUs: 5_000, failing: 0 },
 } as const satisfies Partial<RegionTimes>;
 
 /** Thrown when an expectation of a drill is not met. */
@@ -116,7 +116,7 @@ export class DrillContext {
   /** Waits until all nodes report that they are ready. */
   waitUntilReady(withinUs?: number): Promise<void> {
     const machines = [...this.region.machines.values()];
-    const condition = (): boolean => machines.every((each) => each.ready && !each.closing);
+    const condition = (): boolean => machines.every((each) => each.ready && !each.isClosing);
     return this.waitFor(condition, 'not all nodes are ready', withinUs);
   }
 
@@ -148,7 +148,7 @@ export class DrillContext {
    * groups, and can be elected again.
    */
   forceElection(): void {
-    this.region.machine(this.region.leader).clocks.setUs += 10 * usPerSecond;
+    this.region.machine(this.region.leader).clocks.wallOffsetUs += 10 * usPerSecond;
   }
 
   /** Injects one of the simulator's faults for `forUs`. Returns a function that ends it early. */
@@ -207,7 +207,7 @@ export class DrillContext {
       events: region.events,
       random,
       keys,
-      restUs: pauseUs,
+      thinkTimeUs: pauseUs,
       ...values,
     });
     const clients = clientHosts.map((host) => region.clientOn(host, timeoutMs));

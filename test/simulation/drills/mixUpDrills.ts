@@ -42,7 +42,7 @@ async function inSuccessorRegion(
   } finally {
     region.dispose();
     original.events.addToDigest(Number.parseInt(events.digest, 16));
-    for (const { what: message } of region.logLines) original.log(`in another region: ${message}`);
+    for (const { message } of region.logLines) original.log(`in another region: ${message}`);
   }
 }
 
@@ -54,7 +54,7 @@ async function archiveAll(context: DrillContext): Promise<void> {
 
 /**
  * Checks that the region serves writes beyond the end of the archive, but neither adds to the
- * archive nor truncates a log on the strength of it.
+ * archive nor truncates a log because the archive appears to cover it.
  */
 const expectArchiveUntouched: Drill = async (context) => {
   const { objects, machines } = context.region;

@@ -56,7 +56,7 @@ export class OpenLoopClients {
       events: region.events,
       random,
       keys: [],
-      restUs: 0,
+      thinkTimeUs: 0,
       ...values,
     });
     this.#clients = new Map(storage.map((node) => [node.id, createPinnedClient(region, node)]));

@@ -194,7 +194,7 @@ const silentArchive: Drill = async (context) => {
   objects.isSilent = true;
   await context.writeKeys();
   const isReported = (): boolean =>
-    [...machines.values()].some(({ node, around: healthContext }) => {
+    [...machines.values()].some(({ node, healthContext }) => {
       const reasons = node && healthContext ? nodeHealth(node, healthContext).reasons : [];
       return reasons.some((reason) => reason.includes('archiving has stalled'));
     });

@@ -129,8 +129,8 @@ const longerLog: TargetedFault = async (context, clients) => {
 };
 
 interface Election {
-  readonly lagging: string;
-  readonly slow: string;
+  readonly laggingNode: string;
+  readonly upToDateNode: string;
 }
 
 /**
@@ -166,7 +166,7 @@ async function startLaggingCampaign(
   proc!.runNow(() => node!.replicas.get(group)?.relinquish());
   await waitForMessage(context, 'prepare', lagging);
   deliverDelayed();
-  return { lagging, slow };
+  return { laggingNode: lagging, upToDateNode: slow };
 }
 
 /**
@@ -187,7 +187,7 @@ async function stallDisk(context: DrillContext, node: string): Promise<void> {
  * while logs are truncated.
  */
 const latePromise: TargetedFault = async (context, clients) => {
-  const { slow } = await startLaggingCampaign(context, clients);
+  const { upToDateNode: slow } = await startLaggingCampaign(context, clients);
   await stallDisk(context, slow);
 };
 
@@ -197,7 +197,7 @@ const latePromise: TargetedFault = async (context, clients) => {
  */
 const latePrepare: TargetedFault = async (context, clients) => {
   const { region } = context;
-  const { lagging, slow } = await startLaggingCampaign(context, clients);
+  const { laggingNode: lagging, upToDateNode: slow } = await startLaggingCampaign(context, clients);
   region.log(`messages from ${lagging} to ${slow} are delayed`);
   const deliverDelayed = region.network.strand(lagging, slow);
   await stallDisk(context, slow);
@@ -232,7 +232,7 @@ const forgottenEpoch: TargetedFault = async (context, clients) => {
   const { region, leaseUs } = context;
   const logHost = region.machine('l1');
   await context.waitFor(() => region.tryAllowDiskDamage(logHost.id), 'not all nodes are ready');
-  const bringBack = context.injectFault('away', successorOrder(region)[0], 60 * usPerSecond);
+  const restartDownNode = context.injectFault('away', successorOrder(region)[0], 60 * usPerSecond);
   context.injectFault('blackout', '', 1_000);
   await context.runUntil(10 * usPerSecond, () => stateOn(context, logHost.id)?.epoch === 0);
   const folder = logHost.copy();
@@ -246,7 +246,7 @@ const forgottenEpoch: TargetedFault = async (context, clients) => {
   region.log(`${logHost.id} has an older data directory`);
   logHost.restoreData(folder);
   await context.advance(forUs);
-  bringBack();
+  restartDownNode();
 };
 
 const targetedFaults: readonly TargetedFault[] = [

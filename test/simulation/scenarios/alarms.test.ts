@@ -8,8 +8,8 @@ import { describe, expect, it } from 'vitest';
 import { canarySilenceMaxMs } from '../../../src/services/availability/alarms.ts';
 import { sumKinds } from '../../../src/services/availability/counts.ts';
 import { windowMs } from '../../../src/services/availability/series.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 import { runRoutineFaults, startMonitoring } from '../routineFaults.ts';
 import type { Outcome } from '../routineFaults.ts';
@@ -24,13 +24,14 @@ const alarmNames = ({ raised }: MonitoredRegion): readonly string[] =>
 /** Returns the seconds until the rule's first alarm, which must fire within one window. */
 async function secondsUntilAlarm(
   rule: string,
-  watch: MonitoredRegion,
-  calm: CalmRegion,
+  monitoring: MonitoredRegion,
+  fixture: RegionFixture,
 ): Promise<number> {
-  const startMs = watch.nowMs;
+  const startMs = monitoring.nowMs;
   const findAlarm = () =>
-    watch.raised.find((alarm) => alarm.rule === rule && alarm.sinceMs >= startMs);
-  while (findAlarm() === undefined && watch.nowMs - startMs < windowMs) await calm.seconds(1);
+    monitoring.raised.find((alarm) => alarm.rule === rule && alarm.sinceMs >= startMs);
+  while (findAlarm() === undefined && monitoring.nowMs - startMs < windowMs)
+    await fixture.seconds(1);
   const elapsedMs = (findAlarm()?.sinceMs ?? Infinity) - startMs;
   expect(elapsedMs, rule).toBeLessThanOrEqual(windowMs);
   if (isLong) console.info(`${rule}: raised after ${Math.ceil(elapsedMs / 1_000)} s`);
@@ -39,32 +40,35 @@ async function secondsUntilAlarm(
 
 describe('an alarm', () => {
   it('is raised within one window for an error that no endpoint sees', async () => {
-    await inCalmRegion(async (calm) => {
-      const watch = await startMonitoring(calm);
+    await withRegionFixture(async (fixture) => {
+      const monitoring = await startMonitoring(fixture);
       // A full window of successful requests masks errors for the longest time.
-      await calm.seconds(isLong ? windowMs / 1_000 : 10);
-      watch.dropsResponseTo = (from) => ['z2', customer].includes(from) && watch.random.chance(0.2);
-      await Promise.all(['canary', 'clients'].map((rule) => secondsUntilAlarm(rule, watch, calm)));
-      for (const name of alarmNames(watch))
+      await fixture.seconds(isLong ? windowMs / 1_000 : 10);
+      monitoring.dropsResponseTo = (from) =>
+        ['z2', customer].includes(from) && monitoring.random.chance(0.2);
+      await Promise.all(
+        ['canary', 'clients'].map((rule) => secondsUntilAlarm(rule, monitoring, fixture)),
+      );
+      for (const name of alarmNames(monitoring))
         expect(name).toMatch(/^(canary z2|clients (orders|small)) /);
-      const served = sumKinds(watch.availability.status().service.served!.lately);
+      const served = sumKinds(monitoring.availability.status().service.served!.lately);
       expect(served.failed).toBe(0);
       expect(served.requests).toBeGreaterThan(100);
     });
   });
 
   it('is raised for a silent canary, and by every rule for a region that is down', async () => {
-    await inCalmRegion(async (calm) => {
-      const watch = await startMonitoring(calm);
-      await calm.seconds(10);
-      watch.canaries.get('z3')!.exit(true);
-      expect(await secondsUntilAlarm('silent', watch, calm)).toBeLessThan(
+    await withRegionFixture(async (fixture) => {
+      const monitoring = await startMonitoring(fixture);
+      await fixture.seconds(10);
+      monitoring.canaries.get('z3')!.exit(true);
+      expect(await secondsUntilAlarm('silent', monitoring, fixture)).toBeLessThan(
         canarySilenceMaxMs / 1_000 + 10,
       );
-      expect(alarmNames(watch)).toEqual(['silent z3']);
-      for (const node of storageNodes) calm.region.powerOff(node);
+      expect(alarmNames(monitoring)).toEqual(['silent z3']);
+      for (const node of storageNodes) fixture.region.powerOff(node);
       const rules = ['service', 'table', 'canary', 'clients'];
-      await Promise.all(rules.map((rule) => secondsUntilAlarm(rule, watch, calm)));
+      await Promise.all(rules.map((rule) => secondsUntilAlarm(rule, monitoring, fixture)));
     });
   });
 

@@ -4,11 +4,11 @@ import { SplitRefused } from '../../../src/services/control/splitter.ts';
 import type { TableRoutingRecord } from '../../../src/services/metadata/tableRecords.ts';
 import { middleKeyHash } from '../../../src/storage/placement.ts';
 import { booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 async function createTables(
-  { endpoints, first }: CalmRegion,
+  { endpoints, first }: RegionFixture,
   count: number,
 ): Promise<TableRoutingRecord> {
   const names = Array.from({ length: count }, (_, i) => `table${i}`);
@@ -20,20 +20,20 @@ async function createTables(
   return table as TableRoutingRecord;
 }
 
-it('checks each table every half minute while a node is unresponsive', () =>
-  inCalmRegion(async (calm) => {
-    await createTables(calm, 4);
-    const loads = vi.spyOn(calm.region.controls[0]!.startSplitting(1e10), 'loads');
-    calm.region.powerOff('n3');
-    await calm.seconds(65);
+it('the control plane checks each table for splits every half minute while a node is unresponsive', () =>
+  withRegionFixture(async (fixture) => {
+    await createTables(fixture, 4);
+    const loads = vi.spyOn(fixture.region.controls[0]!.startSplitting(1e10), 'loads');
+    fixture.region.powerOff('n3');
+    await fixture.seconds(65);
     expect(loads.mock.calls.filter(([{ name }]) => name === 'table3').length).toBeGreaterThan(1);
   }));
 
-it('measures the other groups of a table when one has no leader, and does not split on an outdated measurement', () =>
-  inCalmRegion(async (calm) => {
-    const table = await createTables(calm, 1);
-    const splitter = calm.region.controls[0]!.startSplitting(1e10);
-    await calm.seconds(3);
+it('the splitter measures the other groups of a table when one has no leader, and does not split on an outdated measurement', () =>
+  withRegionFixture(async (fixture) => {
+    const table = await createTables(fixture, 1);
+    const splitter = fixture.region.controls[0]!.startSplitting(1e10);
+    await fixture.seconds(3);
     const [leaderless, other] = table.parts!.map(({ group }) => group);
     const statuses = (await splitter.statuses()).map(
       (status) =>
@@ -48,8 +48,8 @@ it('measures the other groups of a table when one has no leader, and does not sp
     await expect(outdatedSplit).rejects.toThrow(SplitRefused);
   }));
 
-it('reports the new partitions of a table that it has split before its next check', () =>
-  inCalmRegion(async ({ region, endpoints, seconds }) => {
+it('the control plane reports the new partitions of a table that it has split, without waiting for its next check', () =>
+  withRegionFixture(async ({ region, endpoints, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createBank);
     for (let id = 0; id < 20; id += 1)
       await endpoints.askUntilDone('UpdateItem', booking(`a${id}`, id, 0));

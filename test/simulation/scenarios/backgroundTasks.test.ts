@@ -2,14 +2,14 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 it('does not retain the result of a finished background task', async () => {
   let resultRef: WeakRef<object> | undefined;
-  const context = await inCalmRegion(async ({ first, seconds }) => {
+  const context = await withRegionFixture(async ({ first, seconds }) => {
     first.context.runInBackground(() => {
       const result = {};
       resultRef = new WeakRef(result);

@@ -6,8 +6,8 @@ import { expect, it, vi } from 'vitest';
 import { runRetentionPass } from '../../../src/api/maintenance/retention.ts';
 import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import { VersionHistory } from '../versionHistory.ts';
@@ -18,20 +18,20 @@ it(
   'restores a table to any second during which it was written, across splits',
   { timeout: 1_800_000 },
   () =>
-    inCalmRegion(async (calm) => {
-      const { ask, scan } = await recoverableBank(calm);
+    withRegionFixture(async (fixture) => {
+      const { ask, scan } = await recoverableBank(fixture);
       const random = new SeededRandom(1);
-      const nowMs = (): number => calm.first.context.nowMs();
-      const history = new VersionHistory(calm, await scan(TableName));
-      await calm.seconds(2);
+      const nowMs = (): number => fixture.first.context.nowMs();
+      const history = new VersionHistory(fixture, await scan(TableName));
+      await fixture.seconds(2);
       const startMs = nowMs();
       for (let splits = 0; splits < 4; splits += 1) {
-        await calm.seconds(restoreCount / 4);
+        await fixture.seconds(restoreCount / 4);
         const splitHash = keyHashAtFraction(random.between(1, 996), 997);
-        expect(await calm.region.controls[0]!.split(TableName, splitHash)).toBe(true);
+        expect(await fixture.region.controls[0]!.split(TableName, splitHash)).toBe(true);
       }
       const endMs = nowMs();
-      await calm.seconds(2);
+      await fixture.seconds(2);
       await history.stop();
       for (let i = 0; i < restoreCount; i += 1) {
         const atMs = random.between(startMs, endMs);
@@ -51,25 +51,27 @@ it(
 );
 
 it('completes a backup while its table is deleted and the endpoints are killed', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, scan, backUp } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, until, scan, backUp } = await recoverableBank(fixture);
     const items = await scan(TableName);
-    await calm.region.controls[0]!.split(TableName, 'A');
+    await fixture.region.controls[0]!.split(TableName, 'A');
     const backup = await backUp();
     await ask('RestoreTableToPointInTime', {
       SourceTableName: TableName,
       TargetTableName: 'latest',
       UseLatestRestorableTime: true,
     });
-    await calm.seconds(1);
+    await fixture.seconds(1);
     await ask('UpdateItem', booking('later', 1, 1));
     await ask('DeleteTable', { TableName });
     const lateBackup = { TableName, BackupName: 'late' };
-    expect((await calm.first.ask('CreateBackup', lateBackup)).error).toBe('TableInUse');
-    expect((await calm.first.ask('DeleteBackup', backup)).error).toBe('BackupInUse');
-    expect((await calm.first.ask('Scan', { TableName: 'latest' })).error).toBe('ResourceNotFound');
-    await calm.seconds(1);
-    for (const endpoint of calm.endpoints.all) {
+    expect((await fixture.first.ask('CreateBackup', lateBackup)).error).toBe('TableInUse');
+    expect((await fixture.first.ask('DeleteBackup', backup)).error).toBe('BackupInUse');
+    expect((await fixture.first.ask('Scan', { TableName: 'latest' })).error).toBe(
+      'ResourceNotFound',
+    );
+    await fixture.seconds(1);
+    for (const endpoint of fixture.endpoints.all) {
       endpoint.kill();
       endpoint.start();
     }
@@ -83,12 +85,12 @@ it('completes a backup while its table is deleted and the endpoints are killed',
     await ask('UpdateItem', booking('later', 1, 1));
     await ask('DeleteBackup', backup);
     const id = backup.BackupArn.split('/').at(-1)!;
-    expect([...calm.region.objects.all.keys()].filter((name) => name.includes(id))).toEqual([]);
+    expect([...fixture.region.objects.all.keys()].filter((name) => name.includes(id))).toEqual([]);
   }));
 
 it('keeps a system backup of a deleted table for 35 days', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, scan } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, until, scan } = await recoverableBank(fixture);
     const items = await scan(TableName);
     await ask('DeleteTable', { TableName });
     await until('DescribeTable', { TableName }, 'ResourceNotFound');
@@ -98,47 +100,47 @@ it('keeps a system backup of a deleted table for 35 days', () =>
       { BackupName: 'bank$DeletedTableBackup', BackupType: 'SYSTEM' },
     ]);
     const { BackupArn } = (BackupSummaries as { BackupArn: string }[])[0]!;
-    expect((await calm.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
+    expect((await fixture.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
     await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: TableName });
     expect(await scan(TableName)).toEqual(items);
 
     const tableObjects = () =>
-      [...calm.region.objects.all.keys()].filter((name) => name.startsWith('table-'));
+      [...fixture.region.objects.all.keys()].filter((name) => name.startsWith('table-'));
     const removeExpiredAfter = (days: number): Promise<void> => {
-      for (const endpoint of calm.endpoints.all) endpoint.aheadMs = days * 86_400_000;
-      return runRetentionPass(calm.first.context);
+      for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = days * 86_400_000;
+      return runRetentionPass(fixture.first.context);
     };
     expect(tableObjects().join()).toContain('-stream-');
     await removeExpiredAfter(34.9);
     expect(tableObjects().join()).not.toContain('-stream-');
-    expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBeUndefined();
+    expect((await fixture.first.ask('DescribeBackup', { BackupArn })).error).toBeUndefined();
     await removeExpiredAfter(35.1);
-    expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBe('BackupNotFound');
+    expect((await fixture.first.ask('DescribeBackup', { BackupArn })).error).toBe('BackupNotFound');
     expect(tableObjects()).toEqual([]);
   }));
 
-it('finishes a deletion whose groups an earlier version has already dropped', () =>
-  inCalmRegion(async (calm) => {
-    const { until } = await recoverableBank(calm);
-    const { tables, groups } = calm.first.context;
+it('finishes deleting a table whose groups an earlier release has already dropped', () =>
+  withRegionFixture(async (fixture) => {
+    const { until } = await recoverableBank(fixture);
+    const { tables, groups } = fixture.first.context;
     const { id } = await tables.get(TableName);
-    for (const { context } of calm.endpoints.all)
+    for (const { context } of fixture.endpoints.all)
       vi.spyOn(context.archive!.jobs, 'has').mockReturnValue(true);
     await tables.update(TableName, (table) => ({ ...table, status: 'DELETING' }));
-    while (!(await groups!.drop(id))) await calm.seconds(0.1);
+    while (!(await groups!.drop(id))) await fixture.seconds(0.1);
     vi.restoreAllMocks();
     await until('ListTables', {}, '[]');
   }));
 
 it('serves no data from a damaged backup', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, backUp } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, until, backUp } = await recoverableBank(fixture);
     const warnings: unknown[] = [];
-    for (const { context } of calm.endpoints.all)
+    for (const { context } of fixture.endpoints.all)
       vi.spyOn(context, 'reportError').mockImplementation((error) => warnings.push(error));
     const backup = await backUp();
     await until('DescribeBackup', backup, 'AVAILABLE');
-    for (const [name, bytes] of calm.region.objects.all)
+    for (const [name, bytes] of fixture.region.objects.all)
       if (name.includes('-part-')) bytes[40]! ^= 1;
     await ask('RestoreTableFromBackup', { ...backup, TargetTableName: 'broken' });
     await until('DescribeTable', { TableName: 'broken' }, 'ResourceNotFound');
@@ -146,27 +148,27 @@ it('serves no data from a damaged backup', () =>
   }));
 
 async function failArchiveRequests(
-  { region: { objects }, seconds }: CalmRegion,
-  failing: number,
+  { region: { objects }, seconds }: RegionFixture,
+  failureRate: number,
 ): Promise<void> {
-  objects.times = { ...objects.baseTimes, failing };
+  objects.times = { ...objects.baseTimes, failing: failureRate };
   await seconds(20);
   objects.times = objects.baseTimes;
 }
 
 it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
-  'knows the times of writes that were waiting to be archived during a failure (%s)',
+  'restores to the time of writes that were waiting to be archived during a failure (failed node or archive failure rate: %s)',
   (failing) =>
-    inCalmRegion(async (calm) => {
-      const { ask, scan } = await recoverableBank(calm);
-      await calm.seconds(1);
-      const RestoreDateTime = calm.first.context.nowMs() / 1_000;
+    withRegionFixture(async (fixture) => {
+      const { ask, scan } = await recoverableBank(fixture);
+      await fixture.seconds(1);
+      const RestoreDateTime = fixture.first.context.nowMs() / 1_000;
       const items = await scan(TableName);
-      if (typeof failing === 'number') await failArchiveRequests(calm, failing);
+      if (typeof failing === 'number') await failArchiveRequests(fixture, failing);
       else {
-        calm.region.powerOff(failing);
-        await calm.seconds(5);
-        calm.region.start(failing);
+        fixture.region.powerOff(failing);
+        await fixture.seconds(5);
+        fixture.region.start(failing);
       }
       await ask('RestoreTableToPointInTime', {
         SourceTableName: TableName,
@@ -178,46 +180,46 @@ it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
 );
 
 it('refuses to restore to a time at which the archive had missed a split', () =>
-  inCalmRegion(async (calm) => {
-    await recoverableBank(calm);
-    const RestoreDateTime = calm.first.context.nowMs() / 1_000 + 10;
+  withRegionFixture(async (fixture) => {
+    await recoverableBank(fixture);
+    const RestoreDateTime = fixture.first.context.nowMs() / 1_000 + 10;
     await Promise.all([
-      failArchiveRequests(calm, 1),
-      calm.region.controls[0]!.split(TableName, 'A'),
+      failArchiveRequests(fixture, 1),
+      fixture.region.controls[0]!.split(TableName, 'A'),
     ]);
-    await calm.seconds(30);
+    await fixture.seconds(30);
     const request = { SourceTableName: TableName, TargetTableName: 'then', RestoreDateTime };
-    expect((await calm.first.ask('RestoreTableToPointInTime', request)).error).toBe(
+    expect((await fixture.first.ask('RestoreTableToPointInTime', request)).error).toBe(
       'InvalidRestoreTime',
     );
   }));
 
 it('refuses a restore whose source is deleted just before its target is created', () =>
-  inCalmRegion(async (calm) => {
-    const { until } = await recoverableBank(calm);
-    const { tables } = calm.first.context;
+  withRegionFixture(async (fixture) => {
+    const { until } = await recoverableBank(fixture);
+    const { tables } = fixture.first.context;
     const create = tables.create.bind(tables);
     vi.spyOn(tables, 'create').mockImplementation((table) =>
-      calm.second.ask('DeleteTable', { TableName }).then(() => create(table)),
+      fixture.second.ask('DeleteTable', { TableName }).then(() => create(table)),
     );
     const request = {
       SourceTableName: TableName,
       TargetTableName: 'then',
       UseLatestRestorableTime: true,
     };
-    expect((await calm.first.ask('RestoreTableToPointInTime', request)).error).toBe(
+    expect((await fixture.first.ask('RestoreTableToPointInTime', request)).error).toBe(
       'TableNotFound',
     );
     await until('ListTables', {}, '[]');
   }));
 
 it('refuses invalid restore times, an existing target name, and a backup ARN that contains a path', () =>
-  inCalmRegion(async (calm) => {
-    const { ask } = await recoverableBank(calm);
-    const now = calm.first.context.nowMs() / 1_000;
+  withRegionFixture(async (fixture) => {
+    const { ask } = await recoverableBank(fixture);
+    const now = fixture.first.context.nowMs() / 1_000;
     const restore = async (overrides: object) =>
       (
-        await calm.first.ask('RestoreTableToPointInTime', {
+        await fixture.first.ask('RestoreTableToPointInTime', {
           SourceTableName: TableName,
           TargetTableName: 'never',
           ...overrides,
@@ -230,6 +232,6 @@ it('refuses invalid restore times, an existing target name, and a backup ARN tha
       'TableAlreadyExists',
     );
     const BackupArn = 'arn:aws:dynamodb:local:000000000000:table/bank/backup/../../region.json';
-    expect((await calm.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
+    expect((await fixture.first.ask('DeleteBackup', { BackupArn })).error).toBe('Validation');
     expect(await ask('ListTables', {})).toEqual({ TableNames: [TableName] });
   }));

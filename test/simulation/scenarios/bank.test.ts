@@ -26,12 +26,15 @@ afterAll(() => endpoint.close());
 
 type Fault = (request: object) => Promise<EndpointResponse>;
 
-const applied: Fault = (request) => sendToEndpoint('TransactWriteItems', request);
-const dropped: Fault = () => Promise.resolve({ json: {} });
-const cancelled: Fault = () => Promise.resolve({ json: {}, error: 'TransactionCanceled' });
-const failed: Fault = () => Promise.resolve({ json: {}, error: 'InternalServerError' });
-const appliedButFailed: Fault = (request) => applied(request).then(failed);
-const appliedButCancelled: Fault = (request) => applied(request).then(cancelled);
+const applyAndAcknowledge: Fault = (request) => sendToEndpoint('TransactWriteItems', request);
+const dropAndAcknowledge: Fault = () => Promise.resolve({ json: {} });
+const dropAndReportCancelled: Fault = () =>
+  Promise.resolve({ json: {}, error: 'TransactionCanceled' });
+const dropAndReportError: Fault = () => Promise.resolve({ json: {}, error: 'InternalServerError' });
+const applyAndReportError: Fault = (request) =>
+  applyAndAcknowledge(request).then(dropAndReportError);
+const applyAndReportCancelled: Fault = (request) =>
+  applyAndAcknowledge(request).then(dropAndReportCancelled);
 
 /** With this seed, the first calls include both transfers and renames. */
 const seed = 27;
@@ -39,7 +42,7 @@ let bankCount = 0;
 
 /**
  * Runs the workload and returns the failures that it reports. Every transaction of the given kind
- * suffers one fault during the workload, and the other during the final checks.
+ * is handled by `workloadFault` during the workload, and by `finalFault` during the final checks.
  */
 async function findFailures(
   kind: 'transfer' | 'rename',
@@ -68,30 +71,42 @@ async function findFailures(
 }
 
 it.each([
-  ['rename', 'whose responses are lost', appliedButFailed, applied, /^$/],
-  ['rename', 'that fail without being applied', failed, applied, /^$/],
-  ['rename', 'that are acknowledged and dropped', dropped, applied, /does not have .* claimed/],
+  ['rename', 'whose responses are lost', applyAndReportError, applyAndAcknowledge, /^$/],
+  ['rename', 'that fail without being applied', dropAndReportError, applyAndAcknowledge, /^$/],
+  [
+    'rename',
+    'that are acknowledged and dropped',
+    dropAndAcknowledge,
+    applyAndAcknowledge,
+    /does not have .* claimed/,
+  ],
   [
     'rename',
     'that are cancelled but applied',
-    appliedButCancelled,
-    applied,
+    applyAndReportCancelled,
+    applyAndAcknowledge,
     / has .* claimed 0 times/,
   ],
   [
     'rename',
     'that are dropped during the final checks',
-    applied,
-    dropped,
+    applyAndAcknowledge,
+    dropAndAcknowledge,
     /^no rename takes effect\n.*names is invalid: violation/,
   ],
-  ['transfer', 'that are all cancelled', cancelled, cancelled, /^no transfer commits$/],
-  ['transfer', 'that all fail', failed, failed, /^no transfer commits$/],
+  [
+    'transfer',
+    'that are all cancelled',
+    dropAndReportCancelled,
+    dropAndReportCancelled,
+    /^no transfer commits$/,
+  ],
+  ['transfer', 'that all fail', dropAndReportError, dropAndReportError, /^no transfer commits$/],
   [
     'transfer',
     'that are dropped during the final checks',
-    applied,
-    dropped,
+    applyAndAcknowledge,
+    dropAndAcknowledge,
     /is invalid: violation/,
   ],
 ] as const)('checks %ss %s', async (kind, _how, workloadFault, finalFault, expected) => {

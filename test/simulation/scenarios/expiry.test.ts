@@ -1,8 +1,8 @@
 /** Expiry of items by time to live, with wrong clocks and unavailable partitions. */
 import { expect, it, vi } from 'vitest';
 import { Unavailable } from '../../../src/services/requests/client.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 const TableName = 'sessions';
 const hourMs = 3_600_000;
@@ -21,7 +21,7 @@ const enableTtlRequest = (name: string): object => ({
 
 /** Creates the table with one item for each lifetime, measured by the second endpoint's clock. */
 async function createItems(
-  { endpoints, second }: CalmRegion,
+  { endpoints, second }: RegionFixture,
   lifetimesMs: readonly number[],
 ): Promise<void> {
   await endpoints.askUntilDone('CreateTable', tableDefinition(TableName));
@@ -31,48 +31,48 @@ async function createItems(
   }
 }
 
-const enableTtl = ({ endpoints }: CalmRegion): Promise<unknown> =>
+const enableTtl = ({ endpoints }: RegionFixture): Promise<unknown> =>
   endpoints.askUntilDone('UpdateTimeToLive', enableTtlRequest(TableName));
 
-const countItems = async ({ endpoints }: CalmRegion): Promise<unknown> =>
+const countItems = async ({ endpoints }: RegionFixture): Promise<unknown> =>
   (await endpoints.askUntilDone('Scan', { TableName, ConsistentRead: true }))['Count'];
 
 it('keeps unexpired items when the endpoint clocks are ahead of the region', () =>
-  inCalmRegion(async (calm) => {
-    await createItems(calm, [-5_000, hourMs / 2]);
-    for (const endpoint of calm.endpoints.all) {
+  withRegionFixture(async (fixture) => {
+    await createItems(fixture, [-5_000, hourMs / 2]);
+    for (const endpoint of fixture.endpoints.all) {
       endpoint.kill();
       endpoint.aheadMs = hourMs;
       endpoint.extraOptions = (proc) => ({ regionMs: () => Promise.resolve(proc.wallMs()) });
       endpoint.start();
     }
-    await enableTtl(calm);
-    await calm.seconds(5);
-    expect(await countItems(calm)).toBe(1);
+    await enableTtl(fixture);
+    await fixture.seconds(5);
+    expect(await countItems(fixture)).toBe(1);
   }));
 
 it('scans a table once a minute when the clocks of two endpoints disagree', () =>
-  inCalmRegion(async (calm) => {
-    calm.first.aheadMs = 90_000;
-    await createItems(calm, []);
-    await enableTtl(calm);
-    await calm.seconds(5);
+  withRegionFixture(async (fixture) => {
+    fixture.first.aheadMs = 90_000;
+    await createItems(fixture, []);
+    await enableTtl(fixture);
+    await fixture.seconds(5);
     const scanTimes = new Set<number | undefined>();
     for (let second = 0; second < 70; second += 1) {
-      const [table] = await calm.first.context.tables.readAll();
+      const [table] = await fixture.first.context.tables.readAll();
       scanTimes.add(table!.timeToLive!.lookedMs);
-      await calm.seconds(1);
+      await fixture.seconds(1);
     }
     expect(scanTimes.size).toBe(2);
   }));
 
 it('deletes expired items in other partitions while one is unavailable', () =>
-  inCalmRegion(async (calm) => {
+  withRegionFixture(async (fixture) => {
     const lifetimesMs = Array.from({ length: 12 }, () => -5_000);
-    await createItems(calm, lifetimesMs);
-    const { id, parts } = (await calm.first.context.tables.findWhenCreated(TableName))!;
+    await createItems(fixture, lifetimesMs);
+    const { id, parts } = (await fixture.first.context.tables.findWhenCreated(TableName))!;
     const unavailableGroup = parts![0]!.group;
-    const spies = calm.endpoints.all.map(({ context: { items } }) => {
+    const spies = fixture.endpoints.all.map(({ context: { items } }) => {
       const range = items.range.bind(items);
       return vi.spyOn(items, 'range').mockImplementation((request) => {
         const isUnavailable =
@@ -80,18 +80,18 @@ it('deletes expired items in other partitions while one is unavailable', () =>
         return isUnavailable ? Promise.reject(new Unavailable('away')) : range(request);
       });
     });
-    await enableTtl(calm);
-    await calm.seconds(5);
+    await enableTtl(fixture);
+    await fixture.seconds(5);
     for (const spy of spies) spy.mockRestore();
-    const remaining = await countItems(calm);
+    const remaining = await countItems(fixture);
     expect(remaining).toBeGreaterThan(0);
     expect(remaining).toBeLessThan(lifetimesMs.length);
-    await calm.seconds(60);
-    expect(await countItems(calm)).toBe(0);
+    await fixture.seconds(60);
+    expect(await countItems(fixture)).toBe(0);
   }));
 
-it('scans every table even if no scan finishes, at no more than the rate of four scans', () =>
-  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+it('scans every table even if no scan finishes, and reads no more pages than four concurrent scans would', () =>
+  withRegionFixture(async ({ endpoints, first, second, seconds }) => {
     second.kill();
     const names = Array.from({ length: 6 }, (_, i) => `endless${i}`);
     const { items } = first.context;

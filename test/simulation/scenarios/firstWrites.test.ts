@@ -1,9 +1,9 @@
 /** Index propagation does not wait for the periodic listing of tables. */
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 it("brings each of a new table's first writes to its index within 100 ms", () =>
-  inCalmRegion(async ({ endpoints, seconds }) => {
+  withRegionFixture(async ({ endpoints, seconds }) => {
     for (const TableName of ['one', 'two', 'three']) {
       await endpoints.askUntilDone('CreateTable', {
         TableName,

@@ -1,12 +1,12 @@
 /** Forced recovery after two outages: a node that was replaced in the first one is back with its old data. */
 import { expect, it } from 'vitest';
 import { bankTable, booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { forceRecovery } from '../operator.ts';
 
 /** l1 replaces n1; then the disks of n3 and l1 are lost, and n2 has the only current copy. */
-async function causeTwoOutages({ region, endpoints, seconds }: CalmRegion): Promise<void> {
+async function causeTwoOutages({ region, endpoints, seconds }: RegionFixture): Promise<void> {
   await endpoints.askUntilDone('CreateTable', createBank);
   await endpoints.askUntilDone('UpdateItem', booking('before', 0, 0));
   region.kill('n1');
@@ -24,9 +24,9 @@ it.each([
   { others: 'empty nodes', started: ['n1', 'n3', 'l1'] },
   { others: 'no other node', started: ['n1'] },
 ])('recovers every group when the replaced node is running with $others', ({ started }) =>
-  inCalmRegion(async (calm) => {
-    const { region, first, seconds } = calm;
-    await causeTwoOutages(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, first, seconds } = fixture;
+    await causeTwoOutages(fixture);
     for (const id of started) region.start(id);
     await seconds(5);
     expect(region.machine('n1').node!.replicas.get(1)!.stateWithoutLeases.epoch).toBe(1);

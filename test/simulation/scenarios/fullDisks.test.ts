@@ -1,8 +1,8 @@
 /** All storage nodes run out of disk space at the same time, as disks of equal size do. */
 import { describe, expect, it } from 'vitest';
 import { bankTable, booking, createBank, itemAt } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { fillDisk } from '../diskFaults.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
@@ -12,14 +12,14 @@ const rejected = (reason: RegExp): object => ({
   json: { message: expect.stringMatching(reason) },
 });
 
-async function openAccounts({ endpoints, seconds }: CalmRegion): Promise<void> {
+async function openAccounts({ endpoints, seconds }: RegionFixture): Promise<void> {
   await endpoints.askUntilDone('CreateTable', createBank);
   for (const account of accounts)
     await endpoints.askUntilDone('UpdateItem', booking(account, 0, 0));
   await seconds(2);
 }
 
-async function expectReads({ first }: CalmRegion): Promise<void> {
+async function expectReads({ first }: RegionFixture): Promise<void> {
   for (const ConsistentRead of [true, false]) {
     const reads = accounts.map((k) => first.ask('GetItem', { ...itemAt(k), ConsistentRead }));
     const found = (await Promise.all(reads)).filter(({ json }) => json['Item'] !== undefined);
@@ -27,17 +27,17 @@ async function expectReads({ first }: CalmRegion): Promise<void> {
   }
 }
 
-async function expectWrites({ first }: CalmRegion): Promise<void> {
+async function expectWrites({ first }: RegionFixture): Promise<void> {
   for (const account of accounts)
     expect((await first.ask('UpdateItem', booking(account, 2, 0))).error).toBeUndefined();
 }
 
 describe('disks with only their reserve left', () => {
   it('serve reads and deletes, reject new data with the reason, and resume', () =>
-    inCalmRegion(async (calm) => {
-      const { region, first, seconds } = calm;
-      await openAccounts(calm);
-      await calm.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'old' });
+    withRegionFixture(async (fixture) => {
+      const { region, first, seconds } = fixture;
+      await openAccounts(fixture);
+      await fixture.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'old' });
       const freeSpaceCallbacks = storageNodes.map((node) => fillDisk(region, node, 'low'));
       await seconds(1);
 
@@ -50,7 +50,7 @@ describe('disks with only their reserve left', () => {
       const mixed = await transact({ Delete: itemAt('a') }, { Update: booking('b', 1, 0) });
       expect(mixed).toMatchObject(almostFull);
       await seconds(1);
-      await expectReads(calm);
+      await expectReads(fixture);
 
       expect((await first.ask('DeleteItem', itemAt('a'))).error).toBeUndefined();
       const deletes = await transact({ Delete: itemAt('b') }, { Delete: itemAt('c') });
@@ -63,34 +63,34 @@ describe('disks with only their reserve left', () => {
 
       for (const freeSpace of freeSpaceCallbacks) freeSpace();
       await seconds(1);
-      await expectWrites(calm);
+      await expectWrites(fixture);
     }));
 
   it('accept writes as long as a majority has space', () =>
-    inCalmRegion(async (calm) => {
-      await openAccounts(calm);
-      fillDisk(calm.region, 'n1', 'low');
-      await calm.seconds(1);
-      await expectWrites(calm);
+    withRegionFixture(async (fixture) => {
+      await openAccounts(fixture);
+      fillDisk(fixture.region, 'n1', 'low');
+      await fixture.seconds(1);
+      await expectWrites(fixture);
     }));
 });
 
 describe('disks that another program has filled', () => {
   it('serve reads, and resume without an operator', () =>
-    inCalmRegion(async (calm) => {
-      const { region, first, seconds } = calm;
-      await openAccounts(calm);
+    withRegionFixture(async (fixture) => {
+      const { region, first, seconds } = fixture;
+      await openAccounts(fixture);
       const freeSpaceCallbacks = storageNodes.map((node) => fillDisk(region, node, 'full'));
       // These writes hit the full disks before any node has measured its free space.
       await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
       // Long enough for the healer to offer the log replica to every group.
       await seconds(10);
-      await expectReads(calm);
+      await expectReads(fixture);
       const full = rejected(/the disks of n1, n2, n3 are full/);
       expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(full);
 
       for (const freeSpace of freeSpaceCallbacks) freeSpace();
       await seconds(15);
-      await expectWrites(calm);
+      await expectWrites(fixture);
     }));
 });

@@ -33,9 +33,9 @@ const hasNoReplicas = async (site: Site): Promise<boolean> =>
  */
 function pauseFirstMerge({ context }: SimulatedEndpoint): readonly (() => void)[] {
   const { steps } = context.transactions;
-  const ofItem = steps.ofItem.bind(steps);
+  const ofItem = steps.sendItemStep.bind(steps);
   const resumeCallbacks: (() => void)[] = [];
-  vi.spyOn(steps, 'ofItem').mockImplementation(async (step) => {
+  vi.spyOn(steps, 'sendItemStep').mockImplementation(async (step) => {
     if (step.is === 'merge' && resumeCallbacks.length === 0)
       await new Promise<void>((resume) => resumeCallbacks.push(resume));
     return ofItem(step);
@@ -134,8 +134,8 @@ it.for(['sending', 'receiving'])(
       const [unavailableGroup, otherKeys] = await firstGroup(site);
       for (const { context } of site.endpoints.all) {
         const { steps } = context.transactions;
-        const ofItem = steps.ofItem.bind(steps);
-        vi.spyOn(steps, 'ofItem').mockImplementation(async (step) => {
+        const ofItem = steps.sendItemStep.bind(steps);
+        vi.spyOn(steps, 'sendItemStep').mockImplementation(async (step) => {
           if (context.items.groupOf(step.key) !== unavailableGroup) return ofItem(step);
           await simulation.seconds(10);
           throw new Unavailable('away');
@@ -145,11 +145,13 @@ it.for(['sending', 'receiving'])(
       await simulation.seconds(25);
       expect(Object.keys(await itemsOf(west)).sort()).toEqual(otherKeys);
       expect(otherKeys.length).toBeGreaterThan(0);
-      // If the marks of replicated items remained, they would be resent forever and block later ones.
+      // A replication mark records that an item has yet to be sent to another region. If the marks
+      // of replicated items were not deleted, those items would be resent forever and block later
+      // ones.
       const { context } = east.endpoints.all[0]!;
       const [otherReplica] = remoteMembers((await context.tables.find(TableName))!);
-      const { found } = await readMetadataPage(context, { ...allKeys, id: otherReplica!.id });
-      expect(found).toHaveLength(keys.length - otherKeys.length);
+      const { records } = await readMetadataPage(context, { ...allKeys, id: otherReplica!.id });
+      expect(records).toHaveLength(keys.length - otherKeys.length);
     }),
 );
 
@@ -186,13 +188,13 @@ it('does not start a write that was queued for its item while the machine was su
 
 it.for(['succeeds', 'fails'])(
   'keeps replicating when the cached list of tables is incomplete and a fresh listing %s',
-  (how) =>
+  (listingOutcome) =>
     inRegions(['east', 'west'], async (simulation, east, west) => {
       await create(east);
       await replicate(simulation, east, [west]);
       for (const { context } of east.endpoints.all) {
         vi.spyOn(context.tables, 'all').mockResolvedValue([]);
-        if (how === 'fails')
+        if (listingOutcome === 'fails')
           vi.spyOn(context.tables, 'readAll').mockRejectedValue(new Unavailable('away'));
       }
       await simulation.seconds(2);

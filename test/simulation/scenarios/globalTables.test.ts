@@ -294,7 +294,7 @@ it('waits for a planned replica of a long-established global table to be created
     expect(await describeSharedTable(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
   }));
 
-it('serves again from a replica that is being deleted when its successor is lost before the handover', () =>
+it('a replica that is being deleted serves again if the region that was to take over its writes is lost first', () =>
   inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
     await replicate(simulation, east, [west]);
@@ -348,7 +348,7 @@ it('creates no replica for a failed request, even if the request could not be ro
     await simulation.until(async () => (await describeSharedTable(north)) === undefined);
   }));
 
-it('deletes the replication marks that it kept for a lost region', () =>
+it('deletes its records of the items still to be sent to a region when that lost region is removed', () =>
   inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
     await replicate(simulation, east, [west]);
@@ -358,7 +358,7 @@ it('deletes the replication marks that it kept for a lost region', () =>
     const { context } = east.endpoints.all[0]!;
     const { id } = remoteMembers(await context.tables.get(TableName))[0]!;
     const countMarks = async () =>
-      (await readMetadataPage(context, { ...allKeys, id })).found.length;
+      (await readMetadataPage(context, { ...allKeys, id })).records.length;
     expect(await countMarks()).toBe(20);
     simulation.configuredNames = ['east'];
     await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });

@@ -84,7 +84,7 @@ it('hands over the transactions of a deleted replica, and prepares none afterwar
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
-it('lets a transaction win even if it changes nothing in its own region, except for condition checks', () =>
+it('the puts and deletes of a transaction override earlier remote writes even if they change nothing locally, but its condition checks do not', () =>
   inRegions(['east', 'west'], async (simulation, east, west) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('same', 'east'));

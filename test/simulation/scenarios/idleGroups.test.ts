@@ -4,23 +4,24 @@
  */
 import { expect, it } from 'vitest';
 import { bankTable as TableName, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 it.each(['n1', 'n2', 'n1 n2 n3'])(
   'pins no log file for idle groups after a restart of %s',
   (hosts) =>
-    inCalmRegion(async ({ region, endpoints, seconds }) => {
+    withRegionFixture(async ({ region, endpoints, seconds }) => {
       await endpoints.askUntilDone('CreateTable', createBank);
       await endpoints.askUntilDone('Scan', { TableName });
       await seconds(10);
       for (const host of hosts.split(' ')) region.powerOff(host);
       region.startAll();
-      // Leaders may move after 30 s, and an election's barrier is archived 30 s later.
+      // Leaders may move after 30 s, and the first entry that a new leader appends is archived 30 s
+      // later.
       await seconds(90);
       const replicas = [...region.machines.values()].flatMap(({ node }) => [
         ...node!.replicas.values(),
       ]);
-      expect(replicas.map(({ records, state }) => records.kept(state).archived)).toEqual(
+      expect(replicas.map(({ records, state }) => records.retention(state).archived)).toEqual(
         replicas.map(({ state }) => state.log.length),
       );
     }),

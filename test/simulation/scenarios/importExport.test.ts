@@ -8,8 +8,8 @@ import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { PermanentBucketError } from '../../../src/services/backup/buckets.ts';
 import { plainTable } from '../../api/officialClient.ts';
 import { bankTable as TableName, booking, itemAt } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 
 type JsonObject = Record<string, unknown>;
@@ -33,20 +33,20 @@ const bulkPutRequest = {
 const descriptionIn = (response: JsonObject): JsonObject =>
   Object.values(response)[0] as JsonObject;
 
-function putInputFile({ region }: CalmRegion, file: string, count: number, text = ''): void {
+function putInputFile({ region }: RegionFixture, file: string, count: number, text = ''): void {
   const lines = Array.from({ length: count }, (_, i) =>
     JSON.stringify({ Item: { k: { S: `${file}${i}` }, text: { S: text } } }),
   );
   region.objects.all.set(`buckets/${S3Bucket}/${file}`, Buffer.from(lines.join('\n')));
 }
 
-const exportedLines = ({ region }: CalmRegion, folder: string): JsonObject[] =>
+const exportedLines = ({ region }: RegionFixture, folder: string): JsonObject[] =>
   [...region.objects.all]
     .filter(([name]) => name.startsWith(`buckets/${S3Bucket}/${folder}`) && name.endsWith('.gz'))
     .flatMap(([, bytes]) => gunzipSync(bytes).toString().trimEnd().split('\n'))
     .map((line) => JSON.parse(line) as JsonObject);
 
-function restartEndpoints({ endpoints }: CalmRegion): void {
+function restartEndpoints({ endpoints }: RegionFixture): void {
   for (const endpoint of endpoints.all) {
     endpoint.kill();
     endpoint.start();
@@ -54,40 +54,40 @@ function restartEndpoints({ endpoints }: CalmRegion): void {
 }
 
 it('completes an export while its table is deleted and the endpoints are killed', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, scan } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, until, scan } = await recoverableBank(fixture);
     const items = await scan(TableName);
-    await calm.region.controls[0]!.split(TableName, 'A');
+    await fixture.region.controls[0]!.split(TableName, 'A');
     const job = descriptionIn(await ask('ExportTableToPointInTime', exportRequest));
     await ask('DeleteTable', { TableName });
-    await calm.seconds(1.5);
+    await fixture.seconds(1.5);
     expect(descriptionIn(await ask('DescribeExport', job))['ExportStatus']).toBe('IN_PROGRESS');
-    restartEndpoints(calm);
+    restartEndpoints(fixture);
     await until('DescribeExport', job, 'COMPLETED');
     await until('DescribeTable', { TableName }, 'ResourceNotFound');
     expect(
-      exportedLines(calm, '')
+      exportedLines(fixture, '')
         .map(({ Item }) => JSON.stringify(Item))
         .sort(),
     ).toEqual(items);
-    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 91 * 86_400_000;
+    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 91 * 86_400_000;
     expect(await ask('ListExports', {})).toEqual({ ExportSummaries: [] });
-    await runRetentionPass(calm.first.context);
-    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 0;
-    expect((await calm.first.ask('DescribeExport', job)).error).toBe('ExportNotFound');
+    await runRetentionPass(fixture.first.context);
+    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 0;
+    expect((await fixture.first.ask('DescribeExport', job)).error).toBe('ExportNotFound');
   }));
 
 it('exports the changes of a period that includes a split', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until } = await recoverableBank(calm);
-    const now = (): number => calm.first.context.nowMs() / 1_000;
-    await calm.seconds(2);
+  withRegionFixture(async (fixture) => {
+    const { ask, until } = await recoverableBank(fixture);
+    const now = (): number => fixture.first.context.nowMs() / 1_000;
+    await fixture.seconds(2);
     const ExportFromTime = now();
-    await calm.seconds(10);
+    await fixture.seconds(10);
     await ask('DeleteItem', itemAt('a1'));
     for (const account of ['a2', 'fleeting']) await ask('UpdateItem', booking(account, 1, 1));
-    await calm.region.controls[0]!.split(TableName, 'A');
-    await calm.seconds(10);
+    await fixture.region.controls[0]!.split(TableName, 'A');
+    await fixture.seconds(10);
     const added = ['b1', 'b2', 'b3', 'b4', 'b5', 'b6'];
     for (const account of ['a2', ...added]) await ask('UpdateItem', booking(account, 2, 1));
     const writtenAt = now();
@@ -97,18 +97,18 @@ it('exports the changes of a period that includes a split', () =>
       ExportType: 'INCREMENTAL_EXPORT',
       IncrementalExportSpecification: { ExportFromTime },
     };
-    expect((await calm.first.ask('ExportTableToPointInTime', request)).error).toBe(
+    expect((await fixture.first.ask('ExportTableToPointInTime', request)).error).toBe(
       'InvalidExportTime',
     );
-    await calm.seconds(2);
-    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 900_000;
+    await fixture.seconds(2);
+    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 900_000;
     await until(
       'DescribeExport',
       descriptionIn(await ask('ExportTableToPointInTime', request)),
       'COMPLETED',
     );
 
-    const lines = exportedLines(calm, 'AWSDynamoDB/data/') as {
+    const lines = exportedLines(fixture, 'AWSDynamoDB/data/') as {
       Keys: { k: { S: string } };
       Metadata: { WriteTimestampMicros: { N: string } };
     }[];
@@ -127,18 +127,18 @@ it('exports the changes of a period that includes a split', () =>
   }));
 
 it('resumes an import after the endpoints are killed, and counts each item once', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, scan } = await recoverableBank(calm);
-    putInputFile(calm, 'a', 300);
-    putInputFile(calm, 'b', 300);
+  withRegionFixture(async (fixture) => {
+    const { ask, until, scan } = await recoverableBank(fixture);
+    putInputFile(fixture, 'a', 300);
+    putInputFile(fixture, 'b', 300);
     const request = { ...importRequest('new'), ClientToken: 'once' };
     const job = descriptionIn(await ask('ImportTable', request));
     let count: unknown = 0;
     while (count === 0)
       count = descriptionIn(await ask('DescribeImport', job))['ImportedItemCount'];
-    restartEndpoints(calm);
+    restartEndpoints(fixture);
     expect(count).toBeLessThan(600);
-    expect((await calm.first.ask('Scan', { TableName: 'new' })).error).toBe('ResourceNotFound');
+    expect((await fixture.first.ask('Scan', { TableName: 'new' })).error).toBe('ResourceNotFound');
     expect(descriptionIn(await ask('ImportTable', request))['ImportArn']).toBe(job['ImportArn']);
     await until('DescribeImport', job, '"ProcessedItemCount":600');
     expect(await scan('new')).toHaveLength(600);
@@ -149,16 +149,16 @@ it('resumes an import after the endpoints are killed, and counts each item once'
   }));
 
 it('stops an import and a bulk put whose tables are deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until } = await recoverableBank(calm);
-    putInputFile(calm, 'a', 10);
-    const { objects } = calm.region;
-    objects.times = { ...objects.baseTimes, answerUs: 5_000_000 };
+  withRegionFixture(async (fixture) => {
+    const { ask, until } = await recoverableBank(fixture);
+    putInputFile(fixture, 'a', 10);
+    const { objects } = fixture.region;
+    objects.times = { ...objects.baseTimes, responseDelayUs: 5_000_000 };
     const [imported, bulk] = [
       await ask('ImportTable', importRequest('new')),
       await ask('StartBulkPutItems', bulkPutRequest),
     ];
-    await calm.seconds(2);
+    await fixture.seconds(2);
     for (const name of ['new', TableName]) await ask('DeleteTable', { TableName: name });
     objects.times = objects.baseTimes;
     await until('DescribeImport', descriptionIn(imported), 'CANCELLED');
@@ -167,14 +167,14 @@ it('stops an import and a bulk put whose tables are deleted', () =>
   }));
 
 it('runs a fifth job on another endpoint while one endpoint runs four', () =>
-  inCalmRegion(async (calm) => {
-    const { ask } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask } = await recoverableBank(fixture);
     // Each job takes six seconds.
-    for (const file of 'abcdefghijkl') putInputFile(calm, file, 16, 'x'.repeat(31 << 10));
+    for (const file of 'abcdefghijkl') putInputFile(fixture, file, 16, 'x'.repeat(31 << 10));
     const jobs: JsonObject[] = [];
     while (jobs.length < 5)
       jobs.push(descriptionIn(await ask('StartBulkPutItems', bulkPutRequest)));
-    await calm.seconds(3);
+    await fixture.seconds(3);
     for (const job of jobs) {
       const description = descriptionIn(await ask('DescribeBulkOperation', job));
       expect(description['BulkOperationStatus']).toBe('IN_PROGRESS');
@@ -183,9 +183,9 @@ it('runs a fifth job on another endpoint while one endpoint runs four', () =>
   }));
 
 it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until } = await recoverableBank(calm);
-    for (const file of 'abcdefgh') putInputFile(calm, file, 16, 'x'.repeat(31 << 10));
+  withRegionFixture(async (fixture) => {
+    const { ask, until } = await recoverableBank(fixture);
+    for (const file of 'abcdefgh') putInputFile(fixture, file, 16, 'x'.repeat(31 << 10));
     const ResourceArn = arnOf(TableName);
     const denied = {
       Effect: 'Deny',
@@ -199,7 +199,7 @@ it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
       Policy: JSON.stringify({ Statement: [denied] }),
     });
     const job = descriptionIn(await ask('StartBulkPutItems', bulkPutRequest));
-    await calm.seconds(2);
+    await fixture.seconds(2);
     expect(await ask('CancelBulkOperation', job)).toHaveProperty(
       'BulkOperationStatus',
       'CANCELLING',
@@ -211,32 +211,35 @@ it('limits a bulk put to its rate, and stops it when it is cancelled', () =>
   }));
 
 it('stops a cancelled bulk put within seconds while it waits for capacity', () =>
-  inCalmRegion(async (calm) => {
-    for (const endpoint of calm.endpoints.all)
-      endpoint.extraOptions = () => ({ admission: { isHeld: true } });
-    restartEndpoints(calm);
-    const ask = calm.endpoints.askUntilDone.bind(calm.endpoints);
+  withRegionFixture(async (fixture) => {
+    for (const endpoint of fixture.endpoints.all)
+      endpoint.extraOptions = () => ({ admission: { isEnforced: true } });
+    restartEndpoints(fixture);
+    const ask = fixture.endpoints.askUntilDone.bind(fixture.endpoints);
     const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 };
     await ask('CreateTable', {
       ...plainTable(TableName),
       BillingMode: 'PROVISIONED',
       ProvisionedThroughput,
     });
-    putInputFile(calm, 'a', 256, 'x'.repeat(3 << 10));
+    putInputFile(fixture, 'a', 256, 'x'.repeat(3 << 10));
     const job = descriptionIn(await ask('StartBulkPutItems', bulkPutRequest));
-    await calm.seconds(5);
+    await fixture.seconds(5);
     await ask('CancelBulkOperation', job);
-    await calm.seconds(3);
+    await fixture.seconds(3);
     expect(descriptionIn(await ask('DescribeBulkOperation', job))['BulkOperationStatus']).toBe(
       'CANCELLED',
     );
   }));
 
 it('writes nothing to a new table of the same name when a paused endpoint resumes a finished job', () =>
-  inCalmRegion(async (calm) => {
-    const { endpoints, first, second, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { endpoints, first, second, seconds } = fixture;
     const ask = (operation: string, request: object, endpoint = second): Promise<JsonObject> =>
-      endpoints.askUntilDone(operation, request, { at: endpoint, already: 'ResourceNotFound' });
+      endpoints.askUntilDone(operation, request, {
+        at: endpoint,
+        alreadyDoneError: 'ResourceNotFound',
+      });
     const until = async (operation: string, request: object, text: string): Promise<void> => {
       while (!JSON.stringify(await ask(operation, request)).includes(text)) await seconds(0.5);
     };
@@ -244,7 +247,7 @@ it('writes nothing to a new table of the same name when a paused endpoint resume
       (await ask('Scan', { TableName, ConsistentRead: true }, endpoint))['Count'];
     await ask('CreateTable', plainTable(TableName));
     await count();
-    putInputFile(calm, 'a', 100);
+    putInputFile(fixture, 'a', 100);
     const resumeSecond = second.pause();
     const job = descriptionIn(await ask('StartBulkPutItems', bulkPutRequest, first));
     while ((await count(first)) !== 32) await seconds(0.002);
@@ -262,9 +265,9 @@ it('writes nothing to a new table of the same name when a paused endpoint resume
   }));
 
 it('does not complete a failed import whose endpoint dies before it records the failure', () =>
-  inCalmRegion(async (calm) => {
-    const { first, second, seconds } = calm;
-    for (const file of 'ab') putInputFile(calm, file, 20);
+  withRegionFixture(async (fixture) => {
+    const { first, second, seconds } = fixture;
+    for (const file of 'ab') putInputFile(fixture, file, 20);
     second.kill();
     const { items, archive } = first.context;
     const [read, change] = [archive!.buckets.read.bind(archive!.buckets), items.change.bind(items)];
@@ -280,7 +283,7 @@ it('does not complete a failed import whose endpoint dies before it records the 
       return new Promise(() => undefined);
     });
     const job = descriptionIn(
-      await calm.endpoints.askUntilDone('ImportTable', importRequest('imported'), { at: first }),
+      await fixture.endpoints.askUntilDone('ImportTable', importRequest('imported'), { at: first }),
     );
     while (!isKilled) await seconds(0.5);
     second.start();

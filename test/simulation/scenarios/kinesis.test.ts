@@ -6,29 +6,32 @@ import type { Kinesis } from '../../../src/services/kinesis/kinesis.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import type { SimulatedProcess } from '../simulatedProcess.ts';
 import { StreamReader } from '../streamReader.ts';
 import type { ChangeRecord } from '../streamReader.ts';
 
 const destination = { TableName, StreamArn: 'arn:aws:kinesis:local:000000000000:stream/changes' };
 
-async function setUpDestination(calm: CalmRegion) {
+async function setUpDestination(fixture: RegionFixture) {
   const delivered: ChangeRecord<unknown>[] = [];
   const warnings: unknown[] = [];
   /**
    * The state of the fake Kinesis. When `unavailable`, it refuses connections. When `silent`, it accepts
    * records but its responses are lost. When `busy`, it accepts two records per request. It rejects
-   * every request whose first record contains the text in `refuses`.
+   * every request whose first record contains the text in `rejectedText`.
    */
-  const service = { mode: 'well' as 'well' | 'away' | 'silent' | 'busy', refuses: '\n' };
+  const service = {
+    mode: 'healthy' as 'healthy' | 'unavailable' | 'silent' | 'busy',
+    rejectedText: '\n',
+  };
   const fakeKinesis = (proc: SimulatedProcess): Kinesis => ({
     check: () => Promise.resolve(),
     async put(_, records) {
       await proc.wait(20_000);
-      if (service.mode === 'away') throw new KinesisFailed('ECONNREFUSED');
-      if (Buffer.from(records[0]!.Data).includes(service.refuses)) return records;
+      if (service.mode === 'unavailable') throw new KinesisFailed('ECONNREFUSED');
+      if (Buffer.from(records[0]!.Data).includes(service.rejectedText)) return records;
       const count = service.mode === 'busy' ? 2 : records.length;
       for (const { Data } of records.slice(0, count))
         delivered.push(JSON.parse(Buffer.from(Data).toString()) as ChangeRecord<unknown>);
@@ -41,7 +44,7 @@ async function setUpDestination(calm: CalmRegion) {
   // Endpoints use the earlier of this time and their own.
   const regionTime = { ms: Infinity };
   const restart = (): void => {
-    for (const endpoint of calm.endpoints.all) {
+    for (const endpoint of fixture.endpoints.all) {
       endpoint.kill();
       endpoint.extraOptions = (proc) => ({
         kinesis: fakeKinesis(proc),
@@ -51,11 +54,11 @@ async function setUpDestination(calm: CalmRegion) {
       vi.spyOn(endpoint.context, 'reportError').mockImplementation((error) => warnings.push(error));
     }
   };
-  const ask = calm.endpoints.askUntilDone.bind(calm.endpoints);
+  const ask = fixture.endpoints.askUntilDone.bind(fixture.endpoints);
   const describeDestination = async () =>
-    JSON.stringify(await calm.first.ask('DescribeKinesisStreamingDestination', { TableName }));
+    JSON.stringify(await fixture.first.ask('DescribeKinesisStreamingDestination', { TableName }));
   const waitForText = async (text: string): Promise<void> => {
-    while (!(await describeDestination()).includes(text)) await calm.seconds(1);
+    while (!(await describeDestination()).includes(text)) await fixture.seconds(1);
   };
   restart();
   await ask('CreateTable', { ...createBank, StreamSpecification: undefined });
@@ -73,17 +76,22 @@ async function setUpDestination(calm: CalmRegion) {
 }
 
 it('delivers each change at least once, with first deliveries in order, until the table is deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, delivered, service, restart, waitForText } = await setUpDestination(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, delivered, service, restart, waitForText } = await setUpDestination(fixture);
     let written = 0;
-    for (const [i, mode] of (['well', 'away', 'silent', 'away', 'busy'] as const).entries()) {
+    for (const [i, mode] of (
+      ['healthy', 'unavailable', 'silent', 'unavailable', 'busy'] as const
+    ).entries()) {
       service.mode = mode;
       for (let k = 0; k < 20; k += 1)
         await ask('UpdateItem', booking(`a${k % 15}`, (written += 1), 0));
       expect(
-        await calm.region.controls[0]!.split(TableName, keyHashAtFraction(1 + ((i * 4) % 10), 11)),
+        await fixture.region.controls[0]!.split(
+          TableName,
+          keyHashAtFraction(1 + ((i * 4) % 10), 11),
+        ),
       ).toBe(true);
-      await calm.seconds(3);
+      await fixture.seconds(3);
       if (mode === 'silent') restart();
     }
     await ask('TransactWriteItems', {
@@ -100,50 +108,50 @@ it('delivers each change at least once, with first deliveries in order, until th
   }));
 
 it('reports why Kinesis accepts no records, and can still be disabled', () =>
-  inCalmRegion(async (calm) => {
+  withRegionFixture(async (fixture) => {
     const { ask, delivered, warnings, service, describeDestination, waitForText } =
-      await setUpDestination(calm);
-    service.mode = 'away';
+      await setUpDestination(fixture);
+    service.mode = 'unavailable';
     await ask('UpdateItem', booking('a', 1, 0));
     await waitForText('ECONNREFUSED');
-    await calm.seconds(5);
+    await fixture.seconds(5);
     expect(warnings).toHaveLength(1);
     await ask('DisableKinesisStreamingDestination', destination);
-    await calm.seconds(5);
+    await fixture.seconds(5);
     expect(await describeDestination()).toContain('DISABLING');
-    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 60_000;
+    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 60_000;
     await waitForText('"DISABLED"');
     expect(await describeDestination()).toContain('given up');
     expect(delivered).toEqual([]);
   }));
 
 it('drops no records after a single failure, long after the destination was disabled', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText } = await setUpDestination(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, delivered, service, waitForText } = await setUpDestination(fixture);
     // Kinesis accepts so few records per request that delivery takes over a minute.
     service.mode = 'busy';
     const written = 400;
     for (let k = 1; k <= written; k += 1) await ask('UpdateItem', booking('a', k, 0));
     await ask('DisableKinesisStreamingDestination', destination);
-    await calm.seconds(61);
+    await fixture.seconds(61);
     expect(delivered.length).toBeLessThan(written);
-    service.mode = 'away';
+    service.mode = 'unavailable';
     await waitForText('ECONNREFUSED');
-    service.mode = 'well';
+    service.mode = 'healthy';
     await waitForText('"DISABLED"');
     expect(new Set(delivered.map(({ eventID }) => eventID)).size).toBe(written);
   }));
 
 it('drops no records of other groups because one record is rejected', () =>
-  inCalmRegion(async (calm) => {
+  withRegionFixture(async (fixture) => {
     const { ask, delivered, service, describeDestination, waitForText } =
-      await setUpDestination(calm);
-    const { items, tables } = calm.first.context;
+      await setUpDestination(fixture);
+    const { items, tables } = fixture.first.context;
     const table = await tables.get(TableName);
     const groupOf = (value: string): number =>
       items.groupOf(keyOfItem(table, new Map([['k', { type: 'S', value }]])));
     const other = [...'abcdefgh'].find((k) => groupOf(k) !== groupOf('refused'))!;
-    Object.assign(service, { mode: 'away', refuses: 'refused' });
+    Object.assign(service, { mode: 'unavailable', rejectedText: 'refused' });
     await ask('UpdateItem', booking('refused', 0, 0));
     const written = 300;
     for (let k = 1; k <= written; k += 1) await ask('UpdateItem', booking(other, k, 0));
@@ -155,29 +163,29 @@ it('drops no records of other groups because one record is rejected', () =>
   }));
 
 it('drops no records because endpoint clocks are ahead of the region', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText, regionTime } = await setUpDestination(calm);
-    service.mode = 'away';
+  withRegionFixture(async (fixture) => {
+    const { ask, delivered, service, waitForText, regionTime } = await setUpDestination(fixture);
+    service.mode = 'unavailable';
     await ask('UpdateItem', booking('a', 1, 0));
     await waitForText('ECONNREFUSED');
     await ask('DisableKinesisStreamingDestination', destination);
-    regionTime.ms = calm.first.context.nowMs();
-    for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 8 * 86_400_000;
-    await calm.seconds(3);
-    service.mode = 'well';
+    regionTime.ms = fixture.first.context.nowMs();
+    for (const endpoint of fixture.endpoints.all) endpoint.aheadMs = 8 * 86_400_000;
+    await fixture.seconds(3);
+    service.mode = 'healthy';
     await waitForText('"DISABLED"');
     expect(delivered.length).toBeGreaterThan(0);
   }));
 
 it('delivers the records of other groups while one group is unavailable, and the rest when it is back', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText } = await setUpDestination(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, delivered, service, waitForText } = await setUpDestination(fixture);
     await waitForText('"ACTIVE"');
-    const [unavailable] = (await calm.first.context.tables.get(TableName)).parts!;
-    service.mode = 'away';
+    const [unavailable] = (await fixture.first.context.tables.get(TableName)).parts!;
+    service.mode = 'unavailable';
     const accounts = [...'abcdefgh'];
     for (const account of accounts) await ask('UpdateItem', booking(account, 1, 0));
-    const spies = calm.endpoints.all.map(({ context: { items } }) => {
+    const spies = fixture.endpoints.all.map(({ context: { items } }) => {
       const get = items.get.bind(items);
       return vi
         .spyOn(items, 'get')
@@ -187,12 +195,12 @@ it('delivers the records of other groups while one group is unavailable, and the
             : get(key, isEventual, group, charge),
         );
     });
-    await calm.seconds(0.5);
-    service.mode = 'well';
-    await calm.seconds(3);
+    await fixture.seconds(0.5);
+    service.mode = 'healthy';
+    await fixture.seconds(3);
     expect(delivered.length).toBeGreaterThan(0);
     expect(delivered.length).toBeLessThan(accounts.length);
     for (const spy of spies) spy.mockRestore();
-    await calm.seconds(2);
+    await fixture.seconds(2);
     expect(delivered).toHaveLength(accounts.length);
   }));

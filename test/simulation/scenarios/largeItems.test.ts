@@ -3,8 +3,8 @@
  * nodes.
  */
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 const TableName = 'large';
 const keySchema = (sort: string) => [
@@ -13,9 +13,9 @@ const keySchema = (sort: string) => [
 ];
 const p = { S: 'p' };
 
-const withTable = (work: (calm: CalmRegion) => Promise<void>) => (): Promise<void> =>
-  inCalmRegion(async (calm) => {
-    await calm.endpoints.askUntilDone('CreateTable', {
+const withTable = (work: (fixture: RegionFixture) => Promise<void>) => (): Promise<void> =>
+  withRegionFixture(async (fixture) => {
+    await fixture.endpoints.askUntilDone('CreateTable', {
       TableName,
       BillingMode: 'PAY_PER_REQUEST',
       AttributeDefinitions: [...'psh'].map((AttributeName) => ({
@@ -31,7 +31,7 @@ const withTable = (work: (calm: CalmRegion) => Promise<void>) => (): Promise<voi
         },
       ],
     });
-    await work(calm);
+    await work(fixture);
   });
 
 it(
@@ -74,7 +74,7 @@ it(
 );
 
 it('deletes a global index whose entries have the longest keys', () =>
-  inCalmRegion(async ({ endpoints, seconds }) => {
+  withRegionFixture(async ({ endpoints, seconds }) => {
     const sortKeyNames = [...'abcd'];
     await endpoints.askUntilDone('CreateTable', {
       TableName,

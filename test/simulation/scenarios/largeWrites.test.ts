@@ -1,11 +1,11 @@
-/** Replication of large items, where a few slots are many bytes. */
+/** Replication of large items, where a few log slots contain many bytes. */
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 const value = 'x'.repeat(300_000);
 
 it('brings a follower that missed a few large writes into the next ballot', () =>
-  inCalmRegion(async ({ region, seconds }) => {
+  withRegionFixture(async ({ region, seconds }) => {
     const { client } = region.clientOn('c0', 10_000);
     const replicaOn = (node: string) => region.machine(node).node!.replicas.get(1)!;
     await client.put('key', 'first');
@@ -22,8 +22,8 @@ it('brings a follower that missed a few large writes into the next ballot', () =
     expect(replicaOn(follower).stateWithoutLeases).toMatchObject({ epoch: 1, commit });
   }));
 
-it('resumes writes when such a follower is needed for the quorum', () =>
-  inCalmRegion(async ({ region, seconds }) => {
+it('resumes writes when a follower that missed a few large writes is needed for the quorum', () =>
+  withRegionFixture(async ({ region, seconds }) => {
     const { client } = region.clientOn('c0', 10_000);
     await client.put('key', 'first');
     await seconds(1);

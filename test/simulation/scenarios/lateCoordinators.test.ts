@@ -4,13 +4,13 @@
  */
 import { expect, it, vi } from 'vitest';
 import { itemAt } from '../bankRequests.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import {
   auditOf,
   readBookings,
   pauseAtStep,
   pauseAtTableLookup,
-  inBank,
+  withBankTable,
   transferOf,
 } from '../pausedTransactions.ts';
 import type { Resume } from '../pausedTransactions.ts';
@@ -40,12 +40,12 @@ async function atEachPausePoint<T>(
  * Pauses a transfer at each point, lets the other endpoint complete it, and deletes its source
  * account. A late write would recreate the account.
  */
-async function pauseAndOvertake(calm: CalmRegion): Promise<Record<PausePoint, Resume>> {
-  const { second, seconds } = calm;
+async function pauseAndOvertake(fixture: RegionFixture): Promise<Record<PausePoint, Resume>> {
+  const { second, seconds } = fixture;
   const resumeAt = await atEachPausePoint((point) =>
     point === 'table'
-      ? pauseAtTableLookup(calm, transferAt(point))
-      : pauseAtStep(point, calm, transferAt(point)),
+      ? pauseAtTableLookup(fixture, transferAt(point))
+      : pauseAtStep(point, fixture, transferAt(point)),
   );
   await seconds(10);
   for (const point of pausePoints) {
@@ -61,7 +61,7 @@ async function pauseAndOvertake(calm: CalmRegion): Promise<Record<PausePoint, Re
   return resumeAt;
 }
 
-async function isTokenRetained({ second }: CalmRegion, point: PausePoint): Promise<boolean> {
+async function isTokenRetained({ second }: RegionFixture, point: PausePoint): Promise<boolean> {
   const request = { token: transferAt(point).ClientRequestToken, content: '' };
   return (await second.context.transactions.coordinator.findEarlierOutcome(request)) !== undefined;
 }
@@ -72,7 +72,7 @@ async function isTokenRetained({ second }: CalmRegion, point: PausePoint): Promi
  * back.
  */
 async function resumeWithOneClockAdvanced<T>(
-  { first }: CalmRegion,
+  { first }: RegionFixture,
   point: PausePoint,
   pauseSeconds: number,
   resume: () => Promise<T>,
@@ -90,17 +90,17 @@ it.each([
   { tokens: 'known', pauseSeconds: 1, beforeDecision: 'success' },
   { tokens: 'forgotten', pauseSeconds: longPauseSeconds, beforeDecision: 'ServiceUnavailable' },
 ])(
-  'changes nothing when it resumes at any step, when idempotency tokens are $tokens',
+  'a paused coordinator changes nothing when it resumes at any step (idempotency tokens are $tokens)',
   ({ tokens, pauseSeconds, beforeDecision }) =>
-    inBank(async (calm) => {
-      const resumeAt = await pauseAndOvertake(calm);
-      await calm.seconds(pauseSeconds);
+    withBankTable(async (fixture) => {
+      const resumeAt = await pauseAndOvertake(fixture);
+      await fixture.seconds(pauseSeconds);
       for (const point of pausePoints)
-        expect(await isTokenRetained(calm, point), point).toBe(tokens === 'known');
+        expect(await isTokenRetained(fixture, point), point).toBe(tokens === 'known');
 
       const outcomes = await atEachPausePoint(
         async (point) =>
-          (await resumeWithOneClockAdvanced(calm, point, pauseSeconds, resumeAt[point])).error ??
+          (await resumeWithOneClockAdvanced(fixture, point, pauseSeconds, resumeAt[point])).error ??
           'success',
       );
 
@@ -108,12 +108,12 @@ it.each([
         table: beforeDecision,
         begin: beforeDecision,
         prepare: beforeDecision,
-        // The ledger no longer records the outcome of this coordinator's own attempt.
+        // The transaction ledger no longer records the outcome of this coordinator's own attempt.
         decide: 'InternalServerError',
         release: 'success',
       });
       for (const point of pausePoints)
-        expect(await readBookings(calm.second, auditOf(...accountsAt(point))), point).toEqual([
+        expect(await readBookings(fixture.second, auditOf(...accountsAt(point))), point).toEqual([
           [],
           [1],
         ]);

@@ -4,8 +4,8 @@ import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import type { Request } from '../../../src/services/requests/requestCodec.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { ItemSnapshot } from '../../../src/storage/items/itemSnapshot.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -21,7 +21,7 @@ function blockNextRead(): () => void {
   return () => fail(new ItemsDamaged('a bit of it has flipped'));
 }
 
-function createSender({ region }: CalmRegion): (op: Request['op']) => Promise<unknown> {
+function createSender({ region }: RegionFixture): (op: Request['op']) => Promise<unknown> {
   const proc = region.spawnProcess('control');
   const { id, address } = region.config.nodes[0]!;
   const target = { id, address, region: region.config.region, wire: region.network.wireOf(proc) };
@@ -40,15 +40,15 @@ describe.each<[string, (slot: number) => Request['op']]>([
     ['is attributed to the replica that was read', false, [1]],
     ['is not attributed to a replica that has replaced it in the meantime', true, []],
   ])('%s', (_, isRebuilt, damaged) =>
-    inCalmRegion(async (calm) => {
-      await calm.region.clientOn('c0', 10_000).client.put('k', 'v');
-      await calm.seconds(1);
-      const node = calm.region.machine('n1').node!;
+    withRegionFixture(async (fixture) => {
+      await fixture.region.clientOn('c0', 10_000).client.put('k', 'v');
+      await fixture.seconds(1);
+      const node = fixture.region.machine('n1').node!;
       const { commit, group } = node.replicas.get(1)!.state;
-      const [send, failRead] = [createSender(calm), blockNextRead()];
+      const [send, failRead] = [createSender(fixture), blockNextRead()];
       const read = send(opAt(commit));
-      if (isRebuilt) await send({ kind: 'wrong', replica: group.id });
-      await calm.seconds(isRebuilt ? 10 : 0.1);
+      if (isRebuilt) await send({ kind: 'markCorrupt', replica: group.id });
+      await fixture.seconds(isRebuilt ? 10 : 0.1);
       expect(node.replicas.get(1)!.state.group.id !== group.id).toBe(isRebuilt);
       failRead();
       await read;

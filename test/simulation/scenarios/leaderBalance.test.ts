@@ -1,23 +1,23 @@
 /** The control plane spreads leaders again after restarts have concentrated them. */
 import { expect, it } from 'vitest';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
 /** The table metadata adds an eighth group. */
 const groups = 7;
 
-const replicasOn = ({ region }: CalmRegion, node: string) => [
+const replicasOn = ({ region }: RegionFixture, node: string) => [
   ...region.machine(node).node!.replicas.values(),
 ];
-const leaderCounts = (calm: CalmRegion): number[] =>
-  storageNodes.map((node) => replicasOn(calm, node).filter(({ serving }) => serving).length);
-const ballots = (calm: CalmRegion) =>
-  replicasOn(calm, 'n1').map(({ stateWithoutLeases }) => stateWithoutLeases.promised);
+const leaderCounts = (fixture: RegionFixture): number[] =>
+  storageNodes.map((node) => replicasOn(fixture, node).filter(({ serving }) => serving).length);
+const ballots = (fixture: RegionFixture) =>
+  replicasOn(fixture, 'n1').map(({ stateWithoutLeases }) => stateWithoutLeases.promised);
 
 /** Writes to all groups for a while. Returns the longest write in milliseconds. */
-async function write(
-  { region, seconds }: CalmRegion,
+async function measureLongestWriteMs(
+  { region, seconds }: RegionFixture,
   forSeconds: number,
   keys: number,
 ): Promise<number> {
@@ -35,8 +35,8 @@ async function write(
 }
 
 it('leaders spread after a rolling restart, even with two control planes', () => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    const { region, seconds } = calm;
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    const { region, seconds } = fixture;
     await seconds(5);
     for (const node of storageNodes) {
       region.close(node);
@@ -45,32 +45,36 @@ it('leaders spread after a rolling restart, even with two control planes', () =>
       await seconds(4);
     }
     await seconds(22);
-    expect(leaderCounts(calm)[2], 'a node that has just returned').toBe(0);
-    // A successor that campaigned second, or waited for a lease to expire, would take longer.
-    expect(await write(calm, 20, 12)).toBeLessThan(250);
-    expect(leaderCounts(calm).sort()).toEqual([2, 3, 3]);
-    const settled = ballots(calm);
+    expect(leaderCounts(fixture)[2], 'a node that has just returned').toBe(0);
+    // A write would take longer if another follower campaigned before the chosen successor, or if
+    // the successor waited for a lease to expire.
+    expect(await measureLongestWriteMs(fixture, 20, 12)).toBeLessThan(250);
+    expect(leaderCounts(fixture).sort()).toEqual([2, 3, 3]);
+    const settled = ballots(fixture);
     await seconds(40);
-    expect(ballots(calm)).toEqual(settled);
+    expect(ballots(fixture)).toEqual(settled);
   };
-  const healers = [...calmTimes.healers, ...calmTimes.healers];
-  return inCalmRegion(work, undefined, 1, { ...calmTimes, groups, healers });
+  const healers = [...faultFreeTimes.healers, ...faultFreeTimes.healers];
+  return withRegionFixture(work, undefined, 1, { ...faultFreeTimes, groups, healers });
 });
 
 it('a leader does not hand over to a follower that is behind', () =>
-  inCalmRegion(
-    async (calm) => {
-      const { region, seconds } = calm;
+  withRegionFixture(
+    async (fixture) => {
+      const { region, seconds } = fixture;
       await seconds(5);
-      const [leader] = replicasOn(calm, region.leader);
+      const [leader] = replicasOn(fixture, region.leader);
       const { id, storage } = leader!.stateWithoutLeases.group;
-      const [current, behind] = storage.filter((member) => member !== id) as [string, string];
-      region.kill(behind.split('-')[0]!);
-      await write(calm, 0.9, 20);
-      expect(leader!.handOver(id, behind)).toBe(false);
-      expect(leader!.handOver(id, current)).toBe(true);
+      const [upToDateMember, laggingMember] = storage.filter((member) => member !== id) as [
+        string,
+        string,
+      ];
+      region.kill(laggingMember.split('-')[0]!);
+      await measureLongestWriteMs(fixture, 0.9, 20);
+      expect(leader!.handOver(id, laggingMember)).toBe(false);
+      expect(leader!.handOver(id, upToDateMember)).toBe(true);
     },
     undefined,
     1,
-    { ...calmTimes, healers: [] },
+    { ...faultFreeTimes, healers: [] },
   ));

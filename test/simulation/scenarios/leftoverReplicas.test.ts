@@ -6,15 +6,15 @@ import { expect, it, vi } from 'vitest';
 import { configuredGroupsMax } from '../../../src/storage/placement.ts';
 import { tear } from '../../services/node/tear.ts';
 import { bankTable, booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import type { Machine } from '../machine.ts';
 
 const healthOf = ({ node }: Machine): unknown => [node!.mode, node!.damagedGroups];
 const healthy = ['up', []];
 
 /** Creates two tables, and returns a group of the table named `deleted`. */
-async function createTableToDelete({ region, endpoints, seconds }: CalmRegion): Promise<number> {
+async function createTableToDelete({ region, endpoints, seconds }: RegionFixture): Promise<number> {
   await endpoints.askUntilDone('CreateTable', createBank);
   await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'deleted' });
   await endpoints.askUntilDone('Scan', { TableName: 'deleted' });
@@ -23,9 +23,9 @@ async function createTableToDelete({ region, endpoints, seconds }: CalmRegion): 
 }
 
 it('discards a torn log tail of a group that the node never hosted', () =>
-  inCalmRegion(async (calm) => {
-    const { region, endpoints, seconds } = calm;
-    await createTableToDelete(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, endpoints, seconds } = fixture;
+    await createTableToDelete(fixture);
     await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
     await seconds(10);
     region.kill('l1');
@@ -41,9 +41,9 @@ it('discards a torn log tail of a group that the node never hosted', () =>
   }));
 
 it('discards a damaged replica of a table that was deleted while the node was down', () =>
-  inCalmRegion(async (calm) => {
-    const { region, endpoints, seconds } = calm;
-    const deletedGroup = await createTableToDelete(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, endpoints, seconds } = fixture;
+    const deletedGroup = await createTableToDelete(fixture);
     for (let id = 0; id < 5; id += 1)
       await endpoints.askUntilDone('UpdateItem', booking('a', id, 0));
     region.kill('n1');
@@ -60,7 +60,7 @@ it('discards a damaged replica of a table that was deleted while the node was do
   }));
 
 /** The log replica on l1 replaces n1. Then l1 is killed, and n1 rejoins. Returns the machine l1. */
-async function replaceLogReplicaWhileDown({ region, seconds }: CalmRegion): Promise<Machine> {
+async function replaceLogReplicaWhileDown({ region, seconds }: RegionFixture): Promise<Machine> {
   await seconds(5);
   region.kill('n1');
   await seconds(10);
@@ -73,9 +73,9 @@ async function replaceLogReplicaWhileDown({ region, seconds }: CalmRegion): Prom
 }
 
 it('discards a damaged log once its group has replaced the member, and not before', () =>
-  inCalmRegion(async (calm) => {
-    const { region, seconds } = calm;
-    const machine = await replaceLogReplicaWhileDown(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, seconds } = fixture;
+    const machine = await replaceLogReplicaWhileDown(fixture);
     // Make every other copy of the damaged record unreachable, or it would be repaired.
     const others = ['n1', 'n2', 'n3'];
     for (const host of others) region.kill(host);
@@ -83,7 +83,7 @@ it('discards a damaged log once its group has replaced the member, and not befor
     machine.isDiskDamaged = true;
     await tear(
       machine.disk,
-      ({ group, position }, last) => group === 1 && position <= last.through,
+      ({ group, position }, last) => group === 1 && position <= last.durableThrough,
       'body',
     );
     region.start('l1');
@@ -94,10 +94,10 @@ it('discards a damaged log once its group has replaced the member, and not befor
     expect(healthOf(machine)).toEqual(healthy);
   }));
 
-it('discards an in-doubt member that was replaced, even after its wait has timed out', () =>
-  inCalmRegion(async (calm) => {
-    const { region, seconds } = calm;
-    const machine = await replaceLogReplicaWhileDown(calm);
+it('discards a replaced member that may have lost durable state, even after its wait to rejoin has timed out', () =>
+  withRegionFixture(async (fixture) => {
+    const { region, seconds } = fixture;
+    const machine = await replaceLogReplicaWhileDown(fixture);
     region.controls[0]!.proc.exit(true);
     await tear(machine.disk);
     region.start('l1');
@@ -110,7 +110,7 @@ it('discards an in-doubt member that was replaced, even after its wait has timed
   }));
 
 it('does not reuse the number of a leftover group for a new table or a split', () =>
-  inCalmRegion(async ({ region, endpoints, seconds }) => {
+  withRegionFixture(async ({ region, endpoints, seconds }) => {
     await seconds(1);
     const leftoversSpy = vi.spyOn(region.machine('l1').node!.hosting!, 'orphanedDamage', 'get');
     const newestGroup = (): number => Math.max(...region.machine('n1').node!.replicas.keys());

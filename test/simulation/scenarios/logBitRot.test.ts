@@ -9,17 +9,20 @@ import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { tear } from '../../services/node/tear.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
 const logCheckSeconds = 20;
-const times = { ...calmTimes, limits: { ...defaultLimits, logRestMs: logCheckSeconds * 1_000 } };
+const times = {
+  ...faultFreeTimes,
+  limits: { ...defaultLimits, logScrubPauseMs: logCheckSeconds * 1_000 },
+};
 const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
 
-const inRegion = (work: (calm: CalmRegion, client: Client) => Promise<void>): Promise<void> =>
-  inCalmRegion(
-    (calm) => work(calm, calm.region.clientOn('c0', 10_000).client),
+const inRegion = (work: (fixture: RegionFixture, client: Client) => Promise<void>): Promise<void> =>
+  withRegionFixture(
+    (fixture) => work(fixture, fixture.region.clientOn('c0', 10_000).client),
     undefined,
     1,
     times,
@@ -27,7 +30,7 @@ const inRegion = (work: (calm: CalmRegion, client: Client) => Promise<void>): Pr
 
 /** Writes each key with its own name as the value, and then corrupts one record on each node. */
 async function writeAndCorrupt(
-  { region, seconds }: CalmRegion,
+  { region, seconds }: RegionFixture,
   client: Client,
   { slots = [4, 5, 6], part = 'body' }: { slots?: number[]; part?: 'header' | 'body' } = {},
 ): Promise<void> {
@@ -45,16 +48,16 @@ async function writeAndCorrupt(
   }
 }
 
-function statuses({ region }: CalmRegion): readonly NodeStatus[] {
-  return [...region.machines.values()].map(({ node, around: healthContext }) => {
+function statuses({ region }: RegionFixture): readonly NodeStatus[] {
+  return [...region.machines.values()].map(({ node, healthContext }) => {
     return nodeStatus(node!, nodeHealth(node!, healthContext!));
   });
 }
 
-const healthReasons = (calm: CalmRegion): readonly string[] =>
-  statuses(calm).flatMap(({ reasons }) => reasons ?? []);
+const healthReasons = (fixture: RegionFixture): readonly string[] =>
+  statuses(fixture).flatMap(({ reasons }) => reasons ?? []);
 
-function losePower({ region }: CalmRegion): void {
+function losePower({ region }: RegionFixture): void {
   for (const host of region.hosts) region.powerOff(host);
   region.startAll();
 }
@@ -63,25 +66,25 @@ const readAll = (client: Client): Promise<unknown> =>
   Promise.all(keys.map((key) => client.get(key)));
 
 it('repairs the damage while the nodes run, so that they can all restart together', () =>
-  inRegion(async (calm, client) => {
-    await writeAndCorrupt(calm, client);
-    await calm.seconds(noopAgeMs / 1_000 + 10);
-    const findings = storageNodes.map((id) => calm.region.machine(id).node!.logFindings);
-    expect(findings).toMatchObject(storageNodes.map(() => ({ found: 1, rotten: [] })));
-    losePower(calm);
+  inRegion(async (fixture, client) => {
+    await writeAndCorrupt(fixture, client);
+    await fixture.seconds(noopAgeMs / 1_000 + 10);
+    const findings = storageNodes.map((id) => fixture.region.machine(id).node!.logFindings);
+    expect(findings).toMatchObject(storageNodes.map(() => ({ found: 1, corruptFiles: [] })));
+    losePower(fixture);
     expect(await readAll(client)).toEqual(keys);
-    expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
+    expect(statuses(fixture).flatMap(({ damaged }) => damaged)).toEqual([]);
   }));
 
 it('reports the damage if the archive is down, and repairs it in a rolling restart', () =>
-  inRegion(async (calm, client) => {
-    const { region, seconds } = calm;
+  inRegion(async (fixture, client) => {
+    const { region, seconds } = fixture;
     await seconds(1);
     region.objects.times = { ...times.objects, failing: 1 };
-    await writeAndCorrupt(calm, client);
+    await writeAndCorrupt(fixture, client);
     await seconds(logCheckSeconds);
     const countReports = (): number =>
-      healthReasons(calm).filter((reason) => /log is damaged on disk/.test(reason)).length;
+      healthReasons(fixture).filter((reason) => /log is damaged on disk/.test(reason)).length;
     for (const [repairedCount, id] of storageNodes.entries()) {
       expect(countReports()).toBe(storageNodes.length - repairedCount);
       expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
@@ -91,7 +94,7 @@ it('reports the damage if the archive is down, and repairs it in a rolling resta
     }
     await seconds(logCheckSeconds);
     expect(countReports()).toBe(0);
-    losePower(calm);
+    losePower(fixture);
     expect(await readAll(client)).toEqual(keys);
   }));
 
@@ -102,29 +105,29 @@ it.each([
 ] as const)(
   'repairs the damage from $from when all nodes start with it',
   ({ part, slots, archives }) =>
-    inRegion(async (calm, client) => {
-      const { region, seconds } = calm;
+    inRegion(async (fixture, client) => {
+      const { region, seconds } = fixture;
       await seconds(1);
       if (!archives) region.objects.times = { ...times.objects, failing: 1 };
-      await writeAndCorrupt(calm, client, { part, slots: [...slots] });
-      losePower(calm);
+      await writeAndCorrupt(fixture, client, { part, slots: [...slots] });
+      losePower(fixture);
       await seconds(1);
-      expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([1, 1, 1]);
+      expect(statuses(fixture).flatMap(({ damaged }) => damaged)).toEqual([1, 1, 1]);
       await seconds(10);
       expect(await readAll(client)).toEqual(keys);
-      expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
-      losePower(calm);
+      expect(statuses(fixture).flatMap(({ damaged }) => damaged)).toEqual([]);
+      losePower(fixture);
       expect(await readAll(client)).toEqual(keys);
     }),
 );
 
 it('stops the group and discards nothing if no intact copy of a record is left', () =>
-  inRegion(async (calm, client) => {
-    const { region, seconds } = calm;
+  inRegion(async (fixture, client) => {
+    const { region, seconds } = fixture;
     await seconds(1);
     region.objects.times = { ...times.objects, failing: 1 };
-    await writeAndCorrupt(calm, client, { slots: [4, 4, 4] });
-    losePower(calm);
+    await writeAndCorrupt(fixture, client, { slots: [4, 4, 4] });
+    losePower(fixture);
     await seconds(1);
     const machines = storageNodes.map((id) => region.machine(id));
     const diskState = (): unknown =>
@@ -139,7 +142,7 @@ it('stops the group and discards nothing if no intact copy of a record is left',
     await seconds(20);
     expect(diskState()).toEqual(initial);
     const damaged = expect.stringContaining('for group 1 is damaged');
-    const allStatuses = statuses(calm);
+    const allStatuses = statuses(fixture);
     expect(allStatuses.slice(0, 3).map(({ reasons }) => reasons?.[0])).toEqual([
       damaged,
       damaged,

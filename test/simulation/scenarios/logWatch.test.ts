@@ -1,6 +1,9 @@
-/** Tests the check that a position which a log record declares durable is really on the disk. */
+/**
+ * Tests the simulator's durability check: if a log record declares a position durable, that
+ * position must really be on the disk.
+ */
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 import { checkDurabilityClaims } from '../logWatch.ts';
 
 it.each([
@@ -12,7 +15,7 @@ it.each([
 ])(
   'checks a log with a write in flight (the disk ignores fsync: $ignoresSyncs)',
   ({ ignoresSyncs, violation }) =>
-    inCalmRegion(async ({ region, seconds }) => {
+    withRegionFixture(async ({ region, seconds }) => {
       const { client } = region.clientOn('c0', 10_000);
       const machine = region.machine('n1');
       await client.put('key', 'first');

@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 import { NodeControlClient } from '../../../src/services/control/nodeControlClient.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { clientHosts } from '../faults.ts';
 import { forceRecovery } from '../operator.ts';
 
-const replicaOn = ({ region }: CalmRegion, node: string): Replica =>
+const replicaOn = ({ region }: RegionFixture, node: string): Replica =>
   region.machine(node).node!.replicas.get(1)!;
 
 /** Partitions a node from the other nodes. Returns a function that reconnects it. */
-function isolate({ region }: CalmRegion, node: string): () => void {
+function isolate({ region }: RegionFixture, node: string): () => void {
   const heals = region.hosts.flatMap((other) => [
     region.network.cut(node, other),
     region.network.cut(other, node),
@@ -24,20 +24,20 @@ function isolate({ region }: CalmRegion, node: string): () => void {
  * replica on `from`.
  */
 async function prepareReplacement(
-  calm: CalmRegion,
+  fixture: RegionFixture,
   from: string,
   to: string,
 ): Promise<() => Promise<void>> {
-  const { region, seconds } = calm;
+  const { region, seconds } = fixture;
   const proc = region.spawnProcess('control');
   const wire = region.network.wireOf(proc);
   const nodes = new NodeControlClient({ region: region.config, wire, clock: proc.clock });
   await nodes.ask(to, 1, { kind: 'build', source: region.leader });
   nodes.close();
   await seconds(1);
-  const { id } = replicaOn(calm, to).state.group;
+  const { id } = replicaOn(fixture, to).state.group;
   return async () => {
-    const leader = replicaOn(calm, region.leader);
+    const leader = replicaOn(fixture, region.leader);
     const { epoch, group } = leader.state;
     const members = group.members.map((member) => (member.startsWith(from) ? id : member));
     const storage = members.filter((member) => !member.startsWith('l1'));
@@ -51,16 +51,16 @@ it.each([
   { survivor: 'n3', epoch: 1, state: 'meets a restarted log replica', restarts: true },
   { survivor: 'n4', epoch: 0, state: 'does not know that it is a member', restarts: false },
 ])('serves again, without loss, if the survivor $state', ({ survivor, epoch, restarts }) => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    const { region, seconds } = calm;
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    const { region, seconds } = fixture;
     for (const { proc } of region.controls) proc.pause();
     await seconds(4);
-    let changeMembers = await prepareReplacement(calm, 'n2', 'l1');
+    let changeMembers = await prepareReplacement(fixture, 'n2', 'l1');
     if (survivor === 'n4') {
       await changeMembers();
-      changeMembers = await prepareReplacement(calm, 'n3', 'n4');
+      changeMembers = await prepareReplacement(fixture, 'n3', 'n4');
     }
-    const reconnect = isolate(calm, survivor);
+    const reconnect = isolate(fixture, survivor);
     await changeMembers();
     const { client } = region.clientOn(clientHosts[0]!, 10_000);
     await client.put('key', 'acknowledged');
@@ -77,14 +77,14 @@ it.each([
       region.start('l1');
     }
     await seconds(10);
-    expect(replicaOn(calm, survivor).state.epoch).toBe(epoch);
+    expect(replicaOn(fixture, survivor).state.epoch).toBe(epoch);
     const advice = await forceRecovery(region, lost);
 
     reconnect();
     await seconds(20);
-    expect(replicaOn(calm, survivor).serving).toBe(true);
+    expect(replicaOn(fixture, survivor).serving).toBe(true);
     expect(await client.get('key')).toBe('acknowledged');
     expect(advice).toEqual([{ group: 1, why: expect.stringContaining(`${survivor} has not yet`) }]);
   };
-  return inCalmRegion(work, undefined, 1, { ...calmTimes, isWide: true });
+  return withRegionFixture(work, undefined, 1, { ...faultFreeTimes, hasSpareNode: true });
 });

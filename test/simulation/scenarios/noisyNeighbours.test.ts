@@ -3,8 +3,8 @@
  * simulator does not model contention for CPU.
  */
 import { expect, it, vi } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { SeededRandom } from '../seededRandom.ts';
 
 const rate = 50;
@@ -25,8 +25,12 @@ interface LoadResult {
   throttled: number;
 }
 
-async function load(calm: CalmRegion, TableName: string, perSecond: number): Promise<LoadResult> {
-  const { endpoints, region } = calm;
+async function runLoad(
+  fixture: RegionFixture,
+  TableName: string,
+  perSecond: number,
+): Promise<LoadResult> {
+  const { endpoints, region } = fixture;
   const random = new SeededRandom(TableName.length);
   const result: LoadResult = { latenciesUs: [], throttled: 0 };
   const put = async (): Promise<void> => {
@@ -51,12 +55,12 @@ async function load(calm: CalmRegion, TableName: string, perSecond: number): Pro
  * table's puts that were throttled.
  */
 async function loadBothTables(
-  calm: CalmRegion,
+  fixture: RegionFixture,
   perSecond: number,
 ): Promise<{ latencyUs: number; throttled: number }> {
   const [steady, bursting] = await Promise.all([
-    load(calm, 'steady', rate),
-    load(calm, 'bursting', perSecond),
+    runLoad(fixture, 'steady', rate),
+    runLoad(fixture, 'bursting', perSecond),
   ]);
   expect(steady.throttled).toBe(0);
   const latencyUs = steady.latenciesUs.sort((a, b) => a - b)[
@@ -65,39 +69,39 @@ async function loadBothTables(
   return { latencyUs, throttled: bursting.throttled / (perSecond * phaseSeconds) };
 }
 
-async function exhaustBurstCapacity({ endpoints, seconds }: CalmRegion): Promise<void> {
+async function exhaustBurstCapacity({ endpoints, seconds }: RegionFixture): Promise<void> {
   const Item = { k: { S: 'large' }, text: { S: 'x'.repeat(100_000) } };
   while ((await endpoints.ask('PutItem', { TableName: 'bursting', Item })).error === undefined)
     await seconds(0.1);
 }
 
 it('slows a table by less than 10% while another table bursts or is throttled', () =>
-  inCalmRegion(async (calm) => {
-    const { endpoints } = calm;
+  withRegionFixture(async (fixture) => {
+    const { endpoints } = fixture;
     for (const endpoint of endpoints.all) {
-      endpoint.extraOptions = () => ({ admission: { isHeld: true } });
+      endpoint.extraOptions = () => ({ admission: { isEnforced: true } });
       endpoint.kill();
       endpoint.start();
     }
     for (const name of ['steady', 'bursting'])
       await endpoints.askUntilDone('CreateTable', tableDefinition(name));
-    await calm.seconds(5);
-    const baseline = await loadBothTables(calm, rate);
-    const admitted = await loadBothTables(calm, burstFactor * rate);
-    await exhaustBurstCapacity(calm);
-    const throttledBurst = await loadBothTables(calm, burstFactor * rate);
+    await fixture.seconds(5);
+    const baseline = await loadBothTables(fixture, rate);
+    const admittedBurst = await loadBothTables(fixture, burstFactor * rate);
+    await exhaustBurstCapacity(fixture);
+    const throttledBurst = await loadBothTables(fixture, burstFactor * rate);
     console.log(
-      `quantile ${quantile}: ${baseline.latencyUs} µs; during a burst ${admitted.latencyUs}, ${throttledBurst.latencyUs}`,
+      `quantile ${quantile}: ${baseline.latencyUs} µs; during a burst ${admittedBurst.latencyUs}, ${throttledBurst.latencyUs}`,
     );
-    expect(admitted.throttled).toBe(0);
+    expect(admittedBurst.throttled).toBe(0);
     expect(throttledBurst.throttled).toBeGreaterThan(0.6);
     expect(
-      Math.max(admitted.latencyUs, throttledBurst.latencyUs) / baseline.latencyUs,
+      Math.max(admittedBurst.latencyUs, throttledBurst.latencyUs) / baseline.latencyUs,
     ).toBeLessThan(1.1);
   }));
 
 it('refreshes the record of a table in use before a request has to wait for it', () =>
-  inCalmRegion(async ({ endpoints, first, seconds }) => {
+  withRegionFixture(async ({ endpoints, first, seconds }) => {
     await endpoints.askUntilDone('CreateTable', tableDefinition('steady'));
     const { tables } = first.context;
     await tables.get('steady');
@@ -110,8 +114,8 @@ it('refreshes the record of a table in use before a request has to wait for it',
     expect(tables.cached('steady')).toBeUndefined();
   }));
 
-it('does not cache a table record from a response that its own update has overtaken', () =>
-  inCalmRegion(async ({ endpoints, first, seconds }) => {
+it('does not cache a table record from a slow read if the endpoint has updated that record in the meantime', () =>
+  withRegionFixture(async ({ endpoints, first, seconds }) => {
     await endpoints.askUntilDone('CreateTable', tableDefinition('steady'));
     const { tables, items } = first.context;
     await tables.get('steady');

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import { recover } from '../../../src/services/control/recover.ts';
 import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
 import { fetchNodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 it('stops a recovery whose source has forgotten the planned commit, and succeeds with a new plan', () =>
-  inCalmRegion(async ({ region, seconds }) => {
+  withRegionFixture(async ({ region, seconds }) => {
     await seconds(3);
     for (const id of ['n1', 'n2']) {
       region.machine(id).isKeptDown = true;

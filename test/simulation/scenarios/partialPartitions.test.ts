@@ -18,7 +18,7 @@ it('a node that is partitioned only from its leader is not ready', { timeout }, 
     );
     await context.runUntil(1.5 * context.leaseUs, () => unreadyHosts().join() !== other);
     expect(unreadyHosts()).toEqual([other]);
-    expect([...region.machine(other).around!.lacking]).toEqual([[1, 'unheard']]);
+    expect([...region.machine(other).healthContext!.lacking]).toEqual([[1, 'unheard']]);
     for (const heal of heals) heal();
   });
 });
@@ -30,9 +30,10 @@ it(
     await repeatFault(1, async ({ region, context }) => {
       const { leader } = region;
       const others = storageNodes.filter((node) => node !== leader);
-      // A machine's `ready` also requires all three replicas, so it cannot be used here.
+      // A machine's `ready` also requires all three replicas, so check only that the node has no
+      // group left to rejoin.
       const unreadyNodes = (): string[] =>
-        others.filter((node) => region.machine(node).around?.lacking.size !== 0);
+        others.filter((node) => region.machine(node).healthContext?.lacking.size !== 0);
       const expectReadyFor = async (forUs: number): Promise<void> => {
         await context.runUntil(forUs, () => unreadyNodes().length > 0);
         expect(unreadyNodes()).toEqual([]);

@@ -3,10 +3,10 @@ import { expect, it, vi } from 'vitest';
 import { readRankings } from '../../../src/api/insights/reports.ts';
 import { Metadata } from '../../../src/services/metadata/metadata.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
-import { itemMark } from '../../../src/storage/placement.ts';
+import { itemKeyPrefix } from '../../../src/storage/placement.ts';
 import { bankTable, booking } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
 
@@ -23,7 +23,7 @@ const ttlRequest = (Enabled: boolean) => ({
 });
 
 it('expires nothing once time to live is disabled', () =>
-  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+  withRegionFixture(async ({ endpoints, first, second, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createRequest);
     second.kill();
     const { items, nowMs } = first.context;
@@ -49,7 +49,7 @@ it('expires nothing once time to live is disabled', () =>
   }));
 
 it('leaves no groups behind for a table that was deleted while an endpoint waited for its creation', () =>
-  inCalmRegion(async ({ endpoints, first, second, seconds }) => {
+  withRegionFixture(async ({ endpoints, first, second, seconds }) => {
     await endpoints.askUntilDone('CreateTable', { ...createRequest, TableName: 'other' });
     const groups = second.context.groups!;
     const original = groups.ensureGroups.bind(groups);
@@ -72,9 +72,9 @@ it('leaves no groups behind for a table that was deleted while an endpoint waite
   }));
 
 it('includes a committed transaction in the final backup of a deleted table', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until, scan } = await recoverableBank(calm);
-    const { first, second, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { ask, until, scan } = await recoverableBank(fixture);
+    const { first, second, seconds } = fixture;
     const before = await scan(bankTable);
     const { coordinator } = first.context.transactions;
     const release = vi.spyOn(coordinator, 'release').mockReturnValue(new Promise(() => undefined));
@@ -89,10 +89,10 @@ it('includes a committed transaction in the final backup of a deleted table', ()
     expect(await scan('again')).toHaveLength(before.length + 1);
   }));
 
-async function startBackup(calm: CalmRegion): Promise<{ readonly BackupArn: string }> {
-  await recoverableBank(calm);
-  calm.second.kill();
-  const { json } = await calm.first.ask('CreateBackup', {
+async function startBackup(fixture: RegionFixture): Promise<{ readonly BackupArn: string }> {
+  await recoverableBank(fixture);
+  fixture.second.kill();
+  const { json } = await fixture.first.ask('CreateBackup', {
     TableName: bankTable,
     BackupName: 'one',
   });
@@ -101,7 +101,7 @@ async function startBackup(calm: CalmRegion): Promise<{ readonly BackupArn: stri
 
 async function waitForBackup(
   endpoint: SimulatedEndpoint,
-  { seconds }: CalmRegion,
+  { seconds }: RegionFixture,
   backup: object,
 ): Promise<void> {
   while (!JSON.stringify(await endpoint.ask('DescribeBackup', backup)).includes('AVAILABLE'))
@@ -109,10 +109,10 @@ async function waitForBackup(
 }
 
 it('writes no items for a restore once its target table is deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { first, seconds } = calm;
-    const backup = await startBackup(calm);
-    await waitForBackup(first, calm, backup);
+  withRegionFixture(async (fixture) => {
+    const { first, seconds } = fixture;
+    const backup = await startBackup(fixture);
+    await waitForBackup(first, fixture, backup);
     const { archive, items, tables } = first.context;
     const read = archive!.backups.items.bind(archive!.backups);
     const slowRead = vi.spyOn(archive!.backups, 'items').mockImplementation(async function* (id) {
@@ -121,7 +121,7 @@ it('writes no items for a restore once its target table is deleted', () =>
     });
     await first.ask('RestoreTableFromBackup', { ...backup, TargetTableName: TableName });
     while (slowRead.mock.calls.length === 0) await seconds(0.3);
-    const from = itemMark + (await tables.find(TableName))!.id;
+    const from = itemKeyPrefix + (await tables.find(TableName))!.id;
     expect((await first.ask('DeleteTable', { TableName })).error).toBeUndefined();
     await seconds(14);
     const tableRange = { group: 1, from, until: `${from}\u007f`, isEventual: false, itemsMax: 99 };
@@ -129,8 +129,8 @@ it('writes no items for a restore once its target table is deleted', () =>
   }));
 
 it('leaves no objects of a backup that another endpoint completed and the client deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { first, second, region, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { first, second, region, seconds } = fixture;
     const { backups } = first.context.archive!;
     const write = backups.write.bind(backups);
     let resume: (() => void) | undefined;
@@ -138,10 +138,10 @@ it('leaves no objects of a backup that another endpoint completed and the client
       resume = first.pause();
       return write(id, texts);
     });
-    const backup = await startBackup(calm);
+    const backup = await startBackup(fixture);
     while (resume === undefined) await seconds(0.3);
     second.start();
-    await waitForBackup(second, calm, backup);
+    await waitForBackup(second, fixture, backup);
     await second.ask('DeleteBackup', backup);
     resume();
     await seconds(15);
@@ -151,9 +151,9 @@ it('leaves no objects of a backup that another endpoint completed and the client
   }));
 
 it('accepts no transaction on a deleted table once its earlier transactions have finished', () =>
-  inCalmRegion(async (calm) => {
-    const { until } = await recoverableBank(calm);
-    const { first, second, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { until } = await recoverableBank(fixture);
+    const { first, second, seconds } = fixture;
     const write = () =>
       first.ask('TransactWriteItems', { TransactItems: [{ Update: booking('late', 1, 0) }] });
     await write();
@@ -179,7 +179,7 @@ it('accepts no transaction on a deleted table once its earlier transactions have
   }));
 
 it('returns the error of a batch of which nothing was written', () =>
-  inCalmRegion(async ({ endpoints, first }) => {
+  withRegionFixture(async ({ endpoints, first }) => {
     await endpoints.askUntilDone('CreateTable', createRequest);
     await first.context.tables.get(TableName);
     vi.spyOn(first.context.items, 'change').mockRejectedValue(new Unavailable('no leader'));
@@ -188,7 +188,7 @@ it('returns the error of a batch of which nothing was written', () =>
   }));
 
 it('counts a contributor once even if a report could not be written', () =>
-  inCalmRegion(async ({ endpoints, first, seconds }) => {
+  withRegionFixture(async ({ endpoints, first, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createRequest);
     await first.ask('UpdateContributorInsights', {
       TableName,

@@ -35,7 +35,11 @@ class Region {
 
 it('applies a write exactly once if it reports success, and never if it reports failure', async () => {
   const [events, random] = [new EventQueue(), new SeededRandom(1)];
-  const proc = new SimulatedProcess('all', events, random, { rate: 1, stoodStillUs: 0, setUs: 0 });
+  const proc = new SimulatedProcess('all', events, random, {
+    rate: 1,
+    monotonicLagUs: 0,
+    wallOffsetUs: 0,
+  });
   const regions = [new Region(), new Region(), new Region()];
   const networkHop = async (): Promise<void> => {
     await proc.wait(random.exponential(10_000));

@@ -6,8 +6,8 @@ import { Archive } from '../../../src/storage/archive/archive.ts';
 import { ArchiveRetention } from '../../../src/services/node/archiving/archiveRetention.ts';
 import type { Clock } from '../../../src/platform/clock.ts';
 import { bankTable as TableName, booking } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 
 const hourMs = 3_600_000;
@@ -38,7 +38,7 @@ const restoreRequest = (RestoreDateTime: number): object => ({
 });
 
 /** Sets the endpoints' clocks to `days` days after `fromMs`. */
-function setClocksAfter({ endpoints, first }: CalmRegion, fromMs: number, days: number): void {
+function setClocksAfter({ endpoints, first }: RegionFixture, fromMs: number, days: number): void {
   const aheadMs = first.aheadMs + fromMs + days * dayMs - first.context.nowMs();
   for (const endpoint of endpoints.all) endpoint.aheadMs = aheadMs;
 }
@@ -50,24 +50,24 @@ it.each([
 ])(
   'restores to the start of a window of $days days and no earlier: $requested requested, $backupDays retained',
   ({ requested, backupDays, days }) =>
-    inCalmRegion(async (calm) => {
-      const { ask, scan } = await recoverableBank(calm);
-      for (const { context } of calm.endpoints.all)
+    withRegionFixture(async (fixture) => {
+      const { ask, scan } = await recoverableBank(fixture);
+      for (const { context } of fixture.endpoints.all)
         Object.assign(context.archive!, { days: backupDays });
       await ask('UpdateContinuousBackups', periodRequest(requested));
       const items = await scan(TableName);
-      await calm.seconds(3);
-      const edgeMs = calm.first.context.nowMs();
-      await calm.seconds(3);
+      await fixture.seconds(3);
+      const edgeMs = fixture.first.context.nowMs();
+      await fixture.seconds(3);
       await ask('UpdateItem', booking('later', 1, 1));
-      setClocksAfter(calm, edgeMs, days);
+      setClocksAfter(fixture, edgeMs, days);
       const window = parseWindow(await ask('DescribeContinuousBackups', { TableName }));
       const { EarliestRestorableDateTime: first, LatestRestorableDateTime: last } = window;
       expect(window.RecoveryPeriodInDays).toBe(requested ?? 35);
       expect(first).toBeCloseTo(edgeMs / 1_000, 0);
       expect(last).toBeCloseTo(first + (days * dayMs) / 1_000 - 1, 1);
       for (const at of [first - 1, last + 3]) {
-        const { error } = await calm.first.ask('RestoreTableToPointInTime', restoreRequest(at));
+        const { error } = await fixture.first.ask('RestoreTableToPointInTime', restoreRequest(at));
         expect(error).toBe('InvalidRestoreTime');
       }
       await ask('RestoreTableToPointInTime', restoreRequest(first + 1));
@@ -75,21 +75,21 @@ it.each([
     }),
 );
 
-it('does not reach back before recovery was enabled, or to times that a shorter period has discarded', () =>
-  inCalmRegion(async (calm) => {
-    const startMs = calm.first.context.nowMs();
-    const { ask } = await recoverableBank(calm);
+it('the recovery window does not include times before recovery was enabled, or times that a shorter period has discarded', () =>
+  withRegionFixture(async (fixture) => {
+    const startMs = fixture.first.context.nowMs();
+    const { ask } = await recoverableBank(fixture);
     const earliestMsWithPeriod = async (days: number): Promise<number> =>
       parseWindow(await ask('UpdateContinuousBackups', periodRequest(days)))
         .EarliestRestorableDateTime * 1_000;
     const sinceMs = await earliestMsWithPeriod(35);
     expect(sinceMs).toBeGreaterThanOrEqual(startMs);
-    setClocksAfter(calm, sinceMs, 10);
+    setClocksAfter(fixture, sinceMs, 10);
     expect(await earliestMsWithPeriod(35)).toBe(sinceMs);
     for (const days of [1, 35])
       expect(await earliestMsWithPeriod(days)).toBeCloseTo(sinceMs + 9 * dayMs, -4);
     for (const days of [0, 36])
-      expect((await calm.first.ask('UpdateContinuousBackups', periodRequest(days))).error).toBe(
+      expect((await fixture.first.ask('UpdateContinuousBackups', periodRequest(days))).error).toBe(
         'Validation',
       );
   }));
@@ -98,13 +98,13 @@ it.each([
   [undefined, 35],
   [3, 3],
 ])('nodes with backupDays %s retain %i days of the archive', (backupDays, days) =>
-  inCalmRegion(async (calm) => {
-    const { region, first, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { region, first, seconds } = fixture;
     const add = vi.spyOn(Archive.prototype, 'add');
     // No simulated time has passed, so no node has read the config yet.
     Object.assign(region.config, { backupDays });
     const startMs = first.context.nowMs();
-    await recoverableBank(calm);
+    await recoverableBank(fixture);
     const retentionCutoffs = (): readonly number[] =>
       add.mock.calls.flatMap(([, , options]) => options?.keepFromMs ?? []);
     while (retentionCutoffs().length === 0) await seconds(1);

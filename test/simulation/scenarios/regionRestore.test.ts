@@ -1,4 +1,9 @@
-/** Restoring a region from its archive either yields a consistent cut or is refused. */
+/**
+ * Restoring a region from its archive either yields a consistent cut or is refused.
+ *
+ * The control plane publishes completeness marks ("marks"), each of which proves that the archive
+ * has every group's writes up to some time. The archive's head object names the newest mark.
+ */
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FilledNode } from '../../../src/services/backup/filledNode.ts';
 import { planRestore } from '../../../src/services/backup/restorePlan.ts';
@@ -27,8 +32,8 @@ import {
   balanceOf,
 } from '../bankRequests.ts';
 import type { BankItem } from '../bankRequests.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { createProcessDisk } from '../processDisk.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import { configOf, hosts } from '../simulatedRegion.ts';
@@ -36,7 +41,7 @@ import { configOf, hosts } from '../simulatedRegion.ts';
 type Objects = ReadonlyMap<string, Buffer>;
 
 const accounts = Array.from({ length: 12 }, (_, i) => `account ${i}`);
-const config = configOf(calmTimes, hosts);
+const config = configOf(faultFreeTimes, hosts);
 const latest = { atMs: Infinity };
 
 const addMoney = (account: string, amount: number): object => ({
@@ -46,7 +51,7 @@ const addMoney = (account: string, amount: number): object => ({
 });
 
 /** Creates accounts whose balances sum to zero. Completeness marks are published from the start. */
-async function openBank({ region, endpoints }: CalmRegion) {
+async function openBank({ region, endpoints }: RegionFixture) {
   const control = region.controls[0]!;
   control.startMarking(region.objects.storeOf(control.proc));
   await endpoints.askUntilDone('CreateTable', { ...createBank, StreamSpecification: undefined });
@@ -55,7 +60,10 @@ async function openBank({ region, endpoints }: CalmRegion) {
 }
 
 /** Runs transactions that each transfer money and either create or delete a pair of items. */
-async function runTransfers({ endpoints, seconds }: CalmRegion, forSeconds: number): Promise<void> {
+async function runTransfers(
+  { endpoints, seconds }: RegionFixture,
+  forSeconds: number,
+): Promise<void> {
   let isOver = false;
   const clients = [0, 1, 2].map(async (client) => {
     const random = new SeededRandom(client);
@@ -88,7 +96,7 @@ interface Audit {
  * was in progress.
  */
 function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
-  const work = async ({ region, endpoints, seconds }: CalmRegion): Promise<Audit> => {
+  const work = async ({ region, endpoints, seconds }: RegionFixture): Promise<Audit> => {
     for (const machine of region.machines.values()) {
       region.kill(machine.id);
       machine.wipe();
@@ -122,7 +130,7 @@ function restore(objects: Objects, request: RestoreRequest): Promise<Audit> {
   };
   // With the original seed, new writes would reuse the original idempotency tokens and be mistaken
   // for retries.
-  return inCalmRegion(work, undefined, 2);
+  return withRegionFixture(work, undefined, 2);
 }
 
 function expectConsistent({ restored, table, index }: Audit): void {
@@ -136,7 +144,7 @@ function expectConsistent({ restored, table, index }: Audit): void {
   expect(index).toEqual(balances);
 }
 
-const without = (objects: Objects, isLost: (name: string) => boolean): Objects =>
+const withoutObjects = (objects: Objects, isLost: (name: string) => boolean): Objects =>
   new Map([...objects].filter(([name]) => !isLost(name)));
 
 const writableStore = (objects: Map<string, Buffer>): ObjectStore => ({
@@ -157,13 +165,13 @@ describe('a region that is lost during transfers, with clock skew', () => {
   const tableGroup = 1_000_002;
 
   beforeAll(() =>
-    inCalmRegion(async (calm) => {
-      calm.region.machine('n1').clocks.setUs = 300_000;
-      calm.region.machine('n3').clocks.setUs = -400_000;
-      const { nowMs, archive } = await openBank(calm);
-      await calm.seconds(12);
+    withRegionFixture(async (fixture) => {
+      fixture.region.machine('n1').clocks.wallOffsetUs = 300_000;
+      fixture.region.machine('n3').clocks.wallOffsetUs = -400_000;
+      const { nowMs, archive } = await openBank(fixture);
+      await fixture.seconds(12);
       transfersStartMs = nowMs();
-      await runTransfers(calm, 14);
+      await runTransfers(fixture, 14);
       [objects, lostMs] = [archive(), nowMs()];
     }),
   );
@@ -193,7 +201,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
     const atMs = transfersStartMs + 4_000;
     const { provenMs } = await plan(objects, { atMs });
     expect(atMs - provenMs).toSatisfy((ms: number) => ms > 0 && ms < 10_000);
-    const remaining = without(objects, (name) => name.includes(`${provenMs}-`));
+    const remaining = withoutObjects(objects, (name) => name.includes(`${provenMs}-`));
     expect(remaining.size).toBe(objects.size - 1);
     expect((await plan(remaining, { atMs })).provenMs).toBeLessThan(provenMs);
   });
@@ -210,7 +218,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
 
   it('refuses to restore if any one group is missing, unless a partial restore is allowed', async () => {
     for (const { number } of (await plan(objects, latest)).groups) {
-      const remaining = without(objects, (name) => name.startsWith(groupName(number)));
+      const remaining = withoutObjects(objects, (name) => name.startsWith(groupName(number)));
       const expectedError = new RegExp(`slots 1 to \\d+ of group ${number}\\b`);
       await expect(plan(remaining, latest)).rejects.toThrow(expectedError);
       expect(
@@ -220,8 +228,10 @@ describe('a region that is lost during transfers, with clock skew', () => {
   });
 
   it("refuses an older copy of one group's archive, and names a time that the copy covers", async () => {
-    const older = new Map(without(objects, (name) => name.startsWith(groupName(tableGroup))));
-    const store = writableStore(older);
+    const olderArchive = new Map(
+      withoutObjects(objects, (name) => name.startsWith(groupName(tableGroup))),
+    );
+    const store = writableStore(olderArchive);
     const fullArchive = new Archive(readOnlyStore(objects));
     for await (const { entries, marks } of fullArchive.parts(
       tableGroup,
@@ -229,16 +239,16 @@ describe('a region that is lost during transfers, with clock skew', () => {
       (await fullArchive.slotAt(tableGroup, transfersStartMs))!,
     ))
       await new Archive(store).add(tableGroup, entries, { marks });
-    const error = await plan(older, latest).catch((thrown: unknown) => thrown);
+    const error = await plan(olderArchive, latest).catch((thrown: unknown) => thrown);
     expect(String(error)).toContain(`of group ${tableGroup}`);
-    expect((await plan(older, { atMs: timeInError(error) })).findings.missing).toEqual([]);
+    expect((await plan(olderArchive, { atMs: timeInError(error) })).findings.missing).toEqual([]);
   });
 
   it('refuses to restore if a segment is missing, and restores the other groups if a partial restore is allowed', async () => {
     const segment = [...objects.keys()]
       .filter((name) => name.startsWith(`${groupName(tableGroup)}-`))
       .sort()[1]!;
-    const remaining = without(objects, (name) => name === segment);
+    const remaining = withoutObjects(objects, (name) => name === segment);
     await expect(restore(remaining, latest)).rejects.toThrow(segment);
     const { restored, table } = await restore(remaining, { ...latest, allowPartial: true });
     expect(restored.missing).toEqual([expect.stringContaining(segment)]);
@@ -246,7 +256,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
   });
 
   it('refuses an archive that has lost its completeness marks, or all its objects', async () => {
-    const remaining = without(objects, (name) => name.includes('complete'));
+    const remaining = withoutObjects(objects, (name) => name.includes('complete'));
     await expect(plan(remaining, latest)).rejects.toThrow('its completeness marks');
     await expect(plan(new Map(), { ...latest, allowPartial: true })).rejects.toThrow(
       'is empty or absent',
@@ -254,16 +264,19 @@ describe('a region that is lost during transfers, with clock skew', () => {
   });
 
   it('refuses an archive that has lost its marks and its owner record, but not its head', async () => {
-    const remaining = without(objects, (name) => !name.startsWith('group-') && name !== headName);
+    const remaining = withoutObjects(
+      objects,
+      (name) => !name.startsWith('group-') && name !== headName,
+    );
     await expect(plan(remaining, latest)).rejects.toThrow('its completeness marks');
   });
 
   it('accepts an archive from an earlier version with a warning, unless its table records are missing', async () => {
-    const earlier = without(objects, (name) => !name.startsWith('group-'));
-    const audit = await restore(earlier, { atMs: transfersStartMs + 1_000 });
+    const legacyArchive = withoutObjects(objects, (name) => !name.startsWith('group-'));
+    const audit = await restore(legacyArchive, { atMs: transfersStartMs + 1_000 });
     expect(audit.restored.warnings).toEqual([expect.stringContaining('cannot prove')]);
     expectConsistent({ ...audit, restored: { ...audit.restored, warnings: [] } });
-    const remaining = without(earlier, (name) => name.startsWith(groupName(1)));
+    const remaining = withoutObjects(legacyArchive, (name) => name.startsWith(groupName(1)));
     await expect(plan(remaining, latest)).rejects.toThrow('all of group 1,');
   });
 });
@@ -271,7 +284,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
 it.each(['new', 'lost during a restart'])(
   'refuses an archive that is %s until its first mark, which a graceful stop publishes',
   (kind) =>
-    inCalmRegion(async ({ region, endpoints, seconds }) => {
+    withRegionFixture(async ({ region, endpoints, seconds }) => {
       await endpoints.askUntilDone('CreateTable', createBank);
       for (const account of accounts)
         await endpoints.askUntilDone('UpdateItem', addMoney(account, 0));
@@ -294,11 +307,11 @@ it.each(['new', 'lost during a restart'])(
 );
 
 it('rewrites only one object while the region is idle, and can restore to any time in that period', () =>
-  inCalmRegion(async (calm) => {
-    const { nowMs, archive } = await openBank(calm);
-    await calm.seconds(20);
+  withRegionFixture(async (fixture) => {
+    const { nowMs, archive } = await openBank(fixture);
+    await fixture.seconds(20);
     const before = archive();
-    await calm.seconds(30);
+    await fixture.seconds(30);
     const changed = [...archive()].filter(([name, bytes]) => before.get(name) !== bytes);
     expect(changed.map(([name]) => name)).toEqual(['archive-complete']);
     const atMs = nowMs() - 10_000;
@@ -306,9 +319,9 @@ it('rewrites only one object while the region is idle, and can restore to any ti
   }));
 
 it('warns that an outage may have delayed the timestamps of acknowledged writes', () =>
-  inCalmRegion(async (calm) => {
-    const { region, endpoints, seconds } = calm;
-    const { nowMs, archive } = await openBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, endpoints, seconds } = fixture;
+    const { nowMs, archive } = await openBank(fixture);
     await seconds(12);
     const sentMs = nowMs();
     await endpoints.askUntilDone('UpdateItem', itemAt('last'));
@@ -322,9 +335,9 @@ it('warns that an outage may have delayed the timestamps of acknowledged writes'
   }));
 
 it('publishes no marks from a control plane that cannot list the tables, and warns about newer writes', () =>
-  inCalmRegion(async (calm) => {
-    const { region, endpoints, seconds } = calm;
-    const { nowMs, archive } = await openBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, endpoints, seconds } = fixture;
+    const { nowMs, archive } = await openBank(fixture);
     await seconds(12);
     const stoppedMs = nowMs();
     region.controls[0]!.proc.exit(true);
@@ -347,15 +360,15 @@ it('publishes no marks from a control plane that cannot list the tables, and war
   }));
 
 it('restores a table with the writes made just before its deletion', async () => {
-  const { objects, atMs } = await inCalmRegion(async (calm) => {
-    const { nowMs, archive } = await openBank(calm);
-    await calm.seconds(12);
-    await runTransfers(calm, 1);
-    await calm.endpoints.askUntilDone('UpdateItem', { ...itemAt('last') });
-    await calm.seconds(0.6);
+  const { objects, atMs } = await withRegionFixture(async (fixture) => {
+    const { nowMs, archive } = await openBank(fixture);
+    await fixture.seconds(12);
+    await runTransfers(fixture, 1);
+    await fixture.endpoints.askUntilDone('UpdateItem', { ...itemAt('last') });
+    await fixture.seconds(0.6);
     const beforeMs = nowMs();
-    await calm.endpoints.askUntilDone('DeleteTable', { TableName });
-    await calm.seconds(20);
+    await fixture.endpoints.askUntilDone('DeleteTable', { TableName });
+    await fixture.seconds(20);
     return { objects: archive(), atMs: beforeMs };
   });
   const audit = await restore(objects, { atMs });
@@ -364,56 +377,58 @@ it('restores a table with the writes made just before its deletion', async () =>
 
   // Simulate a region that was upgraded after the deletion, so that its first mark does not list
   // the table.
-  const { value: newest } = await new CompleteMarks(readOnlyStore(objects)).upTo(Infinity).next();
-  const upgraded = new Map(without(objects, (name) => name.startsWith(marksPrefix)));
-  await new CompleteMarks(writableStore(upgraded)).add(newest);
-  const { slots, findings } = await plan(upgraded, { atMs });
+  const { value: newest } = await new CompleteMarks(readOnlyStore(objects))
+    .newestFirstUpTo(Infinity)
+    .next();
+  const upgradedArchive = new Map(withoutObjects(objects, (name) => name.startsWith(marksPrefix)));
+  await new CompleteMarks(writableStore(upgradedArchive)).add(newest);
+  const { slots, findings } = await plan(upgradedArchive, { atMs });
   expect([...slots.keys()]).toEqual(audit.restored.groups.map(({ group }) => group));
   expect(findings.warnings).toContainEqual(expect.stringContaining('before its first'));
 });
 
-it('publishes no false mark after an archive loss that an in-flight write of the head survived', () =>
-  inCalmRegion(async (calm) => {
-    const { nowMs, archive } = await openBank(calm);
-    await calm.seconds(15);
-    const { all } = calm.region.objects;
+it('publishes no false completeness mark when the archive loses every object except its head', () =>
+  withRegionFixture(async (fixture) => {
+    const { nowMs, archive } = await openBank(fixture);
+    await fixture.seconds(15);
+    const { all } = fixture.region.objects;
     const owner = await new Archive(readOnlyStore(all)).owner();
     for (const name of all.keys()) if (name !== headName) all.delete(name);
     const lostMs = nowMs();
     // Claim the archive, as the first leader to notice the loss would.
     await new Archive(writableStore(all)).setOwner({ ...owner!, sinceMs: lostMs, marked: false });
     const throughMs = async () => (await new CompleteMarks(readOnlyStore(all)).head())!.throughMs;
-    for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await calm.seconds(1);
+    for (let i = 0; i < 60 && (await throughMs()) <= lostMs; i += 1) await fixture.seconds(1);
     expect((await plan(archive(), latest)).provenMs).toBeGreaterThan(lostMs);
   }));
 
 it.each(['empty', 'older'])(
   'reseeds an %s archive, and refuses to restore to the times that were lost',
   async (kind) => {
-    const times = { ...calmTimes, limits: { ...defaultLimits, cutSlots: 2 } };
-    const work = async (calm: CalmRegion) => {
-      const { nowMs, archive } = await openBank(calm);
-      await calm.seconds(15);
-      const [older, retainedMs] = [archive(), nowMs() - 10_000];
-      await runTransfers(calm, 1);
+    const times = { ...faultFreeTimes, limits: { ...defaultLimits, truncateAfterSlots: 2 } };
+    const work = async (fixture: RegionFixture) => {
+      const { nowMs, archive } = await openBank(fixture);
+      await fixture.seconds(15);
+      const [olderArchive, retainedMs] = [archive(), nowMs() - 10_000];
+      await runTransfers(fixture, 1);
       const lostMs = nowMs();
-      await calm.seconds(20);
-      const { all } = calm.region.objects;
+      await fixture.seconds(20);
+      const { all } = fixture.region.objects;
       all.clear();
-      for (const [name, bytes] of kind === 'older' ? older : []) all.set(name, bytes);
-      await calm.seconds(30);
-      await calm.endpoints.askUntilDone('UpdateItem', itemAt('last'));
-      await calm.seconds(15);
-      const { Items } = await calm.endpoints.askUntilDone('Scan', { TableName });
+      for (const [name, bytes] of kind === 'older' ? olderArchive : []) all.set(name, bytes);
+      await fixture.seconds(30);
+      await fixture.endpoints.askUntilDone('UpdateItem', itemAt('last'));
+      await fixture.seconds(15);
+      const { Items } = await fixture.endpoints.askUntilDone('Scan', { TableName });
       return {
         objects: archive(),
-        groups: calm.region.groups,
+        groups: fixture.region.groups,
         Items: Items as BankItem[],
         retainedMs,
         lostMs,
       };
     };
-    const { objects, groups, Items, retainedMs, lostMs } = await inCalmRegion(
+    const { objects, groups, Items, retainedMs, lostMs } = await withRegionFixture(
       work,
       undefined,
       1,

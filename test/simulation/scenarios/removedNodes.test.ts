@@ -2,14 +2,14 @@
 import { expect, it } from 'vitest';
 import { configuredGroupsMax } from '../../../src/storage/placement.ts';
 import { bankTable, createBank } from '../bankRequests.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 const TableName = bankTable;
-const times = { ...calmTimes, left: ['old1', 'old2'] };
+const times = { ...faultFreeTimes, left: ['old1', 'old2'] };
 
 /** Reads from the group, and returns the name of the error, if any. */
-function readError({ region }: CalmRegion, group: number): Promise<string | undefined> {
+function readError({ region }: RegionFixture, group: number): Promise<string | undefined> {
   const { client } = region.clientOn('reader', 5_000);
   return client.ask(group, 'k', { kind: 'item', isEventual: false }).then(
     () => undefined,
@@ -18,8 +18,8 @@ function readError({ region }: CalmRegion, group: number): Promise<string | unde
 }
 
 it('deletes a table and reports its groups as gone despite decommissioned nodes', () => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    const { region, endpoints, first, seconds } = calm;
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    const { region, endpoints, first, seconds } = fixture;
     await endpoints.askUntilDone('CreateTable', createBank);
     await endpoints.askUntilDone('Scan', { TableName });
     const before = region.groups;
@@ -31,9 +31,9 @@ it('deletes a table and reports its groups as gone despite decommissioned nodes'
     const unknownGroup = configuredGroupsMax + 1_000;
     expect([
       described.error,
-      await readError(calm, dropped),
-      await readError(calm, unknownGroup),
+      await readError(fixture, dropped),
+      await readError(fixture, unknownGroup),
     ]).toEqual([...['ResourceNotFound', 'GroupGone', 'Unavailable']]);
   };
-  return inCalmRegion(work, undefined, 1, times);
+  return withRegionFixture(work, undefined, 1, times);
 });

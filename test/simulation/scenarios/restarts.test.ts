@@ -3,43 +3,46 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { bodyBytesMax } from '../../../src/storage/log/record.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
 /** Logs are truncated after a few writes, so a replica that starts empty has to copy items. */
-const times = { ...calmTimes, limits: { ...defaultLimits, cutSlots: 4 } };
+const times = { ...faultFreeTimes, limits: { ...defaultLimits, truncateAfterSlots: 4 } };
 const keyCount = 20;
 
-function stateOn({ region }: CalmRegion, node: string) {
+function stateOn({ region }: RegionFixture, node: string) {
   return region.machine(node).node?.replicas.get(1)?.stateWithoutLeases;
 }
 
-async function write({ region }: CalmRegion, value: string, count = keyCount): Promise<void> {
+async function write({ region }: RegionFixture, value: string, count = keyCount): Promise<void> {
   const { client } = region.clientOn('writer', 20_000);
   for (let i = 0; i < count; i += 1) await client.put(`k${i % keyCount}`, value);
   client.close();
 }
 
 /** Restarts n2 once a log replica has replaced it. Returns how often items were copied. */
-async function restart(calm: CalmRegion, whileDown: () => Promise<void>): Promise<number> {
-  const { region, seconds } = calm;
-  await write(calm, 'before');
+async function restartAndCountCopies(
+  fixture: RegionFixture,
+  runWhileDown: () => Promise<void>,
+): Promise<number> {
+  const { region, seconds } = fixture;
+  await write(fixture, 'before');
   await seconds(20);
-  expect(stateOn(calm, 'n1')!.log.base).toBeGreaterThan(0);
+  expect(stateOn(fixture, 'n1')!.log.base).toBeGreaterThan(0);
   const install = vi.spyOn(ItemStore.prototype, 'install');
   onTestFinished(() => install.mockRestore());
   region.close('n2');
   await seconds(10);
-  expect(stateOn(calm, 'n1')!.group.members.join()).toContain('l1-');
-  await whileDown();
+  expect(stateOn(fixture, 'n1')!.group.members.join()).toContain('l1-');
+  await runWhileDown();
   region.start('n2');
   await seconds(15);
-  expect(stateOn(calm, 'n1')!.group.storage).toHaveLength(3);
+  expect(stateOn(fixture, 'n1')!.group.storage).toHaveLength(3);
   return install.mock.calls.length;
 }
 
-function valuesOn({ region }: CalmRegion, node: string): readonly (string | null)[] {
+function valuesOn({ region }: RegionFixture, node: string): readonly (string | null)[] {
   const { calls } = region.machine(node).node!.replicas.get(1)!;
   const values: (string | null)[] = [];
   for (let i = 0; i < keyCount; i += 1)
@@ -47,64 +50,68 @@ function valuesOn({ region }: CalmRegion, node: string): readonly (string | null
   return values;
 }
 
-const repeated = (value: string): readonly string[] =>
+const valueForEveryKey = (value: string): readonly string[] =>
   Array.from({ length: keyCount }, () => value);
 
 it.each([
   ['', false],
   [', though its zone has a spare node', true],
-])('a restart of 60 s without writes copies no items%s', (_, isWide) => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    expect(await restart(calm, () => calm.seconds(50))).toBe(0);
-    expect(valuesOn(calm, 'n2')).toEqual(repeated('before'));
-    expect(storageNodes.map((node) => calm.region.machine(node).ready)).toEqual([true, true, true]);
+])('a restart of 60 s without writes copies no items%s', (_, hasSpareNode) => {
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    expect(await restartAndCountCopies(fixture, () => fixture.seconds(50))).toBe(0);
+    expect(valuesOn(fixture, 'n2')).toEqual(valueForEveryKey('before'));
+    expect(storageNodes.map((node) => fixture.region.machine(node).ready)).toEqual([
+      true,
+      true,
+      true,
+    ]);
   };
-  return inCalmRegion(work, undefined, 1, { ...times, isWide });
+  return withRegionFixture(work, undefined, 1, { ...times, hasSpareNode });
 });
 
 it.each([
   ['a few writes come from the retained log', keyCount, 0],
   ['more writes than the log retains are copied as items', 10 * keyCount, 1],
 ])('during a restart, %s', (_, writes, copies) => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    const whileDown = async (): Promise<void> => {
-      await write(calm, 'during', writes);
-      await calm.seconds(30);
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    const runWhileDown = async (): Promise<void> => {
+      await write(fixture, 'during', writes);
+      await fixture.seconds(30);
     };
-    expect(await restart(calm, whileDown)).toBe(copies);
-    expect(valuesOn(calm, 'n2')).toEqual(repeated('during'));
+    expect(await restartAndCountCopies(fixture, runWhileDown)).toBe(copies);
+    expect(valuesOn(fixture, 'n2')).toEqual(valueForEveryKey('during'));
   };
-  return inCalmRegion(work, undefined, 1, times);
+  return withRegionFixture(work, undefined, 1, times);
 });
 
 it('a node resumes from a log that is larger than one record', () => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    const { region, seconds } = calm;
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    const { region, seconds } = fixture;
     await seconds(1);
     // Without an archive, the log is never truncated.
     region.objects.times = { ...times.objects, failing: 1 };
-    await write(calm, 'x'.repeat(bodyBytesMax / 10), 11);
+    await write(fixture, 'x'.repeat(bodyBytesMax / 10), 11);
     region.close('n2');
     await seconds(10);
     region.start('n2');
     await seconds(5);
-    expect(stateOn(calm, 'n2')!.commit).toBe(stateOn(calm, 'n1')!.commit);
-    expect(stateOn(calm, 'n1')!.group.storage).toHaveLength(3);
+    expect(stateOn(fixture, 'n2')!.commit).toBe(stateOn(fixture, 'n1')!.commit);
+    expect(stateOn(fixture, 'n1')!.group.storage).toHaveLength(3);
   };
-  return inCalmRegion(work, undefined, 1, times);
+  return withRegionFixture(work, undefined, 1, times);
 });
 
 it('a node that stays down is replaced by the spare node, and the log is truncated again', () => {
-  const work = async (calm: CalmRegion): Promise<void> => {
-    await write(calm, 'before');
-    calm.region.kill('n2');
-    await calm.seconds(10);
-    await write(calm, 'during');
-    await calm.seconds(130);
-    expect(valuesOn(calm, 'n4')).toEqual(repeated('during'));
-    const { group, log } = stateOn(calm, 'n1')!;
+  const work = async (fixture: RegionFixture): Promise<void> => {
+    await write(fixture, 'before');
+    fixture.region.kill('n2');
+    await fixture.seconds(10);
+    await write(fixture, 'during');
+    await fixture.seconds(130);
+    expect(valuesOn(fixture, 'n4')).toEqual(valueForEveryKey('during'));
+    const { group, log } = stateOn(fixture, 'n1')!;
     expect(group.storage).toHaveLength(3);
-    expect(log.base).toBeGreaterThan(2 * keyCount - times.limits.cutSlots);
+    expect(log.base).toBeGreaterThan(2 * keyCount - times.limits.truncateAfterSlots);
   };
-  return inCalmRegion(work, undefined, 1, { ...times, isWide: true });
+  return withRegionFixture(work, undefined, 1, { ...times, hasSpareNode: true });
 });

@@ -9,8 +9,8 @@ import { shardReaderFor } from '../../../src/api/stream/streams.ts';
 import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { bankTable as TableName, streamArnOf } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 import { StreamReader } from '../streamReader.ts';
 
@@ -20,7 +20,7 @@ const dayMs = 86_400_000;
  * Kills both endpoints and restarts the first, which trims streams as soon as it starts. Its clock
  * is `aheadMs` ahead, while the region's time is correct.
  */
-function restartWithClockAhead({ first, second, region }: CalmRegion, aheadMs: number) {
+function restartWithClockAhead({ first, second, region }: RegionFixture, aheadMs: number) {
   const regionMs = vi.fn<() => Promise<number>>();
   second.kill();
   first.kill();
@@ -36,16 +36,16 @@ function restartWithClockAhead({ first, second, region }: CalmRegion, aheadMs: n
 }
 
 it('does not trim an enabled or disabled stream when the endpoint clock is ahead of the region', () =>
-  inCalmRegion(async (calm) => {
-    const { ask } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask } = await recoverableBank(fixture);
     const StreamArn = streamArnOf(await ask('DescribeTable', { TableName }));
     const countRecords = async (): Promise<number> => {
-      const { regionMs } = restartWithClockAhead(calm, 2 * dayMs);
-      await calm.seconds(1);
+      const { regionMs } = restartWithClockAhead(fixture, 2 * dayMs);
+      await fixture.seconds(1);
       expect(regionMs).toHaveBeenCalled();
-      calm.first.aheadMs = 0;
+      fixture.first.aheadMs = 0;
       const reader = new StreamReader(
-        async (...args) => (await calm.first.ask(...args)).json,
+        async (...args) => (await fixture.first.ask(...args)).json,
         StreamArn,
       );
       while (await reader.poll(100));
@@ -53,21 +53,21 @@ it('does not trim an enabled or disabled stream when the endpoint clock is ahead
     };
     expect(await countRecords()).toBe(20);
     const StreamSpecification = { StreamEnabled: false };
-    await calm.first.ask('UpdateTable', { TableName, StreamSpecification });
-    await calm.seconds(1.5);
+    await fixture.first.ask('UpdateTable', { TableName, StreamSpecification });
+    await fixture.seconds(1.5);
     expect(await countRecords()).toBe(20);
   }));
 
 it('keeps the objects, jobs and client tokens of a deleted table until they expire by the region time', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, until } = await recoverableBank(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, until } = await recoverableBank(fixture);
     const exportRequest = { TableArn: arnOf(TableName), S3Bucket: 'files', ClientToken: 'once' };
     const { ExportDescription } = await ask('ExportTableToPointInTime', exportRequest);
     const { ExportArn } = ExportDescription as { ExportArn: string };
     await ask('DeleteTable', { TableName });
     await until('DescribeTable', { TableName }, 'ResourceNotFound');
-    const { regionMs, tableObjects } = restartWithClockAhead(calm, 0);
-    const { first } = calm;
+    const { regionMs, tableObjects } = restartWithClockAhead(fixture, 0);
+    const { first } = fixture;
     const before = tableObjects();
     await runRetentionPass(first.context);
     expect(regionMs).not.toHaveBeenCalled();
@@ -87,10 +87,10 @@ it('keeps the objects, jobs and client tokens of a deleted table until they expi
   }));
 
 it('trims the other groups of a table while one group is unavailable', () =>
-  inCalmRegion(async (calm) => {
-    await recoverableBank(calm);
-    const { regionMs } = restartWithClockAhead(calm, 2 * dayMs);
-    const { context } = calm.first;
+  withRegionFixture(async (fixture) => {
+    await recoverableBank(fixture);
+    const { regionMs } = restartWithClockAhead(fixture, 2 * dayMs);
+    const { context } = fixture.first;
     regionMs.mockResolvedValue(Infinity);
     const original = context.items.fetchRange.bind(context.items);
     let unavailableGroup: number | undefined;
@@ -99,7 +99,7 @@ it('trims the other groups of a table while one group is unavailable', () =>
         ? Promise.reject(new Unavailable('away'))
         : original(group),
     );
-    await calm.seconds(1);
+    await fixture.seconds(1);
     const table = await context.tables.get(TableName);
     const reader = shardReaderFor(context, table, table.streams![0]!);
     const remaining = table.parts!.map(
@@ -109,17 +109,17 @@ it('trims the other groups of a table while one group is unavailable', () =>
   }));
 
 it('removes the streams of other deleted tables when one removal fails', () =>
-  inCalmRegion(async (calm) => {
-    await recoverableBank(calm);
-    const { context } = calm.first;
+  withRegionFixture(async (fixture) => {
+    await recoverableBank(fixture);
+    const { context } = fixture.first;
     const table = await context.tables.get(TableName);
     const stream = { ...table.streams![0]!, endedMs: context.nowMs() };
     for (const name of ['a', 'b'])
       await addRetainedStream(context, { table: { ...table, name }, stream, shards: '' });
     vi.spyOn(context, 'reportError').mockReturnValue();
     vi.spyOn(context.archive!.objects, 'remove').mockRejectedValueOnce(new Error('denied'));
-    calm.first.aheadMs = 2 * dayMs;
+    fixture.first.aheadMs = 2 * dayMs;
     await runRetentionPass(context);
-    calm.first.aheadMs = 0;
+    fixture.first.aheadMs = 0;
     expect(await listRetainedStreams(context, undefined)).toMatchObject([{ table: { name: 'a' } }]);
   }));

@@ -1,5 +1,7 @@
 /**
  * Whole regions under random faults that differ with every seed. See simulation.ts and `npm run storm`.
+ *
+ * The option `held` checks each step against the specs, and `aimed` adds the targeted faults.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +29,8 @@ describe('a simulated region', () => {
     expect((await runSimulation({ seed })).digest).toBe(digest);
   });
 
-  // The short tier omits the seed's random faults, which take longer than the targeted ones.
+  // Without BISIM_LONG=1, the seed's random faults are omitted, because they take longer than the
+  // targeted ones.
   it.each(isLong ? seeds.slice(0, 1_000) : [firstSeed + 1])(
     'survives targeted faults, taking only steps that the specs allow, with seed %i',
     async (seed) => {
@@ -54,7 +57,7 @@ describe('a simulated region', () => {
   it('accepts writes again after a burst that exceeded the size of the deduplication table', async () => {
     const { failure, logLines } = await runSimulation({ seed: 204 });
     expect(failure).toBeUndefined();
-    expect(logLines.map(({ what: message }) => message)).toContain('the drill lateRequests begins');
+    expect(logLines.map(({ message }) => message)).toContain('the drill lateRequests begins');
   });
 
   it.each([
@@ -66,7 +69,7 @@ describe('a simulated region', () => {
   ])('with seed %i, passes the drill %s, %s', async (seed, drill) => {
     const { failure, logLines } = await runSimulation({ seed });
     expect(failure).toBeUndefined();
-    expect(logLines.map(({ what: message }) => message)).toContain(`the drill ${drill} begins`);
+    expect(logLines.map(({ message }) => message)).toContain(`the drill ${drill} begins`);
   });
 
   it.each([

@@ -219,8 +219,8 @@ describe('a partitioned leader', { timeout }, () => {
     (byUs: number): ClockFault =>
     ({ region }, leader) => {
       const { clocks } = region.machine(leader);
-      clocks.setUs += byUs;
-      return () => (clocks.setUs -= byUs);
+      clocks.wallOffsetUs += byUs;
+      return () => (clocks.wallOffsetUs -= byUs);
     };
 
   it.each([

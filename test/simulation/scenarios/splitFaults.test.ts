@@ -2,30 +2,30 @@
 import { expect, it } from 'vitest';
 import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 
-async function updateAccounts({ endpoints }: CalmRegion, amount: number): Promise<void> {
+async function updateAccounts({ endpoints }: RegionFixture, amount: number): Promise<void> {
   for (let i = 0; i < 30; i += 1)
     await endpoints.askUntilDone('UpdateItem', booking(`a${i}`, amount, 0));
 }
 
 const expectItemsSurvive = (
-  injectFault: (calm: CalmRegion, split: () => Promise<boolean>) => Promise<void>,
+  injectFault: (fixture: RegionFixture, split: () => Promise<boolean>) => Promise<void>,
 ): Promise<void> =>
-  inCalmRegion(async (calm) => {
-    const { endpoints, region, seconds } = calm;
+  withRegionFixture(async (fixture) => {
+    const { endpoints, region, seconds } = fixture;
     const control = region.controls[0]!;
     const scan = () => endpoints.askUntilDone('Scan', { TableName, ConsistentRead: true });
     await endpoints.askUntilDone('CreateTable', createBank);
-    await updateAccounts(calm, 1);
+    await updateAccounts(fixture, 1);
     const before = await scan();
-    await injectFault(calm, () => control.split(TableName, keyHashAtFraction(1, 4)));
+    await injectFault(fixture, () => control.split(TableName, keyHashAtFraction(1, 4)));
     while (!(await control.finishSplits(TableName))) await seconds(1);
     expect(await scan()).toEqual(before);
-    await updateAccounts(calm, 2);
+    await updateAccounts(fixture, 2);
     expect(await scan()).toMatchObject({ Count: 30 });
   });
 
@@ -44,7 +44,7 @@ it.each(nodes)(
     }),
 );
 
-it('replaces a member that missed a split in the child before it does so in the parent', () =>
+it('a member that missed a split is replaced in the child group before it is replaced in the parent group', () =>
   expectItemsSurvive(async ({ region, seconds }) => {
     const replicasOn = (node: string) => region.machine(node).node!.replicas;
     const { size } = replicasOn('n1');
@@ -78,7 +78,7 @@ it.each([4, 8, 12, 16, 20, 24, 28])('recovers when all nodes lose power %i ms in
 );
 
 it('refuses a split while a replica is missing, without using up a group number, and says what to do', () =>
-  inCalmRegion(async ({ endpoints, region, seconds }) => {
+  withRegionFixture(async ({ endpoints, region, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createBank);
     await endpoints.askUntilDone('UpdateItem', booking('a', 1, 0));
     const { splitter } = region.controls[0]!;
@@ -94,8 +94,8 @@ it('refuses a split while a replica is missing, without using up a group number,
     expect(await splitter.split(TableName)).toMatchObject({ child: child + 1 });
   }));
 
-it('delays no write by more than 100 ms', () =>
-  inCalmRegion(async ({ endpoints, region, first, seconds }) => {
+it('a split delays no write by more than 100 ms', () =>
+  withRegionFixture(async ({ endpoints, region, first, seconds }) => {
     await endpoints.askUntilDone('CreateTable', createBank);
     await endpoints.askUntilDone('UpdateItem', booking('a', 0, 0));
     let [isOver, longestUs] = [false, 0];
@@ -118,7 +118,7 @@ it('delays no write by more than 100 ms', () =>
   }));
 
 it('leaves no group behind when a table is deleted at any point of a split', () =>
-  inCalmRegion(async ({ endpoints, region, seconds }) => {
+  withRegionFixture(async ({ endpoints, region, seconds }) => {
     const createTable = async (): Promise<void> => {
       await endpoints.askUntilDone('CreateTable', createBank);
       await endpoints.askUntilDone('UpdateItem', booking('a', 1, 0));

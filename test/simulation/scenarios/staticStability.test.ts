@@ -3,8 +3,8 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { tablesId } from '../../../src/services/metadata/metadata.ts';
 import { Client, Unavailable } from '../../../src/services/requests/client.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -17,7 +17,7 @@ const denyReads = JSON.stringify({
 
 /** Creates a table with one partition and one item, through the first endpoint only. */
 async function create(
-  { endpoints, first }: CalmRegion,
+  { endpoints, first }: RegionFixture,
   TableName: string,
   overrides = {},
 ): Promise<void> {
@@ -32,18 +32,19 @@ async function create(
   await endpoints.askUntilDone('PutItem', { TableName, Item: Key }, { at: first });
 }
 
-const recordsGroup = ({ first }: CalmRegion): number => first.context.items.groupsOf(tablesId)[0]!;
+const recordsGroup = ({ first }: RegionFixture): number =>
+  first.context.items.groupsOf(tablesId)[0]!;
 
-const nodesOf = ({ region }: CalmRegion, group: number): readonly string[] =>
+const nodesOf = ({ region }: RegionFixture, group: number): readonly string[] =>
   region.hosts.filter((id) => region.machine(id).node?.replicas.has(group));
 
 /** Makes only the table records unreadable, until the returned function is called. */
-function cutOffRecords(calm: CalmRegion): () => void {
-  const [{ ask }, records] = [Client.prototype, recordsGroup(calm)];
+function cutOffRecords(fixture: RegionFixture): () => void {
+  const [{ ask }, records] = [Client.prototype, recordsGroup(fixture)];
   const spy = vi.spyOn(Client.prototype, 'ask');
   spy.mockImplementation(async function (this: Client, group, ...rest) {
     if (group !== records) return ask.call(this, group, ...rest);
-    await calm.seconds(5);
+    await fixture.seconds(5);
     throw new Unavailable('no quorum');
   });
   return () => spy.mockRestore();
@@ -53,16 +54,19 @@ const read = async (endpoint: SimulatedEndpoint, TableName: string): Promise<str
   (await endpoint.ask('GetItem', { TableName, Key })).error ?? 'ok';
 
 it('serves a table whose own group has a quorum after two members of the records group die', () =>
-  inCalmRegion(
-    async (calm) => {
-      const { region, first, second, seconds } = calm;
+  withRegionFixture(
+    async (fixture) => {
+      const { region, first, second, seconds } = fixture;
       const names = ['one', 'two', 'three'];
-      for (const name of names) await create(calm, name);
+      for (const name of names) await create(fixture, name);
       await seconds(2);
-      const members = nodesOf(calm, recordsGroup(calm));
+      const members = nodesOf(fixture, recordsGroup(fixture));
       const nonMembers = await Promise.all(
         names.map(async (name) => {
-          const tableNodes = nodesOf(calm, (await first.context.tables.get(name)).parts![0]!.group);
+          const tableNodes = nodesOf(
+            fixture,
+            (await first.context.tables.get(name)).parts![0]!.group,
+          );
           return members.find((id) => !tableNodes.includes(id));
         }),
       );
@@ -93,21 +97,21 @@ it('serves a table whose own group has a quorum after two members of the records
     },
     undefined,
     1,
-    { ...calmTimes, isWide: true },
+    { ...faultFreeTimes, hasSpareNode: true },
   ));
 
-it('waits one second once, and then serves items, transactions and streams without delay', () =>
-  inCalmRegion(async (calm) => {
-    const { endpoints, first, second, seconds } = calm;
+it('an endpoint waits only once, for one second, for unavailable table records, and then serves items, transactions and streams without delay', () =>
+  withRegionFixture(async (fixture) => {
+    const { endpoints, first, second, seconds } = fixture;
     const TableName = 'orders';
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' };
-    await create(calm, TableName, { StreamSpecification });
+    await create(fixture, TableName, { StreamSpecification });
     const TransactItems = [{ Put: { TableName, Item: Key } }];
     await endpoints.askUntilDone('TransactWriteItems', { TransactItems }, { at: first });
     const { Table } = await endpoints.askUntilDone('DescribeTable', { TableName }, { at: first });
     const StreamArn = (Table as { LatestStreamArn: string }).LatestStreamArn;
     await seconds(3);
-    cutOffRecords(calm);
+    cutOffRecords(fixture);
     await seconds(20);
 
     const { clock } = second.context;
@@ -129,22 +133,22 @@ it('waits one second once, and then serves items, transactions and streams witho
     expect(await read(second, 'unknown')).toBe('ServiceUnavailable');
   }));
 
-it('enforces the policies and deletions that it has read, and later ones after the outage', () =>
-  inCalmRegion(async (calm) => {
-    const { endpoints, first, second, seconds } = calm;
+it('an endpoint enforces the policies and deletions that it read before an outage of the table records, and later ones after the outage', () =>
+  withRegionFixture(async (fixture) => {
+    const { endpoints, first, second, seconds } = fixture;
     const deny = (name: string): Promise<unknown> => {
       const request = { ResourceArn: arnOf(name), Policy: denyReads };
       return endpoints.askUntilDone('PutResourcePolicy', request, { at: first });
     };
     const names = ['denied', 'deleted', 'late'];
-    for (const name of names) await create(calm, name);
+    for (const name of names) await create(fixture, name);
     for (const name of names) expect(await read(second, name)).toBe('ok');
     await deny('denied');
     await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' }, { at: first });
     await seconds(2);
     const resume = second.pause();
     await deny('late');
-    const restore = cutOffRecords(calm);
+    const restore = cutOffRecords(fixture);
     resume();
     await seconds(2);
 
@@ -157,10 +161,10 @@ it('enforces the policies and deletions that it has read, and later ones after t
     expect(await readAll(second)).toEqual(['AccessDenied', 'ResourceNotFound', 'AccessDenied']);
   }));
 
-it('does not mistake its own pause for an outage', () =>
-  inCalmRegion(async (calm) => {
-    const { endpoints, first, second, seconds } = calm;
-    await create(calm, 'paused');
+it('an endpoint does not mistake its own pause for an outage of the table records', () =>
+  withRegionFixture(async (fixture) => {
+    const { endpoints, first, second, seconds } = fixture;
+    await create(fixture, 'paused');
     await seconds(2);
     const before = read(second, 'paused');
     const resume = second.pause();

@@ -36,7 +36,7 @@ async function checkElectionStep(action: Action<typeof args>) {
       action,
       args,
     );
-    return { counts: checker.counts.map((each) => each.judged), wrong: checker.wrong };
+    return { counts: checker.counts.map((each) => each.judged), failure: checker.failure };
   } finally {
     checker.end();
   }
@@ -45,9 +45,9 @@ async function checkElectionStep(action: Action<typeof args>) {
 it('names the action and the guard of a step that the spec rejects', async () => {
   expect(await checkElectionStep(actions.StartElection)).toEqual({
     counts: [1, 1],
-    wrong: undefined,
+    failure: undefined,
   });
-  const { counts, wrong: failure } = await checkElectionStep(leadWithoutElection);
+  const { counts, failure } = await checkElectionStep(leadWithoutElection);
   expect(counts).toEqual([0, 0]);
   expect(failure).toMatch(
     /^StartElection of n1-1 .* nearest is StartElection.*Membership\.tla:\d+/,
@@ -92,7 +92,7 @@ it.each([
   ['EventualRead', 'a read that misses an applied write', actions.EventualRead, readArgs],
   ['Put', 'a conditional write that saw a stale value', actions.Put, conditionalPutArgs],
 ] as const)('checks %s and rejects %s', async (name, _, action, actionArgs) => {
-  const checkWithApplied = async (applied: string): Promise<StepChecker['wrong']> => {
+  const checkWithApplied = async (applied: string): Promise<StepChecker['failure']> => {
     const checker = await checkReplicaSteps();
     try {
       const fullArgs = { ...actionArgs, applied: () => applied };
@@ -101,7 +101,7 @@ it.each([
         action as Action<typeof fullArgs>,
         fullArgs,
       );
-      return checker.wrong;
+      return checker.failure;
     } finally {
       checker.end();
     }
@@ -162,7 +162,7 @@ it.each([
       action as Action<typeof actionArgs>,
       actionArgs,
     );
-    expect([checker.counts.some((each) => each.judged > 0), checker.wrong]).toEqual([
+    expect([checker.counts.some((each) => each.judged > 0), checker.failure]).toEqual([
       true,
       undefined,
     ]);
@@ -174,7 +174,10 @@ it.each([
 it('reports a rejected step when a running node checks its own steps', async () => {
   const rejections: string[] = [];
   const onEnded = vi.fn();
-  const watcher = watchReplicas({ refused: (reason) => rejections.push(reason), ended: onEnded });
+  const watcher = watchReplicas({
+    onRejected: (reason) => rejections.push(reason),
+    onStopped: onEnded,
+  });
   try {
     const runnerFrom = (state: State): StateMachineRunner<State, Output> =>
       new StateMachineRunner<State, Output>(state, ignoredOutputs, (...step) => {

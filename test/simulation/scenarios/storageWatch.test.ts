@@ -6,13 +6,13 @@ import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { Overlay } from '../../../src/storage/items/overlay.ts';
-import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
 import { StorageWatch } from '../storage/storageWatch.ts';
 
-const limits = { ...defaultLimits, cutSlots: 1, floorMs: 100, commitMs: 200 };
+const limits = { ...defaultLimits, truncateAfterSlots: 1, floorMs: 100, commitMs: 200 };
 
 function firstViolation(): Promise<string | undefined> {
-  return inCalmRegion(
+  return withRegionFixture(
     async ({ region, seconds }) => {
       const watch = new StorageWatch(region, 1);
       region.events.afterEach = () => void watch.check();
@@ -29,13 +29,13 @@ function firstViolation(): Promise<string | undefined> {
     },
     undefined,
     1,
-    { ...calmTimes, limits },
+    { ...faultFreeTimes, limits },
   );
 }
 
 afterEach(() => void vi.restoreAllMocks());
 
-it('finds nothing in a correct region', async () => {
+it('the storage checks find no violation in a correct region', async () => {
   expect(await firstViolation()).toBeUndefined();
 });
 

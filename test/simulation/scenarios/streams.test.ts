@@ -4,8 +4,8 @@ import { dispatchRequest } from '../../../src/api/dispatch.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank, streamArnOf } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { StreamReader } from '../streamReader.ts';
 import { isLong } from '../../tier.ts';
 
@@ -13,7 +13,7 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const [splits, killsEvery] = isLong ? [20, 1] : [6, 3];
 
-async function createStreamedTable({ endpoints }: CalmRegion) {
+async function createStreamedTable({ endpoints }: RegionFixture) {
   const ask = endpoints.askUntilDone.bind(endpoints);
   await ask('CreateTable', createBank);
   const StreamArn = streamArnOf(await ask('DescribeTable', { TableName }));
@@ -28,9 +28,9 @@ async function createStreamedTable({ endpoints }: CalmRegion) {
 }
 
 it('delivers every record once and in order, across splits and kills', { timeout: 1_800_000 }, () =>
-  inCalmRegion(async (calm) => {
-    const { region, seconds } = calm;
-    const { ask, StreamArn } = await createStreamedTable(calm);
+  withRegionFixture(async (fixture) => {
+    const { region, seconds } = fixture;
+    const { ask, StreamArn } = await createStreamedTable(fixture);
     const reader = new StreamReader(ask, StreamArn);
     let isOver = false;
     const repeat = async (
@@ -47,7 +47,7 @@ it('delivers every record once and in order, across splits and kills', { timeout
       while (!(await region.controls[0]!.split(TableName, keyHashAtFraction((i * 7) % 23, 23))))
         await seconds(1);
       const node = `n${1 + (i % 3)}`;
-      const endpoint = calm.endpoints.all[i % 2]!;
+      const endpoint = fixture.endpoints.all[i % 2]!;
       const isKilled = i % killsEvery === 0;
       if (isKilled) {
         region.powerOff(node);
@@ -72,12 +72,12 @@ it('delivers every record once and in order, across splits and kills', { timeout
 );
 
 it('retains records for a day and iterators for 15 minutes, and returns an error after that', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(calm);
+  withRegionFixture(async (fixture) => {
+    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(fixture);
     for (const account of 'abcdefgh') await ask('UpdateItem', booking(account, 1, 0));
     setClocks(23.9 * hourMs);
     await ask('UpdateItem', booking('a', 2, 0));
-    await calm.seconds(61);
+    await fixture.seconds(61);
     expect(await readAll()).toHaveLength(9);
     const { StreamDescription } = await ask('DescribeStream', { StreamArn });
     const [shard] = (StreamDescription as { Shards: object[] }).Shards;
@@ -87,9 +87,9 @@ it('retains records for a day and iterators for 15 minutes, and returns an error
       ShardIteratorType: 'TRIM_HORIZON',
     });
     setClocks(24 * hourMs);
-    await calm.seconds(61);
+    await fixture.seconds(61);
     expect(await readAll()).toMatchObject([{ eventName: 'MODIFY' }]);
-    expect((await calm.first.ask('GetRecords', iterator)).error).toBe('TrimmedDataAccess');
+    expect((await fixture.first.ask('GetRecords', iterator)).error).toBe('TrimmedDataAccess');
     const latest = await ask('GetShardIterator', {
       StreamArn,
       ...shard,
@@ -98,44 +98,44 @@ it('retains records for a day and iterators for 15 minutes, and returns an error
     setClocks(24 * hourMs + 14.9 * minuteMs);
     expect(await ask('GetRecords', latest)).toMatchObject({ Records: [] });
     setClocks(24 * hourMs + 15.1 * minuteMs);
-    expect((await calm.first.ask('GetRecords', latest)).error).toBe('ExpiredIterator');
+    expect((await fixture.first.ask('GetRecords', latest)).error).toBe('ExpiredIterator');
     await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
     setClocks(49 * hourMs);
-    expect((await calm.first.ask('GetRecords', iterator)).error).toBe('ExpiredIterator');
-    await calm.seconds(61);
+    expect((await fixture.first.ask('GetRecords', iterator)).error).toBe('ExpiredIterator');
+    await fixture.seconds(61);
     expect(await ask('ListStreams', {})).toEqual({ Streams: [] });
   }));
 
-it('attributes the removal of an expired item to the service', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, readAll } = await createStreamedTable(calm);
-    const ends = { N: String(Math.floor(calm.first.context.nowMs() / 1_000) - 10) };
+it('a stream attributes the removal of an expired item to the service', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, readAll } = await createStreamedTable(fixture);
+    const ends = { N: String(Math.floor(fixture.first.context.nowMs() / 1_000) - 10) };
     await ask('PutItem', { TableName, Item: { k: { S: 'a' }, ends } });
     await ask('UpdateTimeToLive', {
       TableName,
       TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
     });
-    await calm.seconds(65);
+    await fixture.seconds(65);
     expect((await readAll())[1]).toMatchObject({
       eventName: 'REMOVE',
       userIdentity: { Type: 'Service' },
     });
   }));
 
-it('stays readable to its end for a day after its table is deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(calm);
+it('a stream stays readable to its end for a day after its table is deleted', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(fixture);
     const reader = new StreamReader(ask, StreamArn);
     for (let i = 0; i < 30; i += 1) {
       await ask('UpdateItem', booking(`a${i % 10}`, i, 0));
       if (i === 10) await reader.poll(2);
-      if (i === 15) await calm.region.controls[0]!.split(TableName, 'A');
+      if (i === 15) await fixture.region.controls[0]!.split(TableName, 'A');
     }
     const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
     await ask('DeleteTable', { TableName });
     await reader.poll(2);
-    while ((await calm.first.ask('DescribeTable', { TableName })).error === undefined)
-      await calm.seconds(0.5);
+    while ((await fixture.first.ask('DescribeTable', { TableName })).error === undefined)
+      await fixture.seconds(0.5);
     expect(await ask('ListStreams', { TableName })).toMatchObject({ Streams: [{ StreamArn }] });
     await ask('CreateTable', createBank);
     while (await reader.poll(2));
@@ -149,13 +149,15 @@ it('stays readable to its end for a day after its table is deleted', () =>
     expect(await readAll()).toHaveLength(30);
     expect(await ask('ListStreams', {})).toHaveProperty('Streams.length', 2);
     setClocks(24.1 * hourMs);
-    expect((await calm.first.ask('DescribeStream', { StreamArn })).error).toBe('ResourceNotFound');
+    expect((await fixture.first.ask('DescribeStream', { StreamArn })).error).toBe(
+      'ResourceNotFound',
+    );
     expect(await ask('ListStreams', {})).toHaveProperty('Streams.length', 1);
   }));
 
-it('keeps its policy after its table is deleted', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, StreamArn } = await createStreamedTable(calm);
+it('a stream keeps its resource policy after its table is deleted', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, StreamArn } = await createStreamedTable(fixture);
     const denied = {
       Effect: 'Deny',
       Principal: '*',
@@ -168,12 +170,12 @@ it('keeps its policy after its table is deleted', () =>
     });
     await ask('DeleteTable', { TableName });
     const describe = () =>
-      dispatchRequest('DescribeStream', { StreamArn }, calm.first.context, {
+      dispatchRequest('DescribeStream', { StreamArn }, fixture.first.context, {
         keyId: 'ANY',
         isSecure: false,
       });
-    while ((await calm.first.ask('DescribeTable', { TableName })).error === undefined)
-      await calm.seconds(0.5);
+    while ((await fixture.first.ask('DescribeTable', { TableName })).error === undefined)
+      await fixture.seconds(0.5);
     await expect(describe()).rejects.toThrow('explicit deny');
     await ask('CreateTable', createBank);
     await ask('DescribeTable', { TableName });
@@ -185,16 +187,16 @@ interface TimedRecord {
   readonly dynamodb: { readonly ApproximateCreationDateTime: number };
 }
 
-it('starts at the first record at or after a timestamp, even if timestamps are out of order', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, StreamArn } = await createStreamedTable(calm);
+it('an AT_TIMESTAMP iterator starts at the first record at or after its timestamp, even if timestamps are out of order', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, StreamArn } = await createStreamedTable(fixture);
     for (let i = 0; i < 40; i += 1) {
       // Backdate most writes, as if they had waited for a leader.
-      calm.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
-      await calm.first.ask('UpdateItem', booking('a0', i, 0));
-      await calm.seconds(0.5);
+      fixture.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
+      await fixture.first.ask('UpdateItem', booking('a0', i, 0));
+      await fixture.seconds(0.5);
     }
-    calm.first.aheadMs = 0;
+    fixture.first.aheadMs = 0;
     const { StreamDescription } = await ask('DescribeStream', { StreamArn });
     const { Shards } = StreamDescription as { Shards: { ShardId: string }[] };
     const readFrom = async (position: object): Promise<readonly TimedRecord[]> => {
@@ -218,7 +220,7 @@ it('starts at the first record at or after a timestamp, even if timestamps are o
  * Makes all groups of a table unreachable for the endpoints, until the returned function is called.
  */
 async function makeTableUnavailable(
-  { endpoints, first }: CalmRegion,
+  { endpoints, first }: RegionFixture,
   name: string,
 ): Promise<() => void> {
   const { parts = [] } = (await first.context.tables.findWhenCreated(name))!;
@@ -236,26 +238,26 @@ async function makeTableUnavailable(
 }
 
 it('keeps the table UPDATING until all its groups know of the stream change', () =>
-  inCalmRegion(async (calm) => {
-    const { ask } = await createStreamedTable(calm);
-    const restoreTable = await makeTableUnavailable(calm, TableName);
+  withRegionFixture(async (fixture) => {
+    const { ask } = await createStreamedTable(fixture);
+    const restoreTable = await makeTableUnavailable(fixture, TableName);
     await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
     const status = (): Promise<unknown> => ask('DescribeTable', { TableName });
-    await calm.seconds(3);
+    await fixture.seconds(3);
     expect(await status()).toHaveProperty('Table.TableStatus', 'UPDATING');
     restoreTable();
-    await calm.seconds(3);
+    await fixture.seconds(3);
     expect(await status()).toHaveProperty('Table.TableStatus', 'ACTIVE');
   }));
 
-it('is trimmed while the groups of another table are unavailable', () =>
-  inCalmRegion(async (calm) => {
-    const { ask, setClocks, readAll } = await createStreamedTable(calm);
+it('a stream is trimmed while the groups of another table are unavailable', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, setClocks, readAll } = await createStreamedTable(fixture);
     await ask('CreateTable', { ...createBank, TableName: 'aaa' });
     await ask('UpdateItem', booking('a0', 1, 0));
-    await makeTableUnavailable(calm, 'aaa');
+    await makeTableUnavailable(fixture, 'aaa');
     expect(await readAll()).toHaveLength(1);
     setClocks(25 * hourMs);
-    await calm.seconds(61);
+    await fixture.seconds(61);
     expect(await readAll()).toEqual([]);
   }));

@@ -96,7 +96,7 @@ async function injectFaults(simulation: MultiRegionSimulation, i: number): Promi
 }
 
 it.each(Array.from({ length: isLong ? 20 : 1 }, (_, i) => i + 1))(
-  'is linearizable while regions are partitioned, endpoints are killed and groups split: seed %i',
+  'a strongly consistent table is linearizable while regions are partitioned, endpoints are killed and groups split: seed %i',
   (seed) =>
     inRegions(
       threeRegions,
@@ -188,7 +188,7 @@ it('keeps serving with a witness when a replica is lost, and ends as a single ta
     );
   }));
 
-it('serves again from two replicas that are being deleted when their successor is lost before the handover', () =>
+it('two replicas that are being deleted serve again if the region that was to take over their writes is lost first', () =>
   inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
     await replicate(simulation, east, [west, north], strong);

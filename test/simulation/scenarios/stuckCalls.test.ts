@@ -1,9 +1,9 @@
 /** Blocked operations do not use up the concurrency limit of a client's other operations. */
 import { expect, it } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 it('serves an eventually consistent read while writes and strong reads wait for a majority', () =>
-  inCalmRegion(async ({ region, seconds }) => {
+  withRegionFixture(async ({ region, seconds }) => {
     const { client } = region.clientOn('client', 30_000);
     await client.put('key', 'value');
     await seconds(1);
@@ -17,10 +17,10 @@ it('serves an eventually consistent read while writes and strong reads wait for 
   }));
 
 it('serves a strong read while writes wait for disk space', () =>
-  inCalmRegion(async ({ region, seconds }) => {
+  withRegionFixture(async ({ region, seconds }) => {
     const { client } = region.clientOn('client', 30_000);
     await client.put('key', 'value');
-    for (const { id, state } of region.machines.values()) state.full = id !== region.leader;
+    for (const { id, state } of region.machines.values()) state.isFull = id !== region.leader;
     for (let count = 0; count < 130; count += 1) client.put('other', '').catch(() => undefined);
     await seconds(1);
     expect(await client.get('key', { timeoutMs: 4_000 })).toBe('value');

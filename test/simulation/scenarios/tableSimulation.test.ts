@@ -16,7 +16,10 @@ import { TableWorkload } from '../tableWorkload.ts';
 import { isLong } from '../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
-/** A seed costs about 10 CPU seconds. The short tier runs an even one, which also splits groups. */
+/**
+ * A seed costs about 10 CPU seconds. Without BISIM_LONG=1 only one seed runs. It is even, because
+ * even seeds also split groups.
+ */
 const seeds = (length: number): number[] =>
   isLong ? Array.from({ length }, (_, i) => firstSeed + i) : [2 * firstSeed];
 
@@ -48,6 +51,7 @@ describe('a table in a simulated region', () => {
     clients: 2,
     tables: true,
     splits: seed % splitEvery === 0,
+    // `held` checks each step of a replica against the specs.
     held: seed % checkStepsEvery === 0,
   }));
 

@@ -8,12 +8,12 @@ import { tear as tearRecord } from '../../services/node/tear.ts';
 import { repeatFault } from '../faultTrial.ts';
 import type { FaultTrial } from '../faultTrial.ts';
 import { bankTable, booking, createBank } from '../bankRequests.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import type { Machine } from '../machine.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
-const countQuarantined = ({ region }: CalmRegion): number =>
+const countQuarantined = ({ region }: RegionFixture): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
 
 /**
@@ -21,14 +21,14 @@ const countQuarantined = ({ region }: CalmRegion): number =>
  * torn.
  */
 async function tearLogs(
-  calm: CalmRegion,
+  fixture: RegionFixture,
   hosts: readonly string[],
   logCount: number,
 ): Promise<void> {
-  const { region, endpoints, seconds } = calm;
+  const { region, endpoints, seconds } = fixture;
   await endpoints.askUntilDone('CreateTable', createBank);
   await endpoints.askUntilDone('UpdateItem', booking('a', 0, 0));
-  for (let round = 0; countQuarantined(calm) < logCount; round += 1) {
+  for (let round = 0; countQuarantined(fixture) < logCount; round += 1) {
     expect(round).toBeLessThan(100);
     const writes = Array.from({ length: 40 }, (_, i) =>
       endpoints.ask('UpdateItem', booking(`a${i}`, round, 0)),
@@ -41,30 +41,33 @@ async function tearLogs(
 }
 
 it('creates tables and splits groups again soon after all machines lost power', () =>
-  inCalmRegion(async (calm) => {
-    const { region, endpoints } = calm;
-    await tearLogs(calm, region.hosts, 2);
-    await calm.seconds(60);
-    expect(countQuarantined(calm)).toBe(0);
+  withRegionFixture(async (fixture) => {
+    const { region, endpoints } = fixture;
+    await tearLogs(fixture, region.hosts, 2);
+    await fixture.seconds(60);
+    expect(countQuarantined(fixture)).toBe(0);
     expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
     await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'later' });
     await endpoints.askUntilDone('Scan', { TableName: 'later' });
   }));
 
 it('does not wait for a member that was down when its group was created', () =>
-  inCalmRegion(async (calm) => {
-    const away = ['n2', 'l1'];
-    await calm.seconds(5);
-    for (const host of away) calm.region.kill(host);
-    await tearLogs(calm, ['n1', 'n3'], 1);
-    for (const host of away) calm.region.start(host);
-    await calm.seconds(20);
-    const { error } = await calm.first.ask('Scan', { TableName: bankTable, ConsistentRead: true });
+  withRegionFixture(async (fixture) => {
+    const downHosts = ['n2', 'l1'];
+    await fixture.seconds(5);
+    for (const host of downHosts) fixture.region.kill(host);
+    await tearLogs(fixture, ['n1', 'n3'], 1);
+    for (const host of downHosts) fixture.region.start(host);
+    await fixture.seconds(20);
+    const { error } = await fixture.first.ask('Scan', {
+      TableName: bankTable,
+      ConsistentRead: true,
+    });
     expect(error).toBeUndefined();
   }));
 
 /** Creates and deletes one table, writes to another, and then kills n1. */
-async function killAfterDeletion({ region, endpoints, seconds }: CalmRegion): Promise<Machine> {
+async function killAfterDeletion({ region, endpoints, seconds }: RegionFixture): Promise<Machine> {
   await endpoints.askUntilDone('CreateTable', createBank);
   await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'deleted' });
   await endpoints.askUntilDone('Scan', { TableName: 'deleted' });
@@ -77,37 +80,37 @@ async function killAfterDeletion({ region, endpoints, seconds }: CalmRegion): Pr
 }
 
 it('recovers a torn log that contains records of dropped groups', () =>
-  inCalmRegion(async (calm) => {
-    const machine = await killAfterDeletion(calm);
+  withRegionFixture(async (fixture) => {
+    const machine = await killAfterDeletion(fixture);
     await tearRecord(machine.disk);
-    calm.region.start('n1');
-    await calm.seconds(1);
+    fixture.region.start('n1');
+    await fixture.seconds(1);
     expect(machine.log!.damage).toEqual([{ position: expect.any(Number), reason: 'torn' }]);
-    await calm.seconds(60);
+    await fixture.seconds(60);
     expect(machine.node!.mode).toBe('up');
   }));
 
 it('recovers after losing durable records whose group cannot be identified', () =>
-  inCalmRegion(async (calm) => {
-    const machine = await killAfterDeletion(calm);
+  withRegionFixture(async (fixture) => {
+    const machine = await killAfterDeletion(fixture);
     const diskId = machine.node!.hosting!.disk;
     machine.isDiskDamaged = true;
     for (const offset of [10, 11, 12])
       await tearRecord(machine.disk, (record, last) => record.position === last.position - offset);
-    calm.region.start('n1');
-    await calm.seconds(1);
+    fixture.region.start('n1');
+    await fixture.seconds(1);
     expect(machine.log!.damage[0]).toEqual({ position: expect.any(Number), reason: 'corrupt' });
     // The disk needs a new id, because a member assigned to the old id may already have started and
     // voted.
     expect(machine.node!.hosting!.disk).not.toBe(diskId);
     expect(await readIdentity(machine.disk)).toMatchObject({ hasForgotten: true });
-    await calm.seconds(60);
+    await fixture.seconds(60);
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
   }));
 
 /**
- * Restarts a follower immediately with a torn log. Returns a function that reports whether it is
- * still in doubt.
+ * Restarts a follower immediately with a torn log. Returns a function that reports whether the
+ * follower is still in doubt, which means that it may have lost durable state and so does not vote.
  */
 async function restartWithTornLog(
   { region, context }: FaultTrial,
@@ -127,7 +130,7 @@ const followersOf = ({ region }: FaultTrial): readonly string[] =>
   storageNodes.filter((node) => node !== region.leader);
 
 it.each([1_000, 2_000])(
-  'readmits a torn follower under the same leader, pausing for only one election, with a lease of %i ms',
+  'readmits a follower with a torn log under the same leader, pausing for only one election, with a lease of %i ms',
   async (leaseMs) => {
     const rounds = await repeatFault(
       4,
@@ -152,16 +155,19 @@ it.each([1_000, 2_000])(
   },
 );
 
-it('keeps the leader and serves reads when one follower is torn and the disk of the other is full', async () => {
+it('keeps the leader and serves reads when one follower has a torn log and the other has a full disk', async () => {
   await repeatFault(1, async (trial) => {
     const { context, region } = trial;
-    const [full, torn] = followersOf(trial) as [string, string];
+    const [fullDiskNode, tornLogNode] = followersOf(trial) as [string, string];
     const values = await context.writeKeys();
     // Pause the control planes, which would replace the node with the full disk.
     for (const { proc } of region.controls) proc.pause();
-    const endFault = context.injectFault('fullDisk', full, 60_000_000);
-    await context.waitFor(() => region.machine(full).node?.mode === 'readOnly', 'no disk is full');
-    await restartWithTornLog(trial, torn);
+    const endFault = context.injectFault('fullDisk', fullDiskNode, 60_000_000);
+    await context.waitFor(
+      () => region.machine(fullDiskNode).node?.mode === 'readOnly',
+      'no disk is full',
+    );
+    await restartWithTornLog(trial, tornLogNode);
     await context.advance(3 * context.leaseUs);
     await context.expectValues(values);
     endFault();

@@ -1,4 +1,18 @@
-/** Transactions under faults. Most tests pause the coordinator at a chosen step. */
+/**
+ * Transactions under faults. Most tests pause the coordinator at a chosen step.
+ *
+ * The tests use a table of bank accounts:
+ * - `transfer` is a transaction that moves money from account `a` to account `b`, with booking id
+ *   1.
+ * - `booking(account, id, amount)` is an update that adds the amount and appends the id to the
+ *   account's list of bookings. `readBookings` returns these lists for `a` and `b`, so `[[1], [1]]`
+ *   means that the transfer was applied exactly once.
+ * - `claim(key, partner)` is a put that creates an item if it is absent, and `releaseClaim` deletes
+ *   that item.
+ *
+ * The ledger stores the state of each transaction. A sweep is the periodic recovery pass that
+ * finishes or cancels transactions whose coordinator seems to have died.
+ */
 import { describe, expect, it, vi } from 'vitest';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { encodeChange } from '../../../src/item/change.ts';
@@ -14,14 +28,14 @@ import {
   releaseClaim,
   itemAt,
 } from '../bankRequests.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import {
   audit,
   readBookings,
   bookingsIn,
   pauseAtStep,
-  inBank,
-  inBankBeyondSpec,
+  withBankTable,
+  withBankTableNoSpecCheck,
   transfer,
 } from '../pausedTransactions.ts';
 
@@ -32,7 +46,7 @@ const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing
  * Splits both groups just after the start of their ranges, so that nearly all items move to the
  * children.
  */
-async function splitBothGroups({ region }: CalmRegion): Promise<void> {
+async function splitBothGroups({ region }: RegionFixture): Promise<void> {
   for (const at of ['--0', 'V-0'])
     expect(await region.controls[0]!.split(TableName, at)).toBe(true);
 }
@@ -40,9 +54,9 @@ async function splitBothGroups({ region }: CalmRegion): Promise<void> {
 describe('while a transaction is prepared', () => {
   it(
     'conflicting requests are rejected immediately, and plain reads see the old state',
-    inBank(async (calm) => {
-      const { second } = calm;
-      const resume = await pauseAtStep('decide', calm);
+    withBankTable(async (fixture) => {
+      const { second } = fixture;
+      const resume = await pauseAtStep('decide', fixture);
       expect((await second.ask('UpdateItem', booking('a', 2, 0))).error).toBe(
         'TransactionConflict',
       );
@@ -71,57 +85,57 @@ describe('while a transaction is prepared', () => {
 
   it(
     'groups can split, and its locks move with their items',
-    inBank(async (calm) => {
-      const resume = await pauseAtStep('decide', calm);
-      await splitBothGroups(calm);
-      expect(await readBookings(calm.second)).toBe('TransactionCanceled');
-      const put = await calm.second.ask('PutItem', { TableName, Item: { k: { S: 'a' } } });
-      const deleted = await calm.second.ask('DeleteItem', itemAt('b'));
+    withBankTable(async (fixture) => {
+      const resume = await pauseAtStep('decide', fixture);
+      await splitBothGroups(fixture);
+      expect(await readBookings(fixture.second)).toBe('TransactionCanceled');
+      const put = await fixture.second.ask('PutItem', { TableName, Item: { k: { S: 'a' } } });
+      const deleted = await fixture.second.ask('DeleteItem', itemAt('b'));
       expect([put.error, deleted.error]).toEqual(['TransactionConflict', 'TransactionConflict']);
       expect(await resume()).toEqual({ json: {} });
-      expect(await readBookings(calm.second)).toEqual([[1], [1]]);
+      expect(await readBookings(fixture.second)).toEqual([[1], [1]]);
     }),
   );
 
   it(
     'an index can be created, and includes the committed writes',
-    inBank(async (calm) => {
-      const resume = await pauseAtStep('decide', calm);
+    withBankTable(async (fixture) => {
+      const resume = await pauseAtStep('decide', fixture);
       const Create = { ...createBank.GlobalSecondaryIndexes[0], IndexName: 'later' };
       const { AttributeDefinitions } = createBank;
-      await calm.second.ask('UpdateTable', {
+      await fixture.second.ask('UpdateTable', {
         TableName,
         AttributeDefinitions,
         GlobalSecondaryIndexUpdates: [{ Create }],
       });
-      await calm.seconds(1);
+      await fixture.seconds(1);
       expect(await resume()).toEqual({ json: {} });
-      await calm.seconds(3);
-      expect((await calm.second.ask('Scan', { TableName, IndexName: 'later' })).json['Count']).toBe(
-        2,
-      );
+      await fixture.seconds(3);
+      expect(
+        (await fixture.second.ask('Scan', { TableName, IndexName: 'later' })).json['Count'],
+      ).toBe(2);
     }),
   );
 
   it(
     'one of its tables can be deleted, and the other table still gets its writes',
-    inBankBeyondSpec(async (calm) => {
-      await calm.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'other' });
+    withBankTableNoSpecCheck(async (fixture) => {
+      await fixture.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'other' });
       const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
-      const resume = await pauseAtStep('release', calm, {
+      const resume = await pauseAtStep('release', fixture, {
         TransactItems: [{ Put }, ...transfer.TransactItems],
       });
-      await calm.second.ask('DeleteTable', { TableName: 'other' });
-      await calm.seconds(2);
+      await fixture.second.ask('DeleteTable', { TableName: 'other' });
+      await fixture.seconds(2);
       expect(await resume()).toEqual({ json: {} });
-      expect(await readBookings(calm.second)).toEqual([[1], [1]]);
+      expect(await readBookings(fixture.second)).toEqual([[1], [1]]);
     }),
   );
 });
 
 it(
   'retries a transactional read if a transaction commits between the reads of two items',
-  inBank(async ({ first, second }) => {
+  withBankTable(async ({ first, second }) => {
     const { steps } = first.context.transactions;
     const ask = steps.ask.bind(steps);
     vi.spyOn(steps, 'ask').mockImplementationOnce(async (step, group) => {
@@ -133,32 +147,33 @@ it(
 );
 
 it.each(['before', 'after'])(
-  'retries a transactional read of items that are written %s a split between its two rounds',
+  'retries a transactional read if its items are written between its two rounds of reads, %s a split',
   (when) =>
-    inBank(async (calm) => {
-      const resume = await pauseAtStep('confirm', calm, audit);
-      if (when === 'after') await splitBothGroups(calm);
-      await calm.second.ask('TransactWriteItems', transfer);
-      if (when === 'before') await splitBothGroups(calm);
+    withBankTable(async (fixture) => {
+      const resume = await pauseAtStep('confirm', fixture, audit);
+      if (when === 'after') await splitBothGroups(fixture);
+      await fixture.second.ask('TransactWriteItems', transfer);
+      if (when === 'before') await splitBothGroups(fixture);
       expect(bookingsIn(await resume())).toEqual([[1], [1]]);
     })(),
 );
 
 it(
-  'starts over if its prepares arrive after a sweep and a split',
-  inBank(async (calm) => {
-    const resume = await pauseAtStep('prepare', calm);
-    await calm.seconds(10);
-    await splitBothGroups(calm);
+  'a coordinator retries with a new timestamp if its prepares arrive after a sweep has cancelled the transaction and the groups have split',
+  withBankTable(async (fixture) => {
+    const resume = await pauseAtStep('prepare', fixture);
+    await fixture.seconds(10);
+    await splitBothGroups(fixture);
     expect(await resume()).toEqual({ json: {} });
-    expect(calm.first.context.transactions.coordinator.counts.late).toBe(1);
-    expect(await readBookings(calm.second)).toEqual([[1], [1]]);
+    // `late` counts the attempts that were retried because their timestamp was too old.
+    expect(fixture.first.context.transactions.coordinator.counts.late).toBe(1);
+    expect(await readBookings(fixture.second)).toEqual([[1], [1]]);
   }),
 );
 
 it(
   'retains an idempotency token for ten minutes, despite clock skew and restarts',
-  inBank(async ({ first, second, seconds }) => {
+  withBankTable(async ({ first, second, seconds }) => {
     second.aheadMs = hourMs;
     await first.ask('TransactWriteItems', transfer);
     await seconds(300);
@@ -180,8 +195,8 @@ it(
 
 it(
   'consumes no write capacity for a request that is repeated with the same idempotency token',
-  inBank(async ({ endpoints, first }) => {
-    first.extraOptions = () => ({ admission: { isHeld: true } });
+  withBankTable(async ({ endpoints, first }) => {
+    first.extraOptions = () => ({ admission: { isEnforced: true } });
     first.kill();
     first.start();
     await endpoints.askUntilDone('CreateTable', {
@@ -206,8 +221,8 @@ it(
 
 it(
   'admits a transaction that exceeds one second of partition capacity, and charges the debt afterwards',
-  inBank(async ({ first, seconds }) => {
-    first.extraOptions = () => ({ admission: { isHeld: true } });
+  withBankTable(async ({ first, seconds }) => {
+    first.extraOptions = () => ({ admission: { isEnforced: true } });
     first.kill();
     first.start();
     const text = { S: 'x'.repeat(390_000) };
@@ -217,7 +232,7 @@ it(
     const write = async () => (await first.ask('TransactWriteItems', { TransactItems })).error;
     expect([await write(), await write()]).toEqual([undefined, 'TransactionCanceled']);
     await seconds(10);
-    // Reads advance the same clock that pays off the write debt.
+    // Reads and writes share one refill clock, so a read must also pay off the write debt.
     for (const { Put } of TransactItems)
       await first.ask('GetItem', { TableName, Key: { k: Put.Item.k }, ConsistentRead: true });
     expect(await write()).toBeUndefined();
@@ -226,8 +241,8 @@ it(
 
 it(
   'consumes no capacity of one table for transactions that another table throttles',
-  inBank(async ({ endpoints, first }) => {
-    first.extraOptions = () => ({ admission: { isHeld: true } });
+  withBankTable(async ({ endpoints, first }) => {
+    first.extraOptions = () => ({ admission: { isEnforced: true } });
     first.kill();
     first.start();
     for (const TableName of ['rich', 'poor'])
@@ -250,15 +265,15 @@ it(
 );
 
 it(
-  'sends the finish step to the ledger with the next transaction, or shortly afterwards',
-  inBank(async ({ first, seconds }) => {
+  'a coordinator sends its finish step to the ledger together with the next transaction, or shortly afterwards',
+  withBankTable(async ({ first, seconds }) => {
     const { items, transactions } = first.context;
     await first.ask('TransactWriteItems', { TransactItems: [claim('c', 'd')] });
     await seconds(1);
     vi.spyOn(transactions.sweep, 'pass').mockResolvedValue();
-    const sent = vi.spyOn(items, 'change');
+    const changeSpy = vi.spyOn(items, 'change');
     const finishBatches = (): readonly (readonly Step[])[] =>
-      sent.mock.calls
+      changeSpy.mock.calls
         .filter(([key]) => key === stepsKey)
         .map(([, text]) => parseSteps(text))
         .filter((steps) => steps.some(({ is }) => is === 'finish'));
@@ -276,10 +291,11 @@ it(
 );
 
 it.each([100, hourMs])('commits on the first attempt with a clock skew of ± %i ms', (skewMs) =>
-  inBank(async ({ endpoints, first, second }) => {
+  withBankTable(async ({ endpoints, first, second }) => {
     [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
-    // The worst case for timestamps: items are created and deleted, so all items of a group share
-    // one timestamp floor.
+    // This is the worst case for timestamps. The items are repeatedly created and deleted, and all
+    // absent items of a group share one minimum timestamp (the floor) that a transaction must
+    // exceed.
     const runClient = async (name: string): Promise<void> => {
       for (let i = 0; i < 50; i += 1) {
         const action = i % 2 === 0 ? claim : releaseClaim;
@@ -288,6 +304,7 @@ it.each([100, hourMs])('commits on the first attempt with a clock skew of ± %i 
       }
     };
     await Promise.all([...'abcdefgh'].map(runClient));
+    // `late` counts the attempts that were retried because their timestamp was too old.
     const retries = endpoints.all.reduce(
       (sum, { context }) => sum + context.transactions.coordinator.counts.late,
       0,
@@ -299,18 +316,20 @@ it.each([100, hourMs])('commits on the first attempt with a clock skew of ± %i 
 
 it(
   'releases a lock that the ledger does not know, such as one left by a restore',
-  inBankBeyondSpec(async ({ first, seconds }) => {
+  withBankTableNoSpecCheck(async ({ first, seconds }) => {
     const { tables, transactions } = first.context;
     const key = keyOfItem(await tables.get(TableName), new Map([['k', { type: 'S', value: 'a' }]]));
     const change = encodeChange({ kind: 'delete', values: new Map() });
     const holder = { token: 'lost', stamp: stamp(1, 'gone') };
-    await transactions.steps.ofItem({
+    await transactions.steps.sendItemStep({
       is: 'prepare',
       ...holder,
       key,
       change,
+      // The version of the table's definition.
       shape: { version: 0 },
       isCheck: false,
+      // The vote need not include the current item.
       tellsSeen: false,
     });
     expect((await first.ask('UpdateItem', booking('a', 1, 0))).error).toBe('TransactionConflict');

@@ -9,8 +9,8 @@ import type { Table } from '../../../src/api/table/table.ts';
 import type { Attributes } from '../../../src/item/value.ts';
 import { TableGroups } from '../../../src/services/metadata/tableGroups.ts';
 import { Client, Unavailable } from '../../../src/services/requests/client.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 
 const TableName = 'indexed';
 const configGroup = 1;
@@ -25,7 +25,7 @@ const tableDefinition = (name: string): object => ({
 });
 
 /** Creates a table with the global indexes `by-g` and `by-h`. */
-async function createIndexedTable({ endpoints, first, seconds }: CalmRegion): Promise<Table> {
+async function createIndexedTable({ endpoints, first, seconds }: RegionFixture): Promise<Table> {
   await endpoints.askUntilDone('CreateTable', {
     ...tableDefinition(TableName),
     AttributeDefinitions: ['k', 'g', 'h'].map((name) => ({
@@ -44,7 +44,7 @@ async function createIndexedTable({ endpoints, first, seconds }: CalmRegion): Pr
 }
 
 /** Makes requests to the group time out, until the returned function is called. */
-function makeUnavailable({ seconds }: CalmRegion, unavailableGroup: number): () => void {
+function makeUnavailable({ seconds }: RegionFixture, unavailableGroup: number): () => void {
   const { ask } = Client.prototype;
   const spy = vi.spyOn(Client.prototype, 'ask');
   spy.mockImplementation(async function (this: Client, group, ...rest) {
@@ -60,7 +60,7 @@ function makeUnavailable({ seconds }: CalmRegion, unavailableGroup: number): () 
  * in the given group.
  */
 function valuesInGroup(
-  { first }: CalmRegion,
+  { first }: RegionFixture,
   table: Table,
   name: string,
   group: number,
@@ -74,7 +74,7 @@ function valuesInGroup(
 }
 
 function put(
-  { endpoints }: CalmRegion,
+  { endpoints }: RegionFixture,
   values: Record<string, string | undefined>,
 ): Promise<unknown> {
   const Item = Object.fromEntries(Object.entries(values).map(([name, S]) => [name, { S }]));
@@ -82,7 +82,7 @@ function put(
 }
 
 async function countInIndex(
-  { endpoints }: CalmRegion,
+  { endpoints }: RegionFixture,
   name: string,
   S: string | undefined,
 ): Promise<unknown> {
@@ -96,61 +96,66 @@ async function countInIndex(
 }
 
 it('propagates index entries to available groups, and the rest once their group is back', () =>
-  inCalmRegion(async (calm) => {
-    const table = await createIndexedTable(calm);
-    const { items, feed, nowMs } = calm.first.context;
+  withRegionFixture(async (fixture) => {
+    const table = await createIndexedTable(fixture);
+    const { items, feed, nowMs } = fixture.first.context;
     const [availableGroup, unavailableGroup] = items.groupsOf(table.id) as [number, number];
-    const [last, ...keys] = valuesInGroup(calm, table, 'k', availableGroup);
+    const [last, ...keys] = valuesInGroup(fixture, table, 'k', availableGroup);
     const [[gAvailable], [gUnavailable], [hAvailable]] = [
-      valuesInGroup(calm, table, 'g', availableGroup),
-      valuesInGroup(calm, table, 'g', unavailableGroup),
-      valuesInGroup(calm, table, 'h', availableGroup),
+      valuesInGroup(fixture, table, 'g', availableGroup),
+      valuesInGroup(fixture, table, 'g', unavailableGroup),
+      valuesInGroup(fixture, table, 'h', availableGroup),
     ];
-    const restoreGroup = makeUnavailable(calm, unavailableGroup);
+    const restoreGroup = makeUnavailable(fixture, unavailableGroup);
     // More items than fit in one batch.
     await Promise.all(
-      keys.slice(0, 60).map((k) => put(calm, { k, g: gUnavailable, h: hAvailable })),
+      keys.slice(0, 60).map((k) => put(fixture, { k, g: gUnavailable, h: hAvailable })),
     );
-    await calm.seconds(8);
-    await put(calm, { k: last, g: gAvailable });
-    await calm.seconds(0.5);
+    await fixture.seconds(8);
+    await put(fixture, { k: last, g: gAvailable });
+    await fixture.seconds(0.5);
     expect([
-      await countInIndex(calm, 'g', gAvailable),
-      await countInIndex(calm, 'h', hAvailable),
+      await countInIndex(fixture, 'g', gAvailable),
+      await countInIndex(fixture, 'h', hAvailable),
     ]).toEqual([1, 60]);
     expect(feed.lagMs(nowMs())).toBeGreaterThan(8_000);
     restoreGroup();
-    await calm.seconds(8);
-    expect(await countInIndex(calm, 'g', gUnavailable)).toBe(60);
-    const marks = { ...marksRange, group: availableGroup, isEventual: false, itemsMax: 1 };
-    expect([(await items.range(marks)).items, feed.lagMs(nowMs())]).toEqual([[], 0]);
+    await fixture.seconds(8);
+    expect(await countInIndex(fixture, 'g', gUnavailable)).toBe(60);
+    const pendingEntriesRange = {
+      ...marksRange,
+      group: availableGroup,
+      isEventual: false,
+      itemsMax: 1,
+    };
+    expect([(await items.range(pendingEntriesRange)).items, feed.lagMs(nowMs())]).toEqual([[], 0]);
   }));
 
 it.for(['runs', 'starts'])(
   'propagates index entries from an endpoint that %s while a statically configured group is unavailable',
-  (how) =>
-    inCalmRegion(async (calm) => {
-      await createIndexedTable(calm);
-      calm.second.kill();
-      if (how === 'starts') {
-        calm.first.kill();
-        calm.first.start();
+  (endpointState) =>
+    withRegionFixture(async (fixture) => {
+      await createIndexedTable(fixture);
+      fixture.second.kill();
+      if (endpointState === 'starts') {
+        fixture.first.kill();
+        fixture.first.start();
         // The endpoint needs the statically configured groups only to locate the metadata.
-        const listTables = vi.spyOn(calm.first.context.tables, 'all');
+        const listTables = vi.spyOn(fixture.first.context.tables, 'all');
         listTables.mockRejectedValue(new Unavailable('away'));
-        await calm.first.context.tables.get(TableName);
+        await fixture.first.context.tables.get(TableName);
         listTables.mockRestore();
       }
-      makeUnavailable(calm, configGroup);
-      await calm.seconds(8);
-      await put(calm, { k: 'a', g: 'b' });
-      await calm.seconds(2);
-      expect(await countInIndex(calm, 'g', 'b')).toBe(1);
+      makeUnavailable(fixture, configGroup);
+      await fixture.seconds(8);
+      await put(fixture, { k: 'a', g: 'b' });
+      await fixture.seconds(2);
+      expect(await countInIndex(fixture, 'g', 'b')).toBe(1);
     }),
 );
 
-it('deletes a table that is queued behind four whose groups cannot be dropped', () =>
-  inCalmRegion(async ({ endpoints, first, seconds }) => {
+it('deletes a table that is queued behind four other tables whose groups cannot be dropped', () =>
+  withRegionFixture(async ({ endpoints, first, seconds }) => {
     const { tables } = first.context;
     const names = ['aaa', 'bbb', 'ccc', 'ddd', 'last'];
     for (const name of names) await endpoints.askUntilDone('CreateTable', tableDefinition(name));
@@ -170,7 +175,7 @@ it('deletes a table that is queued behind four whose groups cannot be dropped', 
   }));
 
 it('waits only once in a batch of statements for a table that is still being created', () =>
-  inCalmRegion(async ({ endpoints, first }) => {
+  withRegionFixture(async ({ endpoints, first }) => {
     vi.spyOn(TableGroups.prototype, 'ensureGroups').mockResolvedValue(undefined);
     await endpoints.askUntilDone('CreateTable', tableDefinition('slow'));
     const { clock } = first.context;

@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import { keyHashAtFraction } from '../../../src/storage/placement.ts';
-import { inCalmRegion } from '../calmRegion.ts';
-import type { CalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
 import { SeededRandom } from '../seededRandom.ts';
 
 const TableName = 'points';
@@ -38,12 +38,12 @@ interface Result {
  * is exact.
  */
 class Points {
-  readonly #calm: CalmRegion;
+  readonly #fixture: RegionFixture;
   readonly #random = new SeededRandom(1);
   readonly #vectors = new Map<string, readonly number[]>();
 
-  constructor(calm: CalmRegion) {
-    this.#calm = calm;
+  constructor(fixture: RegionFixture) {
+    this.#fixture = fixture;
   }
 
   #randomVector(): readonly number[] {
@@ -51,7 +51,7 @@ class Points {
   }
 
   async writeRandomItems(count: number): Promise<void> {
-    const { endpoints } = this.#calm;
+    const { endpoints } = this.#fixture;
     for (let i = 0; i < count; i += 1) {
       const [k, vector] = [`p${this.#random.below(40)}`, this.#randomVector()];
       const Key = { k: { S: k } };
@@ -87,8 +87,8 @@ class Points {
     };
     let found: unknown;
     for (let tries = 0; tries < 120 && String(found) !== String(expected); tries += 1) {
-      await this.#calm.seconds(0.25);
-      const { json } = await this.#calm.endpoints.ask('SearchVectors', request);
+      await this.#fixture.seconds(0.25);
+      const { json } = await this.#fixture.endpoints.ask('SearchVectors', request);
       const results = json?.['SearchResults'] as readonly Result[] | undefined;
       found = results?.map(({ Item, Score }) => [Item.k.S, Score]);
     }
@@ -100,9 +100,9 @@ it(
   'finds the nearest items after splits, kills, a backfill and a restore',
   { timeout: 300_000 },
   () =>
-    inCalmRegion(async (calm) => {
-      const ask = calm.endpoints.askUntilDone.bind(calm.endpoints);
-      const points = new Points(calm);
+    withRegionFixture(async (fixture) => {
+      const ask = fixture.endpoints.askUntilDone.bind(fixture.endpoints);
+      const points = new Points(fixture);
       await ask('CreateTable', tableDefinition(indexDefinition('first')));
       for (let round = 1; round <= 3; round += 1) {
         await points.writeRandomItems(25);
@@ -111,13 +111,13 @@ it(
             TableName,
             VectorIndexUpdates: [{ Create: indexDefinition('later') }],
           });
-        for (const endpoint of calm.endpoints.all) {
+        for (const endpoint of fixture.endpoints.all) {
           endpoint.kill();
           endpoint.start();
         }
-        expect(await calm.region.controls[0]!.split(TableName, keyHashAtFraction(round, 7))).toBe(
-          true,
-        );
+        expect(
+          await fixture.region.controls[0]!.split(TableName, keyHashAtFraction(round, 7)),
+        ).toBe(true);
         await points.expectSearchResults(TableName, 'first', 100);
       }
       await points.expectSearchResults(TableName, 'later', 100);
@@ -125,7 +125,7 @@ it(
 
       const { BackupDetails } = await ask('CreateBackup', { TableName, BackupName: 'kept' });
       const backup = { BackupArn: (BackupDetails as { BackupArn: string }).BackupArn };
-      await calm.seconds(10);
+      await fixture.seconds(10);
       expect(await ask('DescribeBackup', backup)).toMatchObject({
         BackupDescription: {
           SourceTableFeatureDetails: {
@@ -136,7 +136,7 @@ it(
       const restoreRequest = (indexOverride: object): object => {
         return { ...backup, TargetTableName: 'restored', VectorIndexOverride: [indexOverride] };
       };
-      const mismatched = await calm.first.ask(
+      const mismatched = await fixture.first.ask(
         'RestoreTableFromBackup',
         restoreRequest(indexDefinition('later', 4)),
       );
@@ -152,7 +152,7 @@ it(
         TableName,
         VectorIndexUpdates: [{ Delete: { IndexName: 'first' } }],
       });
-      await calm.seconds(10);
+      await fixture.seconds(10);
       expect(await ask('DescribeTable', { TableName })).toMatchObject({
         Table: { VectorIndexes: [{ IndexName: 'later', IndexStatus: 'ACTIVE' }] },
       });

@@ -1,22 +1,22 @@
 /** A simulated region fails with the first error that one of its endpoints logs. */
 import { expect, it, vi } from 'vitest';
-import { inCalmRegion } from '../calmRegion.ts';
+import { withRegionFixture } from '../calmRegion.ts';
 
 it('logs the name of a background worker that rejects', async () => {
-  const run = inCalmRegion(async (calm) => {
-    const { sweep } = calm.first.context.transactions;
+  const run = withRegionFixture(async (fixture) => {
+    const { sweep } = fixture.first.context.transactions;
     vi.spyOn(sweep, 'pass').mockRejectedValueOnce(new Error('injected'));
-    await calm.seconds(10);
+    await fixture.seconds(10);
   });
   await expect(run).rejects.toThrow('(transaction-recovery): Error: injected');
 });
 
 it('logs the name of a background worker that reports its own failure', async () => {
-  const run = inCalmRegion(async (calm) => {
-    vi.spyOn(calm.first.context.contributors, 'rankings').mockImplementationOnce(() => {
+  const run = withRegionFixture(async (fixture) => {
+    vi.spyOn(fixture.first.context.contributors, 'rankings').mockImplementationOnce(() => {
       throw new Error('injected');
     });
-    await calm.seconds(10);
+    await fixture.seconds(10);
   });
   await expect(run).rejects.toThrow('(contributor-insights): Error: injected');
 });

@@ -20,7 +20,7 @@ export class ChosenLog {
   readonly #commands: Command[] = [];
   readonly #versions = new Map<string, Version[]>();
   /** The slot of the split that gave each key to a child. */
-  readonly #moved = new Map<string, number>();
+  readonly #movedAtSlot = new Map<string, number>();
 
   constructor(base: number) {
     this.base = base;
@@ -44,7 +44,7 @@ export class ChosenLog {
   }
 
   hasMoved(key: string, slot: number): boolean {
-    return (this.#moved.get(key) ?? Infinity) <= slot;
+    return (this.#movedAtSlot.get(key) ?? Infinity) <= slot;
   }
 
   /** Returns the child if the command splits the group. */
@@ -62,7 +62,7 @@ export class ChosenLog {
       if (!hasKeyHash(itemKey) || !owns(range, keyHashOfKey(itemKey))) continue;
       child.#set(itemKey, this.valueAt(itemKey, this.length));
       this.#set(itemKey, undefined);
-      this.#moved.set(itemKey, this.length);
+      this.#movedAtSlot.set(itemKey, this.length);
     }
     child.#write([{ key, value: rangeText(range) }, ...also]);
     return { group: range.group, log: child };

@@ -34,16 +34,16 @@ const bytesOfKey = (key: string): Buffer => Buffer.from(key, 'latin1');
 
 export class ItemWatch {
   readonly #spies: Spies;
-  readonly #chosen: ChosenLogs;
+  readonly #chosenLogs: ChosenLogs;
   readonly #random: SeededRandom;
-  readonly #engines = new WeakMap<Engine, WatchedStore>();
-  readonly #hosts = new Map<string, StoredItems>();
+  readonly #storesByEngine = new WeakMap<Engine, WatchedStore>();
+  readonly #storedItemsByHost = new Map<string, StoredItems>();
   /** Scans are deferred to the end of the event, because a split is applied before its fork. */
   readonly #scans: Scan[] = [];
 
   constructor(spies: Spies, chosen: ChosenLogs, random: SeededRandom) {
     this.#spies = spies;
-    this.#chosen = chosen;
+    this.#chosenLogs = chosen;
     this.#random = random;
     const watchEngine = this.#watchEngine.bind(this);
     spies.wrap(SimulatedItemEngine.prototype, 'open', (open) => {
@@ -53,15 +53,18 @@ export class ItemWatch {
     });
     spies.wrap(ItemStore, 'open', (open) => async (engine, options) => {
       const store = await open.call(ItemStore, engine, options);
-      const watched = this.#engines.get(engine);
+      const watched = this.#storesByEngine.get(engine);
       if (watched !== undefined) this.#watchStore(store, watched);
       return store;
     });
   }
 
-  /** The slot at which a host's items of a group would be after a crash. Undefined if damaged. */
+  /**
+   * The slot up to which a host's items of a group would be applied after a crash. Undefined if the
+   * store is damaged.
+   */
   storedSlot(host: string, group: number): number | undefined {
-    return unlessDamaged(() => this.#hosts.get(host)?.slotOf(group));
+    return unlessDamaged(() => this.#storedItemsByHost.get(host)?.slotOf(group));
   }
 
   /** Runs the deferred scans. Call this after each event. */
@@ -78,12 +81,12 @@ export class ItemWatch {
     const { stored } = watched;
     const onSynced = (entries: readonly Entry[]): void => {
       stored.write(entries);
-      const difference = unlessDamaged(() => stored.findDifference(this.#chosen));
+      const difference = unlessDamaged(() => stored.findDifference(this.#chosenLogs));
       this.#report('item commits checked', watched, difference);
     };
     onSynced((await engine.iterator().all()).map(([key, value]) => ({ key, value })));
-    this.#engines.set(engine, watched);
-    this.#hosts.set(host, stored);
+    this.#storesByEngine.set(engine, watched);
+    this.#storedItemsByHost.set(host, stored);
     const [createBatch, close] = [engine.batch.bind(engine), engine.close.bind(engine)];
     const unsynced: Entry[] = [];
     const batch = (): unknown => {
@@ -117,7 +120,7 @@ export class ItemWatch {
     store.value = (group, key) => {
       const found = value.call(store, group, key);
       const [text, slot] = [latin1Of(key), store.applied(group)];
-      const expected = this.#chosen.of(group).valueAt(text, slot);
+      const expected = this.#chosenLogs.of(group).valueAt(text, slot);
       const isCorrect = found === undefined ? !expected : expected?.equals(bytesOf(found));
       // At slot 0 the store guarantees nothing, because a copy may be half installed.
       if (isCorrect !== true && slot > 0)
@@ -149,7 +152,7 @@ export class ItemWatch {
   /** Reads a range key by key, and through a snapshot with a random direction and batch size. */
   async #scan({ store, watched, group, isWhole }: Scan): Promise<void> {
     if (watched.isClosed || store.applied(group) === 0) return;
-    const [log, random] = [this.#chosen.of(group), this.#random];
+    const [log, random] = [this.#chosenLogs.of(group), this.#random];
     const allKeys = [...log.keys].sort();
     const start = isWhole ? 0 : random.below(allKeys.length + 1);
     const end = isWhole ? allKeys.length : start + random.between(1, 12);

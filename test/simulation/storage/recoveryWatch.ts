@@ -42,7 +42,7 @@ interface LoggedRecord {
 }
 
 class GroupRecords {
-  appends = 0;
+  appendCount = 0;
   #records: LoggedRecord[] = [];
   #reader = new ImageReader();
   #readCount = 0;
@@ -51,8 +51,8 @@ class GroupRecords {
     this.#records.push(record);
   }
 
-  dropBefore(first: number): void {
-    this.#records = this.#records.filter(({ position }) => position >= first);
+  dropBefore(firstPosition: number): void {
+    this.#records = this.#records.filter(({ position }) => position >= firstPosition);
     this.#reader = new ImageReader();
     this.#readCount = 0;
   }
@@ -81,7 +81,7 @@ class Journal {
     // Copy the body, because a fault may flip a bit in the caller's buffer.
     const record = { kind, body: Buffer.from(body), position, isRefused: false };
     records.add(record);
-    if (kind !== recordKinds.append || (records.appends += 1) % appendsMax === 0)
+    if (kind !== recordKinds.append || (records.appendCount += 1) % appendsMax === 0)
       this.groupsToCheck.add(group);
     return record;
   }
@@ -115,10 +115,10 @@ class Journal {
 
 function findUnchosenSlot(
   { log }: GroupImage,
-  through: number,
+  lastSlot: number,
   chosen: ChosenLog,
 ): string | undefined {
-  for (let slot = log.base + 1; slot <= through; slot += 1)
+  for (let slot = log.base + 1; slot <= lastSlot; slot += 1)
     if (slot > log.length || !chosen.has(slot, log.at(slot)))
       return `slot ${slot} wrongly treated as chosen`;
   return undefined;
@@ -173,17 +173,17 @@ function lastSlotIn(name: string, group: number): number {
 
 export class RecoveryWatch {
   readonly #spies: Spies;
-  readonly #chosen: ChosenLogs;
+  readonly #chosenLogs: ChosenLogs;
   readonly #items: ItemWatch;
   readonly #machines: readonly Machine[];
   readonly #objects: ReadonlyMap<string, Buffer>;
   /** For each group, the last slot that was seen in the archive. */
-  readonly #archived = new Map<number, number>();
+  readonly #lastArchivedSlots = new Map<number, number>();
   readonly #journals = new WeakMap<Log, Journal>();
 
   constructor(spies: Spies, chosen: ChosenLogs, items: ItemWatch, region: SimulatedRegion) {
     this.#spies = spies;
-    this.#chosen = chosen;
+    this.#chosenLogs = chosen;
     this.#items = items;
     this.#machines = [...region.machines.values()];
     this.#objects = region.objects.all;
@@ -230,7 +230,7 @@ export class RecoveryWatch {
       return `an unreadable log: ${String(error)}`;
     }
     if (recovered.replica !== state.group.id) return `the replica ${recovered.replica}`;
-    const chosen = this.#chosen.of(group);
+    const chosen = this.#chosenLogs.of(group);
     // A replica that waits to become a member copies only chosen slots.
     if (state.epoch === 0)
       return findUnchosenSlot(recovered.image, recovered.image.log.length, chosen);
@@ -247,10 +247,10 @@ export class RecoveryWatch {
 
   /** A slot may leave the log only after it has reached the archive. */
   #findUnarchivedSlots(group: number, { log: { base } }: GroupImage): string | undefined {
-    let last = this.#archived.get(group) ?? this.#chosen.of(group).base;
+    let last = this.#lastArchivedSlots.get(group) ?? this.#chosenLogs.of(group).base;
     if (base <= last) return undefined;
     for (const name of this.#objects.keys()) last = Math.max(last, lastSlotIn(name, group));
-    this.#archived.set(group, last);
+    this.#lastArchivedSlots.set(group, last);
     return base <= last ? undefined : `no slot up to ${base}, though the archive ends at ${last}`;
   }
 
@@ -263,7 +263,7 @@ export class RecoveryWatch {
     { group, stateWithoutLeases }: Replica,
     { log }: GroupImage,
   ): string | undefined {
-    const isNewChild = log.base === this.#chosen.of(group).base;
+    const isNewChild = log.base === this.#chosenLogs.of(group).base;
     const slot = this.#items.storedSlot(id, group) ?? log.base;
     if (slot >= log.base || isNewChild || !isStorageReplica(stateWithoutLeases as State))
       return undefined;

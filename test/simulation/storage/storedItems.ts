@@ -61,13 +61,13 @@ export class StoredItems {
   write(entries: readonly Entry[]): void {
     for (const { key, value } of entries) {
       if (key.compare(receiptRange.gte) >= 0) continue;
-      const table = key.compare(groupsUntil) < 0 ? this.#metadata : this.#items;
-      if (value === undefined) table.delete(textOf(key));
-      else table.set(textOf(key), { key, value });
+      const targetMap = key.compare(groupsUntil) < 0 ? this.#metadata : this.#items;
+      if (value === undefined) targetMap.delete(textOf(key));
+      else targetMap.set(textOf(key), { key, value });
     }
   }
 
-  /** The slot at which the group's items would be after a crash. */
+  /** The slot up to which the group's items would be applied after a crash. */
   slotOf(group: number): number {
     const stored = this.#metadata.get(textOf(groupKey(group)));
     const metadata = stored && decodeGroupMetadata(stored.key, stored.value);
@@ -79,16 +79,16 @@ export class StoredItems {
    * first difference.
    */
   findDifference(chosen: ChosenLogs): string | undefined {
-    const unclaimed = new Map(this.#items);
+    const unmatchedItems = new Map(this.#items);
     for (const { key, value } of this.#metadata.values()) {
       const [group, metadata] = [groupOf(key), decodeGroupMetadata(key, value)];
       const isLive = metadata.state === 'live' && group <= groupNumberMax;
       const mismatch = isLive
-        ? this.#compare(group, metadata, chosen, unclaimed)
-        : discardItems(group, metadata, unclaimed);
+        ? this.#compare(group, metadata, chosen, unmatchedItems)
+        : discardItems(group, metadata, unmatchedItems);
       if (mismatch !== undefined) return mismatch;
     }
-    const [extra] = unclaimed.keys();
+    const [extra] = unmatchedItems.keys();
     return extra && `the stored item ${JSON.stringify(extra)} belongs to no group's chosen log`;
   }
 
@@ -96,7 +96,7 @@ export class StoredItems {
     group: number,
     { applied, extent }: GroupMetadata,
     chosen: ChosenLogs,
-    unclaimed: Map<string, StoredEntry>,
+    unmatchedItems: Map<string, StoredEntry>,
   ): string | undefined {
     const log = chosen.of(group);
     if (applied > log.length) return `group ${group} is stored at slot ${applied}, not chosen yet`;
@@ -105,7 +105,7 @@ export class StoredItems {
       const text = isOwn ? textOf(storedKey(group, extent, key)) : '';
       if (!matches(this.#items.get(text), log.valueAt(key, applied)))
         return `group ${group} is stored at slot ${applied}, but its item ${JSON.stringify(key)} is not`;
-      unclaimed.delete(text);
+      unmatchedItems.delete(text);
     }
     return undefined;
   }
@@ -115,11 +115,11 @@ export class StoredItems {
 function discardItems(
   group: number,
   { extent }: GroupMetadata,
-  unclaimed: Map<string, StoredEntry>,
+  unmatchedItems: Map<string, StoredEntry>,
 ): undefined {
-  for (const [text, stored] of unclaimed) {
+  for (const [text, stored] of unmatchedItems) {
     const key = textOf(keyOf(stored.key));
     const isOwn = extent === undefined || isWithin(extent, key);
-    if (isOwn && storedKey(group, extent, key).equals(stored.key)) unclaimed.delete(text);
+    if (isOwn && storedKey(group, extent, key).equals(stored.key)) unmatchedItems.delete(text);
   }
 }

@@ -35,7 +35,7 @@ export class LeaseFrameChecker {
     const outdated = new Set<string>();
     // A node that is starting sends before the simulator can see its replicas.
     const isVisible = sender.node !== undefined;
-    this.#reader.read(frame).each((group, message) => {
+    this.#reader.read(frame).forEach((group, message) => {
       if (!isVisible || wouldSend(sender, group, message)) return;
       outdated.add(
         `${message.type}s the lease of ${JSON.stringify(message.ballot)} in group ${group}`,

@@ -14,7 +14,7 @@ import { excerpt, isRejection } from './responses.ts';
 interface Attempts {
   readonly payload: string | null;
   /** The number of attempts that were sent and that the client does not know to be rejected. */
-  live: number;
+  unrejectedCount: number;
   isAcknowledged: boolean;
 }
 
@@ -25,7 +25,7 @@ interface Call {
    * token.
    */
   readonly payload: string | null;
-  readonly tokens: Attempts[];
+  readonly attemptsPerToken: Attempts[];
   /** An identical call overlaps with this one, so their attempts cannot be told apart. */
   isAmbiguous: boolean;
 }
@@ -34,15 +34,16 @@ export type Outcome = { readonly isApplied: boolean } | { readonly error: unknow
 
 const prefixOf = (payload: string | null): string | null => payload?.slice(0, 2_000) ?? null;
 
-function checkOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
-  const live = tokens.filter((attempts) => attempts.live > 0);
-  if (live.length > 1) return 'took a new token while an earlier attempt could still take effect';
+function checkOutcome({ attemptsPerToken: tokens }: Call, outcome: Outcome): string | undefined {
+  const unrejected = tokens.filter((attempts) => attempts.unrejectedCount > 0);
+  if (unrejected.length > 1)
+    return 'took a new token while an earlier attempt could still take effect';
   if ('error' in outcome && outcome.error instanceof OutcomeUnknown) return undefined;
   if ('isApplied' in outcome && outcome.isApplied) {
-    if (live.some(({ isAcknowledged }) => isAcknowledged)) return undefined;
+    if (unrejected.some(({ isAcknowledged }) => isAcknowledged)) return undefined;
     return 'is reported as applied, but no attempt was acknowledged';
   }
-  if (live.length === 0) return undefined;
+  if (unrejected.length === 0) return undefined;
   const errorText = 'error' in outcome ? ` (${String(outcome.error)})` : '';
   return `is reported to have had no effect${errorText}, but an attempt was not rejected`;
 }
@@ -50,7 +51,7 @@ function checkOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
 /** Tracks and checks the writes of one client. */
 export class OutcomeChecker {
   readonly #openCalls = new Set<Call>();
-  readonly #tokens = new Map<string, Attempts>();
+  readonly #attemptsByToken = new Map<string, Attempts>();
 
   #callsOf(key: string, payload: string | null): readonly Call[] {
     return [...this.#openCalls].filter(
@@ -59,8 +60,8 @@ export class OutcomeChecker {
   }
 
   mayTakeEffect(text: string): boolean {
-    return [...this.#tokens.values()].some(
-      ({ live, payload }) => live > 0 && payload?.includes(text) === true,
+    return [...this.#attemptsByToken.values()].some(
+      ({ unrejectedCount, payload }) => unrejectedCount > 0 && payload?.includes(text) === true,
     );
   }
 
@@ -71,7 +72,7 @@ export class OutcomeChecker {
     const call: Call = {
       key,
       payload: prefixOf(payload),
-      tokens: [],
+      attemptsPerToken: [],
       isAmbiguous: identical.length > 0,
     };
     this.#openCalls.add(call);
@@ -86,14 +87,18 @@ export class OutcomeChecker {
   onRequestSent({ key, op }: Request): ((response: Response) => void) | undefined {
     if (!('token' in op)) return undefined;
     const payload = prefixOf(op.kind === 'change' ? op.change : op.value);
-    const attempts = this.#tokens.get(op.token) ?? { payload, live: 0, isAcknowledged: false };
-    if (!this.#tokens.has(op.token)) {
-      this.#tokens.set(op.token, attempts);
-      this.#callsOf(key, payload)[0]?.tokens.push(attempts);
+    const attempts = this.#attemptsByToken.get(op.token) ?? {
+      payload,
+      unrejectedCount: 0,
+      isAcknowledged: false,
+    };
+    if (!this.#attemptsByToken.has(op.token)) {
+      this.#attemptsByToken.set(op.token, attempts);
+      this.#callsOf(key, payload)[0]?.attemptsPerToken.push(attempts);
     }
-    attempts.live += 1;
+    attempts.unrejectedCount += 1;
     return (response) => {
-      if (isRejection(response)) attempts.live -= 1;
+      if (isRejection(response)) attempts.unrejectedCount -= 1;
       attempts.isAcknowledged ||= response.status === 'ok';
     };
   }

@@ -21,7 +21,7 @@ import type { Request, Response } from '../../../src/services/requests/requestCo
 import { isStepBatch } from '../../../src/services/transactions/steps.ts';
 import {
   hasKeyHash,
-  itemMark,
+  itemKeyPrefix,
   keyHashOfKey,
   tablePrefixOf,
 } from '../../../src/storage/placement.ts';
@@ -55,7 +55,7 @@ export class ResponseChecker {
    * For each idempotency token, the number of attempts that have reached a node and were not
    * rejected.
    */
-  readonly #liveAttempts = new Map<string, number>();
+  readonly #unrejectedAttempts = new Map<string, number>();
   readonly #evaluations = new Map<string, Evaluation[]>();
 
   #logOf(group: number): Command[] {
@@ -75,11 +75,11 @@ export class ResponseChecker {
     log.push(command);
     if (command.kind !== 'write') return undefined;
     const writes = [command, ...(command.also ?? [])];
-    const foreign = writes.find(({ key }) => !this.#owns(group, key));
+    const outOfRangeWrite = writes.find(({ key }) => !this.#owns(group, key));
     this.#items.write({ group, slot, writes });
     this.#chosenTokens.add(command.call);
-    if (foreign === undefined) return this.#checkNotRejected(command.call);
-    return `slot ${slot} of group ${group} writes ${excerpt(foreign.key)}, which is outside its range`;
+    if (outOfRangeWrite === undefined) return this.#checkNotRejected(command.call);
+    return `slot ${slot} of group ${group} writes ${excerpt(outOfRangeWrite.key)}, which is outside its range`;
   }
 
   onStepTaken({ replica, call, draft, answer }: StepTaken): void {
@@ -106,21 +106,23 @@ export class ResponseChecker {
   }
 
   #checkNotRejected(token: string): string | undefined {
-    if (!this.#chosenTokens.has(token) || this.#liveAttempts.get(token) !== 0) return undefined;
+    if (!this.#chosenTokens.has(token) || this.#unrejectedAttempts.get(token) !== 0)
+      return undefined;
     return `write ${token} is chosen, although every attempt of it was rejected`;
   }
 
   #writeCheck(group: number, op: Extract<Request['op'], { token: string }>): ResponseCheck {
     const { token } = op;
     const count = (by: number): void =>
-      void this.#liveAttempts.set(token, (this.#liveAttempts.get(token) ?? 0) + by);
+      void this.#unrejectedAttempts.set(token, (this.#unrejectedAttempts.get(token) ?? 0) + by);
     count(1);
     return (response) => {
       if (isRejection(response)) count(-1);
       if (response.status !== 'ok') return this.#checkNotRejected(token);
       if (op.kind === 'change' && isStepBatch(op.change)) {
         const evaluations = this.#evaluations.get(token) ?? [];
-        if (evaluations.some((each) => this.#explains(each, token, response))) return undefined;
+        if (evaluations.some((each) => this.#supportsResponse(each, token, response)))
+          return undefined;
         return `group ${group} answers transaction steps with ${excerpt(response.value)}, which its chosen log does not support`;
       }
       if (this.#chosenTokens.has(token)) return undefined;
@@ -128,7 +130,7 @@ export class ResponseChecker {
     };
   }
 
-  #explains(evaluation: Evaluation, token: string, { value }: Response): boolean {
+  #supportsResponse(evaluation: Evaluation, token: string, { value }: Response): boolean {
     const { draft, group, log, commit, answers } = evaluation;
     const chosen = this.#logOf(group);
     const isOnChosenLog = log
@@ -160,7 +162,7 @@ export class ResponseChecker {
     // An entry of a local index holds the key of its item.
     const chosen = this.#items
       .valuesIn(group, from, op.until)
-      .flatMap((value) => (value.startsWith(itemMark) ? lookup(value) : value) ?? []);
+      .flatMap((value) => (value.startsWith(itemKeyPrefix) ? lookup(value) : value) ?? []);
     if (op.isReverse) chosen.reverse();
     return ({ status, value }) => {
       if (status !== 'ok') return undefined;

@@ -82,7 +82,7 @@ function watchLeaseRounds(report: Report): () => void {
     const frameReader = new ByteReader(frame);
     const leases: Lease[] = [];
     readFrameKind(frameReader);
-    rounds.reader.read(frameReader).each((group, message) => leases.push({ group, message }));
+    rounds.reader.read(frameReader).forEach((group, message) => leases.push({ group, message }));
     const [encoded, decoded] = [textOf(rounds.next), textOf(leases)];
     if (decoded !== encoded) report(`the lease round [${encoded}] is read as [${decoded}]`);
     [rounds.last, rounds.next] = [rounds.next, []];

@@ -3,13 +3,13 @@ import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import { encodePage } from '../../../src/services/requests/itemRequests.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { itemMark, rangeKey } from '../../../src/storage/placement.ts';
+import { itemKeyPrefix, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
 import { OutcomeChecker } from './outcomes.ts';
 import { ResponseChecker } from './responses.ts';
 
 const table = '0123456789abcdef';
-const keyAt = (keyHash: string): string => itemMark + table + keyHash;
+const keyAt = (keyHash: string): string => itemKeyPrefix + table + keyHash;
 const key = keyAt('A');
 const request = (op: Request['op'], itemKey = key): Request => ({
   id: 1,

@@ -32,7 +32,7 @@ const leasesPrefix = startSpecialFrame('leases').take();
  * the limit.
  */
 class SkimmingReader extends ByteReader {
-  override exactText(): string {
+  override strictText(): string {
     return this.blob().toString('utf8', 0, 8_192);
   }
 }
@@ -56,7 +56,7 @@ const [requestsIn, responsesIn] = [decoder(readRequest), decoder(readResponse)];
 
 /** Pairs the responses at one end of a connection with their requests. */
 class Exchanges {
-  readonly #open = new Map<number, ((response: Response) => void) | undefined>();
+  readonly #responseHandlers = new Map<number, ((response: Response) => void) | undefined>();
   readonly #onRequest: (request: Request) => ((response: Response) => void) | undefined;
   hello: Hello | undefined;
 
@@ -67,14 +67,15 @@ class Exchanges {
   readonly onRequestFrame = (frame: Buffer): void => {
     if (this.hello === undefined) this.hello = readHello(frame);
     else if (this.hello.role === 'client')
-      for (const each of requestsIn(frame)) this.#open.set(each.id, this.#onRequest(each));
+      for (const each of requestsIn(frame))
+        this.#responseHandlers.set(each.id, this.#onRequest(each));
   };
 
   readonly onResponseFrame = (frame: Buffer): void => {
     if (this.hello?.role !== 'client') return;
     for (const response of responsesIn(frame)) {
-      this.#open.get(response.id)?.(response);
-      this.#open.delete(response.id);
+      this.#responseHandlers.get(response.id)?.(response);
+      this.#responseHandlers.delete(response.id);
     }
   };
 }
@@ -197,22 +198,22 @@ export class TrafficWatch {
 
   #watchReplicas(): () => void {
     const { copy } = Items.prototype;
-    const applied = (group: number, slot: number, command: Command): void =>
+    const onApplied = (group: number, slot: number, command: Command): void =>
       this.#report(this.#responses.onApplied(group, slot, command));
     const endRoundTrips = watchRoundTrips((failure) => this.#report(failure));
-    const stepTaken = (step: unknown): void => this.#responses.onStepTaken(step as StepTaken);
+    const onStepTaken = (step: unknown): void => this.#responses.onStepTaken(step as StepTaken);
     const { events } = this.#region;
     Items.prototype.copy = function (this: Items, first, commands) {
       // Some drills start another region, whose groups have the same numbers.
       if ((EventQueue.running ?? events) === events)
-        commands.forEach((command, i) => applied(this.group, first + i, command));
+        commands.forEach((command, i) => onApplied(this.group, first + i, command));
       copy.call(this, first, commands);
     };
-    stepsTaken.subscribe(stepTaken);
+    stepsTaken.subscribe(onStepTaken);
     return () => {
       Items.prototype.copy = copy;
       endRoundTrips();
-      stepsTaken.unsubscribe(stepTaken);
+      stepsTaken.unsubscribe(onStepTaken);
     };
   }
 }

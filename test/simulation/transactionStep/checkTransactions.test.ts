@@ -10,8 +10,14 @@ import * as owned from '../../../src/services/node/serving/keyOwnership.ts';
 import * as guards from '../../../src/services/transactions/guards.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { bankTable, booking, itemAt } from '../bankRequests.ts';
-import type { CalmRegion } from '../calmRegion.ts';
-import { audit, pauseAtStep, inBank, inBankBeyondSpec, transfer } from '../pausedTransactions.ts';
+import type { RegionFixture } from '../calmRegion.ts';
+import {
+  audit,
+  pauseAtStep,
+  withBankTable,
+  withBankTableNoSpecCheck,
+  transfer,
+} from '../pausedTransactions.ts';
 import { checkTransactions } from './checkTransactions.ts';
 
 const specPath = join(import.meta.dirname, '../../../specs/transaction/Transaction.tla');
@@ -23,8 +29,8 @@ afterEach(() => void vi.restoreAllMocks());
  * Runs `work`, and returns the nearest action followed by the spec's text at the condition that is
  * false.
  */
-async function findViolatedGuard(work: (calm: CalmRegion) => Promise<void>): Promise<string> {
-  const message = await inBank(work)().then(() => 'no step is rejected', String);
+async function findViolatedGuard(work: (fixture: RegionFixture) => Promise<void>): Promise<string> {
+  const message = await withBankTable(work)().then(() => 'no step is rejected', String);
   const [, action, line, column] =
     /nearest is (\w+).*Transaction\.tla:(\d+):(\d+)/.exec(message) ?? [];
   if (action === undefined) return message;
@@ -34,9 +40,9 @@ async function findViolatedGuard(work: (calm: CalmRegion) => Promise<void>): Pro
 /**
  * Sends other requests for the items of a transfer that holds their locks, and splits their groups.
  */
-async function runContendedTransfer(calm: CalmRegion): Promise<void> {
-  const { region, second } = calm;
-  const resume = await pauseAtStep('decide', calm);
+async function runContendedTransfer(fixture: RegionFixture): Promise<void> {
+  const { region, second } = fixture;
+  const resume = await pauseAtStep('decide', fixture);
   await second.ask('UpdateItem', booking('a', 2, 0));
   await second.ask('TransactGetItems', audit);
   for (const at of ['--0', 'V-0']) await region.controls[0]!.split(bankTable, at);
@@ -46,23 +52,23 @@ async function runContendedTransfer(calm: CalmRegion): Promise<void> {
 }
 
 /** A sweep cancels a transfer whose coordinator is merely slow. */
-const sweepWhilePausedAt = (kind: 'prepare' | 'decide') => async (calm: CalmRegion) => {
-  const resume = await pauseAtStep(kind, calm);
-  await calm.seconds(10);
+const sweepWhilePausedAt = (kind: 'prepare' | 'decide') => async (fixture: RegionFixture) => {
+  const resume = await pauseAtStep(kind, fixture);
+  await fixture.seconds(10);
   await resume();
 };
 
 it('maps the steps of correct code to the actions of the spec', async () => {
   const checker = await checkTransactions();
   try {
-    await inBankBeyondSpec(async (calm) => {
-      await sweepWhilePausedAt('decide')(calm);
-      await runContendedTransfer(calm);
+    await withBankTableNoSpecCheck(async (fixture) => {
+      await sweepWhilePausedAt('decide')(fixture);
+      await runContendedTransfer(fixture);
     })();
   } finally {
     checker.end();
   }
-  expect(checker.wrong).toBeUndefined();
+  expect(checker.failure).toBeUndefined();
   expect([...checker.actions].sort().join(' ')).toBe(
     'Advance Begin Confirm Decide Finish Prepare Read Recover Release Split Write',
   );
@@ -93,18 +99,18 @@ it('rejects a child that starts without the timestamp floor of its parent', asyn
     // Keep only the first entry, which is the child's range.
     return fork.call(this, group, { ...options, own: options.childWrites.slice(0, 1) });
   });
-  const afterDelete = async (calm: CalmRegion): Promise<void> => {
+  const afterDelete = async (fixture: RegionFixture): Promise<void> => {
     const TransactItems = ['a', 'b'].map((k) => ({ Delete: itemAt(k) }));
-    await calm.first.ask('TransactWriteItems', { TransactItems });
-    await runContendedTransfer(calm);
+    await fixture.first.ask('TransactWriteItems', { TransactItems });
+    await runContendedTransfer(fixture);
   };
   expect(await findViolatedGuard(afterDelete)).toMatch(/^Split: floors' = /);
 });
 
 it('rejects a coordinator that commits before its items have voted', async () => {
-  const commitEarly = async ({ first }: CalmRegion): Promise<void> => {
+  const commitEarly = async ({ first }: RegionFixture): Promise<void> => {
     const { steps } = first.context.transactions;
-    vi.spyOn(steps, 'ofItem').mockResolvedValueOnce({ is: 'yes', bytes: 0 });
+    vi.spyOn(steps, 'sendItemStep').mockResolvedValueOnce({ is: 'yes', bytes: 0 });
     await first.ask('TransactWriteItems', transfer);
   };
   expect(await findViolatedGuard(commitEarly)).toBe(
@@ -123,11 +129,11 @@ it('rejects a prepare that is accepted after its cancel', async () => {
 });
 
 it('allows a sweep to cancel a lock whose transaction has already committed and finished', () =>
-  inBank(async (calm) => {
-    const { second, seconds } = calm;
+  withBankTable(async (fixture) => {
+    const { second, seconds } = fixture;
     const { sweep, coordinator } = second.context.transactions;
     const paused = vi.spyOn(sweep, 'pass').mockResolvedValue();
-    const resume = await pauseAtStep('decide', calm, { TransactItems: transfer.TransactItems });
+    const resume = await pauseAtStep('decide', fixture, { TransactItems: transfer.TransactItems });
     await second.ask('UpdateItem', booking('a', 2, 0));
     await resume();
     // Recreate the item without a timestamp, so that the cancel has something to write.

@@ -44,10 +44,10 @@ class TransactionChecker {
   /** The progress of each transaction, by its timestamp. */
   readonly #progress = new Map<string, Progress>();
   /**
-   * Maps the key of every item that a step has touched, and the key of its guard, to the item's
-   * key.
+   * Maps the key of every item that a step has touched, and the key of its guard (the record with
+   * the item's lock and timestamp), to the item's key.
    */
-  readonly #items = new Map<string, string>();
+  readonly #itemKeys = new Map<string, string>();
   /** The step being checked, with its real keys and values, for the failure message. */
   #currentStep: unknown;
 
@@ -87,7 +87,7 @@ class TransactionChecker {
       inChild: (key: string) => items.get(key),
     };
     try {
-      for (const key of new Set(this.#items.values())) {
+      for (const key of new Set(this.#itemKeys.values())) {
         this.#currentStep = key;
         if (this.#chosen.isInheritedByNewChild(group, key))
           this.#checkClaim(claimForSplit(key, lookups));
@@ -99,12 +99,12 @@ class TransactionChecker {
   }
 
   #checkStep(effective: EffectiveStep): void {
-    this.#currentStep = effective.taken ?? effective.writes;
-    const claimed = this.#claimOf(effective);
-    const key = claimed?.claim.key;
-    if (claimed !== undefined) this.#checkClaim(claimed);
-    if (key !== undefined) this.#items.set(key, key).set(guardOf(key), key);
-    const others = new Set(effective.writes.flatMap((each) => this.#items.get(each.key) ?? []));
+    this.#currentStep = effective.transactionStep ?? effective.writes;
+    const claimedStep = this.#claimOf(effective);
+    const key = claimedStep?.claim.key;
+    if (claimedStep !== undefined) this.#checkClaim(claimedStep);
+    if (key !== undefined) this.#itemKeys.set(key, key).set(guardOf(key), key);
+    const others = new Set(effective.writes.flatMap((each) => this.#itemKeys.get(each.key) ?? []));
     for (const other of others)
       if (other !== key)
         this.#checkClaim(claimForWrite(other, { ...effective, chosen: this.#chosen }));
@@ -112,7 +112,7 @@ class TransactionChecker {
   }
 
   /** Returns undefined for a step that the spec sees only through its writes. */
-  #claimOf({ group, writes, taken }: EffectiveStep): ClaimedStep | undefined {
+  #claimOf({ group, writes, transactionStep: taken }: EffectiveStep): ClaimedStep | undefined {
     if (taken === undefined) return undefined;
     const { step, answer } = taken;
     const stamp = 'stamp' in step ? step.stamp : '';
@@ -131,8 +131,8 @@ class TransactionChecker {
     }
   }
 
-  #checkClaim(claimed: ClaimedStep): void {
-    const [before, after] = statesOf(claimed);
+  #checkClaim(claimedStep: ClaimedStep): void {
+    const [before, after] = statesOf(claimedStep);
     // Every spec allows a step that changes nothing.
     if (isDeepStrictEqual(before, after)) return;
     this.actions.add(this.#oracle.step(before, after).action);
@@ -166,7 +166,7 @@ export async function checkTransactions(): Promise<TransactionChecks> {
   return {
     counts: [checker.counts],
     actions: checker.actions,
-    get wrong() {
+    get failure() {
       return checker.failure;
     },
     end: () => {

@@ -13,12 +13,12 @@ import type { StepTaken } from '../../../src/services/node/serving/stepsPlan.ts'
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
 
-/** A transaction step that has taken effect or, without `taken`, any other log entry. */
+/** A transaction step that has taken effect or, without `transactionStep`, any other log entry. */
 export interface EffectiveStep {
   readonly group: number;
   readonly slot: number;
   readonly writes: readonly KeyValue[];
-  readonly taken?: { readonly step: Step; readonly answer: Answer };
+  readonly transactionStep?: { readonly step: Step; readonly answer: Answer };
 }
 
 /** A leader's evaluation of one request. */
@@ -58,7 +58,7 @@ export class ChosenSteps {
       group: this.#group,
       slot: log.length + 1,
       writes,
-      taken: { step, answer },
+      transactionStep: { step, answer },
     });
     if (isLast) this.#emitReadOnlySteps();
   }

@@ -45,10 +45,10 @@ function claimForItem(
   { chosen, group, writes, progress }: StepContext,
 ): ClaimedStep {
   const owner = chosen.ownerOf(group, key);
-  const isElsewhere = owner !== group;
-  const written = chosen.lookup(owner, isElsewhere ? [] : writes);
+  const isOnNonOwner = owner !== group;
+  const written = chosen.lookup(owner, isOnNonOwner ? [] : writes);
   return {
-    claim: { action, stamp: '', key, isElsewhere },
+    claim: { action, stamp: '', key, isOnNonOwner },
     before: { ...emptyState, tx: progress[0], item: readGuardedItem(key, chosen.lookup(owner)) },
     after: { ...emptyState, tx: progress[1], item: readGuardedItem(key, written) },
   };
@@ -123,8 +123,8 @@ export function claimForItemStep(
 }
 
 /**
- * The claim for an item whose value or guard an entry writes, although none of the entry's steps
- * concerns that item.
+ * The claim for an item whose value or guard (the record with its lock and timestamp) a log entry
+ * writes, although none of the entry's steps concerns that item.
  */
 export function claimForWrite(key: string, context: Omit<StepContext, 'progress'>): ClaimedStep {
   const { claim, before, after } = claimForItem('Write', key, {

@@ -13,6 +13,7 @@ export interface Progress {
   /** The client gave an idempotency token, and may retry with it. */
   readonly hasToken: boolean;
   readonly votes: ReadonlyMap<string, 'yes' | 'no'>;
+  /** The decisions that the ledger has returned for this transaction. */
   readonly sent: ReadonlySet<Decision>;
   readonly released: ReadonlySet<string>;
   /** The ledger no longer lists the transaction as running. */

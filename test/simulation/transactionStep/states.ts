@@ -34,7 +34,10 @@ export interface StepState {
   readonly tx: Progress;
   readonly read: ReadState;
   readonly writes: 0 | 1;
-  /** Set once a split has moved the item to a child: the timestamp floor that the parent keeps. */
+  /**
+   * Set once a split has moved the item to a child: the parent's timestamp floor, which is the
+   * timestamp that all its absent items share.
+   */
   readonly parentFloor?: Stamp;
 }
 
@@ -46,7 +49,7 @@ export interface Claim {
   readonly op?: Op;
   readonly decision?: Decision;
   /** The step was taken by a group that does not own its key. */
-  readonly isElsewhere?: boolean;
+  readonly isOnNonOwner?: boolean;
 }
 
 export interface ClaimedStep {
@@ -132,13 +135,13 @@ function viewOf(state: StepState, numbering: Numbering): View {
 export function statesOf(claimed: ClaimedStep): readonly [View, View] {
   const numbering = new Numbering(claimed);
   const [before, after] = [viewOf(claimed.before, numbering), viewOf(claimed.after, numbering)];
-  const { action, decision = 'none', isElsewhere = false } = claimed.claim;
+  const { action, decision = 'none', isOnNonOwner = false } = claimed.claim;
   const claim = {
     action,
     t: numbering.t,
     keys: numbering.numbersOf(claimed.after.tx.keys),
     d: decision,
-    g: isElsewhere ? 2 : 1,
+    g: isOnNonOwner ? 2 : 1,
     v: numbering.value(claimed.after.item.value),
   };
   return [

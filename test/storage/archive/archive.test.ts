@@ -1,12 +1,13 @@
 /**
- * The archive in an object store. Every listed segment must exist, be intact, and equal the chosen
- * entries.
+ * Tests the archive, which keeps old log entries in an object store as segments that a manifest
+ * lists. Every listed segment must exist, be intact, and equal the chosen entries. A time mark
+ * records when a slot was reached.
  */
 import { describe, expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { archiveSegmentName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
 import { encodeSegment } from '../../../src/storage/archive/archiveSegment.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
@@ -39,7 +40,7 @@ async function readSlots(archive: Archive, from: number, to: number): Promise<st
   return found;
 }
 
-const expected = entriesOf(1, 12).map(
+const expectedEntries = entriesOf(1, 12).map(
   ({ slot, body }) => `${slot}:${Buffer.from(body).toString()}`,
 );
 
@@ -48,8 +49,8 @@ describe('the archive', () => {
     const { archive } = await createArchive();
     expect(await archive.lastSegmentSlot(group)).toBe(12);
     expect(await archive.lastSegmentSlot(4)).toBe(0);
-    expect(await readSlots(archive, 1, 12)).toEqual(expected);
-    expect(await readSlots(archive, 4, 7)).toEqual(expected.slice(3, 7));
+    expect(await readSlots(archive, 1, 12)).toEqual(expectedEntries);
+    expect(await readSlots(archive, 4, 7)).toEqual(expectedEntries.slice(3, 7));
     await expect(readSlots(archive, 4, 13)).rejects.toThrow(/holds no slot 13/);
     expect(await archive.verify(group)).toEqual([]);
   });
@@ -63,16 +64,16 @@ describe('the archive', () => {
         await archive.setOwner({ region: 'local', history: 'h' });
         if (first > 1) await archive.add(group, entriesOf(1, first - 1));
         let calls = 0;
-        const emptying = async <T>(call: () => Promise<T>): Promise<T> => {
+        const withEmptyingRace = async <T>(call: () => Promise<T>): Promise<T> => {
           if (calls++ === at) for (const name of await store.list('')) await store.delete(name);
           return call();
         };
-        const racing = new Archive({
+        const racingArchive = new Archive({
           ...store,
-          get: (name) => emptying(() => store.get(name)),
-          put: (name, bytes) => emptying(() => store.put(name, bytes)),
+          get: (name) => withEmptyingRace(() => store.get(name)),
+          put: (name, bytes) => withEmptyingRace(() => store.put(name, bytes)),
         });
-        await racing.add(group, entriesOf(first, 8)).catch(() => undefined);
+        await racingArchive.add(group, entriesOf(first, 8)).catch(() => undefined);
         wasEmptied = calls > at;
         expect(await archive.verify(group), `call ${at}`).toEqual([]);
       }
@@ -93,7 +94,7 @@ describe('the archive', () => {
   it('does not list a segment that reads back differently from what was written', async () => {
     const disk = new SimulatedDisk();
     const store = diskStore(disk);
-    const flipping: ObjectStore = {
+    const corruptingStore: ObjectStore = {
       ...store,
       put: (name, bytes) => {
         const flipped = Buffer.from(bytes);
@@ -101,7 +102,9 @@ describe('the archive', () => {
         return store.put(name, name.endsWith('.segment') ? flipped : bytes);
       },
     };
-    await expect(new Archive(flipping).add(group, entriesOf(1, 3))).rejects.toThrow(/read-back/);
+    await expect(new Archive(corruptingStore).add(group, entriesOf(1, 3))).rejects.toThrow(
+      /read-back/,
+    );
     expect(await new Archive(store).lastSegmentSlot(group)).toBe(0);
     expect(await new Archive(store).add(group, entriesOf(1, 3))).toBe(3);
   });
@@ -117,8 +120,8 @@ describe('the archive', () => {
         content[at] = (content[at] ?? 0) ^ (1 << (at % 8));
         const archive = new Archive(diskStore(copy));
         expect((await archive.verify(group)).length).toBeGreaterThan(0);
-        const found = await readSlots(archive, 1, 12).catch(() => expected);
-        expect(found).toEqual(expected);
+        const found = await readSlots(archive, 1, 12).catch(() => expectedEntries);
+        expect(found).toEqual(expectedEntries);
         flips += 1;
       }
     }
@@ -214,21 +217,25 @@ describe('the archive', () => {
     let operations = 0;
     crashFreeDisk.hook = () => (operations += 1);
     await createArchive(crashFreeDisk);
-    for (let stop = 0; stop < operations; stop += 1) {
+    for (
+      let crashAfterOperations = 0;
+      crashAfterOperations < operations;
+      crashAfterOperations += 1
+    ) {
       const disk = new SimulatedDisk();
       let at = 0;
       disk.hook = () => {
-        if ((at += 1) > stop) throw new Error('power is gone');
+        if ((at += 1) > crashAfterOperations) throw new Error('power is gone');
       };
       const archive = new Archive(diskStore(disk));
-      let listed = 0;
+      let lastListedSlot = 0;
       try {
         for (const [first, last] of [
           [1, 4],
           [5, 5],
           [6, 12],
         ] as const) {
-          listed = await archive.add(group, entriesOf(first, last));
+          lastListedSlot = await archive.add(group, entriesOf(first, last));
         }
       } catch (error) {
         expect(String(error)).toContain('power is gone');
@@ -238,10 +245,10 @@ describe('the archive', () => {
         const recovered = new Archive(
           diskStore(disk.afterCrash(() => ((bits >> (bit++ % 30)) & 1) === 1)),
         );
-        const through = await recovered.lastSegmentSlot(group);
-        expect(through).toBeGreaterThanOrEqual(listed);
-        expect(await readSlots(recovered, 1, through)).toEqual(expected.slice(0, through));
-        if (through < 12) expect(await recovered.add(group, entriesOf(through + 1, 12))).toBe(12);
+        const lastSlot = await recovered.lastSegmentSlot(group);
+        expect(lastSlot).toBeGreaterThanOrEqual(lastListedSlot);
+        expect(await readSlots(recovered, 1, lastSlot)).toEqual(expectedEntries.slice(0, lastSlot));
+        if (lastSlot < 12) expect(await recovered.add(group, entriesOf(lastSlot + 1, 12))).toBe(12);
       }
     }
   });
@@ -297,10 +304,11 @@ describe('the archive', () => {
       live.apply(group, { first: entry.slot, last: entry.slot, writes: writesOf(entry) });
     }
     const engine = await memoryEngine();
-    const rebuilt = (upTo: number) => rebuiltChecksum(archive, engine, { group, upTo, writesOf });
-    const live10 = await live.checksum(group);
-    expect(await rebuilt(10)).toEqual(live10);
-    expect((await rebuilt(12)).sum).not.toBe(live10.sum);
-    expect(await rebuilt(10)).toEqual(live10);
+    const checksumOfRebuild = (upTo: number) =>
+      rebuiltChecksum(archive, engine, { group, upTo, writesOf });
+    const liveChecksum = await live.checksum(group);
+    expect(await checksumOfRebuild(10)).toEqual(liveChecksum);
+    expect((await checksumOfRebuild(12)).sum).not.toBe(liveChecksum.sum);
+    expect(await checksumOfRebuild(10)).toEqual(liveChecksum);
   });
 });

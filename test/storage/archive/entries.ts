@@ -19,7 +19,10 @@ export const writesOf = ({ body }: ArchivedEntry): ItemWrite[] => {
   return [{ key: Buffer.from(key), value: Buffer.from(value) }];
 };
 
-/** Starts the archive of a group that split off from another, with a snapshot of one item. */
+/**
+ * Starts the archive of a group that split off from another, with a snapshot of one item.
+ * `splitMark` gives the slot and the time of the split.
+ */
 export async function addInitialSnapshot(
   archive: Archive,
   group: number,

@@ -43,8 +43,14 @@ const stores: Record<string, () => Promise<ObjectStore>> = {
 function simulatedObjects(): ObjectStore {
   const events = new EventQueue();
   const random = new SeededRandom(1);
-  const proc = new SimulatedProcess('n1', events, random, { rate: 1, stoodStillUs: 0, setUs: 0 });
-  const store = new SimulatedObjectStore(random, { answerUs: 1_000, failing: 0 }).storeOf(proc);
+  const proc = new SimulatedProcess('n1', events, random, {
+    rate: 1,
+    monotonicLagUs: 0,
+    wallOffsetUs: 0,
+  });
+  const store = new SimulatedObjectStore(random, { responseDelayUs: 1_000, failing: 0 }).storeOf(
+    proc,
+  );
   const runToCompletion = async <T>(work: Promise<T>): Promise<T> => {
     await events.until(events.nowUs + 1_000_000);
     return work;
@@ -104,7 +110,7 @@ for (const [kind, createStore] of Object.entries(stores)) {
       expect(await store.list('group-', 1, nameOf(4))).toEqual([nameOf(33, '-1')]);
     });
 
-    it('shows with a limited listing whether any name has a prefix', async () => {
+    it('shows whether any name has a prefix by listing at most one name', async () => {
       expect(await store.list('none-', 1)).toEqual([]);
       expect((await store.list('group-', 1))[0]).toBe(nameOf(1, '-x'));
     });

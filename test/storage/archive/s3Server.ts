@@ -25,12 +25,12 @@ export async function startS3Server(): Promise<S3Server> {
   const program = join(import.meta.dirname, '../../../node_modules/s3rver/bin/s3rver.js');
   const locationArgs = ['--directory', folder, '--address', '127.0.0.1', '--port', '0'];
   // s3rver encrypts its continuation tokens with a cipher that OpenSSL now considers legacy.
-  const legacy = '--openssl-legacy-provider';
-  const wholePuts = join(import.meta.dirname, 'wholePuts.mjs');
+  const legacyCipherFlag = '--openssl-legacy-provider';
+  const atomicPutsPatch = join(import.meta.dirname, 'wholePuts.mjs');
   const args = [
-    legacy,
+    legacyCipherFlag,
     '--import',
-    wholePuts,
+    atomicPutsPatch,
     program,
     ...locationArgs,
     '--configure-bucket',

@@ -9,7 +9,7 @@ import { sha256Hex } from '../../../src/storage/archive/segmentCatalog.ts';
 import { manifestName } from '../../../src/storage/archive/archiveManifest.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { RebuiltCopy, rebuiltChecksum } from '../../../src/storage/log/rebuild.ts';
 import { realClock } from '../../../src/platform/clock.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
@@ -21,16 +21,16 @@ const atMs = (slot: number): number => 1_000 * slot;
 
 /**
  * Creates an archive with ten slots per segment, one slot per second, and snapshots at the given
- * slots.
+ * slots. In the result, `fetched` collects the names of the objects that are read from then on.
  */
-async function createArchive(through: number, snapshots: readonly number[] = []) {
+async function createArchive(lastSlot: number, snapshotSlots: readonly number[] = []) {
   const disk = new SimulatedDisk();
   const fetched: string[] = [];
   const plain = diskStore(disk);
   const store: ObjectStore = { ...plain, get: (name) => (fetched.push(name), plain.get(name)) };
   const archive = new Archive(store);
-  await addSlots(archive, 1, through);
-  for (const upTo of snapshots) {
+  await addSlots(archive, 1, lastSlot);
+  for (const upTo of snapshotSlots) {
     const copy = new RebuiltCopy(archive, await memoryEngine(), { group, upTo, writesOf });
     await copy.build();
     await copy.save();
@@ -101,14 +101,14 @@ describe('a snapshot', () => {
   });
 
   it('rejects an intact part that belongs to another snapshot of the same slot', async () => {
-    const [mine, other] = [await createArchive(10, [10]), await createArchive(10)];
+    const [original, other] = [await createArchive(10, [10]), await createArchive(10)];
     async function* items(): AsyncGenerator<{ key: Buffer; value: Buffer }> {
       yield { key: Buffer.from('k'), value: Buffer.from('never written') };
     }
     await other.archive.snapshots(group).add({ slot: 10, sum: '', items: 1, bytes: 1 }, items());
     const part = (await other.disk.list()).find((name) => name.includes('.items-'))!;
-    await diskStore(mine.disk).put(part, (await diskStore(other.disk).get(part))!);
-    await expect(mine.archive.snapshots(group).items(10).next()).rejects.toThrow(
+    await diskStore(original.disk).put(part, (await diskStore(other.disk).get(part))!);
+    await expect(original.archive.snapshots(group).items(10).next()).rejects.toThrow(
       'is missing or damaged',
     );
   });

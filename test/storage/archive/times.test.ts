@@ -1,6 +1,6 @@
 /**
- * Mapping a time to a slot. A lookup must never return an earlier slot because the times of later
- * slots were lost.
+ * Tests mapping a time to a slot. If the times of some slots were lost, a lookup must return
+ * undefined instead of an earlier slot.
  */
 import { expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
@@ -24,7 +24,7 @@ async function addSlots(store: ObjectStore, from: number, to: number): Promise<A
 const slotsAt = (archive: Archive, slots: readonly number[]): Promise<(number | undefined)[]> =>
   Promise.all(slots.map((slot) => archive.slotAt(group, atMs(slot) + 1)));
 
-it('does not return the initial state of a child whose manifest was lost', async () => {
+it('a lookup does not fall back to the initial state of a split-off group whose manifest was lost', async () => {
   const store = diskStore(memoryDisk());
   await addInitialSnapshot(new Archive(store), group, { slot: 5, atMs: atMs(4) });
   const archive = await addSlots(store, 6, 8);
@@ -37,7 +37,7 @@ it('does not return the initial state of a child whose manifest was lost', async
   expect(await slotsAt(archive, [4, 7, 9])).toEqual([undefined, undefined, 9]);
 });
 
-it('does not report a group as empty when its manifest and first segment are lost', async () => {
+it('a lookup does not report a group as empty when its manifest and first segment are lost', async () => {
   const store = diskStore(memoryDisk());
   const archive = await addSlots(store, 1, 3);
   await store.delete(manifestName(group));
@@ -45,7 +45,7 @@ it('does not report a group as empty when its manifest and first segment are los
   expect(await slotsAt(archive, [3])).toEqual([undefined]);
 });
 
-it('refuses the times of a page that was rebuilt, and answers others without listing old objects', async () => {
+it('a lookup fails for times in a rebuilt manifest page, and finds other times without listing old objects', async () => {
   const store = diskStore(memoryDisk());
   const archive = await addSlots(store, 1, 390);
   const pages = (await store.list('group-')).filter((name) => name.endsWith('.page1'));
@@ -62,7 +62,7 @@ it('refuses the times of a page that was rebuilt, and answers others without lis
   expect([slots, longestListing]).toEqual([[127, undefined, undefined, 257], 128]);
 });
 
-it('still answers when one segment is not listed yet, but not when the manifest is outdated', async () => {
+it('a lookup succeeds when one segment is not listed yet, but not when the manifest is outdated', async () => {
   const store = diskStore(memoryDisk());
   const archive = await addSlots(store, 1, 2);
   const outdated = (await store.get(manifestName(group)))!;

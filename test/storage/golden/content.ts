@@ -30,7 +30,7 @@ export const itemWrites: readonly (readonly [number, readonly Item[]])[] = [
   [900, [{ key: Buffer.from('a'), value: Buffer.from('other') }]],
 ];
 
-export const archived: readonly ArchivedEntry[] = ['put a', 'put b', '', 'delete a'].map(
+export const archivedEntries: readonly ArchivedEntry[] = ['put a', 'put b', '', 'delete a'].map(
   (text, index) => {
     const body = Buffer.from(text);
     return { slot: index + 1, kind: index, body, sum: checksum(body) };

@@ -14,7 +14,7 @@ import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';
 import { realDisk } from '../../../src/platform/disk.ts';
 import { entryOf, imageKind, options } from '../log/logModel.ts';
-import { archived, itemWrites, logEntries } from './content.ts';
+import { archivedEntries, itemWrites, logEntries } from './content.ts';
 
 async function makeLog(folder: string): Promise<void> {
   const disk = await realDisk(folder);
@@ -44,8 +44,8 @@ async function makeItems(folder: string): Promise<void> {
 
 async function makeArchive(folder: string): Promise<void> {
   const archive = new Archive(diskStore(await realDisk(folder)));
-  await archive.add(5, archived.slice(0, 2));
-  await archive.add(5, archived.slice(2));
+  await archive.add(5, archivedEntries.slice(0, 2));
+  await archive.add(5, archivedEntries.slice(2));
 }
 
 const [folder = 'golden'] = process.argv.slice(2);

@@ -1,10 +1,15 @@
-/** Damage to LevelDB's journal, in real files: a store opens in a state that it once had, or not at all. */
+/**
+ * Tests damage to LevelDB's journal, in real files. A store must either open in a state that it
+ * once had, or be rejected. A node sets a rejected store aside: it renames the store and starts an
+ * empty one.
+ */
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { itemKey, ItemsDamaged, sealItem } from '../../../src/storage/items/itemCodec.ts';
-import { diskEngine, memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
@@ -14,7 +19,10 @@ import { realDisk } from '../../../src/platform/disk.ts';
 import { isLong } from '../../tier.ts';
 
 const options = { pendingBytesMax: 32 << 20 };
-/** LevelDB drops the rest of a damaged 32 KB block, so a value this large ends the gap. */
+/**
+ * LevelDB drops the rest of a damaged 32 KB block. A value this large pushes later writes into the
+ * next block, so that they survive.
+ */
 const padding = 'x'.repeat(33_000);
 
 let root: string;
@@ -26,11 +34,11 @@ afterAll(() => rm(root, { recursive: true }));
 
 const newFolder = (): string => join(root, String((folders += 1)));
 
-const engineIn = async (folder: string): Promise<Engine> =>
+const openEngine = async (folder: string): Promise<Engine> =>
   diskEngine(await realDisk(folder), join(folder, 'items'));
 
-const storeIn = async (folder: string): Promise<ItemStore> =>
-  ItemStore.open(await engineIn(folder), options);
+const openStore = async (folder: string): Promise<ItemStore> =>
+  ItemStore.open(await openEngine(folder), options);
 
 function put(store: ItemStore, group: number, key: string, value?: string): Promise<void> {
   const slot = store.applied(group) + 1;
@@ -44,7 +52,10 @@ async function* itemsOf(count: number, value: string): AsyncGenerator<Item> {
 }
 
 /** A copy of a closed store, in whose journal one bit is flipped. */
-async function corrupted(folder: string, offsetIn: (journal: Buffer) => number): Promise<string> {
+async function copyWithFlippedBit(
+  folder: string,
+  offsetIn: (journal: Buffer) => number,
+): Promise<string> {
   const copy = newFolder();
   await cp(folder, copy, { recursive: true });
   const path = await journalOf(copy);
@@ -65,8 +76,8 @@ async function journalOf(folder: string): Promise<string> {
 }
 
 /**
- * Includes group numbers that are not in use, where leftover items would become part of a later
- * replica.
+ * Summarizes groups 1 to 3, even those that do not exist, because items left under an unused group
+ * number would become part of a later replica.
  */
 async function contentsOf(store: ItemStore): Promise<string> {
   const lines: string[] = [];
@@ -75,8 +86,11 @@ async function contentsOf(store: ItemStore): Promise<string> {
   return lines.join();
 }
 
-/** Starts as a node does. Returns the number of stores set aside, and the groups that are left. */
-async function start(folder: string): Promise<[number, number[]]> {
+/**
+ * Opens the store as a starting node does. Returns the number of stores set aside, and the groups
+ * that are left.
+ */
+async function openAsNode(folder: string): Promise<[number, number[]]> {
   const disk = await realDisk(folder);
   const engine = await openItems(disk, join(folder, 'items'), realClock);
   const store = await ItemStore.open(engine, options);
@@ -103,40 +117,40 @@ describe('a store with a gap in its journal', () => {
     ],
   };
 
-  async function withGap(change: string): Promise<string> {
+  async function createStoreWithGap(change: string): Promise<string> {
     const [applyChange, offsetIn] = changes[change]!;
     const folder = newFolder();
-    const earlier = await storeIn(folder);
+    const earlier = await openStore(folder);
     await put(earlier, 1, 'key', 'old');
     await earlier.close();
-    const store = await storeIn(folder);
+    const store = await openStore(folder);
     await applyChange(store);
     await put(store, 3, 'padding', padding);
     await put(store, 3, 'later', 'survives');
     await store.close();
-    return corrupted(folder, offsetIn);
+    return copyWithFlippedBit(folder, offsetIn);
   }
 
   it.each(Object.keys(changes))('is set aside if it lost %s', async (change) => {
-    const folder = await withGap(change);
-    expect(await start(folder)).toEqual([1, []]);
-    expect(await start(folder)).toEqual([1, []]);
+    const folder = await createStoreWithGap(change);
+    expect(await openAsNode(folder)).toEqual([1, []]);
+    expect(await openAsNode(folder)).toEqual([1, []]);
   });
 
   it('is still refused after the journal has been compacted into tables', async () => {
-    const folder = await withGap('an overwrite');
-    const engine = await engineIn(folder);
+    const folder = await createStoreWithGap('an overwrite');
+    const engine = await openEngine(folder);
     await engine.compactRange(Buffer.of(0), Buffer.of(0xff));
     await engine.close();
-    await expect(storeIn(folder)).rejects.toThrow('batch 2 is missing');
-    await expect(storeIn(folder)).rejects.toThrow('batch 2 is missing');
-    expect(await start(folder)).toEqual([1, []]);
+    await expect(openStore(folder)).rejects.toThrow('batch 2 is missing');
+    await expect(openStore(folder)).rejects.toThrow('batch 2 is missing');
+    expect(await openAsNode(folder)).toEqual([1, []]);
   });
 });
 
 it('any flipped bit in the journal leaves an earlier state or is detected', async () => {
   const folder = newFolder();
-  const store = await storeIn(folder);
+  const store = await openStore(folder);
   const states = [await contentsOf(store)];
   const steps = [
     () => put(store, 1, 'a', 'first'),
@@ -157,7 +171,7 @@ it('any flipped bit in the journal leaves an earlier state or is detected', asyn
   const outcomes = new Set<string>();
   for (let offset = 0; offset < length; offset += isLong ? 61 : 6_007) {
     try {
-      const found = await storeIn(await corrupted(folder, () => offset));
+      const found = await openStore(await copyWithFlippedBit(folder, () => offset));
       const contents = await contentsOf(found).finally(() => found.close());
       expect(states, `offset ${offset}`).toContain(contents);
       outcomes.add('earlier state');
@@ -182,17 +196,17 @@ describe('an intact store', () => {
     expect([reopened.groups, (await reopened.checksum(2)).items]).toEqual([[1, 3], 0]);
   });
 
-  it('opens after a version without receipts has written to it', async () => {
+  it('opens after an older version, which does not number its batches, has written to it', async () => {
     const folder = newFolder();
-    const store = await storeIn(folder);
+    const store = await openStore(folder);
     await put(store, 1, 'a', '1');
     await store.close();
-    const engine = await engineIn(folder);
+    const engine = await openEngine(folder);
     await engine.put(itemKey(1, 'b'), sealItem(itemKey(1, 'b'), '2'));
     await engine.close();
-    const upgraded = await storeIn(folder);
+    const upgraded = await openStore(folder);
     await put(upgraded, 1, 'c', '3');
     await upgraded.close();
-    expect(await start(folder)).toEqual([0, [1]]);
+    expect(await openAsNode(folder)).toEqual([0, [1]]);
   });
 });

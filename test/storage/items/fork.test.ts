@@ -7,11 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  diskEngine,
-  memoryEngine,
-  upgradeItemFormat,
-} from '../../../src/storage/items/itemEngine.ts';
+import { diskEngine, upgradeItemFormat } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
@@ -22,9 +19,10 @@ const root = mkdtempSync(join(tmpdir(), 'triad-forks-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 const options = { pendingBytesMax: 1 << 20 };
-const table = '0123456789abcdef';
-const index = 'fedcba9876543210';
-const keyOf = (keyHash: string, id = table): string => `\0${id}${keyHash.padEnd(22, '-')}`;
+const tableId = '0123456789abcdef';
+const indexId = 'fedcba9876543210';
+const keyOf = (keyHash: string, id = tableId): string => `\0${id}${keyHash.padEnd(22, '-')}`;
+/** The key of the oldest table version that a group accepts writes for. Each group has a copy. */
 const fence = fenceOf(keyOf('a'));
 const writesOf = (values: Readonly<Record<string, string | undefined>>) =>
   Object.entries(values).map(([key, value]) => ({ key: Buffer.from(key), value }));
@@ -48,14 +46,19 @@ const itemsOf = async function* (all: Readonly<Record<string, string>>): AsyncGe
  * 7 and 8.
  */
 async function split(store: ItemStore, isCommitted: boolean): Promise<void> {
-  const writes = { [fence]: '1', [keyOf('a')]: 'a', [keyOf('m')]: 'm', [keyOf('z', index)]: 'z' };
+  const writes = { [fence]: '1', [keyOf('a')]: 'a', [keyOf('m')]: 'm', [keyOf('z', indexId)]: 'z' };
   store.apply(7, { first: 1, last: 4, writes: writesOf(writes) });
   if (isCommitted) await store.commit();
   store.apply(7, { first: 5, last: 5, writes: writesOf({ [keyOf('q')]: 'q' }) });
   store.fork(7, { child: 8, splitKeyHash: 'm', childWrites: writesOf({ [fence]: '1' }) });
 }
-const lower = { [keyOf('a')]: 'a', [fence]: '1' };
-const upper = { [keyOf('m')]: 'm', [keyOf('q')]: 'q', [keyOf('z', index)]: 'z', [fence]: '1' };
+const lowerItems = { [keyOf('a')]: 'a', [fence]: '1' };
+const upperItems = {
+  [keyOf('m')]: 'm',
+  [keyOf('q')]: 'q',
+  [keyOf('z', indexId)]: 'z',
+  [fence]: '1',
+};
 
 describe('a group that splits', () => {
   it.each([true, false])(
@@ -65,9 +68,11 @@ describe('a group that splits', () => {
       const store = await ItemStore.open(engine, options);
       await split(store, isCommitted);
       for (let i = 0; i < 2; i += 1) {
-        expect(await contentOf(store, 7)).toEqual(lower);
-        expect(await contentOf(store, 8)).toEqual(upper);
-        expect(Object.keys(await contentOf(store, 8, true)).reverse()).toEqual(Object.keys(upper));
+        expect(await contentOf(store, 7)).toEqual(lowerItems);
+        expect(await contentOf(store, 8)).toEqual(upperItems);
+        expect(Object.keys(await contentOf(store, 8, true)).reverse()).toEqual(
+          Object.keys(upperItems),
+        );
         expect([store.get(7, Buffer.from(keyOf('q'))), store.applied(8)]).toEqual([undefined, 5]);
         expect(String(store.get(8, Buffer.from(keyOf('q'))))).toBe('q');
         await store.commit();
@@ -89,7 +94,10 @@ describe('a group that splits', () => {
     await store.close();
     const reopened = await open();
     expect([reopened.groups, reopened.applied(7), reopened.applied(8)]).toEqual([[7, 8], 5, 5]);
-    expect([await contentOf(reopened, 7), await contentOf(reopened, 8)]).toEqual([lower, upper]);
+    expect([await contentOf(reopened, 7), await contentOf(reopened, 8)]).toEqual([
+      lowerItems,
+      upperItems,
+    ]);
     await reopened.close();
   });
 
@@ -97,17 +105,17 @@ describe('a group that splits', () => {
     const store = await ItemStore.open(await memoryEngine(), options);
     await split(store, true);
     await store.remove(7);
-    expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([{}, upper]);
+    expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([{}, upperItems]);
     // A copy from before the split also contains the upper key hashes, with their old values.
-    const older = { ...lower, [keyOf('m')]: 'old' };
+    const older = { ...lowerItems, [keyOf('m')]: 'old' };
     await store.install(7, 3, itemsOf(older));
-    expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([older, upper]);
+    expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([older, upperItems]);
     await store.remove(8);
     expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([older, {}]);
     await store.close();
   });
 
-  it('discards the upper half if there is no child, and waits for no log of that half', async () => {
+  it('discards the upper half if there is no child, and waits only for the log of the parent', async () => {
     const loggedGroups = new Set<number>();
     const waitForLog = (slots: ReadonlyMap<number, number>): Promise<void> => {
       for (const group of slots.keys()) loggedGroups.add(group);
@@ -130,7 +138,7 @@ describe('a group that splits', () => {
     await split(store, true);
     for (let i = 0; i < 2; i += 1) {
       await store.remove(7);
-      expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([{}, upper]);
+      expect([await contentOf(store, 7), await contentOf(store, 8)]).toEqual([{}, upperItems]);
     }
     await store.close();
   });
@@ -147,10 +155,14 @@ describe('a group that splits', () => {
     await other.close();
   });
 
-  it('matches a map for each group, over any writes, splits, commits and restarts', async () => {
+  it('behaves like one in-memory map per group, for any writes, splits, commits and restarts', async () => {
     const keyHash = fc.constantFrom(...'bdfhjlnprtvx');
     const step = fc.oneof(
-      fc.record({ put: keyHash, id: fc.constantFrom(table, index), value: fc.option(fc.string()) }),
+      fc.record({
+        put: keyHash,
+        id: fc.constantFrom(tableId, indexId),
+        value: fc.option(fc.string()),
+      }),
       fc.record({ at: fc.constantFrom(...'cegikmoqsuw') }),
       fc.constantFrom('commit' as const, 'reopen' as const, 'fence' as const),
     );

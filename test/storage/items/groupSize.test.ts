@@ -1,6 +1,6 @@
 /**
- * The size of a group and its median key hash, both estimated from LevelDB's tables and counted
- * from the items.
+ * Tests the size of a group and its median key hash (`middle`), both estimated from LevelDB's table
+ * files and counted from the items.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Extent } from '../../../src/storage/items/extent.ts';
 import { groupSize } from '../../../src/storage/items/groupSize.ts';
 import type { GroupSize } from '../../../src/storage/items/groupSize.ts';
-import { diskEngine, memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { partitionPrefix, keyHashOfKey } from '../../../src/storage/placement.ts';
@@ -18,7 +19,7 @@ import { realDisk } from '../../../src/platform/disk.ts';
 const root = mkdtempSync(join(tmpdir(), 'triad-sizes-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-const table = '0123456789abcdef';
+const tableId = '0123456789abcdef';
 const onDisk = async (): Promise<Engine> => {
   const folder = mkdtempSync(join(root, 'store-'));
   return diskEngine(await realDisk(folder), join(folder, 'items'));
@@ -35,7 +36,7 @@ async function createStore(
   const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 30 });
   const writes = Array.from({ length: count }, (_, i) => {
     const key =
-      partitionPrefix(table, isSinglePartition ? 'one' : `${i}`) +
+      partitionPrefix(tableId, isSinglePartition ? 'one' : `${i}`) +
       (isSinglePartition ? `${i}` : '');
     // Values must vary, because LevelDB compresses its tables.
     const value = Buffer.from(
@@ -54,16 +55,16 @@ describe.each([
   ['estimated from its tables', onDisk, 0],
 ])('the size of a group, %s', (_, createEngine, readMax) => {
   const sizeOf = (engine: Engine, extent?: Extent): Promise<GroupSize> =>
-    groupSize(engine, 7, { extent, splittableBytesMin: 1, readMax });
+    groupSize(engine, 7, { extent, splittableBytesMin: 1, scanBytesMax: readMax });
 
-  it('is known, and the middle divides it in half', async () => {
+  it('is known, and the median key hash divides it in half', async () => {
     const count = 8_000;
     const engine = await createEngine();
     const store = await createStore(engine, count, false);
     const { bytes, middle = '' } = await sizeOf(engine);
     expect(bytes).toBeGreaterThan(count * 100);
     const keyHashes = Array.from({ length: count }, (_, i) =>
-      keyHashOfKey(partitionPrefix(table, `${i}`)),
+      keyHashOfKey(partitionPrefix(tableId, `${i}`)),
     );
     const lowerFraction = keyHashes.filter((keyHash) => keyHash < middle).length / count;
     expect(Math.abs(lowerFraction - 1 / 2)).toBeLessThan(0.05);
@@ -76,7 +77,7 @@ describe.each([
     await store.close();
   });
 
-  it('has no middle if one partition key holds nearly all data', async () => {
+  it('has no median key hash if one partition key holds nearly all data', async () => {
     const engine = await createEngine();
     const store = await createStore(engine, 8_000, true);
     expect((await sizeOf(engine)).middle).toBeUndefined();

@@ -1,6 +1,6 @@
 /** The behaviour of the item store while a commit is in progress. */
 import { describe, expect, it } from 'vitest';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { ItemWrite } from '../../../src/storage/items/itemStore.ts';
 

@@ -16,12 +16,8 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { writePrefix } from '../../../src/storage/fileFormat.ts';
 import { groupKey, itemKey } from '../../../src/storage/items/itemCodec.ts';
-import {
-  diskEngine,
-  formatFileName,
-  itemFormat,
-  memoryEngine,
-} from '../../../src/storage/items/itemEngine.ts';
+import { diskEngine, formatFileName, itemFormat } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreFull } from '../../../src/storage/items/storeFailure.ts';
 import type { Engine, ItemWrite } from '../../../src/storage/items/itemStore.ts';

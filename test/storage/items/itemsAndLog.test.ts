@@ -2,7 +2,7 @@
  * The item store and the log of one node. After a crash, the items must not be ahead of the log.
  */
 import { describe, expect, it } from 'vitest';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { ItemWrite } from '../../../src/storage/items/itemStore.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';

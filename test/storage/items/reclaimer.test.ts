@@ -1,4 +1,7 @@
-/** Reclaiming the disk space of deleted items, on the real engine. */
+/**
+ * Tests reclaiming the disk space of deleted items, on the real engine. The argument of
+ * `reclaimer.pass` says whether disk space is low.
+ */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -99,9 +99,9 @@ describe('an item store', () => {
   });
 });
 
-describe('an item store without CURRENT', () => {
+describe('an item store without the CURRENT file of LevelDB', () => {
   it.each(['.ldb', '.log'])(
-    'is set aside with its %s files, also when moved back',
+    'is set aside with its %s files, and again after an operator moves it back',
     async (kind) => {
       const names = (await readdir(folder)).filter((name) => name.endsWith(kind));
       for (const name of await readdir(folder))
@@ -154,15 +154,18 @@ describe('an item store with a file that cannot be read', () => {
     },
   );
 
-  it.each(['EMFILE', 'ENOMEM', 'EACCES'])('is refused on %s, unless it is marked', async (code) => {
-    const name = await failReads(code, Infinity);
-    const message = `cannot read ${name} in the item store: ${code}`;
-    await expect(openItems(disk, folder, clock)).rejects.toMatchObject({ code, message });
-    expect(await itemFiles()).toEqual(['items', 'items-format']);
-    await markDamaged(disk);
-    await (await openItems(disk, folder, clock)).close();
-    expect(await itemFiles()).toEqual(['items', 'items-format', 'items.aside-1']);
-  });
+  it.each(['EMFILE', 'ENOMEM', 'EACCES'])(
+    'fails to open on %s, but is set aside if it was marked as damaged',
+    async (code) => {
+      const name = await failReads(code, Infinity);
+      const message = `cannot read ${name} in the item store: ${code}`;
+      await expect(openItems(disk, folder, clock)).rejects.toMatchObject({ code, message });
+      expect(await itemFiles()).toEqual(['items', 'items-format']);
+      await markDamaged(disk);
+      await (await openItems(disk, folder, clock)).close();
+      expect(await itemFiles()).toEqual(['items', 'items-format', 'items.aside-1']);
+    },
+  );
 
   it('does not start the crash-loop timer while its tables are being checked', async () => {
     await failReads('ENOMEM', 1);

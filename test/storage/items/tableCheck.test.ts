@@ -1,4 +1,7 @@
-/** Damage to LevelDB's table files, on a real disk: a node never starts on a store that misreads. */
+/**
+ * Tests damage to LevelDB's table files, on a real disk. A node must never start on a store that
+ * returns wrong values. It sets such a store aside: it renames the store and starts an empty one.
+ */
 import { createHash } from 'node:crypto';
 import { cp, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -32,7 +35,8 @@ const listTables = async (): Promise<string[]> =>
   (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
 
 /** Incompressible, so that it can be found in a table's bytes. */
-const noise = (seed: unknown): string => createHash('sha512').update(String(seed)).digest('base64');
+const pseudorandomText = (seed: unknown): string =>
+  createHash('sha512').update(String(seed)).digest('base64');
 
 /** Applies one slot, and reopens the store so that its journal becomes a table. */
 async function writeTable(items: Readonly<Record<string, string | undefined>>): Promise<void> {
@@ -45,7 +49,7 @@ async function writeTable(items: Readonly<Record<string, string | undefined>>): 
 }
 
 const filler = (count: number): Record<string, string> =>
-  Object.fromEntries(Array.from({ length: count }, (_, i) => [`item-${i}`, noise(i)]));
+  Object.fromEntries(Array.from({ length: count }, (_, i) => [`item-${i}`, pseudorandomText(i)]));
 
 /** Flips the lowest bit of one byte in the newest table. */
 async function flip(offsetIn: (table: Buffer) => number): Promise<void> {
@@ -63,8 +67,11 @@ async function read(engine: Engine, key: string): Promise<string | undefined> {
   return value;
 }
 
-/** Starts as a node does. Returns the number of stores set aside, and the slot of the active one. */
-async function start(): Promise<[number, number]> {
+/**
+ * Opens the store as a starting node does. Returns the number of stores set aside, and the last
+ * applied slot of the active one.
+ */
+async function openAsNode(): Promise<[number, number]> {
   const disk = await realDisk(root);
   const store = await ItemStore.open(await openItems(disk, folder, realClock), options);
   await store.close();
@@ -77,25 +84,25 @@ it('computes the check value of CRC-32C', () => {
 
 describe('a store with a damaged table', () => {
   const key = 'z-target';
-  const inKey = (table: Buffer): number => table.indexOf(key) + 3;
+  const offsetInKey = (table: Buffer): number => table.indexOf(key) + 3;
   // The byte after a key says whether the entry is a value or a deletion.
-  const inType = (table: Buffer): number => table.indexOf(key) + key.length;
+  const offsetOfType = (table: Buffer): number => table.indexOf(key) + key.length;
 
   it.each([
-    ['a key, which hides its item', undefined, 'new', inKey, undefined],
-    ['a key, which uncovers an overwritten value', 'old', 'new', inKey, 'old'],
-    ['a deleted key, which revives its item', 'old', undefined, inKey, 'old'],
-    ['the type of an entry, which deletes its item', 'old', 'new', inType, undefined],
-  ])('is set aside after a bit flip in %s', async (_, before, after, offsetIn, misread) => {
+    ['a key, which hides its item', undefined, 'new', offsetInKey, undefined],
+    ['a key, which uncovers an overwritten value', 'old', 'new', offsetInKey, 'old'],
+    ['a deleted key, which revives its item', 'old', undefined, offsetInKey, 'old'],
+    ['the type of an entry, which deletes its item', 'old', 'new', offsetOfType, undefined],
+  ])('is set aside after a bit flip in %s', async (_, before, after, offsetIn, valueAfterFlip) => {
     await writeTable({ [key]: before });
     await writeTable({ ...filler(20), [key]: after });
     expect(await read(await openUnchecked(), key)).toBe(after);
     await flip(offsetIn);
-    expect(await read(await openUnchecked(), key)).toBe(misread);
-    expect(await start()).toEqual([1, 0]);
+    expect(await read(await openUnchecked(), key)).toBe(valueAfterFlip);
+    expect(await openAsNode()).toEqual([1, 0]);
   });
 
-  it('is detected wherever a bit flips or the file ends, but for the padding of the footer', async () => {
+  it('is detected wherever a bit flips or the file is truncated, except in the padding of the footer', async () => {
     await writeTable(filler(50));
     const disk = memoryDisk();
     for (const name of await readdir(folder))
@@ -112,7 +119,8 @@ describe('a store with a damaged table', () => {
     for (let at = 0; at < table.length; at += 1) {
       const flipped = Buffer.from(table);
       flipped[at] = table[at]! ^ (1 << (at % 8));
-      // A continuation bit in the last handle only appends a zero digit from the padding.
+      // The footer's last block handle ends in a varint. Setting the top bit of its last byte only
+      // extends it with a zero from the padding, which leaves its value unchanged.
       const isUnused = at < magicAt && at >= paddingAt - Number(at % 8 === 7);
       if (!isUnused && !(await isDetected(flipped))) missed.push(at);
       if (at % 97 === 0 && !(await isDetected(table.subarray(0, at)))) missed.push(-at);
@@ -122,14 +130,14 @@ describe('a store with a damaged table', () => {
 
   it('opens if an operator moves it back, until another table is damaged', async () => {
     await writeTable({ ...filler(20), [key]: 'new' });
-    await flip(inKey);
-    expect(await start()).toEqual([1, 0]);
+    await flip(offsetInKey);
+    expect(await openAsNode()).toEqual([1, 0]);
     await rm(folder, { recursive: true });
     await rename(join(root, 'items.aside-1'), folder);
-    expect(await start()).toEqual([0, 1]);
+    expect(await openAsNode()).toEqual([0, 1]);
     await writeTable({ ...filler(20), [key]: 'newer' });
-    await flip(inKey);
-    expect(await start()).toEqual([1, 0]);
+    await flip(offsetInKey);
+    expect(await openAsNode()).toEqual([1, 0]);
   });
 });
 
@@ -137,10 +145,12 @@ describe('an intact store', () => {
   it('passes after compactions, with compressed indexes and a manifest of several blocks', async () => {
     const engine = await openUnchecked();
     // Every edit of the manifest repeats the first and last key of its table.
-    const keyOf = (i: number): Buffer => Buffer.from(`${'long '.repeat(400)}${noise(i)}`);
+    const keyOf = (i: number): Buffer =>
+      Buffer.from(`${'long '.repeat(400)}${pseudorandomText(i)}`);
     for (let round = 0; round < 12; round += 1) {
       const batch = engine.batch();
-      for (let i = 0; i < 200; i += 1) batch.put(keyOf(round * 100 + i), Buffer.from(noise(round)));
+      for (let i = 0; i < 200; i += 1)
+        batch.put(keyOf(round * 100 + i), Buffer.from(pseudorandomText(round)));
       await batch.write();
       await engine.compactRange(Buffer.of(0), Buffer.of(255));
     }
@@ -159,13 +169,13 @@ describe('an intact store', () => {
     await writeFile(join(folder, '000099.ldb'), Buffer.from(table).fill(0, 4_096, 8_192));
     const manifest = (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!;
     await writeFile(join(folder, manifest), Buffer.of(1, 2, 3, 4, 50, 0, 1, 7), { flag: 'a' });
-    expect(await start()).toEqual([0, 1]);
+    expect(await openAsNode()).toEqual([0, 1]);
   });
 
   it('passes if a released version wrote it', async () => {
     await cp(join(import.meta.dirname, '../../released/region/n1'), root, { recursive: true });
-    const [, slot] = await start();
+    const [, slot] = await openAsNode();
     expect(await listTables()).not.toEqual([]);
-    expect([slot > 0, await start()]).toEqual([true, [0, slot]]);
+    expect([slot > 0, await openAsNode()]).toEqual([true, [0, slot]]);
   });
 });

@@ -34,7 +34,8 @@ export interface RecoveryVerdict {
 /**
  * Opens the log twice and checks these invariants:
  * - Every recovered entry equals the one that was written.
- * - A group that is up has every acknowledged entry, and none that was never submitted.
+ * - A group that is up (not quarantined because of damage) has every acknowledged entry, and none
+ *   that was never submitted.
  * - A crash is never classified as corruption, and reopening does not change any group's mode.
  */
 export async function checkRecovery(
@@ -92,7 +93,7 @@ export async function enumerateStates(
         const { isQuarantined, fault } = await checkRecovery(disk, outcome);
         counts[isQuarantined ? 'quarantined' : 'up'] += 1;
         if (fault === undefined) continue;
-        const where = `${JSON.stringify(workload)} stopped before operation ${stopBefore}, fates ${survives.map(Number).join('')}`;
+        const where = `${JSON.stringify(workload)} stopped before operation ${stopBefore}, surviving changes ${survives.map(Number).join('')}`;
         return { ...counts, faults: [`${fault}: ${where}`] };
       }
     }

@@ -96,13 +96,13 @@ async function recoveryOutcome(
       if (!(error instanceof LogUnreadable)) throw error;
     },
   );
-  if (log === undefined) return 'seen';
+  if (log === undefined) return 'detected';
   const upGroups = groups.filter((group) => log.modeOf(group) === 'up');
   await log.close();
   if (recovered.invalidCount > 0) return 'wrong entries';
   if (upGroups.some((group) => recovered.lastSlotOf(group) !== submitted.get(group)))
     return 'ends earlier';
-  return upGroups.length < groups.length ? 'seen' : 'whole';
+  return upGroups.length < groups.length ? 'detected' : 'intact';
 }
 
 it.each(Object.entries(writeFaults))(
@@ -124,12 +124,16 @@ it.each(Object.entries(writeFaults))(
           ...fault(write, allWrites, random),
         ];
         const outcome = await recoveryOutcome(await buildDisk(names, performed), submitted);
-        const allowed = ['seen', 'whole', ...(write === lastSegmentWrite ? ['ends earlier'] : [])];
+        const allowed = [
+          'detected',
+          'intact',
+          ...(write === lastSegmentWrite ? ['ends earlier'] : []),
+        ];
         expect(allowed, `${write.name} at ${write.at}, of ${JSON.stringify(workload)}`).toContain(
           outcome,
         );
         writes += 1;
-        if (outcome === 'seen') detectedCount += 1;
+        if (outcome === 'detected') detectedCount += 1;
       }
     }
     expect(detectedCount).toBeGreaterThan(writes / 10);

@@ -10,7 +10,7 @@ it('writes all entries appended during the gather callback as one batch', async 
   const log = await LogFile.open(memoryDisk(), {
     segmentBytesMax: 1 << 20,
     pendingMax: 10,
-    gather: () => new Promise((resolve) => pendingGathers.push(resolve)),
+    beforeWrite: () => new Promise((resolve) => pendingGathers.push(resolve)),
   });
   const body = Buffer.from('entry');
   const durableWhenAcknowledged: Promise<number>[] = [];

@@ -1,6 +1,8 @@
 /**
- * Tests groups that are in doubt. A group whose last entries were torn resumes from the entries
- * before them, but stays quarantined until the service trusts it again.
+ * Tests groups that are in doubt: their last log entries were torn by a crash, so they may have
+ * lost durable state. Such a group resumes from the entries before the torn ones, but stays
+ * quarantined until the service calls `trust`. An image is an entry with a group's whole Paxos
+ * state, which replaces its earlier entries.
  */
 import { describe, expect, it } from 'vitest';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
@@ -55,7 +57,7 @@ describe('a group in doubt', () => {
     ['b', 'a'],
     ['c', 'ab'],
   ] as const)(
-    'after losing %s stays quarantined across restarts until it is trusted',
+    'that lost entry %s stays quarantined across restarts until it is trusted',
     async (lost, surviving) => {
       const disk = await tornDisk(lost);
       const first = await openLog(disk);
@@ -84,7 +86,7 @@ describe('a group in doubt', () => {
     },
   );
 
-  it('blocks truncation until it is trusted, even if the owner of the lost record is unknown', async () => {
+  it('blocks truncation until it is trusted, even if the group of the lost record is unknown', async () => {
     const disk = await tornDisk('c');
     const { log } = await openLog(disk, 200);
     expect(log.damage).toEqual([{ position: 3, reason: 'torn' }]);
@@ -114,7 +116,7 @@ describe('a group in doubt', () => {
     ]);
   });
 
-  it('does not arise if a later record proves that the lost record was durable', async () => {
+  it('is treated as corrupt instead if a later record proves that the lost record was durable', async () => {
     const disk = await tornDisk('b');
     eraseRecord(disk, 0);
     const { log } = await openLog(disk);
@@ -123,7 +125,7 @@ describe('a group in doubt', () => {
   });
 });
 
-describe('lost durable records of unknown owner', () => {
+describe('lost durable records whose group is unknown', () => {
   it.each(['records', 'file'])(
     'are truncated once their group restarts from an image (lost %s)',
     async (lost) => {

@@ -1,6 +1,7 @@
 /**
  * Tests damage to the log's files at rest: flipped bits, changed bytes, lost files and forged
- * records.
+ * records. A record's owner is the group that wrote it. An image is an entry that replaces all
+ * earlier entries of its group.
  *
  * Invariants:
  * - The damage is detected, and recovery delivers no corrupted entry.
@@ -63,8 +64,8 @@ async function openLog(disk: SimulatedDisk): Promise<OpenedLog> {
 }
 
 /**
- * Returns 'seen' if the damage was detected, no corrupted entry was delivered and every group that
- * is up has all its entries. Otherwise describes what went wrong.
+ * Returns 'detected' if the damage was detected, no corrupted entry was delivered and every group
+ * that is up has all its entries. Otherwise describes what went wrong.
  */
 async function detectionOutcome(
   disk: SimulatedDisk,
@@ -77,8 +78,8 @@ async function detectionOutcome(
   );
   await log.close();
   if (recovered.invalidCount > 0) return 'wrong entries';
-  if (!isDetected) return 'silent';
-  return areUpGroupsComplete ? 'seen' : 'a group that is up lacks entries';
+  if (!isDetected) return 'undetected';
+  return areUpGroupsComplete ? 'detected' : 'a group that is up lacks entries';
 }
 
 const segmentsOf = (disk: SimulatedDisk): string[] =>
@@ -101,8 +102,8 @@ describe('damage at rest', () => {
           outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
         }
       }
-      expect([...outcomes.keys()]).toEqual(['seen']);
-      expect(outcomes.get('seen')).toBeGreaterThan(1_000);
+      expect([...outcomes.keys()]).toEqual(['detected']);
+      expect(outcomes.get('detected')).toBeGreaterThan(1_000);
     },
   );
 
@@ -115,7 +116,7 @@ describe('damage at rest', () => {
           const other = copyWithDamage(disk, name, (bytes) => {
             bytes[offset] = (bytes[offset] ?? 0) ^ mask;
           });
-          expect(await detectionOutcome(other, submitted)).toBe('seen');
+          expect(await detectionOutcome(other, submitted)).toBe('detected');
           values += 1;
         }
       }
@@ -130,16 +131,16 @@ describe('damage at rest', () => {
     for (const name of names) {
       const lost = disk.afterCrash(() => true);
       await lost.remove(name);
-      expect(await detectionOutcome(lost, submitted)).toBe('seen');
+      expect(await detectionOutcome(lost, submitted)).toBe('detected');
       const empty = disk.afterCrash(() => true);
       const content = empty.files.get(name);
       if (content !== undefined) content.cached = Buffer.alloc(0);
-      expect(await detectionOutcome(empty, submitted)).toBe('seen');
+      expect(await detectionOutcome(empty, submitted)).toBe('detected');
       const other = names.find((candidate) => candidate !== name) ?? '';
       const swapped = disk.afterCrash(() => true);
       const [from, to] = [swapped.files.get(other), swapped.files.get(name)];
       if (from !== undefined && to !== undefined) to.cached = Buffer.from(from.cached);
-      expect(await detectionOutcome(swapped, submitted)).toBe('seen');
+      expect(await detectionOutcome(swapped, submitted)).toBe('detected');
     }
   });
 
@@ -160,7 +161,7 @@ describe('damage at rest', () => {
         if (replacement.equals(bytes)) continue;
         damageCount += 1;
         const copy = copyWithDamage(disk, name, (content) => content.set(replacement, offset));
-        expect(await detectionOutcome(copy, submitted)).toBe('seen');
+        expect(await detectionOutcome(copy, submitted)).toBe('detected');
       }
     }
     expect(damageCount).toBeGreaterThan(100);
@@ -255,8 +256,16 @@ describe('a damaged log', () => {
     const forged = Buffer.alloc(200);
     const body = Buffer.alloc(16, 9);
     const fields = {
-      ...{ group: 0, kind: 1, slot: 99, position: 2, through: 1, back: 1, previous: 0 },
-      before: { group: 0, kind: 1, slot: 98 },
+      ...{
+        group: 0,
+        kind: 1,
+        slot: 99,
+        position: 2,
+        durableThrough: 1,
+        groupBackDistance: 1,
+        previousHeaderSum: 0,
+      },
+      previousOwner: { group: 0, kind: 1, slot: 98 },
       bodySum: checksum(body),
     };
     for (let offset = 0; offset < 160; offset += 8)

@@ -67,7 +67,7 @@ class WorkloadRunner {
   readonly submitted = new Map(groups.map((group) => [group, 0]));
   disk: SimulatedDisk;
   #log: LogFile | undefined;
-  #turn = 0;
+  #rotation = 0;
 
   constructor(disk: SimulatedDisk) {
     this.disk = disk;
@@ -108,7 +108,7 @@ class WorkloadRunner {
     const failure = outcomes.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected' && !String(failure.reason).includes('for a while'))
       throw failure.reason;
-    let randomState = this.#turn * 7 + 3;
+    let randomState = this.#rotation * 7 + 3;
     this.disk = this.disk.afterCrash(() => (randomState = (randomState * 29 + 17) % 257) % 2 === 0);
     this.disk.hook = hook;
     const recovered = new RecoveredEntries();
@@ -130,9 +130,9 @@ class WorkloadRunner {
   }
 
   async #append(log: LogFile, size: number): Promise<void> {
-    const group = this.#turn % groups.length;
+    const group = this.#rotation % groups.length;
     // The rotation skips ahead at times, so that the groups' entries do not simply alternate.
-    this.#turn += this.#turn % 4 === 1 ? 2 : 1;
+    this.#rotation += this.#rotation % 4 === 1 ? 2 : 1;
     const slot = (this.submitted.get(group) ?? 0) + 1;
     this.submitted.set(group, slot);
     await log.append(entryOf(group, slot, size));

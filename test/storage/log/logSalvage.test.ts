@@ -44,7 +44,13 @@ it('salvages the body if a header byte outside the body checksum is damaged', as
 
 it('rejects a record that was misdirected from another segment', async () => {
   const body = Buffer.from('stranger');
-  const links = { position: 2, through: 1, back: 1, before: owner, previous: 0 };
+  const links = {
+    position: 2,
+    durableThrough: 1,
+    groupBackDistance: 1,
+    previousOwner: owner,
+    previousHeaderSum: 0,
+  };
   const fields = { ...owner, ...links, bodySum: checksum(body) };
   const overwrite = (record: Buffer): number => writeRecord(record, 0, { fields, body, salt: 7 });
   expect(await salvageAfter(overwrite)).toBeUndefined();

@@ -12,7 +12,7 @@ import { SeededRandom } from '../../simulation/seededRandom.ts';
 import { entryOf, imageKind, options, RecoveredEntries } from './logModel.ts';
 
 const smallOptions = { ...options, segmentBytesMax: 200 };
-const slots = 5;
+const lastSlot = 5;
 
 /**
  * Returns a log of three segments. The second was started before the log was reopened, and has
@@ -23,7 +23,7 @@ async function openSmallLog(disk: SimulatedDisk): Promise<LogFile> {
   for (const slot of [1, 2, 3]) await previousLog.append(entryOf(0, slot, 11));
   await previousLog.close();
   const log = await LogFile.open(disk, smallOptions);
-  for (const slot of [4, slots]) await log.append(entryOf(0, slot, 11));
+  for (const slot of [4, lastSlot]) await log.append(entryOf(0, slot, 11));
   return log;
 }
 
@@ -53,7 +53,7 @@ function failOnOpen(disk: SimulatedDisk, name: string, code: string): void {
 /** Repairs the log as a node does: starts a new segment, then truncates the old ones. */
 async function repairLog(log: LogFile): Promise<void> {
   while (log.scrub.wantsNewSegment) await log.triggerRoll();
-  await log.truncate(() => retentionThrough(slots));
+  await log.truncate(() => retentionThrough(lastSlot));
 }
 
 describe('a scrub of an open log', () => {
@@ -72,11 +72,12 @@ describe('a scrub of an open log', () => {
         await repairLog(log);
         const recovered = new RecoveredEntries();
         const { onRecord } = recovered;
-        const { mode, repaired: mended } = await LogFile.open(disk.copy(), {
+        const { mode, repaired } = await LogFile.open(disk.copy(), {
           ...smallOptions,
           onRecord,
         });
-        const isIntact = mode === 'up' && mended.length === 0 && recovered.lastSlotOf(0) === slots;
+        const isIntact =
+          mode === 'up' && repaired.length === 0 && recovered.lastSlotOf(0) === lastSlot;
         if (!isIntact || log.scrub.corruptFiles.length > 0)
           problems.push(`${name} ${offset} is not repaired`);
       }
@@ -95,7 +96,7 @@ describe('a scrub of an open log', () => {
       await damage(disk, name);
       await runScrub(log);
       await runScrub(log);
-      expect([log.scrub.corruptFiles, log.scrub.found]).toEqual([[name], 1]);
+      expect([log.scrub.corruptFiles, log.scrub.damagedFileCount]).toEqual([[name], 1]);
     }
   });
 
@@ -103,7 +104,7 @@ describe('a scrub of an open log', () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 2 * scrubChunkBytes));
-    expect([await runScrub(log), log.scrub.found]).toEqual([3, 0]);
+    expect([await runScrub(log), log.scrub.damagedFileCount]).toEqual([3, 0]);
     flipBit(disk, segmentName(1), disk.files.get(segmentName(1))!.cached.length - 1);
     await runScrub(log);
     expect(log.scrub.corruptFiles).toEqual([segmentName(1)]);
@@ -112,16 +113,16 @@ describe('a scrub of an open log', () => {
   it('rolls over from a damaged segment that has no records yet', async () => {
     const disk = new SimulatedDisk();
     await (await openSmallLog(disk)).close();
-    const name = segmentName(slots);
+    const name = segmentName(lastSlot);
     await (await disk.open(name, 'existing')).truncate(70);
     const log = await LogFile.open(disk, smallOptions);
     await runScrub(log);
-    expect(log.scrub.found).toBe(0);
+    expect(log.scrub.damagedFileCount).toBe(0);
     flipBit(disk, name, 20);
     await runScrub(log);
     expect(log.scrub.corruptFiles).toEqual([name]);
     await repairLog(log);
-    expect([log.scrub.corruptFiles, log.segments]).toEqual([[], [slots + 1]]);
+    expect([log.scrub.corruptFiles, log.segments]).toEqual([[], [lastSlot + 1]]);
   });
 });
 
@@ -143,7 +144,7 @@ describe('a scrub reports no false positive', () => {
     isDone = true;
     await scrubbing;
     expect(Math.min(passes, dropped)).toBeGreaterThan(100);
-    expect(log.scrub.found).toBe(0);
+    expect(log.scrub.damagedFileCount).toBe(0);
   });
 
   it('for damage found at startup, but does report new damage', async () => {
@@ -154,7 +155,7 @@ describe('a scrub reports no false positive', () => {
     await disk.remove(segmentName(3));
     const log = await LogFile.open(disk, smallOptions);
     await runScrub(log);
-    expect([log.mode, log.scrub.found]).toEqual(['quarantined', 0]);
+    expect([log.mode, log.scrub.damagedFileCount]).toEqual(['quarantined', 0]);
     flipBit(disk, segmentName(1), 200);
     await runScrub(log);
     expect(log.scrub.corruptFiles).toEqual([segmentName(1)]);
@@ -163,11 +164,11 @@ describe('a scrub reports no false positive', () => {
   it('if the disk filled up between writing the two copies of the manifest', async () => {
     const disk = new SimulatedDisk();
     const log = await openSmallLog(disk);
-    await log.append(entryOf(0, slots + 1, 11));
+    await log.append(entryOf(0, lastSlot + 1, 11));
     failOnOpen(disk, 'manifest-b.new', 'ENOSPC');
-    await expect(log.append(entryOf(0, slots + 2, 11))).rejects.toThrow('full');
+    await expect(log.append(entryOf(0, lastSlot + 2, 11))).rejects.toThrow('full');
     await runScrub(log);
-    expect(log.scrub.found).toBe(0);
+    expect(log.scrub.damagedFileCount).toBe(0);
   });
 
   it('if the process has run out of file descriptors', async () => {
@@ -175,6 +176,6 @@ describe('a scrub reports no false positive', () => {
     const log = await openSmallLog(disk);
     failOnOpen(disk, segmentName(1), 'EMFILE');
     await expect(runScrub(log)).rejects.toThrow('EMFILE');
-    expect(log.scrub.found).toBe(0);
+    expect(log.scrub.damagedFileCount).toBe(0);
   });
 });

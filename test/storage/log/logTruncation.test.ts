@@ -1,4 +1,9 @@
-/** Tests which segments truncation may drop, and the conditions that must hold first. */
+/**
+ * Tests which segments truncation may drop. A slot may be dropped once it is in the archive
+ * (`archived`) and in a durable snapshot (`snapshot`), and no member needs it (`needed` is the
+ * first slot still needed). Truncation first appends each group's image, an entry with its current
+ * Paxos state.
+ */
 import { describe, expect, it } from 'vitest';
 import type { GroupRetention, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.ts';
-import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine, ItemWrite } from '../../../src/storage/items/itemStore.ts';
 import type { GroupRetention, LogEntry } from '../../../src/storage/log/log.ts';

@@ -74,7 +74,7 @@ function durableWhenAcknowledged(calls: readonly string[], folder: string): bool
 
 describe.skipIf(!canTrace)('an append on a real disk (skipped without strace)', () => {
   it.each([
-    ['as the log opens its files here', 'default'],
+    ['with the default flags of this platform', 'default'],
     ['without O_DSYNC, as on other systems', 'plain'],
   ])('is synced before it is acknowledged, %s', async (_, mode) => {
     const root = await mkdtemp(join(tmpdir(), 'triad-synced-'));

@@ -11,10 +11,10 @@ import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 
 const { folder, writeModule } = createSpecFolder();
-const isStable = hasJava && !(await testJar()).rolling;
+const hasStableTlc = hasJava && !(await testJar()).rolling;
 const files = { module: join(folder, 'Dial.tla'), cfg: join(folder, 'Dial.cfg'), libraryPaths: [] };
 
-const dial = String.raw`EXTENDS Integers, Sequences, TLC
+const dialSpec = String.raw`EXTENDS Integers, Sequences, TLC
 VARIABLE n
 I == INSTANCE Inner
 Init == n = 0
@@ -49,19 +49,22 @@ function check(cfg: string, options: Partial<CheckOptions> = {}) {
   });
 }
 
-const graph = { output: 'graph', forReplay: true } as const;
-const traces = { output: 'traces', mode: { simulate: { num: 2, depth: 4, seed: 1 } } } as const;
+const graphOptions = { output: 'graph', forReplay: true } as const;
+const traceOptions = {
+  output: 'traces',
+  mode: { simulate: { num: 2, depth: 4, seed: 1 } },
+} as const;
 
-describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
+describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
   beforeAll(async () => {
     await writeModule('Inner', 'EXTENDS Naturals\nValues == Nat');
-    await writeModule('Dial', dial);
+    await writeModule('Dial', dialSpec);
   });
 
   it.each(['POSTCONDITION True', 'INVARIANT NewKey'])(
     'returns a graph when only the engine can check %s',
     async (cfg) => {
-      const result = await check(cfg, graph);
+      const result = await check(cfg, graphOptions);
       expect([result.verdict, result.decidedBy, result.graph()?.nodeCount]).toEqual([
         'ok',
         'engine',
@@ -72,15 +75,15 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
   );
 
   it('agrees with TLC that an override within a module leaves INIT and NEXT alone', async () => {
-    const result = await check('CONSTANTS Next <- [Dial]Up Init <- [Dial]False', graph);
-    const edges = (await check('', graph)).graph()!.edgeCount;
+    const result = await check('CONSTANTS Next <- [Dial]Up Init <- [Dial]False', graphOptions);
+    const edges = (await check('', graphOptions)).graph()!.edgeCount;
     expect([result.secondOpinion?.status, result.graph()?.edgeCount]).toEqual(['agreed', edges]);
   });
 
   it.each(['POSTCONDITION False', 'INVARIANT NotNewKey'])(
     'returns no graph when the engine refutes %s',
     async (cfg) => {
-      const result = await check(cfg, graph);
+      const result = await check(cfg, graphOptions);
       expect([result.verdict, result.decidedBy, result.graph()]).toEqual([
         'violation',
         'engine',
@@ -105,8 +108,8 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
     expect([verdict, kind]).toEqual(['error', 'evaluation']);
   });
 
-  it('simulates under sections that TLC lacks, and names those that were not evaluated', async () => {
-    const result = await check('ALIAS AtRest POSTCONDITION False _PERIODIC False', traces);
+  it('simulates with cfg sections that TLC does not support, and names those that were not evaluated', async () => {
+    const result = await check('ALIAS AtRest POSTCONDITION False _PERIODIC False', traceOptions);
     expect([result.verdict, result.traces.length]).toEqual(['ok', 2]);
     expect(result.warnings).toEqual(
       expect.arrayContaining([
@@ -120,10 +123,10 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
     const cfg = 'PROPERTY AtRest CONSTANT Zork = 1';
     const { warnings } = await check(cfg);
     expect(warnings.join()).toMatch(/sets Zork.*AtRest is a state predicate/);
-    expect((await check(cfg, graph)).warnings).toEqual(warnings);
+    expect((await check(cfg, graphOptions)).warnings).toEqual(warnings);
   });
 
-  it.each([{}, graph])(
+  it.each([{}, graphOptions])(
     'disables an action that the cfg replaces by FALSE (%j)',
     async (options) => {
       const result = await check('CONSTANTS Up <- FALSE Jump <- FALSE CHECK_DEADLOCK FALSE', {
@@ -150,7 +153,7 @@ describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
     ['CHECK_DEADLOCK no', 'Dial.cfg:2:1: CHECK_DEADLOCK must be TRUE or FALSE, not "no"'],
   ])('reports %s with its line everywhere', async (cfg, message) => {
     expect((await check(cfg)).tlc).toMatchObject({ kind: 'config', message });
-    await expect(check(cfg, graph)).rejects.toThrow(message);
+    await expect(check(cfg, graphOptions)).rejects.toThrow(message);
     await expect(inferTypes(files)).rejects.toThrow(message);
   });
 });

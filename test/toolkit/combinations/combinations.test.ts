@@ -1,6 +1,7 @@
 /**
- * Tests generated models with a spec whose bug needs a retry, a second server and a lost reply
- * together.
+ * Tests the models that `verify` generates from combinations of constants, to cover what the models
+ * listed in models.json miss. The spec has a bug that needs a retry, a second server and a lost
+ * reply together.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -91,13 +92,13 @@ afterAll(() => {
   toy.remove();
 });
 
-function declare(entry: object, models: readonly object[] = []): void {
+function writeManifest(entry: object, models: readonly object[] = []): void {
   const combinations = [{ name: 'Mixed', module: 'Payment', cfg: 'Payment.cfg', vary, ...entry }];
   toy.write({ 'specs/models.json': { models, combinations } });
 }
 
 async function check(entry: object, models: readonly object[] = []): Promise<CombinationsReport> {
-  declare(entry, models);
+  writeManifest(entry, models);
   const project = await loadProject(await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache));
   const context = { ...project, cache: toy.cache, temporary: toy.root } as Partial<RunContext>;
   const tools = { signal: new AbortController().signal, detail: vi.fn(), warn: vi.fn() };
@@ -116,7 +117,7 @@ const statuses = ({ generated }: CombinationsReport): Record<string, string> =>
 
 describe.skipIf(!hasJava)('generated models', () => {
   it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {
-    declare({}, pairwise);
+    writeManifest({}, pairwise);
     const run = await runInProcess(toy, ['verify', '--json', '--reporter', 'html=report.html']);
     const report = verifyReportSchema.parse(JSON.parse(run.stdout));
     expect([run.exitCode, report.verdict]).toEqual([1, 'violation']);
@@ -148,7 +149,7 @@ describe.skipIf(!hasJava)('generated models', () => {
   });
 
   it('summarize the searches in one line, and list them with --verbose', async () => {
-    declare({ exclude: [{ Retries: 1, Servers: '{s1,s2}', Lossy: [true] }] }, pairwise);
+    writeManifest({ exclude: [{ Retries: 1, Servers: '{s1,s2}', Lossy: [true] }] }, pairwise);
     const { exitCode, stdout } = await runInProcess(toy, [
       'verify',
       '--only',
@@ -202,7 +203,7 @@ describe.skipIf(!hasJava)('generated models', () => {
     expect(fixed).toMatchObject({ verdict: 'ok', cached: false, triples: { complete: 8 } });
   });
 
-  it('apply groups and constraints, and name the liveness properties that they ignore', async () => {
+  it('vary several settings as a group, apply constraints, and name the liveness properties that they ignore', async () => {
     const time = { none: {}, bounded: { Ticks: 1e6, CONSTRAINT: 'Early', PROPERTY: 'Eventually' } };
     const report = await check({ vary: { time }, states: { fast: 50_000 } });
     expect(report.generated[1]).toMatchObject({ status: 'complete', distinct: 10_000 });
@@ -222,21 +223,21 @@ describe.skipIf(!hasJava)('generated models', () => {
     ]);
   });
 
-  it('have TLC confirm a deadlock', async () => {
+  it('have their deadlocks confirmed by TLC', async () => {
     const { verdict, problems } = await check({ cfg: 'Deadlock.cfg' });
     expect(verdict).toBe('violation');
     expect(problems[0]).toMatch(/^in the narrowest model: .*Deadlock/);
   });
 
   it('exit with 2 if a generated model cannot be evaluated', async () => {
-    declare({ vary: { Ticks: [0, '<- Undefined'] } });
+    writeManifest({ vary: { Ticks: [0, '<- Undefined'] } });
     const { exitCode, stdout } = await runInProcess(toy, ['verify']);
     expect(exitCode).toBe(2);
     expect(stdout).toContain('Mixed: in the model with Ticks <- Undefined');
   });
 
   it('stop on Ctrl-C, and leave no file behind', async () => {
-    declare({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
+    writeManifest({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
     const child = toy.start(['verify', '--json']);
     // The negative controls run concurrently with the endless search, and report first.
     child.stderr!.once('data', () => child.kill('SIGINT'));

@@ -12,6 +12,9 @@ import {
 } from '../../../conformance/combinations/covering.ts';
 import { searchInRounds } from '../../../conformance/combinations/rounds.ts';
 
+// Tests choosing models that cover every triple of alternatives. A space has one dimension per
+// varied constant, and a model picks one alternative in each. Alternative 0 is the narrowest
+// (smallest) one, and widening picks a later one. An exclusion forbids a combination.
 const spaces = fc
   .array(fc.integer({ min: 2, max: 3 }), { minLength: 3, maxLength: 5 })
   .chain((sizes) => {
@@ -76,7 +79,7 @@ describe('covering models', () => {
     expect(narrowestWith(space, [[0, 1]])).toEqual([1, 1, 0]);
   });
 
-  it('come narrowest first', () => {
+  it('are ordered from the narrowest to the widest', () => {
     const space = { sizes: [2, 2, 2, 2], exclusions: [] };
     const widened = coveringModels(space, [...tuplesOf(space.sizes, 3)]).map((model) =>
       model.reduce((a, b) => a + b),
@@ -92,7 +95,7 @@ describe('rounds of searches', () => {
     { size: 10_000, depth: 9 },
   ];
 
-  async function searches(budget: number, failingModel?: number): Promise<string[]> {
+  async function recordSearches(budget: number, failingModel?: number): Promise<string[]> {
     const calls: string[] = [];
     await searchInRounds(models.length, budget, (model, limit) => {
       const { size, depth } = models[model]!;
@@ -109,7 +112,7 @@ describe('rounds of searches', () => {
   }
 
   it('repeat the unfinished models with growing limits, the deepest first, within the budget', async () => {
-    expect(await searches(55_000)).toEqual([
+    expect(await recordSearches(55_000)).toEqual([
       '0:4000',
       '1:4000',
       '2:4000',
@@ -120,11 +123,11 @@ describe('rounds of searches', () => {
   });
 
   it('skip a search that the rest of the budget cannot take further than the last one', async () => {
-    expect(await searches(12_000)).toEqual(['0:4000', '1:4000', '2:4000']);
-    expect(await searches(0)).toEqual([]);
+    expect(await recordSearches(12_000)).toEqual(['0:4000', '1:4000', '2:4000']);
+    expect(await recordSearches(0)).toEqual([]);
   });
 
   it('stop at the first failure', async () => {
-    expect(await searches(1e6, 1)).toEqual(['0:4000', '1:4000']);
+    expect(await recordSearches(1e6, 1)).toEqual(['0:4000', '1:4000']);
   });
 });

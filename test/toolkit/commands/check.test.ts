@@ -153,7 +153,7 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     expect([lines.length - edges.length, edges.length]).toEqual([22, 44]);
   });
 
-  it('also builds a quotient graph, and warns that code cannot be checked against it', async () => {
+  it('also builds a graph reduced by SYMMETRY, and warns that code cannot be checked against it', async () => {
     const { exitCode, stdout } = await run('graph', model, '--config', 'specs/Symmetric.cfg');
     expect([exitCode, stdout]).toEqual([
       0,

@@ -54,14 +54,14 @@ describe('the time estimate', () => {
   });
 
   it('is printed on its own line when the output is not a terminal', () => {
-    const said: string[] = [];
-    const sink = { write: (text: string) => said.push(text) };
+    const lines: string[] = [];
+    const sink = { write: (text: string) => lines.push(text) };
     const progress = createChecksProgress({ sink, environment: {}, total: 1, now: () => 0 });
     const run = progress.start('M');
     run.report(sample(1, 5));
     run.end('ok');
     progress.end();
-    expect(said.join('')).toMatch(/^M: depth 9, .*\n\[1\/1\] M: ok\n$/);
+    expect(lines.join('')).toMatch(/^M: depth 9, .*\n\[1\/1\] M: ok\n$/);
   });
 });
 

@@ -78,12 +78,15 @@ describe('a recording on the state graph', () => {
   });
 
   it('matches partly observed values, as validate does', () => {
-    const sized = (size: number): RecordedEvent => ({
+    const eventWithMessageCount = (size: number): RecordedEvent => ({
       ...events[0]!,
       changed: new Map([['msgs', { kind: 'is', value: { '#size': size } }]]),
     });
-    expect(follow([sized(1)])).toEqual({ edges: tourEdges.slice(0, 1), followed: 1 });
-    expect(follow([sized(2)]).followed).toBe(0);
+    expect(follow([eventWithMessageCount(1)])).toEqual({
+      edges: tourEdges.slice(0, 1),
+      followed: 1,
+    });
+    expect(follow([eventWithMessageCount(2)]).followed).toBe(0);
   });
 
   it('takes silent steps between events, and several steps for a composed event', () => {
@@ -94,18 +97,18 @@ describe('a recording on the state graph', () => {
     expect(found.edges.length).toBeGreaterThan(withoutProposals.length);
     expect(follow(withoutProposals).followed).toBeLessThan(withoutProposals.length);
     const [first, second] = events as [RecordedEvent, RecordedEvent];
-    const both = {
+    const combinedEvent = {
       ...second,
       actions: [...first.actions, ...second.actions],
       args: [...first.args, ...second.args],
       changed: new Map([...first.changed!, ...second.changed!]),
     };
-    expect(follow([both, ...events.slice(2)])).toEqual({
+    expect(follow([combinedEvent, ...events.slice(2)])).toEqual({
       edges: tourEdges,
       followed: events.length - 1,
     });
-    const named = [{ ...both, actions: ['Both'], args: [] }, ...events.slice(2)];
-    const composed = follow(named, { composed: { Both: both.actions } });
+    const named = [{ ...combinedEvent, actions: ['Both'], args: [] }, ...events.slice(2)];
+    const composed = follow(named, { composed: { Both: combinedEvent.actions } });
     expect(composed.edges.slice(2)).toEqual(tourEdges.slice(2));
     expect(follow(named).followed).toBe(0);
   });

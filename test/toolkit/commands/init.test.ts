@@ -125,19 +125,16 @@ describe('init', () => {
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],
-  ])(
-    'decides whether to add its own tarball if the bisim dependency is %s: %s',
-    (source, isAdded) => {
-      const directory = mkdtempSync(join(folder, 'existing-'));
-      writeFileSync(
-        join(directory, 'package.json'),
-        JSON.stringify({ devDependencies: { bisim: source } }),
-      );
-      const { out } = bisim(directory, ['init']);
-      expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
-      expect(existsSync(join(directory, tarball))).toBe(isAdded);
-    },
-  );
+  ])('given the bisim dependency %s, adds its own tarball: %s', (source, isAdded) => {
+    const directory = mkdtempSync(join(folder, 'existing-'));
+    writeFileSync(
+      join(directory, 'package.json'),
+      JSON.stringify({ devDependencies: { bisim: source } }),
+    );
+    const { out } = bisim(directory, ['init']);
+    expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
+    expect(existsSync(join(directory, tarball))).toBe(isAdded);
+  });
 
   it('writes commands, settings and a workflow for pnpm when run by pnpm', () => {
     const directory = createFolder('pnpm');
@@ -167,12 +164,15 @@ describe('doctor', () => {
   const state = (out: string, name: string) =>
     report(out).findings.find((finding) => finding.name === name)?.state;
 
-  it.skipIf(!hasJava)('finds nothing missing here, and no config in an empty folder', () => {
-    const { exit, out } = bisim(createFolder('e'), ['doctor', '--json']);
-    expect([exit, report(out).verdict]).toEqual([0, 'ok']);
-    expect(state(out, 'TLC')).toBe('ok');
-    expect(state(out, 'config')).toBe('absent');
-  });
+  it.skipIf(!hasJava)(
+    'finds all prerequisites on this machine, and no config in an empty folder',
+    () => {
+      const { exit, out } = bisim(createFolder('e'), ['doctor', '--json']);
+      expect([exit, report(out).verdict]).toEqual([0, 'ok']);
+      expect(state(out, 'TLC')).toBe('ok');
+      expect(state(out, 'config')).toBe('absent');
+    },
+  );
 
   it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
     const directory = createFolder('f');

@@ -32,14 +32,22 @@ const put = {
   ...{ process: 1, op: 'put', key: 'k', value: 'a', result: null, invoke: 0, return: 1 },
   status: 'ok',
 };
-const stale = { ...put, process: 2, op: 'get', value: null, result: null, invoke: 2, return: 3 };
+const staleRead = {
+  ...put,
+  process: 2,
+  op: 'get',
+  value: null,
+  result: null,
+  invoke: 2,
+  return: 3,
+};
 const toJsonLines = (...records: unknown[]): string =>
   records.map((record) => `${JSON.stringify(record)}\n`).join('');
 
 describe('bisim linearize', () => {
   it('returns the verdict as the exit code, and a report that matches its schema', async () => {
     const good = await run([writeFile('good.jsonl', toJsonLines(put))]);
-    const bad = await run([writeFile('bad.jsonl', toJsonLines(put, stale))]);
+    const bad = await run([writeFile('bad.jsonl', toJsonLines(put, staleRead))]);
 
     expect([good.exitCode, bad.exitCode]).toEqual([0, 1]);
     const report = linearizeReportSchema.parse(JSON.parse(JSON.stringify(bad.report)));
@@ -63,7 +71,7 @@ describe('bisim linearize', () => {
       step: (s, o) => o.op === 'raise' ? Math.max(s, o.value) : o.result === s ? s : undefined };`;
     writeFile('max.ts', model);
     const raise = { ...put, op: 'raise', value: 3 };
-    const top = { ...stale, op: 'top', result: 2 };
+    const top = { ...staleRead, op: 'top', result: 2 };
     const found = await run([writeFile('max.jsonl', toJsonLines(raise, top))], {
       model: './max.ts',
     });
@@ -75,17 +83,19 @@ describe('bisim linearize', () => {
     for (const [consistency, exitCode] of Object.entries(levels)) {
       expect((await run(['bad.jsonl'], { consistency })).exitCode, consistency).toBe(exitCode);
     }
-    const late = writeFile(
+    const lateReadFile = writeFile(
       'late.jsonl',
-      toJsonLines(put, { ...stale, eventual: true, invoke: 9, return: 10 }),
+      toJsonLines(put, { ...staleRead, eventual: true, invoke: 9, return: 10 }),
     );
-    const exits = ['staleness=8', 'staleness=7'].map((consistency) => run([late], { consistency }));
+    const exits = ['staleness=8', 'staleness=7'].map((consistency) =>
+      run([lateReadFile], { consistency }),
+    );
     expect((await Promise.all(exits)).map(({ exitCode }) => exitCode)).toEqual([0, 1]);
-    const unwritten = writeFile(
+    const phantomReadFile = writeFile(
       'odd.jsonl',
-      toJsonLines(put, { ...stale, eventual: true, result: 'never' }),
+      toJsonLines(put, { ...staleRead, eventual: true, result: 'never' }),
     );
-    const phantomRead = await run([unwritten], { consistency: 'staleness=99' });
+    const phantomRead = await run([phantomReadFile], { consistency: 'staleness=99' });
     expect(phantomRead.text).toContain('had not been written by then');
     const withoutEventualReads = run(['bad.jsonl'], { consistency: 'staleness=5' });
     await expect(withoutEventualReads).rejects.toThrow('no read is marked "eventual": true');
@@ -110,7 +120,7 @@ describe('bisim linearize', () => {
   });
 
   it("describes operations in the timeline with the custom model's describe function", async () => {
-    const path = join(folder, writeFile('told.jsonl', toJsonLines(put, stale)));
+    const path = join(folder, writeFile('told.jsonl', toJsonLines(put, staleRead)));
     const customModel = {
       ...kv,
       describe: ({ op }: Operation) => `${op}, said the model`,

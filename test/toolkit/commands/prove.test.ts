@@ -89,7 +89,7 @@ describe('proofs in models.json', () => {
     property: 'Conserved',
   };
 
-  async function declare(proofs: object[], mutants: object[] = []): Promise<Project> {
+  async function writeManifests(proofs: object[], mutants: object[] = []): Promise<Project> {
     project.write({
       'specs/models.json': { proofs, mutants: 'mutants.json' },
       'specs/mutants.json': mutants,
@@ -98,7 +98,7 @@ describe('proofs in models.json', () => {
   }
 
   it.skipIf(!hasJava)('are verified with their mutants', async () => {
-    await declare(
+    await writeManifests(
       [
         proof,
         { ...proof, name: 'Weak', invariant: 'Weak' },
@@ -147,8 +147,8 @@ describe('proofs in models.json', () => {
     [{ tier: 'long' }, []],
     [{ only: 'Slow' }, ['Safe', 'mutant Twice (specs/Bucket.tla)']],
     [{ java: false }, ['Safe', 'mutant Twice (specs/Bucket.tla)', 'Slow']],
-  ] as const)('are listed if %j skips them', async (options, expected) => {
-    const { proofs } = await declare(
+  ] as const)('are listed as skipped under the options %j', async (options, expected) => {
+    const { proofs } = await writeManifests(
       [proof, { ...proof, name: 'Slow', tier: 'long' }],
       [{ ...mutant, tier: 'long' }],
     );
@@ -157,11 +157,11 @@ describe('proofs in models.json', () => {
   });
 
   it('are refused if they are ambiguous or incomplete', async () => {
-    await expect(declare([])).rejects.toThrow('at least one model or proof');
-    await expect(declare([proof, proof])).rejects.toThrow('is called Safe');
-    await expect(declare([{ ...proof, any: undefined }])).rejects.toThrow('proofs[0].any');
-    await expect(declare([proof], [{ ...mutant, file: 'specs/Register.tla' }])).rejects.toThrow(
-      'not part of the proof',
-    );
+    await expect(writeManifests([])).rejects.toThrow('at least one model or proof');
+    await expect(writeManifests([proof, proof])).rejects.toThrow('is called Safe');
+    await expect(writeManifests([{ ...proof, any: undefined }])).rejects.toThrow('proofs[0].any');
+    await expect(
+      writeManifests([proof], [{ ...mutant, file: 'specs/Register.tla' }]),
+    ).rejects.toThrow('not part of the proof');
   });
 });

@@ -19,12 +19,12 @@ const { signal } = new AbortController();
 const hasKnownBugs = hasJava && !(await testJar()).rolling;
 
 /** Evaluates to 9, but TLC 1.7 computes 0 (tlaplus/tlaplus#1145). */
-const nine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
+const miscomputedNine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
 const body = String.raw`EXTENDS Naturals, Sequences, TLC, CSV, SequencesExt
 VARIABLE n
 Init == n = 0
 Count == n' = (n + 1) % 7
-Jump == n' = ${nine}
+Jump == n' = ${miscomputedNine}
 Low == n < 5
 Asserted == Assert(Low, "high")
 Random == RandomElement({1}) = 1
@@ -127,7 +127,7 @@ describe.skipIf(!hasJava)('check', () => {
     expect(opinion.status).toBe('partial');
   });
 
-  it('reports a violation that TLC missed but confirms, as after a fingerprint collision', async () => {
+  it('reports a violation that TLC first missed and then confirms, as after a fingerprint collision', async () => {
     const { disagreement } = await secondOpinion(
       { distinct: 4, generated: 5, seconds: 1 },
       await modelOptions('INIT Init NEXT Count INVARIANT Low'),
@@ -140,7 +140,7 @@ describe.skipIf(!hasJava)('check', () => {
     expect(disagreement?.trace).toHaveLength(6);
   });
 
-  it('never evaluates a placeholder for Java code', async () => {
+  it('never evaluates the placeholder definition of an operator that is implemented in Java', async () => {
     expect(await runTlc(await modelOptions('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
       verdict: 'unknown',
       kind: 'unsupported',
@@ -165,7 +165,7 @@ describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
       property: 'Low',
       trace: [{ state: { n: '0' } }, { state: { n: '9' } }],
     });
-    expect(report.text).toContain(nine);
+    expect(report.text).toContain(miscomputedNine);
   });
 
   it('goes unnoticed with --no-second-opinion, and the result records that it was off', async () => {
@@ -217,7 +217,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
   it('is detected in a graph that has the right number of states but wrong values', async () => {
     const module = await writeModule(
       'Shifted',
-      `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${nine}`,
+      `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${miscomputedNine}`,
     );
     const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
     const { tlc, graph } = await stateGraph(model);
@@ -241,7 +241,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     const toy = new ToyProject({
       'specs/Register.tla': toyFiles['specs/Register.tla']
         .replace('Naturals', 'Naturals, Sequences')
-        .replace('TypeOK ==', `TypeOK == ${nine} = 0 /\\`),
+        .replace('TypeOK ==', `TypeOK == ${miscomputedNine} = 0 /\\`),
       'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
     });
     onTestFinished(() => toy.remove());

@@ -1,4 +1,5 @@
-// Hand-written trace specs under `check`. Most tests share one module, so that SANY runs once.
+// Tests `check` on hand-written trace specs, which read a log and constrain the model to follow it.
+// Most tests share one module, so that SANY runs once.
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -13,7 +14,7 @@ import { zipOf } from '../tlc/zipOf.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 
 const { folder, writeModule } = createSpecFolder();
-const isStable = hasJava && !(await testJar()).rolling;
+const hasStableTlc = hasJava && !(await testJar()).rolling;
 const limits = { timeoutMs: 60_000, memoryMb: 256 };
 
 const followSpec = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks, Statistics
@@ -82,7 +83,7 @@ async function check(cfg: string, log: string | undefined, flags: Partial<CheckF
   return { ...checkReportSchema.parse(report), text };
 }
 
-describe.skipIf(!isStable)('a trace spec', () => {
+describe.skipIf(!hasStableTlc)('a trace spec', () => {
   beforeAll(async () => {
     await writeModule('VectorClocks', 'CausalOrder(events, c(_), p(_), d(_)) == TRUE');
     await writeModule('Statistics', 'ChiSquare(k) == k = 0');
@@ -249,13 +250,16 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
     expect(checkSideEffects({ ...options, allowOverrides: true }, cfg, jar)).toBeUndefined();
   });
 
-  it.runIf(isStable)('differs from a copy of TLC 1.7, which cannot write', async () => {
-    const original = await testJar();
-    const jar = { ...original, path: join(folder, 'copy.jar') };
-    copyFileSync(original.path, jar.path);
-    const module = await writeModule('Effects', 'EXTENDS Json\nA == JsonSerialize("f", <<>>)');
-    expect(checkSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
-  });
+  it.runIf(hasStableTlc)(
+    'is not confused with a copy of the TLC 1.7 jar, which cannot write files',
+    async () => {
+      const original = await testJar();
+      const jar = { ...original, path: join(folder, 'copy.jar') };
+      copyFileSync(original.path, jar.path);
+      const module = await writeModule('Effects', 'EXTENDS Json\nA == JsonSerialize("f", <<>>)');
+      expect(checkSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
+    },
+  );
 
   it('is not run if it would read a log as empty', async () => {
     writeFileSync(join(folder, 'a.csv'), '1\n');

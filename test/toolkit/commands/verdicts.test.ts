@@ -77,7 +77,7 @@ Next == UNCHANGED n`;
   });
 });
 
-describe.skipIf(!hasJava)('a doubtful counterexample', () => {
+describe.skipIf(!hasJava)('a counterexample that TLC may have got wrong', () => {
   beforeAll(testJar);
 
   const bath = `EXTENDS Naturals

@@ -110,12 +110,12 @@ it('a running watch survives a file that is briefly empty', async () => {
   const { signal } = new AbortController();
   const first = await watchForChange(find, signal);
   await writeFile(module, `${text}\n`);
-  await first.seen;
+  await first.settled;
   await writeFile(module, '');
   await expect(watchForChange(find, signal)).rejects.toThrow(/is empty/);
   const second = await watchForChange(find, signal, first);
   await writeFile(module, text);
-  await second.seen;
+  await second.settled;
   expect(second.signal.aborted).toBe(true);
 });
 
@@ -127,7 +127,7 @@ it('watching files that cannot be watched fails immediately', async () => {
 
 describe.skipIf(!hasJava)('a disagreement with TLC', () => {
   const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
-  const safe = 'SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n';
+  const safeCfg = 'SPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n';
 
   async function checkWithEngine(body: string, cfg: string): Promise<SafetyResult> {
     await writeModule('Counted', `${body}Seen == n\n`);
@@ -136,11 +136,11 @@ describe.skipIf(!hasJava)('a disagreement with TLC', () => {
     return checkSafety({ ...limits, files, deadlock: undefined, jar: undefined });
   }
 
-  const mutated = counter.replace('n < 4', 'n < 3');
-  const tlcOptions = { ...limits, module: join(folder, 'Counted.tla'), cfg: safe };
+  const mutatedSpec = counter.replace('n < 4', 'n < 3');
+  const tlcOptions = { ...limits, module: join(folder, 'Counted.tla'), cfg: safeCfg };
 
   it('is an error that names the conjunct, if the engine has read a different spec', async () => {
-    const safety = await checkWithEngine(mutated, safe);
+    const safety = await checkWithEngine(mutatedSpec, safeCfg);
     await writeModule('Counted', counter);
     const { signal } = limits;
     const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
@@ -157,17 +157,17 @@ describe.skipIf(!hasJava)('a disagreement with TLC', () => {
   });
 
   it.each([
-    ['equal state counts', safe, { verdict: 'ok', distinct: 5 }],
-    ['different state counts under a VIEW', `${safe}VIEW Seen`, { verdict: 'ok', distinct: 7 }],
+    ['equal state counts', safeCfg, { verdict: 'ok', distinct: 5 }],
+    ['different state counts under a VIEW', `${safeCfg}VIEW Seen`, { verdict: 'ok', distinct: 7 }],
     [
       'different state counts at a violation',
       'SPECIFICATION Spec',
       { verdict: 'violation', distinct: 7 },
     ],
-    ['a violation of liveness', safe, { verdict: 'violation', kind: 'liveness' }],
-    ['a run without a verdict', safe, { verdict: 'unknown', distinct: 1 }],
+    ['a violation of liveness', safeCfg, { verdict: 'violation', kind: 'liveness' }],
+    ['a run without a verdict', safeCfg, { verdict: 'unknown', distinct: 1 }],
   ])('is not reported for %s', async (_, cfg, run) => {
-    const safety = await checkWithEngine(mutated, cfg);
+    const safety = await checkWithEngine(mutatedSpec, cfg);
     expect(safety.found).toBeDefined();
     expect(await describeDisagreement(safety, run as CheckRun, tlcOptions)).toBeUndefined();
   });

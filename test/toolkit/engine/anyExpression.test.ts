@@ -40,7 +40,10 @@ async function evaluateWithEngine(
   });
 }
 
-async function differences(name: string, sampled: readonly string[]): Promise<readonly string[]> {
+async function findDifferences(
+  name: string,
+  sampled: readonly string[],
+): Promise<readonly string[]> {
   const specOf = (expressions: readonly string[], part: string): Promise<string> =>
     writeModule(`${name}${part}`, moduleOf(expressions, helperDefinitions));
   const engineValues = await evaluateWithEngine(await specOf(sampled, 'All'), sampled.length);
@@ -78,7 +81,7 @@ describe.skipIf(!hasJava)('the engine', () => {
     async () => {
       for (let run = 0; run < runs; run += 1) {
         const sampled = fc.sample(anyExpression, { seed: seed + run, numRuns: perRun });
-        expect(await differences(`Drawn${run}`, sampled)).toEqual([]);
+        expect(await findDifferences(`Drawn${run}`, sampled)).toEqual([]);
       }
     },
   );

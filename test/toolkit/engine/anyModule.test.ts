@@ -1,5 +1,6 @@
-// Differential test: on generated modules, the engine's search and its oracle have exactly TLC's steps.
-// The long tier (BISIM_LONG=1) compares 5,000 modules.
+// Differential test on generated modules: the engine's search must find exactly the steps that TLC
+// finds, and its oracle, which checks a given pair of states, must allow exactly those. The long
+// tier (BISIM_LONG=1) compares 5,000 modules.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,15 +47,15 @@ async function stepsByTlc(module: string, cfg: string) {
   }));
 }
 
-function compare(program: Program, now: State, next: readonly State[], where: string) {
+function expectSameSuccessors(program: Program, now: State, next: readonly State[], label: string) {
   const found: State[] = [];
-  expect(() => program.step(now, () => found.push([...program.next])), where).not.toThrow();
-  expect(sorted(found), where).toEqual(sorted(next));
+  expect(() => program.step(now, () => found.push([...program.next])), label).not.toThrow();
+  expect(sorted(found), label).toEqual(sorted(next));
   const moves = [0, 1].flatMap((x) => [0, 1].map((y) => [x, y, now[2]!, emptyTuple]));
   const allowed = [...moves, ...next].filter(
     (candidate) => program.judge(now, candidate) !== undefined,
   );
-  expect(sorted(allowed), `the oracle of ${where}`).toEqual(sorted(next));
+  expect(sorted(allowed), `the oracle of ${label}`).toEqual(sorted(next));
 }
 
 describe.skipIf(!hasJava)('the engine', () => {
@@ -71,10 +72,10 @@ describe.skipIf(!hasJava)('the engine', () => {
       const steps = await stepsByTlc(module, cfg);
       expect(steps).toHaveLength(4 * perRun);
       const syntax = readExport(await exportXml({ module }));
-      const { program } = await readProgram({ module, cfgText: cfg, isOracle: true }, syntax);
+      const { program } = await readProgram({ module, cfgText: cfg, withStepCheck: true }, syntax);
       expect(program.variables).toEqual(variables);
       for (const { now, next } of steps)
-        compare(
+        expectSameSuccessors(
           program,
           now,
           next,

@@ -50,8 +50,9 @@ const leaves: Record<Type, readonly string[]> = {
 };
 
 /**
- * `«t»` is an expression of type t, and `«t/u»` one in which the fresh name `$` has type u. T is the
- * type wanted, E that of its elements, and U any type.
+ * Expression templates by result type. `«t»` is a placeholder for an expression of type t, and
+ * `«t/u»` for one that may use the fresh name `$`, of type u. T stands for the result type, E for
+ * the type of its elements, and U for a random type.
  */
 const forms: Record<Type, readonly string[]> = {
   any: [
@@ -90,7 +91,8 @@ const forms: Record<Type, readonly string[]> = {
     'Apply2(\\in, «U», «set U»)',
     '\\A $ \\in «set U» : «bool/U»',
     '\\E $ \\in «set U» : «bool/U»',
-    // Wrapped in a comparison, because as a conjunct of an action it would try every element.
+    // This quantifier is wrapped in a comparison. As a bare conjunct of an action, it would be
+    // evaluated for every element, and fail beyond the end of the tuple.
     '(\\E $ \\in 1..9 : <<«bool», TRUE>>[$]) = «bool»',
     'BagIn(«int», «bag»)',
     '«bag» \\sqsubseteq «bag»',

@@ -124,11 +124,7 @@ describe.skipIf(!hasJava)('the engine', () => {
         ...['-1 \\in (Nat \\cup {-1}) \\ {0}', 'BagToSet(SetToBag({4, 5}) (+) SetToBag({4}))'],
         ...['[x \\in {1}, <<y, z>> \\in {<<2, 3>>} |-> x + y + z][1, <<2, 3>>]'],
         ...['Ends({4, -2, 9, 0})', 'Ends(3..3)', 'Unlike({1, 5, 7}, {4, 5})'],
-        ...[
-          'BehaviourInfo(<<>>)',
-          'BehaviourInfo(<<{1, 2, 3}>>)',
-          '{None, 1, 2} \\cup {2, 3, None}',
-        ],
+        ...['FilterHead(<<>>)', 'FilterHead(<<{1, 2, 3}>>)', '{None, 1, 2} \\cup {2, 3, None}'],
         ...['{[a |-> 1], [b |-> 1]} \\cup {[b |-> 1], [a |-> 2], [a |-> 1]}'],
       ],
       String.raw`
@@ -146,7 +142,7 @@ First(q) == LET h == Head(q) IN CASE q # <<>> -> h [] OTHER -> 0
 Ends(S) == <<CHOOSE x \in S : \A y \in S : x <= y, CHOOSE x \in S : \A y \in S : x >= y,
              CHOOSE x \in S : \A y \in S : y <= x, CHOOSE x \in S : \A y \in S : y >= x>>
 Unlike(S, T) == <<CHOOSE x \in S : \A y \in T : x >= y, CHOOSE x \in S : \A y \in S : x >= x>>
-BehaviourInfo(q) == LET big == {n \in Head(q) : n > 1}
+FilterHead(q) == LET big == {n \in Head(q) : n > 1}
             IN <<q # <<>> /\ 2 \in big, IF q = <<>> THEN {} ELSE big \cup {n + 1 : n \in big}>>
 ---- MODULE Within ----
 CONSTANT N

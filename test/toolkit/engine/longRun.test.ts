@@ -1,6 +1,7 @@
 /**
- * An oracle may run for hours, so it must not retain memory for the values that it has seen, such
- * as distinct strings and logs of different lengths.
+ * An oracle checks each step of a running program against a spec, possibly for hours. It must not
+ * retain memory for the values that it has seen, such as distinct strings and logs of different
+ * lengths.
  */
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -39,13 +40,13 @@ describe.skipIf(!hasJava)('an oracle', () => {
   it('uses no more memory after 120,000 steps than after 20,000', async () => {
     const module = await writeModule('Notes', notes);
     const cfgText = 'INIT Init\nNEXT Next\n';
-    const oracle = new Oracle(await loadProgram({ module, cfgText, isOracle: true }));
+    const oracle = new Oracle(await loadProgram({ module, cfgText, withStepCheck: true }));
     const text = (step: number): string => `${step} ${'note '.repeat(20)}`;
     const checkSteps = async (from: number, to: number): Promise<void> => {
       for (let step = from; step < to; step++) {
         const log = fromTla(Array<string>(step % 10).fill('x'));
         const longer = fromTla(Array<string>((step % 10) + 1).fill('x'));
-        const allowed = oracle.allows(
+        const allowed = oracle.findAllowingAction(
           [fromTla(text(step)), log],
           [fromTla(text(step + 1)), longer],
         );

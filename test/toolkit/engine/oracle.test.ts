@@ -1,6 +1,6 @@
 /**
- * The oracle must allow exactly the steps that a search finds, and name the conjunct that rules out
- * any other step.
+ * The oracle decides whether a spec allows a step between two given states. It must allow exactly
+ * the steps that a search finds, and name the conjunct that rules out any other step.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
@@ -59,7 +59,7 @@ describe.skipIf(!hasJava)('the oracle', () => {
   let oracle: Oracle;
   beforeAll(async () => {
     const module = await writeModule('Lock', lock);
-    program = await loadProgram({ module, cfgText, isOracle: true });
+    program = await loadProgram({ module, cfgText, withStepCheck: true });
     oracle = new Oracle(program);
   });
 
@@ -83,7 +83,7 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
       const placesProgram = await loadProgram({
         module,
         cfgText: `INIT Init\nNEXT ${next}`,
-        isOracle: true,
+        withStepCheck: true,
       });
       const states = reachableStates(placesProgram);
       const placesOracle = new Oracle(placesProgram);
@@ -91,7 +91,9 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
         const successors = new Set<string>();
         placesProgram.step(before, () => successors.add(formatState(placesProgram.next)));
         for (const [name, after] of states)
-          expect(placesOracle.allows(before, after) !== undefined).toBe(successors.has(name));
+          expect(placesOracle.findAllowingAction(before, after) !== undefined).toBe(
+            successors.has(name),
+          );
       }
     },
   );
@@ -103,7 +105,7 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
       const successors = new Set<string>();
       program.step(before, () => successors.add(formatState(program.next)));
       for (const after of states) {
-        const isAllowed = oracle.allows(before, after) !== undefined;
+        const isAllowed = oracle.findAllowingAction(before, after) !== undefined;
         expect(isAllowed, `${formatState(before)} to ${formatState(after)}`).toBe(
           successors.has(formatState(after)),
         );
@@ -118,14 +120,19 @@ VARIABLES x, y
 Init == x = 0 /\ y = 0
 Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`;
     const module = await writeModule('Inner', body);
-    const inner = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
-    const allows = (y: number): boolean => new Oracle(inner).allows([0, y], [1, y]) !== undefined;
+    const inner = await loadProgram({
+      module,
+      cfgText: 'INIT Init\nNEXT Next',
+      withStepCheck: true,
+    });
+    const allows = (y: number): boolean =>
+      new Oracle(inner).findAllowingAction([0, y], [1, y]) !== undefined;
     expect([allows(0), allows(1)]).toEqual([true, false]);
   });
 
   it('names the action and its arguments', () => {
     const [a, none] = [string('a'), string('none')];
-    const step = oracle.allows([none, tuple([]), 0], [none, tuple([a]), 0]);
+    const step = oracle.findAllowingAction([none, tuple([]), 0], [none, tuple([a]), 0]);
     expect(step).toEqual({ action: 'Ask', args: [a] });
   });
 
@@ -135,13 +142,13 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
       [none, tuple([a, b]), 0],
       [a, tuple([b]), 2],
     ];
-    expect(oracle.allows(before, after)).toBeUndefined();
+    expect(oracle.findAllowingAction(before, after)).toBeUndefined();
     const { action, at } = oracle.explainRefusal(before, after);
     const line = lock.split('\n')[at.line - 2];
     expect([action, line]).toEqual(['Grant', String.raw`  /\ turns' \in {turns, (turns + 1) % 3}`]);
   });
 
-  it('names the false conjunct within a quantifier, for the element that gets furthest', async () => {
+  it('names the false conjunct within a quantifier, for the element that satisfies the most conjuncts', async () => {
     const body = String.raw`
 EXTENDS Naturals
 VARIABLES mail, got
@@ -154,13 +161,19 @@ Take ==
   /\ UNCHANGED mail
 Next == Take`;
     const module = await writeModule('Mail', body);
-    const mail = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
+    const mail = await loadProgram({
+      module,
+      cfgText: 'INIT Init\nNEXT Next',
+      withStepCheck: true,
+    });
     const [now] = reachableStates(mail).values();
     const lineOf = (got: number, messages = now![0]!): string | undefined =>
       body
         .split('\n')
         [new Oracle(mail).explainRefusal([messages, 0], [messages, got]).at.line - 2]?.trim();
-    expect(new Oracle(mail).allows(now!, [now![0]!, 5])).toMatchObject({ action: 'Take' });
+    expect(new Oracle(mail).findAllowingAction(now!, [now![0]!, 5])).toMatchObject({
+      action: 'Take',
+    });
     expect(lineOf(1)).toBe(String.raw`/\ got' = m[2]`);
     expect(lineOf(1, setOf([tuple([string('in'), 1])]))).toBe(String.raw`/\ m[2] > 3`);
     expect(lineOf(1, setOf([]))).toBe(String.raw`/\ \E m \in mail :`);
@@ -180,7 +193,7 @@ Go ==
 Next == Go`;
     const module = await writeModule('Branch', body);
     const branchOracle = new Oracle(
-      await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true }),
+      await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', withStepCheck: true }),
     );
     const lineOf = (now: number, next: number): string | undefined =>
       body.split('\n')[branchOracle.explainRefusal([now], [next]).at.line - 2]?.trim();
@@ -203,8 +216,12 @@ Next == Go`;
       'Without',
       `EXTENDS Integers, Sequences, FiniteSets\nVARIABLE x\nRECURSIVE Deep(_)\nDeep(n) == Deep(n) + 1\nBad == ${expression} /\\ x' = x\nInit == x = 0\nNext == Bad`,
     );
-    const failing = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
-    expect(() => new Oracle(failing).allows([0], [0])).toThrow(reason);
+    const failing = await loadProgram({
+      module,
+      cfgText: 'INIT Init\nNEXT Next',
+      withStepCheck: true,
+    });
+    expect(() => new Oracle(failing).findAllowingAction([0], [0])).toThrow(reason);
   });
 
   it('rejects a state that contains a function, a fraction or a cycle', () => {
@@ -255,7 +272,11 @@ Step(Act(_), v) == \E t \in {3} : /\ Under(t)!Below(v)
 Init == x = 0 /\ y = 0
 Next == Step(Bump, x)`,
     );
-    const bumps = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
+    const bumps = await loadProgram({
+      module,
+      cfgText: 'INIT Init\nNEXT Next',
+      withStepCheck: true,
+    });
     expect([...reachableStates(bumps).keys()]).toEqual(['0 0', '1 0', '2 0', '3 0']);
   });
 });

@@ -28,7 +28,11 @@ const requireBuilt = createRequire(join(specs, '../dist/conformance/engine/'));
 const { explore } = requireBuilt('./explore.js') as typeof Explore;
 const { loadProgram } = requireBuilt('./loadProgram.js') as typeof Load;
 
-/** `verify` compares the states that the engine and TLC find. This test adds steps and depth, for all models in the long tier. */
+/**
+ * Returns the smallest fast-tier model, the only one per directory that is searched outside the
+ * long tier. `verify` already compares the states that the engine and TLC find; this test adds
+ * steps and depth.
+ */
 function smallest(rows: readonly Model[]): Model[] {
   return rows
     .filter(({ tier }) => tier === 'fast')
@@ -43,7 +47,7 @@ const models = directories.flatMap((directory) => {
   const text = readFileSync(join(specs, directory, 'models.json'), 'utf8');
   const { models: rows } = JSON.parse(text) as { readonly models: readonly Model[] };
   const checked = rows.filter(({ mode }) => mode === 'check');
-  return (isLong ? checked : smallest(checked)).map((row) => ({ ...row, room: directory }));
+  return (isLong ? checked : smallest(checked)).map((row) => ({ ...row, directory }));
 });
 
 describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 }, () => {
@@ -51,7 +55,7 @@ describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 
 
   it.each(models)(
     'agrees with TLC on $cfg',
-    async ({ room: directory, model, cfg, expect: expected }) => {
+    async ({ directory, model, cfg, expect: expected }) => {
       const cfgText = readFileSync(join(specs, directory, cfg), 'utf8');
       const ownModule = join(specs, directory, `${model}.tla`);
       const module = existsSync(ownModule)

@@ -83,16 +83,16 @@ describe('a compiled spec', () => {
     const texts = ['{}', '<<1, "a", TRUE>>', '{{}, {-1, 2}}', '[a |-> {m1, m2}, b |-> <<>>]'];
     const literals = texts.map(parseValue);
     const { domain } = setOf([string('type'), string('from'), string('to')]);
-    const claims = { invariants: [{ name: 'Inv', reads: 5 }] };
+    const properties = { invariants: [{ name: 'Inv', reads: 5 }] };
     const original = {
       text: 'return {}',
       literals,
       objects: [domain],
-      claims,
+      properties,
     } as unknown as CompiledSpec;
     const decoded = fromBytes(toBytes(original));
     expect(decoded.literals.map(show)).toEqual(literals.map(show));
     expect(decoded.objects[0]).toBe(domain);
-    expect(decoded).toMatchObject({ text: 'return {}', claims });
+    expect(decoded).toMatchObject({ text: 'return {}', properties });
   });
 });

@@ -1,6 +1,7 @@
 /**
  * Tests substitution: arguments that are passed from one operator to another, and definitions that
- * a cfg overrides.
+ * a cfg overrides. Steps are checked both by the search, which enumerates successors, and by the
+ * oracle, which checks a given pair of states.
  */
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
@@ -50,7 +51,7 @@ Stays == [][Same(x)]_<<x, y>>
 Steps(n) == [][x < n /\ Down]_<<x, y>>
 Hidden == Init /\ Steps(2)
 Can(A) == ENABLED A
-BehaviourInfo == x' \in 0..1 /\ y' = IF Can(x' = 1) THEN 1 ELSE 0
+FilterHead == x' \in 0..1 /\ y' = IF Can(x' = 1) THEN 1 ELSE 0
 Branch == x' \in 0..1 /\ IF UNCHANGED x THEN y' = 0 ELSE y' = 1
 Either == Branch \/ Down
 Moves(v) == ENABLED <<Up>>_v
@@ -70,7 +71,7 @@ async function load(cfg: string): Promise<Program> {
   await writeModule('Pair', 'VARIABLES x, y\n');
   await writeModule('Swapped', swapped);
   const cfgText = `${cfg}\nCONSTANT F <- Ahead\n`;
-  return loadProgram({ module: await writeModule('Handed', spec), cfgText, isOracle: true });
+  return loadProgram({ module: await writeModule('Handed', spec), cfgText, withStepCheck: true });
 }
 
 const states = [0, 1, 2].flatMap((x) => [0, 1, 2].map((y) => [x, y]));
@@ -84,9 +85,9 @@ describe.skipIf(!hasJava)('a substituted expression', () => {
     ['InLet', ['0,0']],
     ['Primed', ['0,1', '1,2']],
     ['Subscript', ['0,0']],
-    ['BehaviourInfo', ['0,1', '1,1']],
+    ['FilterHead', ['0,1', '1,1']],
     ['Step', ['0,0', '0,1']],
-  ])('gives the search and the oracle the steps of %s', async (action, steps) => {
+  ])('yields the expected steps of %s in both the search and the oracle', async (action, steps) => {
     const program = await load(`INIT Init\nNEXT ${action}`);
     const found: string[] = [];
     program.step([0, 0], () => found.push(program.next.map(Number).join()));
@@ -114,7 +115,7 @@ describe.skipIf(!hasJava)('a substituted expression', () => {
     expect(explore(program, { checkDeadlock: false }).verdict).toBe('violated');
   });
 
-  it('may change if a condition tests whether it is UNCHANGED', async () => {
+  it('is allowed to change when only an IF condition tests whether it is UNCHANGED', async () => {
     const program = await load('INIT Init\nNEXT Either');
     expect(program.judge([0, 0], [1, 1])?.action).toBe('Branch');
   });
@@ -139,6 +140,8 @@ describe.skipIf(!hasJava)('a substituted expression', () => {
 
   it('may recurse forever behind a false guard', async () => {
     const program = await load('INIT Init\nNEXT Guarded');
-    expect(program.reasons([0, 0], [1, 0]).map(({ held }) => held)).toEqual([[false, false]]);
+    expect(program.reasons([0, 0], [1, 0]).map(({ conjunctResults: held }) => held)).toEqual([
+      [false, false],
+    ]);
   });
 });

@@ -78,15 +78,15 @@ describe.skipIf(!hasJava)('variants of a spec', () => {
       texts.set(name, await readFile(join(dirname(module), `${name}.tla`), 'utf8'));
   });
 
-  it('are explored as their files would be', async () => {
+  it('have the same state space as the edited files loaded on their own', async () => {
     const edited = edits.map(([, ...edit]) => variantOf(...edit));
     const variants = new Variants({ module }, edited);
     const original = explore(await loadProgram({ module, cfgText }), { checkDeadlock: false });
     for (const [i, [title]] of edits.entries()) {
       const { file, after } = edited[i]!;
       const modules = [{ name: file.endsWith('Gate.tla') ? 'Gate' : 'Counter', text: after }];
-      const alone = await loadProgram({ module, modules, cfgText });
-      const expected = explore(alone, { checkDeadlock: false });
+      const loadedSeparately = await loadProgram({ module, modules, cfgText });
+      const expected = explore(loadedSeparately, { checkDeadlock: false });
       const actual = explore(await variants.program(i, cfgText), { checkDeadlock: false });
       expect([title, actual]).toEqual([title, expected]);
       expect([title, actual]).not.toEqual([title, original]);

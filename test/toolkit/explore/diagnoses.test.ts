@@ -1,5 +1,6 @@
 /**
- * The explorer and `bisim replay` must give the same diagnosis of a bug, for every kind of code.
+ * The explorer and `bisim replay` must give the same diagnosis of a bug, whether the code is
+ * attached by a pure binding, a running binding or an adapter program (`exec`).
  */
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -35,8 +36,8 @@ const bugs = [
 ] satisfies { bug: string; code: string; kinds: readonly Kind[] }[];
 
 /**
- * Returns the problems on the path to Send(1), and those of the steps that only the code allows
- * after it.
+ * Returns the problems that the explorer reports on the path through Send(1), followed by those of
+ * the next steps that the code allows but the model does not.
  */
 async function problemsOf(api: ExplorerApi): Promise<(string | undefined)[]> {
   const steps = [await walk(api), await walk(api, 'Send 1')];

@@ -1,6 +1,6 @@
 /**
- * A project that models a water tank, with faults in its spec, in three kinds of code and in a
- * recording.
+ * A project that models a water tank. Its spec has properties that fail; its pure binding, running
+ * binding and adapter each have a bug; and its recording violates the spec.
  */
 
 const spec = String.raw`---- MODULE Tank ----
@@ -23,11 +23,11 @@ Percent == [level |-> level * 50]
 `;
 
 const cfg = 'SPECIFICATION Spec\nCONSTANT Max = 2\n';
-const header = "name: 'tank', spec: 'specs/Tank.tla', hidden: ['last']";
+const commonBindingFields = "name: 'tank', spec: 'specs/Tank.tla', hidden: ['last']";
 
 /** Bug: Drain removes only one unit. */
-const pure = `export default {
-  ${header},
+const pureBinding = `export default {
+  ${commonBindingFields},
   init: () => ({ level: 0 }),
   view: (tank) => tank,
   actions: {
@@ -36,8 +36,8 @@ const pure = `export default {
   },
 };`;
 
-const running = `export default {
-  ${header},
+const runningBinding = `export default {
+  ${commonBindingFields},
   start: () => ({ level: 0 }),
   observe: (tank) => ({ ...tank }),
   actions: {
@@ -83,8 +83,8 @@ export const failingFiles = {
     ],
   },
   'specs/mutants.json': [],
-  'pure.ts': pure,
-  'running.ts': running,
+  'pure.ts': pureBinding,
+  'running.ts': runningBinding,
   'the adapter.js': adapter,
   'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
 };

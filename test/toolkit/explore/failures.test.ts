@@ -16,15 +16,16 @@ interface Case {
   /** The model's `level` along the path. */
   readonly levels: readonly number[];
   /** The text that each panel shows when the page opens. */
-  readonly shows: Readonly<Record<string, string>>;
+  readonly panelTexts: Readonly<Record<string, string>>;
+  /** The code's `level` after the last step, if the page shows one. */
   readonly codeLevel?: string;
 }
 
-const overflow = { levels: [0, 1, 2], shows: { Invariants: 'Low is FALSE' } };
+const overflow = { levels: [0, 1, 2], panelTexts: { Invariants: 'Low is FALSE' } };
 const halfDrained = {
   levels: [0, 1, 2, 0],
   codeLevel: '1',
-  shows: { State: 'Drain reaches a state' },
+  panelTexts: { State: 'Drain reaches a state' },
 };
 
 const cases: readonly Case[] = [
@@ -32,26 +33,30 @@ const cases: readonly Case[] = [
   {
     command: 'check specs/Tank.tla --config Live',
     levels: [0, 1, 0],
-    shows: { Trace: 'back to step 2' },
+    panelTexts: { Trace: 'back to step 2' },
   },
   { command: 'simulate specs/Tank.tla --config Low --depth 3 --num 50', ...overflow },
   { command: 'replay pure.ts', ...halfDrained },
-  { command: 'replay running.ts', levels: [0, 1, 2, 0], shows: { State: 'the valve is stuck' } },
+  {
+    command: 'replay running.ts',
+    levels: [0, 1, 2, 0],
+    panelTexts: { State: 'the valve is stuck' },
+  },
   {
     command: `replay specs/Tank.tla --exec "node 'the adapter.js'"`,
     levels: [0, 1, 2, 2],
     codeLevel: '3',
-    shows: { State: 'the code can do Fill' },
+    panelTexts: { State: 'the code can do Fill' },
   },
   {
     command: 'validate specs/Tank.tla run.ndjson',
     levels: [0, 1, 2, 3, 4],
-    shows: { State: 'level + n <= Max' },
+    panelTexts: { State: 'level + n <= Max' },
   },
   {
     command: 'prove specs/Tank.tla --invariant Inv',
     levels: [0, 1, 2, 3, 4, 5],
-    shows: { Invariants: 'Small is FALSE' },
+    panelTexts: { Invariants: 'Small is FALSE' },
   },
   { command: 'verify', ...halfDrained },
 ];
@@ -62,47 +67,50 @@ const shellWords = (line: string): string[] =>
     .split('\n');
 
 describe.skipIf(!hasJava || executablePath === undefined)(
-  'the printed command opens the failure',
+  'the explore command that a failing command prints opens that failure',
   { timeout: 120_000 },
   () => {
-    let toy: ToyProject;
+    let project: ToyProject;
     let browser: Browser;
     beforeAll(async () => {
-      toy = new ToyProject(failingFiles);
+      project = new ToyProject(failingFiles);
       browser = await launchChromium();
     }, 60_000);
     afterAll(async () => {
       await browser.close();
-      toy.remove();
+      project.remove();
     });
 
     /** Runs a failing command, and returns the arguments of the `bisim explore` that it prints. */
     async function printedExploreArgs(command: string): Promise<string[]> {
       const args = shellWords(`${command} --reporter json=out.json --reporter html=out.html`);
       const jar = { TLA2TOOLS_JAR: (await testJar()).path };
-      const { exitCode, stdout, stderr } = await runInProcess(toy, args, jar);
+      const { exitCode, stdout, stderr } = await runInProcess(project, args, jar);
       expect(exitCode, stdout + stderr).toBe(1);
       expect(stdout).toContain('explore: bisim explore ');
       const printed = /explore: (.*)/.exec(stdout)![1]!;
       const words = shellWords(printed).slice(2);
-      const read = (file: string): string => readFileSync(join(toy.root, file), 'utf8');
+      const read = (file: string): string => readFileSync(join(project.root, file), 'utf8');
       expect(JSON.parse(read('out.json'))).toMatchObject({ explore: [{ command: printed }] });
       expect(read('out.html')).toContain(words[1]);
       return words;
     }
 
-    it.each(cases)('$command', async ({ command, levels, shows, codeLevel }) => {
+    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
       const { positionals, values } = parseArgs({
         args: await printedExploreArgs(command),
         options: { exec: { type: 'string' } },
         allowPositionals: true,
       });
-      const { url, api, close } = await startExplorer(positionals, { ...values, cwd: toy.root });
+      const { url, api, close } = await startExplorer(positionals, {
+        ...values,
+        cwd: project.root,
+      });
       const page = await browser.newPage();
       onTestFinished(() => page.close().then(close));
       const problems = watchProblems(page);
       await page.goto(url);
-      for (const [name, text] of Object.entries(shows))
+      for (const [name, text] of Object.entries(panelTexts))
         expect(await page.getByRole('region', { name, exact: true }).innerText()).toContain(text);
       expect(problems).toEqual([]);
 
@@ -116,9 +124,9 @@ describe.skipIf(!hasJava || executablePath === undefined)(
     it('keeps the end of a long recording, with its silent steps', async () => {
       const fill = (level: number): string => `{"action":"Fill","changed":{"level":${level}}}\n`;
       const header = '{"bisim":"trace","version":1,"process":"pump"}\n';
-      toy.write({ 'long.ndjson': header + fill(1).repeat(11_000) + fill(7) });
+      project.write({ 'long.ndjson': header + fill(1).repeat(11_000) + fill(7) });
       await printedExploreArgs('validate specs/Tank.tla long.ndjson --silent Drain');
-      const { api, close } = await startExplorer('out.json', { cwd: toy.root });
+      const { api, close } = await startExplorer('out.json', { cwd: project.root });
       onTestFinished(close);
       const { steps } = await api.scenario({ index: 0 });
       expect(steps.findIndex(({ problem }) => problem)).toBe(1_000);

@@ -17,20 +17,23 @@ const { origin, port } = new URL(server.url);
 afterAll(() => server.close());
 beforeEach(() => void view.mockClear());
 
-interface Variation {
+interface RequestOverrides {
   readonly path?: string;
   readonly method?: string;
   readonly headers?: Record<string, string>;
   readonly body?: string;
 }
 
-/** Sends a valid request to the test's server, except for the variation. */
+/**
+ * Sends a request to the test's server and returns its status. Fields that are not overridden are
+ * valid.
+ */
 function statusOf({
   path = 'view',
   method = 'POST',
   headers,
   body = '{"node":1}',
-}: Variation): Promise<number | undefined> {
+}: RequestOverrides): Promise<number | undefined> {
   const options = { method, headers: { origin, 'content-type': 'application/json', ...headers } };
   return new Promise((resolve, reject) => {
     request(new URL(path, server.url), options)
@@ -47,7 +50,7 @@ it('forwards requests, responses and errors', async () => {
   await expect(client.search({ from: 0 })).rejects.toThrow('no such state');
 });
 
-it.each<[string, Variation, number]>([
+it.each<[string, RequestOverrides, number]>([
   ['no token', { path: '/view' }, 403],
   ['a wrong token', { path: `/${'0'.repeat(32)}/view` }, 403],
   ['the page without a token', { path: '/', method: 'GET', body: '' }, 403],
@@ -60,8 +63,8 @@ it.each<[string, Variation, number]>([
   ['invalid JSON', { body: '{' }, 400],
   ['an invalid field', { body: '{"node":-1}' }, 400],
   ['a huge body', { body: `{"node":1}${' '.repeat(5 << 20)}` }, 413],
-])('rejects %s', async (_, variation, status) => {
-  expect(await statusOf(variation)).toBe(status);
+])('rejects %s', async (_, overrides, status) => {
+  expect(await statusOf(overrides)).toBe(status);
   expect(view).not.toHaveBeenCalled();
 });
 

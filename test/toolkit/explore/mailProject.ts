@@ -1,4 +1,5 @@
-// A project with one implementation behind all three kinds of binding, and switchable bugs.
+// A project with switchable bugs, whose one implementation is attached to the spec in three ways:
+// by a pure binding, a running binding and an adapter program.
 
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,6 +25,7 @@ Small == last < 3
 interface Bugs {
   /** The condition under which a message is accepted. */
   readonly accepts?: string;
+  /** The expression that `receive` stores as the last message. */
   readonly stores?: string;
   /** Statements that run first in `send`. */
   readonly onSend?: string;
@@ -45,24 +47,24 @@ export function send(s, n) {
 export const receive = (s, m) => (${accepts} ? { ...s, last: ${stores} } : undefined);
 `;
 
-export const acceptsOld = { accepts: 'm !== s.last' };
+export const acceptsOldMessagesBug = { accepts: 'm !== s.last' };
 
 const imports = "import { init, receive, send } from './mail.mjs';";
-const common = "name: 'mail', spec: 'Mail.tla', hidden: ['text']";
+const commonBindingFields = "name: 'mail', spec: 'Mail.tla', hidden: ['text']";
 
-const pure = `${imports}
+const pureBinding = `${imports}
 export const mail = {
-  ${common}, init, view: (s) => s,
+  ${commonBindingFields}, init, view: (s) => s,
   actions: { Send: (s, { n }) => send(s, n), Receive: (s, _, m) => receive(s, m) },
   choices: { Receive: (s) => s.sent },
 };`;
 
-const running = `${imports}
+const runningBinding = `${imports}
 import { appendFileSync } from 'node:fs';
 const log = (line) => appendFileSync('tmp/log', line + '\\n');
 const move = async (box, next) => (next = await next) !== undefined && void (box.s = next);
 export default {
-  ${common}, stepMs: 1000,
+  ${commonBindingFields}, stepMs: 1000,
   start: () => (log('start'), { s: init() }),
   stop: () => log('stop'),
   close: () => log('close'),
@@ -100,8 +102,8 @@ export function mailProject(bugs?: Bugs): ToyProject {
     'Mail.tla': mailSpec,
     'Mail.cfg': 'INIT Init\nNEXT Next\nINVARIANT Small\nCHECK_DEADLOCK FALSE\n',
     'mail.mjs': mailCode(bugs),
-    'pure.mjs': pure,
-    'running.mjs': running,
+    'pure.mjs': pureBinding,
+    'running.mjs': runningBinding,
     'adapter.mjs': adapter,
     'vitest.config.js': `export default { ${externalToolkit} };`,
   };
@@ -114,8 +116,8 @@ export function mailProject(bugs?: Bugs): ToyProject {
 }
 
 /**
- * Takes steps such as `Send 1` from the first initial state. The number selects the step that
- * writes that value.
+ * Takes steps such as `Send 1` from the first initial state, and returns the last step. Of the
+ * action's successors, the number selects the first whose changed values contain it.
  */
 export async function walk(api: ExplorerApi, ...calls: string[]): Promise<PathStep> {
   let step: PathStep | undefined;

@@ -59,27 +59,36 @@ async function open(cfgText: string, options: Partial<ExplorerOptions> = {}): Pr
   return new Explorer({ ...loaded, title: 'Toy', ...options });
 }
 
-/** Takes the first step of each action. */
+/**
+ * Builds a path from the first initial state by taking the first successor of each action in turn.
+ */
 async function walk(explorer: Explorer, ...actions: string[]): Promise<Path> {
   let path: Path = { steps: [] };
   for (const action of ['Init', ...actions]) {
-    const { items } = await explorer.successors({ node: endOf(path), action, offset: 0, limit: 1 });
+    const { items } = await explorer.successors({
+      node: lastNodeOf(path),
+      action,
+      offset: 0,
+      limit: 1,
+    });
     path = await explorer.follow({ from: 0, keys: [...keysOf(path), items[0]!.key] });
   }
   return path;
 }
 
-const endOf = ({ steps }: Path): NodeId => steps.at(-1)?.node ?? 0;
+const lastNodeOf = ({ steps }: Path): NodeId => steps.at(-1)?.node ?? 0;
 const keysOf = ({ steps }: Path): string[] => steps.map(({ key }) => key);
 const problemsOf = ({ steps }: Path): (string | undefined)[] => steps.map(({ problem }) => problem);
 const valuesOfX = (explorer: Explorer, path: Path): string =>
   explorer
-    .pathTo(endOf(path))
+    .pathTo(lastNodeOf(path))
     .map(({ state }) => state['x'])
     .join(' ');
 
-async function falseGuards(explorer: Explorer, ...taken: string[]): Promise<string[]> {
-  const { actions } = await explorer.view({ node: endOf(await walk(explorer, ...taken)) });
+async function falseGuards(explorer: Explorer, ...actionNames: string[]): Promise<string[]> {
+  const { actions } = await explorer.view({
+    node: lastNodeOf(await walk(explorer, ...actionNames)),
+  });
   return actions.flatMap((action) =>
     action.falseGuards.map(({ span, args }) => {
       const text = body.split('\n')[span.line - 2]!.slice(span.column - 1, span.endColumn);
@@ -96,7 +105,7 @@ async function search(explorer: Explorer, goal?: string, from = 0): Promise<Sear
 }
 
 describe.skipIf(!hasJava)('stepping', () => {
-  it('names arguments, lanes and messages, including one that is only read', async () => {
+  it('reports the arguments, process and messages of a step, including a message that is read but not removed', async () => {
     const { steps } = await walk(await open(cfg('Network')), 'Send', 'Receive');
     const ping = '[to |-> b, type |-> "ping"]';
     expect(steps.slice(1)).toMatchObject([
@@ -113,11 +122,11 @@ describe.skipIf(!hasJava)('stepping', () => {
     ]);
   });
 
-  it('draws no arrow for a discarded message, and no lane for a string that indexes nothing', async () => {
+  it('does not treat a discarded message as received, or a string as a process unless it indexes a variable', async () => {
     const { steps } = await walk(await open(cfg('Lossy')), 'Send', 'Clear');
     expect(steps[2]).not.toHaveProperty('received');
     const explorer = await open(cfg('Named', { init: 'NamedInit' }));
-    const node = endOf(await walk(explorer));
+    const node = lastNodeOf(await walk(explorer));
     const { items } = await explorer.successors({ node, action: 'Clear', offset: 0, limit: 5 });
     expect(items.map(({ process }) => process)).toEqual([undefined, '"p"']);
   });
@@ -127,7 +136,7 @@ describe.skipIf(!hasJava)('stepping', () => {
     const [add, twin] = [await walk(explorer, 'Add'), await walk(explorer, 'Twin')];
     expect([add.steps[1]!.action, twin.steps[1]!.action]).toEqual(['Add', 'Twin']);
     const page = await explorer.successors({
-      node: endOf(add),
+      node: lastNodeOf(add),
       action: 'Twin',
       offset: 0,
       limit: 5,
@@ -157,7 +166,7 @@ describe.skipIf(!hasJava)('stepping', () => {
       'Either(): x = 8',
       'Each(): x = i',
     ]);
-    const { actions } = await explorer.view({ node: endOf(await walk(explorer)) });
+    const { actions } = await explorer.view({ node: lastNodeOf(await walk(explorer)) });
     expect(actions.filter(({ error }) => error).map(({ name }) => name)).toEqual(['Broken']);
   });
 
@@ -171,9 +180,9 @@ describe.skipIf(!hasJava)('stepping', () => {
     ]);
   });
 
-  it('pages four million initial states and successors', async () => {
+  it('paginates four million initial states and successors', async () => {
     const explorer = await open(cfg('Wide', { init: 'WideInit' }));
-    for (const node of [0, endOf(await walk(explorer))]) {
+    for (const node of [0, lastNodeOf(await walk(explorer))]) {
       const [status] = (await explorer.view({ node })).actions;
       expect(status).toMatchObject({ isEnabled: true, error: undefined });
       const keys = new Set<string>();
@@ -187,7 +196,7 @@ describe.skipIf(!hasJava)('stepping', () => {
     }
   });
 
-  it('follows keys in a changed model as far as their actions are enabled', async () => {
+  it('replays a saved path in a changed model for as long as its actions are enabled', async () => {
     const keys = keysOf(await walk(await open(cfg('Count')), 'Add', 'Twin', 'Add'));
     const changed = await open(cfg('Count', { stride: 2 }));
     const path = await changed.follow({ from: 0, keys });
@@ -226,16 +235,18 @@ describe.skipIf(!hasJava)('search', () => {
 
   it('finds the shortest path to a goal from a given state', async () => {
     const explorer = await open(cfg('Network INVARIANT Small'));
-    const { path } = await search(explorer, 'AtMax', endOf(await walk(explorer, 'Send')));
+    const { path } = await search(explorer, 'AtMax', lastNodeOf(await walk(explorer, 'Send')));
     expect(path!.steps.map(({ action }) => action)).toEqual(['Receive', 'Receive', 'Receive']);
-    expect(await search(explorer, 'AtMax', endOf(path!))).toMatchObject({ path: { steps: [] } });
+    expect(await search(explorer, 'AtMax', lastNodeOf(path!))).toMatchObject({
+      path: { steps: [] },
+    });
     expect(await search(explorer, 'Never')).toMatchObject({ status: 'exhausted', states: 13 });
     expect((await search(explorer, 'x')).note).toContain('TRUE or FALSE');
   });
 
   it('checks properties in the state where it starts', async () => {
     const explorer = await open(cfg('Count PROPERTY AtMax'));
-    expect((await search(explorer, undefined, endOf(await walk(explorer)))).note).toBe(
+    expect((await search(explorer, undefined, lastNodeOf(await walk(explorer)))).note).toBe(
       'AtMax is violated.',
     );
   });
@@ -269,7 +280,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
     }
   });
 
-  it('keeps an unreachable first state and a rejected step, also in a link', async () => {
+  it('keeps an unreachable first state and a rejected step, also when the path is restored from its keys', async () => {
     const scenarios = [{ title: '', description: '', steps: states(1, 2, 9) }];
     const path = await (await open(cfg('Count'), { scenarios })).scenario({ index: 0 });
     expect(problemsOf(path)).toEqual([
@@ -304,7 +315,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
     });
     expect(problemsOf(path)[1]).toContain('Saved. The spec does not allow');
     expect(path.note).toContain('not rechecked');
-    expect((await search(explorer, undefined, endOf(path))).note).toContain('unreachable');
+    expect((await search(explorer, undefined, lastNodeOf(path))).note).toContain('unreachable');
   });
 
   it('distinguishes a disabled step from renamed values, actions and variables', async () => {
@@ -312,7 +323,7 @@ describe.skipIf(!hasJava)('imported paths', () => {
     const receive = (value: string) => [{}, { action: 'Receive', args: [{ name: 'n', value }] }];
     const reasons = [];
     for (const steps of [receive('a'), receive('c'), states(1), [{}, { action: 'Old' }]])
-      reasons.push(explorer.obsoleteReason(endOf(await explorer.importPath({ steps }))));
+      reasons.push(explorer.obsoleteReason(lastNodeOf(await explorer.importPath({ steps }))));
     expect(reasons).toEqual([
       undefined,
       'Receive is never called with n = c',
@@ -328,13 +339,15 @@ describe.skipIf(!hasJava)('imported paths', () => {
     const model = cfg('Count', { max: 10_000 });
     const path = await (await open(model)).importPath({ steps: states(...Array(10_001).keys()) });
     const other = await open(model);
-    const trace = readItf(other.itf(endOf(await other.follow({ from: 0, keys: keysOf(path) }))));
+    const trace = readItf(
+      other.itf(lastNodeOf(await other.follow({ from: 0, keys: keysOf(path) }))),
+    );
     expect([trace.length, trace.labels.at(-1)?.action]).toEqual([10_001, 'Add']);
   });
 });
 
 describe.skipIf(!hasJava)('expressions', () => {
-  it('evaluates primes on the step into a state, even after the file has broken', async () => {
+  it('evaluates primed variables on the step into a state, even after the spec file becomes invalid', async () => {
     const explorer = await open(cfg('Count'));
     const nodes = (await walk(explorer, 'Add', 'Add')).steps.map(({ node }) => node);
     await writeModule('Toy', 'broken');
@@ -353,7 +366,7 @@ describe.skipIf(!hasJava)('expressions', () => {
     const explorer = await open(cfg('Count'));
     const file = join(folder, 'touched');
     const expression = `LET IO == INSTANCE IOUtils IN IO!IOExec(<<"touch", "${file}">>)`;
-    const nodes = [endOf(await walk(explorer))];
+    const nodes = [lastNodeOf(await walk(explorer))];
     expect(JSON.stringify(await explorer.evaluate({ expression, nodes }))).toContain(
       'does not support IOExec',
     );
@@ -370,9 +383,9 @@ describe.skipIf(!hasJava)('expressions', () => {
     );
   });
 
-  it('offers compiled definitions without a parser', async () => {
+  it('evaluates precompiled definitions, but no other expressions, if it has no parser', async () => {
     const explorer = await open(cfg('Count'), { compile: undefined });
-    const nodes = [endOf(await walk(explorer))];
+    const nodes = [lastNodeOf(await walk(explorer))];
     expect((await explorer.overview()).definitions).not.toContain('Unbounded');
     expect(await explorer.evaluate({ expression: 'Small', nodes })).toEqual([{ value: 'TRUE' }]);
     await expect(explorer.evaluate({ expression: 'x + 1', nodes })).rejects.toThrow('offline');
@@ -391,7 +404,7 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
       after: { x: '7' },
     },
   ])(
-    'shows an extra state ($kind) as a difference until it is fixed',
+    'shows a state that only the code reaches ($kind) as a difference until the code is fixed',
     async ({ model, ...failure }) => {
       const differences = [{ variable: 'x', code: '7', model, parts: [] }];
       const { modelSteps } = failureView(
@@ -403,9 +416,10 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
           at: ({ state }) => Promise.resolve({ state: isFixed ? { x: model } : state }),
         };
         const explorer = await open(cfg('Count'), { code });
-        const node = endOf(await explorer.importPath({ steps: modelSteps! }));
+        const node = lastNodeOf(await explorer.importPath({ steps: modelSteps! }));
         const { step } = await explorer.view({ node });
         expect(step!.state['x']).toBe(model);
+        // `apart` lists where the states of the code and the model differ.
         expect(step!.apart?.parts).toEqual(isFixed ? undefined : [{ at: 'x', code: '7', model }]);
         expect(await explorer.isUnreproduced(node)).toBe(isFixed);
       }
@@ -429,7 +443,7 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
     const explorer = await open(cfg('Wide'), { code });
     const path = await walk(explorer);
     expect(problemsOf(path)).toEqual([`${extraInitialState}: x = 7`]);
-    const view = await explorer.view({ node: endOf(path) });
+    const view = await explorer.view({ node: lastNodeOf(path) });
     expect(view.unchecked).toContain('1,000 calls of Wide');
   });
 
@@ -441,10 +455,10 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
         Promise.resolve([{ action: 'Add', args: [], state: { x: `${Number(state['x']) + 1}` } }]),
     };
     const explorer = await open(cfg('Count', { max: 1 }), { code });
-    const twin = await explorer.view({ node: endOf(await walk(explorer, 'Twin')) });
+    const twin = await explorer.view({ node: lastNodeOf(await walk(explorer, 'Twin')) });
     expect(twin.step?.apart?.parts).toEqual([{ at: 'x', code: '5', model: '1' }]);
-    expect((await explorer.view({ node: endOf(await walk(explorer)) })).codeOnly).toEqual([]);
-    const from = endOf(await walk(explorer, 'Add'));
+    expect((await explorer.view({ node: lastNodeOf(await walk(explorer)) })).codeOnly).toEqual([]);
+    const from = lastNodeOf(await walk(explorer, 'Add'));
     const keys = (await explorer.view({ node: from })).codeOnly.map(({ key }) => key);
     expect(problemsOf(await explorer.follow({ from, keys }))[0]).toContain(
       'the code can do Add here, the model cannot',

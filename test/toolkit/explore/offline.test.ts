@@ -99,6 +99,7 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     expect(step?.action).toBe('Promise');
     expect(code?.error).toBeUndefined();
     expect(code?.state?.['promised']).toBe(step!.state['promised']);
+    // `apart` lists where the states of the code and the model differ.
     expect([step?.apart, page.url(), problems]).toEqual([undefined, link, []]);
   });
 

@@ -71,7 +71,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   });
 
   /** Waits until the matching elements have these texts. */
-  function shows(selector: string, ...texts: (string | RegExp)[]): Promise<void> {
+  function expectTexts(selector: string, ...texts: (string | RegExp)[]): Promise<void> {
     const expected = texts.map((text) =>
       typeof text === 'string' ? text : expect.stringMatching(text),
     );
@@ -80,22 +80,25 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
       .toEqual(expected);
   }
   const expectStep = (step: number, count = step): Promise<void> =>
-    shows('output', `Step ${step} of ${count}`);
+    expectTexts('output', `Step ${step} of ${count}`);
 
   async function press(...keys: string[]): Promise<void> {
     for (const key of keys) await page.keyboard.press(key);
   }
-  async function enter(shortcut: string, text: string): Promise<void> {
+  async function typeAfterShortcut(shortcut: string, text: string): Promise<void> {
     await press('Escape', shortcut, 'ControlOrMeta+a', 'Delete');
     await page.keyboard.insertText(text);
     await press('Enter');
   }
-  async function take(action: string, step: number): Promise<void> {
+  async function takeAction(action: string, step: number): Promise<void> {
     await page.locator(`[aria-label="${action}"] .choice`).first().click();
     await expectStep(step);
   }
   let loads = 0;
-  /** The query differs each time, so that the page really loads again. */
+  /**
+   * Loads the page at `fragment` and waits until it shows step `step` of `count`. The query differs
+   * each time, so that the page really loads again.
+   */
   async function open(fragment: string, step: number, count = step): Promise<void> {
     const url = new URL(fragment, server.url);
     url.searchParams.set('load', String(++loads));
@@ -105,11 +108,11 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
 
   it('opens a failure with model and code side by side, and shows markup as text', async () => {
     await open('', 3);
-    await shows('.variables thead th', 'Variable', 'Model', 'Code');
-    await shows('.differs mark', '"read"', '"lost"');
-    await shows('.message', /receives.*<img src=x onerror=alert\(2\)>/);
-    await shows('#source .comment', /<\/script><img src=x/);
-    await shows('.banner', '<img src=x> Lost');
+    await expectTexts('.variables thead th', 'Variable', 'Model', 'Code');
+    await expectTexts('.differs mark', '"read"', '"lost"');
+    await expectTexts('.message', /receives.*<img src=x onerror=alert\(2\)>/);
+    await expectTexts('#source .comment', /<\/script><img src=x/);
+    await expectTexts('.banner', '<img src=x> Lost');
     expect(await page.locator('img').count()).toBe(0);
   });
 
@@ -123,79 +126,79 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     expect(await seriousFindings(page)).toEqual([]);
     await page.setViewportSize({ width: 1_280, height: 720 });
     await press('?');
-    await shows('dialog', /Keyboard shortcuts.*Next branch/);
+    await expectTexts('dialog', /Keyboard shortcuts.*Next branch/);
     expect(await seriousFindings(page)).toEqual([]);
   });
 
   it('marks false guards, steps, branches and shares the path, by keyboard alone', async () => {
     await open('#at=1', 1);
     await press('d');
-    await shows('#source mark', 'msgs # {}');
+    await expectTexts('#source mark', 'msgs # {}');
     await press('a', 'Enter');
     await expectStep(2);
-    await shows('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
-    await shows('[aria-label=Receive] .choice:focus', /p = "b"/);
+    await expectTexts('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
+    await expectTexts('[aria-label=Receive] .choice:focus', /p = "b"/);
     await press('Enter');
     await expectStep(3);
-    await shows('.lanes span', 'a', 'b');
-    await shows('.flight:has(.arrow)', /from \|-> "a"/);
-    await shows('[aria-label="Only in the code"] .choice', /Send p = "b"/);
+    await expectTexts('.lanes span', 'a', 'b');
+    await expectTexts('.flight:has(.arrow)', /from \|-> "a"/);
+    await expectTexts('[aria-label="Only in the code"] .choice', /Send p = "b"/);
 
     await press('ArrowLeft', 'ArrowLeft');
     await expectStep(1, 3);
     await press('ArrowDown', 'Enter');
     await expectStep(2);
-    await shows('.step-title', /Send\(p = "b"\)/);
+    await expectTexts('.step-title', /Send\(p = "b"\)/);
     await press('b');
     await expectStep(3);
     await press('Home', 'ArrowRight');
     await expectStep(2, 3);
     await page.evaluate('new Promise((resolve) => setTimeout(resolve, 100))');
     await open(await page.evaluate('location.hash'), 2, 3);
-    await shows('.step-title', /Send\(p = "a"\)/);
+    await expectTexts('.step-title', /Send\(p = "a"\)/);
   });
 
   it('keeps the variable filter and the expressions across steps and page loads', async () => {
     await open('', 3);
-    await enter('/', '-msg');
-    await enter('e', 'phase["b"]');
+    await typeAfterShortcut('/', '-msg');
+    await typeAfterShortcut('e', 'phase["b"]');
     await open('#scenario=0&at=2', 2, 3);
-    await shows('.variables tbody th', 'phase', 'clock');
-    await shows('.rows .cell', '"idle"', '"sent"', '"sent"');
+    await expectTexts('.variables tbody th', 'phase', 'clock');
+    await expectTexts('.rows .cell', '"idle"', '"sent"', '"sent"');
     await page.getByLabel('Changed only').check();
-    await shows('.variables tbody th', 'phase');
+    await expectTexts('.variables tbody th', 'phase');
     await page.getByLabel('Remove phase').click();
-    await shows('.cell');
+    await expectTexts('.cell');
     await page.evaluate('localStorage.clear()');
   });
 
   it('finds a violation, saves its path, and cancels an endless search', async () => {
     await open('#at=1', 1);
-    await shows('#invariants button', '✓ Early');
-    await enter('g', '');
+    await expectTexts('#invariants button', '✓ Early');
+    await typeAfterShortcut('g', '');
     await expectStep(4);
-    await shows('#invariants button', '✗ Early is FALSE');
-    await enter('s', 'late.itf.json');
-    await shows('dialog [role=status]', /Saved .*late.itf.json/);
+    await expectTexts('#invariants button', '✗ Early is FALSE');
+    await typeAfterShortcut('s', 'late.itf.json');
+    await expectTexts('dialog [role=status]', /Saved .*late.itf.json/);
     expect(JSON.parse(readFileSync(join(folder, 'late.itf.json'), 'utf8')).states).toHaveLength(4);
-    await enter('g', 'Early');
+    await typeAfterShortcut('g', 'Early');
     await expectStep(5);
 
-    await enter('g', 'Never');
-    await shows('#search [role=status]', /Searching: \d/);
+    await typeAfterShortcut('g', 'Never');
+    await expectTexts('#search [role=status]', /Searching: \d/);
     await press('Enter');
-    await shows('#search [role=status]', /Cancelled/);
+    await expectTexts('#search [role=status]', /Cancelled/);
   });
 
   it('draws only the visible part of a long trace, and pages a million successors', async () => {
     await open('', 3);
     await page.getByLabel('Scenario').selectOption('Long');
     await expectStep(2_000);
-    await shows('#steps [aria-selected=true] .number', '2000');
+    await expectTexts('#steps [aria-selected=true] .number', '2000');
     expect(await page.locator('#steps [role=option]').count()).toBeLessThan(50);
     await page.getByText('Show more').press('Enter');
     await page.getByText('Next page').press('Enter');
-    await shows('[aria-label=Jump] h3', 'Jump 26–50+');
+    await expectTexts('[aria-label=Jump] h3', 'Jump 26–50+');
     await page.evaluate('document.getElementById("steps").scrollTop = 26_000');
     await page.locator('#steps-1004').click();
     await expectStep(1_005, 2_000);
@@ -203,27 +206,27 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
 
   it('says where the path of an outdated link ends', async () => {
     await open('#scenario=0&from=2&path=gone', 2);
-    await shows('#trace .note', /path ends/);
+    await expectTexts('#trace .note', /path ends/);
   });
 
   it('keeps the path through a syntax error and an edit', async () => {
     await open('#at=1', 1);
-    await take('Tick', 2);
+    await takeAction('Tick', 2);
     const file = join(folder, 'Post.tla');
     const spec = readFileSync(file, 'utf8');
     writeFileSync(file, spec.replace('clock # 3', 'clock # )'));
-    await shows('[role=alert]', /Reload failed[^]*Post/);
-    await take('Tick', 3);
+    await expectTexts('[role=alert]', /Reload failed[^]*Post/);
+    await takeAction('Tick', 3);
     writeFileSync(file, spec.replace('clock # 3', 'clock # 2'));
-    await shows('#invariants button', '✗ Early is FALSE');
-    await shows('[role=alert]');
+    await expectTexts('#invariants button', '✗ Early is FALSE');
+    await expectTexts('[role=alert]');
     await expectStep(3);
   });
 
-  it('does not take the model back from another tab', async () => {
+  it('shows an alert instead of switching back when another tab loads a different model', async () => {
     await open('', 3);
     await server.api.scenario({ index: 2 });
-    await shows('[role=alert]', /Another tab/);
+    await expectTexts('[role=alert]', /Another tab/);
     expect(await server.api.overview({})).toMatchObject({ scenario: 2 });
   });
 });

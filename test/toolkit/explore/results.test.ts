@@ -15,26 +15,30 @@ import type { Outcome } from '../../../conformance/report/outcome.ts';
 import { ToyProject, toyFiles } from '../toyProject.ts';
 
 const throwsOnLoad = "throw new Error('this file was loaded');";
-const toy = new ToyProject({
+const project = new ToyProject({
   'unlisted.ts': throwsOnLoad,
   'other/bisim.config.ts': throwsOnLoad,
   'other/Register.tla': toyFiles['specs/Register.tla'],
 });
-afterAll(() => toy.remove());
+afterAll(() => project.remove());
 
-const cwd = toy.root;
+const cwd = project.root;
 const model = { spec: 'specs/MCRegister.tla', cfg: 'specs/MCRegister.cfg' };
 const scenario = { title: 'A title', description: '', model, steps: [{}] };
 const file = { schema: 'bisim.scenario.1', ...scenario };
-const withModel = (change: object): object => ({ ...file, model: { ...model, ...change } });
+const withModel = (overrides: object): object => ({ ...file, model: { ...model, ...overrides } });
 
 function open(content: string | object, ...others: string[]): ReturnType<typeof openTargets> {
-  toy.write({ 'result.json': content });
+  project.write({ 'result.json': content });
   return openTargets([...others, 'result.json'], { cwd });
 }
 
-function failedOutcome(change: Partial<FailureOrigin>, cache = toy.cache, count = 1): Outcome {
-  const origin = { spec: join(cwd, model.spec), cfg: join(cwd, model.cfg), ...change };
+function failedOutcome(
+  overrides: Partial<FailureOrigin>,
+  cache = project.cache,
+  count = 1,
+): Outcome {
+  const origin = { spec: join(cwd, model.spec), cfg: join(cwd, model.cfg), ...overrides };
   const steps = [{ args: [], state: { x: '1' }, changed: [] }];
   const counterexamples = Array.from({ length: count }, (_, i) => ({
     title: `Inv${i}`,
@@ -71,14 +75,14 @@ describe('saving failures', () => {
   });
 
   it('prints ten commands, and reports all failures', async () => {
-    const { text, report } = failedOutcome({}, toy.cache, 60);
+    const { text, report } = failedOutcome({}, project.cache, 60);
     expect(text.match(/explore: /g)).toHaveLength(10);
     expect(text).toContain('50 more');
     expect((await open(report)).scenarios).toHaveLength(60);
   });
 
   it('evicts old failures, and no other files', () => {
-    toy.write({ 'store/notes.json': '' });
+    project.write({ 'store/notes.json': '' });
     const folder = join(cwd, 'store');
     for (let i = 0; i < storedFailuresMax + 5; i++)
       expect(existsSync(storeFailure(folder, { ...scenario, title: `${i}` }, cwd))).toBe(true);
@@ -124,7 +128,7 @@ describe('opening a result', () => {
   });
 
   it('reads the model values and the loop of an ITF trace', async () => {
-    toy.write({ 'specs/Register.cfg': 'SPECIFICATION Spec CONSTANT Clients = {c1}' });
+    project.write({ 'specs/Register.cfg': 'SPECIFICATION Spec CONSTANT Clients = {c1}' });
     const trace = { vars: ['value'], states: [{ value: 'none' }, { value: 'c1' }], loop: 0 };
     const { scenarios } = await open(trace, 'specs/Register');
     const steps = [{ state: { value: '"none"' } }, { state: { value: 'c1' } }];

@@ -61,6 +61,7 @@ describe.skipIf(!hasJava)('npm run explore', () => {
       const { node } = steps.at(-1)!;
       const { step, code } = await api.view({ node });
       expect(code).toEqual({ state: expect.any(Object) as unknown });
+      // `apart` lists where the states of the code and the model differ.
       expect(step!.apart).toBeUndefined();
       const expression = goal.join(' /\\ ');
       expect(await api.evaluate({ expression, nodes: [steps[0]!.node, node] })).toEqual([

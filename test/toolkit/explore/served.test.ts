@@ -10,7 +10,7 @@ import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { waitForExit, type ToyProject } from '../toyProject.ts';
 import {
-  acceptsOld,
+  acceptsOldMessagesBug,
   afterEdit,
   mailCode,
   mailKinds,
@@ -46,8 +46,9 @@ describe('running the code alongside the model', suiteOptions, () => {
   it.each(kinds)('%s: branches, and shows differences, refusals and crashes', async (_, kind) => {
     const onSend = 'if (n === 3) return s.sent.size === 0 ? undefined : process.exit(7);';
     const api = await open(newProject({ stores: '1', onSend }), kind);
-    const wrong = await api.view(await walk(api, 'Send 2', 'Receive 2'));
-    expect(wrong.step?.apart?.parts).toEqual([{ at: 'last', code: '1', model: '2' }]);
+    const divergentView = await api.view(await walk(api, 'Send 2', 'Receive 2'));
+    // `apart` lists where the states of the code and the model differ.
+    expect(divergentView.step?.apart?.parts).toEqual([{ at: 'last', code: '1', model: '2' }]);
     expect((await walk(api, 'Send 3')).problem).toContain(
       'the model can do Send(3) here, but it is not enabled in the code',
     );
@@ -96,7 +97,7 @@ describe('running the code alongside the model', suiteOptions, () => {
     expect(code).toEqual({ state: { sent: '{1}', last: '7' } });
   });
 
-  it('restarts running code only to go back', async () => {
+  it('restarts running code only when the path branches from an earlier step', async () => {
     const project = newProject();
     const api = await open(project, mailKinds.running);
     await api.view(await walk(api, 'Send 1', 'Receive 1'));
@@ -172,7 +173,7 @@ describe('reloading', suiteOptions, () => {
   });
 
   it('picks up edits, keeps the last good model, and rejects stale nodes', async () => {
-    const project = newProject(acceptsOld);
+    const project = newProject(acceptsOldMessagesBug);
     const api = await open(project, mailKinds.pure);
     const replace = (file: string, text: string) =>
       afterEdit(api, () => {
@@ -224,7 +225,7 @@ async function runVitest({ root }: ToyProject): Promise<string[]> {
 
 describe('saving', suiteOptions, () => {
   it('writes traces and tests that fail with the bug and pass without it', async () => {
-    const project = newProject(acceptsOld);
+    const project = newProject(acceptsOldMessagesBug);
     const replays: string[][] = [];
     for (const [name, { file, exec }] of kinds) {
       const { api, close } = await startExplorer(join(project.root, file), { exec });
@@ -305,7 +306,8 @@ describe('saving', suiteOptions, () => {
 describe('bisim explore', suiteOptions, () => {
   it('prints its address, and on Ctrl-C stops the code and the programs that it started', async () => {
     const project = newProject();
-    // The program inherits stderr, so the command's output ends only when it has exited.
+    // The child program inherits stderr, so the output of `bisim explore` ends only after that
+    // child has exited.
     const startsProgram = `import { spawn } from 'node:child_process';
       spawn('sleep', ['200'], { stdio: 'inherit' });
       console.log('from the code');`;

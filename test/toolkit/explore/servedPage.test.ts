@@ -8,7 +8,13 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
 import { hasJava } from '../tlcPresent.ts';
 import type { ToyProject } from '../toyProject.ts';
-import { acceptsOld, mailCode, mailKinds, mailProject, mailSpec } from './mailProject.ts';
+import {
+  acceptsOldMessagesBug,
+  mailCode,
+  mailKinds,
+  mailProject,
+  mailSpec,
+} from './mailProject.ts';
 import { startExplorer } from './server.ts';
 
 describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_000 }, () => {
@@ -30,9 +36,10 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
     return problems;
   }
 
-  const shows = (text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+  const waitForText = (text: string | RegExp): Promise<void> =>
+    page.getByText(text).first().waitFor();
 
-  /** Takes the last choice of each group of steps. */
+  /** Clicks the last choice in each named group of steps, in order. */
   async function take(...groups: string[]): Promise<void> {
     for (const name of groups) {
       const choices = page.getByRole('group', { name, exact: true }).locator('.choice');
@@ -47,51 +54,51 @@ describe('the served page', { skip: !hasJava || !executablePath, timeout: 180_00
     onTestFinished(() => project.remove());
     const problems = await open(project, 'running');
     await take('Send', 'Receive');
-    await shows('The code differs from the model at last');
+    await waitForText('The code differs from the model at last');
 
     project.write({ 'Mail.tla': mailSpec.replace('Small ==', 'Small == (') });
     expect(await page.getByRole('alert').textContent()).toMatch(/Reload failed[^]*Mail/);
     await take('Send');
-    await shows('the code left this path');
-    await shows('Small is FALSE');
+    await waitForText('the code left this path');
+    await waitForText('Small is FALSE');
 
     project.write({ 'Mail.tla': mailSpec.replace('last < 3', 'last < 4'), 'mail.mjs': mailCode() });
-    await shows('✓ Small');
+    await waitForText('✓ Small');
     expect(await page.getByText(/Reload failed|code differs|code left/).count()).toBe(0);
     await page.keyboard.press('s');
-    await shows('Save up to step 4');
+    await waitForText('Save up to step 4');
     expect(problems).toEqual([]);
   });
 
-  it('hides a search result on another branch', async () => {
+  it('hides a search result after the user moves to another branch', async () => {
     const project = mailProject();
     onTestFinished(() => project.remove());
     await open(project, 'pure');
     await page.getByRole('button', { name: 'Search from here' }).click();
-    await shows('Found a violation');
+    await waitForText('Found a violation');
     await page.keyboard.press('ArrowLeft');
-    await shows('✓ Small');
+    await waitForText('✓ Small');
     await take('Send');
     expect(await page.getByText('Found a violation').count()).toBe(0);
   });
 
   it('takes a step that only an adapter allows, and saves it without overwriting', async () => {
-    const project = mailProject(acceptsOld);
+    const project = mailProject(acceptsOldMessagesBug);
     onTestFinished(() => project.remove());
     project.write({ 'Mail.cfg': 'INIT Init NEXT Next' });
     await open(project, 'exec');
     await take('Send', 'Receive', 'Send', 'Only in the code');
-    await shows('the model cannot');
+    await waitForText('the model cannot');
 
     await page.keyboard.press('s');
     const save = page.getByRole('button', { name: 'Save up to' });
     await save.click();
-    await shows('Saved Mail.itf.json');
+    await waitForText('Saved Mail.itf.json');
     await save.click();
-    await shows('Mail.itf.json already exists');
+    await waitForText('Mail.itf.json already exists');
     await page.getByLabel('Format').selectOption('vitest');
     await save.click();
-    await shows('Saved Mail.test.ts');
+    await waitForText('Saved Mail.test.ts');
     expect(readFileSync(join(project.root, 'Mail.test.ts'), 'utf8')).toContain(mailKinds.exec.exec);
   });
 });

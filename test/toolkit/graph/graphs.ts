@@ -56,7 +56,10 @@ export function readDump(
   return readDot(chunks(), { label: (text) => ({ action: text, args: [] }), ...options });
 }
 
-/** The code of the GraphError that `act` throws, or 'no error'. Other errors are rethrown. */
+/**
+ * Returns the code of the GraphError that `act` throws, or 'no error'. Other errors are rethrown,
+ * as is a GraphError that lacks a message or a suggested next step.
+ */
 export async function errorCodeOf(act: () => unknown): Promise<string> {
   try {
     await act();

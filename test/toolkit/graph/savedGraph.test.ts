@@ -87,19 +87,22 @@ describe('encodeGraph and decodeGraph', () => {
   it.each([
     ['records', '([id |-> 1] :> 0 @@ [id |-> 2] :> 0)'],
     ['tuples', '(<<1>> :> 0 @@ <<2>> :> 0)'],
-  ])('round-trip a function of %s that becomes a sequence', (_, first) => {
-    const values = new ValueTable();
-    const builder = new GraphBuilder(['x'], values);
-    const label = builder.label({ action: 'Step', args: [] });
-    [first, '<<>>', '<<1, 2>>', '<<2, 1>>'].forEach((text, n) => {
-      const x = values.parse(text);
-      values.value(x);
-      builder.addState(n, Int32Array.of(x), n === 0);
-      if (n > 0) builder.addEdge(n - 1, label, n);
-    });
-    const graph = builder.finish();
-    expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
-  });
+  ])(
+    'round-trip a function whose domain is a set of %s and that later becomes a sequence',
+    (_, first) => {
+      const values = new ValueTable();
+      const builder = new GraphBuilder(['x'], values);
+      const label = builder.label({ action: 'Step', args: [] });
+      [first, '<<>>', '<<1, 2>>', '<<2, 1>>'].forEach((text, n) => {
+        const x = values.parse(text);
+        values.value(x);
+        builder.addState(n, Int32Array.of(x), n === 0);
+        if (n > 0) builder.addEdge(n - 1, label, n);
+      });
+      const graph = builder.finish();
+      expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
+    },
+  );
 
   it('round-trip arbitrary values and arbitrary changes between them', () => {
     fc.assert(

@@ -22,16 +22,16 @@ describe('edgeTours', () => {
       fc.property(anyGraph, fc.integer({ min: 0, max: 30 }), fc.nat(), (graph, slack, seed) => {
         const depth = Math.max(...pathTree(graph).depth);
         const maxLength = depth + 1 + slack;
-        const taken = new Set<number>();
+        const coveredEdges = new Set<number>();
         for (const tour of edgeTours(graph, { maxLength, seed })) {
           expect(tour.edges.length).toBeLessThanOrEqual(maxLength);
           expect(tour.edges.length).toBeGreaterThan(0);
-          const before = taken.size;
+          const before = coveredEdges.size;
           walk(graph, tour);
-          for (const edge of tour.edges) taken.add(edge);
-          expect(taken.size).toBeGreaterThan(before);
+          for (const edge of tour.edges) coveredEdges.add(edge);
+          expect(coveredEdges.size).toBeGreaterThan(before);
         }
-        expect(taken.size).toBe(graph.edgeCount);
+        expect(coveredEdges.size).toBe(graph.edgeCount);
       }),
       { numRuns: 300 },
     );

@@ -1,4 +1,7 @@
-/** Tests the trace file formats: ITF as written by Bisim, Apalache and Quint, and NDJSON. */
+/**
+ * Tests the trace file formats: the Informal Trace Format (ITF) as written by Bisim, Apalache and
+ * Quint, and NDJSON.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -60,6 +63,7 @@ for (const [format, { write, read }] of Object.entries(formats)) {
     it('round-trips with arbitrary values, into a different value table', () => {
       fc.assert(
         fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
+          // The `facts` of a trace are free-form text metadata.
           const facts = { source: 'Voting.tla', note: '"quoted" \n' };
           const options = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
           const text = write(trace, options);
@@ -233,6 +237,7 @@ describe('ITF written by Quint', () => {
       { action: 'deposit', args: ['alice', 40] },
       { action: 'withdraw', args: ['alice'] },
     ]);
+    // `named` holds each step with its arguments keyed by parameter name.
     expect([...(trace.named[0]?.args ?? [])]).toEqual([
       ['amount', 40],
       ['account', 'alice'],

@@ -2,8 +2,8 @@
  * A brute-force checker of isolation levels by Adya's definitions ("Weak Consistency", 1999), for a
  * handful of transactions. A history is allowed iff some version order of every key leaves its
  * dependency graph without the cycles that the level proscribes. The checker tries all version
- * orders, both outcomes of each transaction in doubt, and every version that a read of null could
- * have seen. It is slow, but simple enough to trust.
+ * orders, both commit and abort for each transaction whose outcome is unknown (status 'info'), and
+ * every version that a read of null could have seen. It is slow, but simple enough to trust.
  */
 import type { IsolationLevel, Operation } from '../../../conformance/history.ts';
 import { endedBefore, endedBeforeOnAKey } from './transactionOracle.ts';
@@ -22,8 +22,8 @@ type Arc = readonly [from: number, to: number];
 
 export function adyaAllows(history: readonly Operation[], level: IsolationLevel): boolean {
   const committed = history.filter(({ status }) => status === 'ok');
-  const inDoubt = history.filter(({ status }) => status === 'info');
-  return subsets(inDoubt).some((applied) =>
+  const unknownOutcome = history.filter(({ status }) => status === 'info');
+  return subsets(unknownOutcome).some((applied) =>
     isAllowedWithCommitted([...committed, ...applied], level),
   );
 }
@@ -66,8 +66,9 @@ function finalWrite(transaction: Operation | undefined, key: string): Part | und
 }
 
 /**
- * The candidate writers of each external read. A read has no candidates if it contradicts the
- * transaction's own last write, or if its value is no other transaction's final write.
+ * The candidate writers of each read that does not follow the transaction's own write to that key.
+ * A read has no candidates if it contradicts the transaction's own last write, or if no other
+ * transaction wrote its value as a final write.
  */
 function candidateReads(committed: readonly Operation[], reader: number): Read[][] {
   const transaction = committed[reader] as Operation;

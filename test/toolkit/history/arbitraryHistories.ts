@@ -21,7 +21,10 @@ const timing: fc.Arbitrary<Timing> = fc.record({
 const key = fc.constantFrom('x', 'x', 'y');
 const oneIn = (n: number): fc.Arbitrary<boolean> => fc.nat(n - 1).map((each) => each === n - 1);
 
-/** Runs the operations of each process one after another. */
+/**
+ * Returns a function that assigns invoke and return times, so that the operations of each process
+ * run one after another.
+ */
 function scheduler(): (
   next: Timing,
 ) => Pick<Operation, 'process' | 'invoke' | 'return' | 'status'> {
@@ -44,13 +47,19 @@ const transactionPlan = fc.record({
       key,
       isRead: fc.boolean(),
       isDelete: oneIn(3),
-      /** The transactions that a faulty read sees instead of the snapshot. */
-      sees: fc.oneof(
+      /**
+       * If set, the read is faulty: it sees the writes of the transactions at these indexes instead
+       * of the snapshot.
+       */
+      visibleTransactions: fc.oneof(
         { weight: 6, arbitrary: fc.constant(undefined) },
         { weight: 1, arbitrary: fc.array(fc.nat(59), { maxLength: 3 }) },
       ),
-      /** A write that a faulty read misses, which may be its own transaction's. */
-      misses: fc.nat(60).map((n) => 60 - n),
+      /**
+       * The read misses the write of this value, if there is one, even if its own transaction wrote
+       * it.
+       */
+      missedValue: fc.nat(60).map((n) => 60 - n),
     }),
     { minLength: 1, maxLength: 4 },
   ),
@@ -77,11 +86,12 @@ export function transactionHistories(
       );
       const result = plan.steps.flatMap((step, at) => {
         if (!step.isRead) return [];
-        const seen = step.sees?.map((other) => bodies[other % bodies.length]!) ?? snapshot;
+        const seen =
+          step.visibleTransactions?.map((other) => bodies[other % bodies.length]!) ?? snapshot;
         const parts = [...seen.flat(), ...value.slice(0, at)];
         return [
           valueAfter(
-            parts.filter((part) => part[2] !== step.misses),
+            parts.filter((part) => part[2] !== step.missedValue),
             step.key,
           ),
         ];
@@ -101,24 +111,32 @@ export const replicatedTransactions: fc.Arbitrary<Operation[]> = fc
       timing,
       reads: keySubset,
       writes: keySubset,
-      misses: fc.array(fc.nat(5), { maxLength: 3 }),
+      missedTransactions: fc.array(fc.nat(5), { maxLength: 3 }),
+      // Reads of x see all earlier transactions, so they may see only part of a missed one.
       isTorn: oneIn(3),
     }),
     { minLength: 4, maxLength: 6 },
   )
   .map((plans) => {
     const schedule = scheduler();
-    const writes = plans.map((plan, index) => plan.writes.map((on): Part => ['w', on, index]));
-    return plans.map(({ timing: when, reads, misses, isTorn }, index): Operation => {
-      const earlier = writes.slice(0, index);
-      const received = earlier.filter((_, other) => !misses.includes(other));
-      const result = reads.map((on) =>
-        valueAfter((isTorn && on === 'x' ? earlier : received).flat(), on),
-      );
-      const value = [...reads.map((on): Part => ['r', on, null]), ...writes[index]!];
-      const status = when.status === 'fail' ? 'ok' : when.status;
-      return { ...schedule({ ...when, status }), op: 'txn', value, result };
-    });
+    const writes = plans.map((plan, index) =>
+      plan.writes.map((accessKey): Part => ['w', accessKey, index]),
+    );
+    return plans.map(
+      ({ timing: plannedTiming, reads, missedTransactions, isTorn }, index): Operation => {
+        const earlier = writes.slice(0, index);
+        const received = earlier.filter((_, other) => !missedTransactions.includes(other));
+        const result = reads.map((accessKey) =>
+          valueAfter((isTorn && accessKey === 'x' ? earlier : received).flat(), accessKey),
+        );
+        const value = [
+          ...reads.map((accessKey): Part => ['r', accessKey, null]),
+          ...writes[index]!,
+        ];
+        const status = plannedTiming.status === 'fail' ? 'ok' : plannedTiming.status;
+        return { ...schedule({ ...plannedTiming, status }), op: 'txn', value, result };
+      },
+    );
   });
 
 export interface RegisterWorkload {
@@ -135,11 +153,16 @@ const registerPlan = fc.record({
   key,
   isRead: fc.boolean(),
   isCas: oneIn(5),
+  // The value to write if the workload repeats values.
   repeated: fc.constantFrom(1, 2, null),
   position: fc.option(fc.nat(4), { freq: 3 }),
+  // Selects the value that a read or cas sees.
   source: fc.nat(59),
-  /** Lets the read return a failed or future write. */
-  isWild: oneIn(8),
+  /**
+   * Lets the read return the value of a failed write, or of a write that starts after the read
+   * ends.
+   */
+  maySeeInvalidWrite: oneIn(8),
 });
 
 /** Reads and writes of two registers, where a read returns an arbitrary version. */
@@ -155,11 +178,14 @@ export function registerHistories(workload: RegisterWorkload): fc.Arbitrary<Oper
       return hasPosition ? { ...write, position } : write;
     });
     return operations.map((operation, index): Operation => {
-      const { source, isWild, isRead, isCas } = plans[index]!;
+      const { source, maySeeInvalidWrite, isRead, isCas } = plans[index]!;
       if (operation.status !== 'ok') return operation;
       const values = operations
         .filter((each) => each.op === 'put' && each.key === operation.key && each !== operation)
-        .filter((each) => isWild || (each.status !== 'fail' && each.invoke <= operation.return!))
+        .filter(
+          (each) =>
+            maySeeInvalidWrite || (each.status !== 'fail' && each.invoke <= operation.return!),
+        )
         .map(({ value }) => value);
       const seen = [null, ...values, ...values][source % (2 * values.length + 1)];
       if (isRead) return { ...operation, result: seen };

@@ -24,13 +24,13 @@ const getLine = (result: string): string =>
 // Infinity, and all invalid UTF-8 decodes to the same replacement character.
 describe('values that parsing could change', () => {
   it('distinguishes integers beyond 2^53, and leaves them unchanged inside strings', async () => {
-    const near = await read(putLine('9007199254740993') + getLine('9007199254740992'));
+    const differingByOne = await read(putLine('9007199254740993') + getLine('9007199254740992'));
     const same = await read(
       putLine('{"id":-9007199254740993}') + getLine('{"id":-9007199254740993}'),
     );
     const text = await read(putLine('"9007199254740993 \\" 1e999"'));
 
-    const { verdict, reason } = checkLinearizable(near, kv);
+    const { verdict, reason } = checkLinearizable(differingByOne, kv);
     expect([verdict, reason]).toEqual(['violation', expect.stringContaining('9007199254740992')]);
     expect(checkLinearizable(same, kv).verdict).toBe('ok');
     expect(operationAt(text, 0).value).toBe('9007199254740993 " 1e999');
@@ -73,6 +73,7 @@ describe('values that parsing could change', () => {
     await expect(read(bytes.subarray(0, -1))).rejects.toThrow(
       'h.jsonl:2: the last line is truncated',
     );
+    // `torn` is the number of the truncated line that recovery skipped.
     expect((await read(bytes.subarray(0, -1), { recover: true })).torn).toBe(2);
   });
 
@@ -96,9 +97,9 @@ describe('files written by other programs', () => {
   });
 
   it('says what it expected for timestamps too far apart, an array line and an unknown event type', async () => {
-    const late = putLine('1').replace('"invoke":1', '"invoke":1700000000000000001');
+    const farApartTimes = putLine('1').replace('"invoke":1', '"invoke":1700000000000000001');
 
-    await expect(read(late)).rejects.toThrow(
+    await expect(read(farApartTimes)).rejects.toThrow(
       '2 is more than 2^53 away from the first timestamp: use a coarser time unit',
     );
     await expect(read('[1]\n')).rejects.toThrow('expected an object, one for each operation');
@@ -123,18 +124,19 @@ describe('retries', () => {
     return put.replace('"invoke":1,"return":2', timeFields);
   };
 
-  it('fail if every attempt failed, and have an unknown outcome if an attempt does', async () => {
+  it('count as failed if every attempt failed, and as unknown if an attempt has an unknown outcome and none succeeded', async () => {
     const failed = await read(
       retry('fail', '"invoke":1,"return":2') + retry('fail', '"invoke":5,"return":6'),
     );
-    const inDoubt = await read(
+    const unknownOutcome = await read(
       retry('info', '"invoke":1') + retry('fail', '"invoke":5,"return":6'),
     );
     const succeeded = await read(
       retry('ok', '"invoke":5,"return":9') + retry('fail', '"invoke":1,"return":2'),
     );
 
-    expect([failed, inDoubt, succeeded].map(({ status }) => status[0])).toEqual([1, 2, 0]);
+    // The status column encodes ok as 0, failed as 1 and an unknown outcome as 2.
+    expect([failed, unknownOutcome, succeeded].map(({ status }) => status[0])).toEqual([1, 2, 0]);
     expect([succeeded.invoke[0], succeeded.end[0]]).toEqual([1, 9]);
   });
 
@@ -165,7 +167,7 @@ describe('retries', () => {
       `"invoke":${at},"return":${at + 1},"status":"ok","token":"t"}\n`;
 
     await expect(read(cas(true, 1) + cas(false, 5))).rejects.toThrow('true and then false');
-    const busy = cas(true, 1) + cas(true, 5) + putLine('7') + putLine('8');
-    await expect(read(busy)).rejects.toThrow('h.jsonl:4: duplicate');
+    const withOverlappingPuts = cas(true, 1) + cas(true, 5) + putLine('7') + putLine('8');
+    await expect(read(withOverlappingPuts)).rejects.toThrow('h.jsonl:4: duplicate');
   });
 });

@@ -1,7 +1,8 @@
 /**
- * The causal levels by brute force over serializations, for reads and uniquely valued writes.
- * A larger causal order only adds constraints, so the smallest one is used: the transitive closure
- * of program order and reads-from. This reaches longer histories than enumerating partial orders.
+ * A brute-force checker of the causal consistency levels, for reads and uniquely valued writes. It
+ * tries every serialization, but only one causal order: the transitive closure of program order and
+ * reads-from. That is the smallest one, and a larger one only adds constraints. It therefore
+ * handles longer histories than a checker that enumerates partial orders.
  */
 import type { CausalLevel, Operation } from '../../../conformance/history.ts';
 

@@ -55,30 +55,40 @@ const byKey = (history: Operation[]): Operation[][] =>
   ['x', 'y'].map((key) => withoutFailed(history).filter((each) => each.key === key));
 
 describe.each(workloads)('transactions on %s', (workload) => {
-  it.each([...isolationLevels, 'causal'] as const)('%s', (level) => {
-    expectAgreement(
-      transactionHistories(workload),
-      (history) => checkTransactions(history, level),
-      (history) => isolationHolds(history, level),
-    );
-  });
-});
-
-it.each([...isolationLevels, 'causal'] as const)('%s from an initial value of 0', (level) => {
-  const withZeros = (transaction: Operation): Operation => ({
-    ...transaction,
-    value: (transaction.value as unknown[][]).map(([kind, key, value]) => [kind, key, value ?? 0]),
-    result: (transaction.result as unknown[] | null)?.map((value) => value ?? 0),
-  });
-  expectAgreement(
-    transactionHistories('registers with deletes'),
-    (history) => checkTransactions(history.map(withZeros), level, { init: 0 }),
-    (history) => isolationHolds(history, level),
+  it.each([...isolationLevels, 'causal'] as const)(
+    'the checker agrees with brute force at %s',
+    (level) => {
+      expectAgreement(
+        transactionHistories(workload),
+        (history) => checkTransactions(history, level),
+        (history) => isolationHolds(history, level),
+      );
+    },
   );
 });
 
+it.each([...isolationLevels, 'causal'] as const)(
+  'the checker agrees with brute force at %s, with an initial value of 0',
+  (level) => {
+    const withZeros = (transaction: Operation): Operation => ({
+      ...transaction,
+      value: (transaction.value as unknown[][]).map(([kind, key, value]) => [
+        kind,
+        key,
+        value ?? 0,
+      ]),
+      result: (transaction.result as unknown[] | null)?.map((value) => value ?? 0),
+    });
+    expectAgreement(
+      transactionHistories('registers with deletes'),
+      (history) => checkTransactions(history.map(withZeros), level, { init: 0 }),
+      (history) => isolationHolds(history, level),
+    );
+  },
+);
+
 it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
-  '%s with partial replication',
+  'the checker agrees with brute force at %s, with partial replication',
   (level) => {
     expectAgreement(
       replicatedTransactions,
@@ -88,7 +98,7 @@ it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
   },
 );
 
-it('transactions as steps on a map of registers', () => {
+it('linearizability of transactions on a map of registers agrees with brute-force strict serializability', () => {
   expectAgreement(
     transactionHistories('registers with deletes'),
     (history) => checkLinearizable(history, multiRegister(null), { explainMs: 0 }),
@@ -96,13 +106,16 @@ it('transactions as steps on a map of registers', () => {
   );
 });
 
-it.each(['causal', 'causal-convergence', 'causal-memory'] as const)('%s', (level) => {
-  expectAgreement(
-    registerHistories({}),
-    (history) => checkCausal(history, level),
-    (history) => causalityHolds(history, level),
-  );
-});
+it.each(['causal', 'causal-convergence', 'causal-memory'] as const)(
+  'the checker agrees with brute force at %s, for single reads and writes',
+  (level) => {
+    expectAgreement(
+      registerHistories({}),
+      (history) => checkCausal(history, level),
+      (history) => causalityHolds(history, level),
+    );
+  },
+);
 
 describe.each([
   ['unique', false],
@@ -113,7 +126,7 @@ describe.each([
     registerHistories({ repeats, cas: true, positions: true }),
   );
 
-  it('linearizable', () => {
+  it('the linearizability checker agrees with brute force', () => {
     expectAgreement(
       registerHistories({ repeats, cas: true }),
       (history) => checkLinearizable(history, kv),
@@ -121,7 +134,7 @@ describe.each([
     );
   });
 
-  it('sequential', () => {
+  it('the sequential consistency checker agrees with brute force', () => {
     expectAgreement(
       registerHistories({ repeats }),
       (history) => checkSequential(history, kv),
@@ -130,7 +143,7 @@ describe.each([
   });
 
   for (const guarantees of [...sessionGuarantees.map((each) => [each]), sessionGuarantees]) {
-    it(`session=${guarantees.join()}`, () => {
+    it(`the checker agrees with brute force at session=${guarantees.join()}`, () => {
       expectAgreement(
         versioned,
         (history) => checkSessions(history, guarantees),
@@ -139,7 +152,7 @@ describe.each([
     });
   }
 
-  it.each([0, 2])('staleness=%i', (staleness) => {
+  it.each([0, 2])('the checker agrees with brute force at staleness=%i', (staleness) => {
     const isKnown = ({ op, status }: Operation): boolean => op !== 'get' || status === 'ok';
     expectAgreement(
       versioned.map((history) => history.map((each) => ({ ...each, eventual: each.op === 'get' }))),

@@ -14,7 +14,7 @@ import type { Operation, Switches } from '../../../conformance/history.ts';
 import { checkLinearizableYielding } from '../../../conformance/history/linearizability.ts';
 
 /**
- * A history of puts, appends, cas and deletes on one key. `info` percent of the outcomes are
+ * A history of puts, appends, cas and deletes on one key. `infoPercent` percent of the outcomes are
  * unknown.
  */
 function mixedHistory(clients: number, infoPercent: number): Operation[] {
@@ -38,7 +38,7 @@ describe('search optimizations', () => {
     expect(optimized.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
   });
 
-  it('staying in a state that no later write can restore in time saves steps', () => {
+  it('saves steps by never overwriting a value that is still needed and cannot be written again in time', () => {
     const history = mixedHistory(20, 0);
 
     const optimized = check(history, {});
@@ -78,9 +78,9 @@ describe('search optimizations', () => {
     // Without symmetry reduction there are 2^30 subsets of appends. The get is illegal after each
     // of them.
     const read: Operation = { ...append(99), op: 'get', value: null, result: null, invoke: 100 };
-    const late: Operation = { ...read, process: 98, invoke: 101, return: 102 };
+    const laterRead: Operation = { ...read, process: 98, invoke: 101, return: 102 };
 
-    const result = checkLinearizable([...appends, read, late], kv, {
+    const result = checkLinearizable([...appends, read, laterRead], kv, {
       ...{ maxSteps: 10_000, explainMs: 0 },
       switches: { staleReads: false, uniqueValues: false },
     });
@@ -151,6 +151,7 @@ describe('a long-running check', () => {
   });
 
   it('returns unknown when the search reaches its memory limit', () => {
+    // `spent` names the limit that was reached.
     const { verdict, spent } = checkLinearizable(mixedHistory(50, 0), kv, {
       maxMemoryBytes: 200_000,
     });

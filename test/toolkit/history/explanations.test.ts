@@ -105,6 +105,7 @@ describe('the reason given for a violation', () => {
     expect(result.reason).toContain('does not see append "k" "30," by 31 [60,61]');
     expect(result.operationsInvolved).toHaveLength(14);
     expect(isLinearizable(result.operationsInvolved ?? [])).toBe(false);
+    // `placed` is the number of operations in the prefix.
     expect(result.longestPrefix?.placed).toBe(40);
   });
 
@@ -133,6 +134,8 @@ describe('the reason given for a violation', () => {
     expect(described.reason).toContain(
       'dequeue! is impossible while the state is ["a"], after enqueue!',
     );
+    // `told` holds the descriptions of operations, and `refused` lists the operations that cannot
+    // extend the prefix.
     expect(described.told).toEqual(['enqueue!', 'dequeue!']);
     expect(described.longestPrefix?.refused[0]?.told).toBe('dequeue!');
     expect(broken.reason).toContain('dequeue "k" = null by 2 [3,4] is impossible');
@@ -226,7 +229,7 @@ describe('the minimal set of operations', () => {
 });
 
 describe('a reason takes the whole history into account', () => {
-  it('does not blame a cas merely because the write that it read was left out', () => {
+  it('does not blame a cas merely because the explanation omits the write that the cas read', () => {
     const chain = Array.from({ length: 40 }, (_, i): Row => [
       ...(['cas', [i, i + 1], true, 2 * i + 2, 2 * i + 3] as const),
     ]);
@@ -252,7 +255,7 @@ describe('a reason takes the whole history into account', () => {
     expect(reasonOf(second, queue as Model)).toContain('dequeue "k" = 1 by 31 [200,201]');
   });
 
-  it('reports a stale read before a failed write of the same value', () => {
+  it('reports a stale read first, and only then mentions a failed write of the same value', () => {
     const [cas, ...others] = operationsOf(
       ['cas', [2, 1], null, 1, 2],
       ['put', 1, null, 3, 4],

@@ -46,7 +46,7 @@ describe('reading a history file', () => {
     expect(decoded).toEqual(history);
   });
 
-  it('reads events on separate lines, and marks calls that never return as info', async () => {
+  it('reads events on separate lines, and gives calls that never return an unknown outcome', async () => {
     const events = lines(
       { type: 'invoke', process: 'a', op: 'put', key: 'k', value: 1, time: 5 },
       { type: 'invoke', process: 'b', op: 'get', key: 'k', time: 6 },
@@ -84,9 +84,11 @@ describe('reading a history file', () => {
   });
 
   it('rejects overlapping calls of one process, duplicate operations and unmatched events', async () => {
-    const busy = { ...put, invoke: 1, return: 4 };
+    const overlapping = { ...put, invoke: 1, return: 4 };
     const long = { ...put, return: 3 };
-    await expect(read(lines(long, busy))).rejects.toThrow('h.jsonl:2: process 1 calls at 1 while');
+    await expect(read(lines(long, overlapping))).rejects.toThrow(
+      'h.jsonl:2: process 1 calls at 1 while',
+    );
     await expect(read(lines(put, put))).rejects.toThrow('h.jsonl:2: duplicate');
     const call = { type: 'invoke', process: 1, op: 'get', key: 'k' };
     await expect(read(lines(call, call))).rejects.toThrow('pending since line 1');
@@ -115,12 +117,13 @@ describe('reading a history file', () => {
     const columns = await read(lines(first, retry));
 
     expect(columns.count).toBe(1);
+    // The status column encodes ok as 0, failed as 1 and an unknown outcome as 2.
     expect([columns.invoke[0], columns.end[0], columns.status[0]]).toEqual([0, 8, 0]);
   });
 });
 
 describe('createHistoryRecorder', () => {
-  it('writes a readable history in which pending calls are info, even after a torn last line', async () => {
+  it('writes a readable history in which pending calls have an unknown outcome, even after a torn last line', async () => {
     const to = join(folder, 'recorded.jsonl');
     let now = 0;
     const recorder = createHistoryRecorder({ to, clock: () => (now += 1) });

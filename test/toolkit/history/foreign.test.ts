@@ -81,7 +81,7 @@ Followed by:
 0\t:invoke\t:write\t4
 `;
 
-const rows = (seen: string): string =>
+const rowWritesAndSetRead = (seen: string): string =>
   `${[1, 2, 3].map((row) => `{:process 0, :type :invoke, :f :write, :value ${row}}{:process 0, :type :ok, :f :write, :value ${row}}`).join('\n')}
 {:process 1, :type :invoke, :f :read}{:process 1, :type :ok, :f :read, :value ${seen}}`;
 
@@ -118,8 +118,8 @@ const histories: readonly (readonly [string, string, string, string])[] = [
   ],
   [
     ...(['rows that are written singly and read as a set', 'set'] as const),
-    rows('#{1 2 3}'),
-    rows('#{1}'),
+    rowWritesAndSetRead('#{1 2 3}'),
+    rowWritesAndSetRead('#{1}'),
   ],
   [
     ...(['reads of a counter that never changes', 'counter'] as const),

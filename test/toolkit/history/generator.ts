@@ -5,6 +5,10 @@
  */
 import type { Operation } from '../../../conformance/history.ts';
 
+/**
+ * Generator settings: the numbers of clients, operations, keys and values, and the mix of
+ * outcomes.
+ */
 export interface Shape {
   readonly clients: number;
   readonly operations: number;
@@ -41,7 +45,7 @@ export function randomFrom(seed: number): Random {
 
 interface PendingOperation {
   operation: Operation;
-  slot: number;
+  historyIndex: number;
   applied: boolean;
   fails: boolean;
   result: unknown;
@@ -50,31 +54,34 @@ interface PendingOperation {
 export function generate(shape: Shape, random: Random): Operation[] {
   const store = new Map<number, unknown>();
   const history: Operation[] = [];
-  const open = new Map<number, PendingOperation>();
+  const pendingByProcess = new Map<number, PendingOperation>();
   const abandoned: PendingOperation[] = [];
   let time = 0;
   let process = 0;
-  while (history.length < shape.operations || open.size > 0) {
+  while (history.length < shape.operations || pendingByProcess.size > 0) {
     if (random(100) >= shape.ties) time += 1 + random(3);
     if (abandoned.length > 0 && random(4) === 0) {
       applyOnce(abandoned.splice(random(abandoned.length), 1)[0] as PendingOperation, store);
       continue;
     }
-    const canStart = history.length < shape.operations && open.size < shape.clients;
-    if (canStart && (open.size === 0 || random(3) === 0)) {
+    const canStart = history.length < shape.operations && pendingByProcess.size < shape.clients;
+    if (canStart && (pendingByProcess.size === 0 || random(3) === 0)) {
       process += 1;
-      open.set(process, startOperation(shape, random, time, process, history));
+      pendingByProcess.set(process, startOperation(shape, random, time, process, history));
       continue;
     }
-    const [name, pending] = [...open][random(open.size)] as [number, PendingOperation];
+    const [name, pending] = [...pendingByProcess][random(pendingByProcess.size)] as [
+      number,
+      PendingOperation,
+    ];
     if (random(100) < shape.info) {
-      open.delete(name);
+      pendingByProcess.delete(name);
       abandoned.push(pending);
     } else if (pending.applied) {
-      open.delete(name);
+      pendingByProcess.delete(name);
       const ended = { result: pending.result, return: time };
       const status = pending.fails ? ('fail' as const) : ('ok' as const);
-      history[pending.slot] = { ...pending.operation, ...ended, status };
+      history[pending.historyIndex] = { ...pending.operation, ...ended, status };
     } else applyOnce(pending, store);
   }
   return history;
@@ -100,8 +107,8 @@ function startOperation(
     ...{ process, op, key: random(shape.keys), invoke, return: null, result: null },
     ...{ value: op === 'append' ? valueOf(random(shape.values)) : value, status: 'info' },
   };
-  const slot = history.push(operation) - 1;
-  return { operation, slot, applied: false, fails: random(100) < shape.fail, result: null };
+  const historyIndex = history.push(operation) - 1;
+  return { operation, historyIndex, applied: false, fails: random(100) < shape.fail, result: null };
 }
 
 function valueOf(n: number): string | null {
@@ -175,7 +182,7 @@ function indexesWhere(
   return history.flatMap((operation, index) => (predicate(operation) ? [index] : []));
 }
 
-/** A shape that is small enough for the brute-force oracle. */
+/** Random generator settings whose histories are small enough for the brute-force oracle. */
 export function smallShape(random: Random): Shape {
   const sets = [
     ['get', 'put'],

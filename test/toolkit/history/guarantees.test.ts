@@ -1,6 +1,7 @@
 /**
  * Tests session guarantees and staleness, on violations that are easy to miss and on tiny histories
- * that are checked by brute force.
+ * that are checked by brute force. The source of a read is the write whose value it returned, and a
+ * position is a write's index in the store's log.
  */
 import { describe, expect, it } from 'vitest';
 import { checkCausal, checkSessions, checkStaleness } from '../../../conformance/history.ts';
@@ -139,7 +140,7 @@ describe('tiny histories', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 100_000 : 1000;
 
   it('produce no false violation, and no missed violation if each read has one source', () => {
-    const counts = { held: 0, broken: 0 };
+    const counts = { ok: 0, violation: 0 };
     for (let run = 0; run < runs; run += 1) {
       const random = randomFrom(seed + run);
       const history = tinyHistory(random);
@@ -147,13 +148,13 @@ describe('tiny histories', () => {
       const sources = sourceCounts(history);
       const holds = guaranteesHold(history, sessions);
       if (!holds && sources.some((count) => count > 1)) continue;
-      counts[holds ? 'held' : 'broken'] += 1;
+      counts[holds ? 'ok' : 'violation'] += 1;
       const [expected, text] = [holds ? 'ok' : 'violation', `seed ${seed + run}`];
       expect(checkSessions(history, sessions).verdict, text).toBe(expected);
       if (sessions.length === 0 || sources.includes(0)) continue;
       expect(checkStaleness(history, { sessions }).verdict, text).toBe(expected);
     }
-    expect(Math.min(counts.held, counts.broken)).toBeGreaterThan(100);
+    expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(100);
   });
 
   it('have the staleness that the definition gives', () => {

@@ -51,7 +51,7 @@ describe('historyOf', () => {
     ]);
   });
 
-  it('marks calls that never return, or return an unknown outcome, as info', () => {
+  it('gives status info (unknown outcome) to calls that never return or that report an unknown outcome', () => {
     const other: HistoryEvent = { ...put, process: 2 };
     const operations = historyOf([put, other, { type: 'return', process: 2, status: 'info' }]);
 
@@ -87,12 +87,15 @@ describe('checkLinearizable', () => {
     expect(result.operationsInvolved?.length).toBeGreaterThan(0);
   });
 
-  it('lets an info put take effect much later, or never', () => {
-    const late = operationsOf(['put', 'a', null, 0, null], ['get', null, null, 5, 6]);
-    expect(verdict(late)).toBe('ok');
-    expect(verdict([...late, ...operationsOf(['get', null, 'a', 7, 8])])).toBe('ok');
+  it('lets a put of unknown outcome take effect much later, or never', () => {
+    const putAndMissingRead = operationsOf(['put', 'a', null, 0, null], ['get', null, null, 5, 6]);
+    expect(verdict(putAndMissingRead)).toBe('ok');
+    expect(verdict([...putAndMissingRead, ...operationsOf(['get', null, 'a', 7, 8])])).toBe('ok');
     expect(
-      verdict([...late, ...operationsOf(['get', null, 'a', 7, 8], ['get', null, null, 9, 10])]),
+      verdict([
+        ...putAndMissingRead,
+        ...operationsOf(['get', null, 'a', 7, 8], ['get', null, null, 9, 10]),
+      ]),
     ).toBe('violation');
   });
 
@@ -179,9 +182,9 @@ describe('the explanation of a violation', () => {
       ...{ process, op: 'cas', key: 'k', value: ['a', 'b'], result: true, status: 'ok' },
       ...{ invoke: 10, return: 20 },
     });
-    const twice = [...operationsOf(['put', 'a', null, 0, 1]), swap(8), swap(9)];
+    const sameCasTwice = [...operationsOf(['put', 'a', null, 0, 1]), swap(8), swap(9)];
 
-    const { longestPrefix, operationsInvolved } = checkLinearizable(twice, kv);
+    const { longestPrefix, operationsInvolved } = checkLinearizable(sameCasTwice, kv);
 
     expect(operationsInvolved).toHaveLength(3);
     expect(longestPrefix?.operations.map((operation) => operation.op)).toEqual(['put', 'cas']);

@@ -42,6 +42,7 @@ const log: Model<string> = {
       ? state
       : undefined;
   },
+  // Input validation: returns a description of an unsupported value.
   refuses: ({ value }) => (typeof value === 'object' && value !== null ? 'an object' : undefined),
 };
 

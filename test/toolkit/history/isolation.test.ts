@@ -154,8 +154,8 @@ describe('long histories of a strictly serializable store', () => {
         })
       );
     });
-    const late = { ...(history[writer] as Operation), invoke: 40_000, return: 40_001 };
-    const moved = history.with(writer, late);
+    const delayedWriter = { ...(history[writer] as Operation), invoke: 40_000, return: 40_001 };
+    const moved = history.with(writer, delayedWriter);
 
     expect(checkTransactions(moved, 'strict-serializable').verdict).toBe('violation');
     expect(checkTransactions(moved, 'serializable').verdict).not.toBe('violation');

@@ -41,46 +41,57 @@ interface Read {
   readonly key: string;
   readonly result: unknown;
   /** The transaction's own writes to the key before this read. */
-  readonly own: readonly Part[];
+  readonly ownWrites: readonly Part[];
 }
 
 function readsOf(transaction: Operation): Read[] {
   if (transaction.status !== 'ok') return [];
   const results = [...(transaction.result as unknown[])];
   return partsOf(transaction).flatMap(([kind, key], index, parts) => {
-    const own = parts.slice(0, index).filter((part) => part[0] !== 'r' && part[1] === key);
-    return kind === 'r' ? [{ key, own, result: results.shift() }] : [];
+    const ownWrites = parts.slice(0, index).filter((part) => part[0] !== 'r' && part[1] === key);
+    return kind === 'r' ? [{ key, ownWrites, result: results.shift() }] : [];
   });
 }
 
-const returns = ({ key, own, result }: Read, parts: readonly Part[]): boolean =>
-  JSON.stringify(valueAfter([...parts, ...own], key)) === JSON.stringify(result);
+const readMatches = ({ key, ownWrites, result }: Read, parts: readonly Part[]): boolean =>
+  JSON.stringify(valueAfter([...parts, ...ownWrites], key)) === JSON.stringify(result);
 
 const prefixes = <T>(all: readonly T[]): T[][] => [[], ...all.map((_, at) => all.slice(0, at + 1))];
 
-/** Read uncommitted: writes are serial, and a read sees any moment before its own next write. */
+/**
+ * Checks read uncommitted: the writes of committed transactions must have a serial order. A read
+ * may see any prefix of those writes that ends before its own transaction's next write to the key,
+ * and may also see aborted writes. `log` is the commit order chosen so far.
+ */
 function writesAreOrdered(history: readonly Operation[], log: readonly Operation[]): boolean {
   const rest = history.filter((each) => each.status === 'ok' && !log.includes(each));
   if (rest.length > 0) return rest.some((next) => writesAreOrdered(history, [...log, next]));
   const aborted = history.filter(({ status }) => status !== 'ok').flatMap(writesOf);
   return log.every((transaction, index) =>
-    readsOf(transaction).every(({ key, own, result }) => {
+    readsOf(transaction).every(({ key, ownWrites, result }) => {
       const isDirty = (value: unknown): boolean =>
         aborted.some((part) => part[1] === key && part[2] === value);
-      if (own.length === 0 && isDirty(result)) return true;
+      if (ownWrites.length === 0 && isDirty(result)) return true;
       if (Array.isArray(result) && new Set(result).size < result.length) return false;
       const committed = Array.isArray(result) ? result.filter((each) => !isDirty(each)) : undefined;
-      const read = { key, own, result: committed?.length === 0 ? null : (committed ?? result) };
+      const read = {
+        key,
+        ownWrites,
+        result: committed?.length === 0 ? null : (committed ?? result),
+      };
       const writesKey = writesOf(transaction).some((part) => part[1] === key);
       const writes = (writesKey ? log.slice(0, index) : log).flatMap(writesOf);
-      return (own.length > 0 ? [writes] : prefixes(writes)).some((parts) => returns(read, parts));
+      return (ownWrites.length > 0 ? [writes] : prefixes(writes)).some((parts) =>
+        readMatches(read, parts),
+      );
     }),
   );
 }
 
 /**
- * Read atomic and causal: each transaction reads from a view, a subset of the earlier commits. Causal
- * views are transitive. `views` lists the committed transactions in order.
+ * Checks read atomic and causal consistency. Each transaction reads from a view, which is a subset
+ * of the earlier commits. A causal view also includes the views of its members. `views` maps the
+ * transactions committed so far, in commit order, to their views.
  */
 function viewsExist(
   history: readonly Operation[],
@@ -101,9 +112,10 @@ function viewsExist(
       (view) =>
         includes(view, predecessors(history, next, level)) &&
         (level !== 'causal' || view.every((each) => includes(view, views.get(each)!))) &&
-        readsOf(next).every((read) => returns(read, view.flatMap(partsOf))),
+        readsOf(next).every((read) => readMatches(read, view.flatMap(partsOf))),
     );
-    // A larger view only constrains later transactions further.
+    // Only minimal views are tried, because a larger view only constrains later transactions
+    // further.
     const minimal = valid.filter(
       (view) => !valid.some((each) => each !== view && includes(view, each)),
     );
@@ -137,7 +149,11 @@ function predecessors(
   });
 }
 
-/** State n is the database after the first n transactions of `log`; `oldest` is the first readable one. */
+/**
+ * Whether `transaction` can commit directly after the transactions in `log`. State n is the
+ * database after the first n of them, and `oldest` is the earliest state that the transaction may
+ * read.
+ */
 function canCommit(
   transaction: Operation,
   log: readonly Operation[],

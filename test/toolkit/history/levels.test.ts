@@ -52,7 +52,7 @@ function randomHistory(random: Random): Operation[] {
 
 /**
  * Picks the results of a transaction's reads. A read usually repeats what the transaction last read
- * or wrote, because other histories violate every level.
+ * or wrote, because otherwise nearly all histories would violate every level.
  */
 function pickReadResults(
   parts: readonly Part[],
@@ -79,7 +79,10 @@ const levels = consistencyNames.flatMap((levelName): IsolationLevel[] => {
   return consistency.kind === 'transactions' ? [consistency.level] : [];
 });
 
-/** The dependency-graph oracle does not define these weak levels. */
+/**
+ * Whether a brute-force oracle allows the history. Adya's dependency-graph oracle does not define
+ * read uncommitted or read atomic, so those levels use the oracle that enumerates database states.
+ */
 function allows(history: readonly Operation[], level: IsolationLevel): boolean {
   if (level !== 'read-uncommitted' && !level.endsWith('read-atomic'))
     return adyaAllows(history, level);

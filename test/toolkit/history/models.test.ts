@@ -37,7 +37,7 @@ describe('models', () => {
     expect(verdict(calls(['write', 1, null], ['read', null, 2]), register)).toBe('violation');
   });
 
-  it('searches the machine that a model compiles, instead of calling its step function', () => {
+  it('use the state machine returned by their compile function instead of calling step', () => {
     const { registers, step, ...rest } = register;
     let compileCount = 0;
     const custom: Model = {

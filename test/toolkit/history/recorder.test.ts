@@ -82,6 +82,7 @@ describe('createHistoryRecorder', () => {
 
     const columns = await readHistoryFile(to, { model: kv });
 
+    // The status column encodes ok as 0, failed as 1 and an unknown outcome as 2.
     expect([columns.count, columns.status[0], columns.position?.[0]]).toEqual([1, 0, 12]);
   });
 

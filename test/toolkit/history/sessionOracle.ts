@@ -1,6 +1,7 @@
 /**
  * Brute-force checkers of session guarantees and staleness for one key. They try every order of the
- * writes and every source of each read.
+ * writes and every source of each read, that is, every write whose value the read may have
+ * returned.
  */
 import type { Operation, SessionGuarantee } from '../../../conformance/history.ts';
 

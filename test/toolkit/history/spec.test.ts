@@ -30,6 +30,10 @@ const { signal } = new AbortController();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const runs = process.env['BISIM_LONG'] === '1' ? 10_000 : 200;
 
+/**
+ * Writes a history of successful, non-overlapping operations, unless a line overrides those
+ * fields. Returns the file name.
+ */
 function write(lines: readonly Partial<Operation>[]): string {
   const history = lines.map((line, at) => ({
     process: at,
@@ -55,7 +59,11 @@ const checks = { linearizable: checkLinearizable, sequential: checkSequential };
 const verdictOf = (level: Level, history: Operation[], model: Model): string =>
   checks[level](history, model, { explainMs: 0 }).verdict;
 
-/** Tries every order, and every choice that the lossy register of the spec can make. */
+/**
+ * Brute-force oracle for the spec's lossy register: 'look' reads `cell`, 'try' may or may not write
+ * it, and 'post' adds a value to `pending`, from which it may be written at any later time. Tries
+ * every order of the operations and every such choice.
+ */
 function lossyAllows(
   level: Level,
   remaining: readonly Operation[],
@@ -89,11 +97,11 @@ function lossyAllows(
 
 describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) => {
   async function expectAgreement(
-    make: () => Operation[],
+    createHistory: () => Operation[],
     holds: (history: Operation[]) => boolean,
     flags: SpecFlags = {},
   ): Promise<void> {
-    const histories = Array.from({ length: runs }, make);
+    const histories = Array.from({ length: runs }, createHistory);
     const { model } = await specModel(
       { spec, cwd, ...flags },
       runSync(toColumnsYielding(histories.flat())),
@@ -107,7 +115,7 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 50);
   }
 
-  it('get the verdicts of the built-in model', async () => {
+  it('get the same verdicts from the spec as from the built-in key-value model', async () => {
     const random = randomFrom(seed);
     const shape = {
       clients: 3,
@@ -126,18 +134,18 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
       if (!numbers.has(value)) numbers.set(value, numbers.size);
       return numbers.get(value);
     };
-    const make = (): Operation[] =>
+    const createHistory = (): Operation[] =>
       corrupt(generate(shape, random), random).map((each) => ({
         ...each,
         value: numbered(each.value),
         result: numbered(each.result),
       }));
-    await expectAgreement(make, (history) => verdictOf(level, history, kv) === 'ok');
+    await expectAgreement(createHistory, (history) => verdictOf(level, history, kv) === 'ok');
   });
 
   it('get the same verdicts as brute force under nondeterminism and silent actions', async () => {
     const random = randomFrom(seed);
-    const make = (): Operation[] => {
+    const createHistory = (): Operation[] => {
       const clocks = [0, 0, 0];
       return Array.from({ length: 4 + random(4) }, (): Operation => {
         const [process, op] = [random(3), ['look', 'look', 'look', 'try', 'post'][random(5)]!];
@@ -157,7 +165,7 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     };
     const holds = (history: Operation[]): boolean =>
       [0, 1].some((cell) => lossyAllows(level, history, cell, []));
-    await expectAgreement(make, holds, { silent: ['Flush'] });
+    await expectAgreement(createHistory, holds, { silent: ['Flush'] });
   });
 });
 
@@ -266,7 +274,7 @@ describe('a report', () => {
   });
 });
 
-describe('there is no verdict', () => {
+describe('the check fails with an error instead of a verdict', () => {
   it.each<[string, Partial<Operation>, SpecFlags, RegExp]>([
     [
       'an error in the spec',

@@ -85,6 +85,7 @@ describe('timeline data', () => {
       if (longestPrefix === undefined) continue;
       const { keys, firstKey, involved, invoke } = dataOf(history);
       const { operations, states } = keys[firstKey!]!.order!;
+      // `placed` is the number of operations in the prefix.
       expect([operations.length, states.at(-1)]).toEqual([
         longestPrefix.placed,
         longestPrefix.state,
@@ -124,7 +125,7 @@ describe('timeline data', () => {
     ['time runs out', { limitMs: 0 }, /time limit/],
     ['the model rejects the order', { model: { ...kv, step: () => undefined } }, /replayed/],
     ['the model throws', { model: { ...kv, describeState: () => expect.fail('oops') } }, /oops/],
-  ])('explains a violation without points if %s', (_, options, note) => {
+  ])('explains a violation without linearization points if %s', (_, options, note) => {
     const { keys, notes, refusals } = dataOf(stale, options);
     expect(keys).toEqual([{ name: '"k"' }]);
     expect(notes).toEqual([expect.stringMatching(note)]);
@@ -176,7 +177,7 @@ describe('timeline page', () => {
     expect(html).toContain('<p>The history is empty.</p>');
   });
 
-  it("spends a report's space on failures first", () => {
+  it("gives a report's size budget to the timelines of violations first", () => {
     const bands = [{ from: 90, to: 99, label: 'x'.repeat(4_000_000) }];
     const results = [[put], stale].map((history) => {
       const result = checkLinearizable(history, kv);

@@ -29,7 +29,7 @@ function pageOf(history: Operation[], text = 'run'): string {
 }
 
 describe.skipIf(executablePath === undefined)(
-  `a timeline in a browser (else: ${noBrowserMessage})`,
+  `a timeline in a browser (if skipped: ${noBrowserMessage})`,
   () => {
     let browser: Browser;
     let page: Page;

@@ -4,6 +4,7 @@
  */
 import type { Operation } from '../../../conformance/history.ts';
 
+/** One read or write within a transaction. */
 export type Part = [kind: 'r' | 'w' | 'append', key: string, value: unknown];
 
 type Store = ReadonlyMap<string, unknown>;
@@ -67,10 +68,10 @@ export const endedBeforeOnAKey = (one: Operation, other: Operation): boolean =>
   partsOf(one).some(([, key]) => partsOf(other).some(([, k]) => k === key));
 
 interface RunningTransaction {
-  readonly o: Operation;
+  readonly transaction: Operation;
   readonly snapshot: Store;
   /** The keys that other transactions have committed since this one started. */
-  readonly touched: ReadonlySet<string>;
+  readonly changedKeys: ReadonlySet<string>;
 }
 
 /**
@@ -86,7 +87,7 @@ export function snapshotOrderExists(history: readonly Operation[]): boolean {
   ): boolean => {
     if (waiting.length === 0 && running.length === 0) return true;
     const succeedsAfterStart = waiting.some((transaction) => {
-      const started = { o: transaction, snapshot: committed, touched: new Set<string>() };
+      const started = { transaction, snapshot: committed, changedKeys: new Set<string>() };
       return run(
         waiting.filter((other) => other !== transaction),
         [...running, started],
@@ -94,7 +95,7 @@ export function snapshotOrderExists(history: readonly Operation[]): boolean {
       );
     });
     if (succeedsAfterStart) return true;
-    return running.some(({ o: transaction, snapshot, touched: changedKeys }) => {
+    return running.some(({ transaction, snapshot, changedKeys }) => {
       if (runOn(snapshot, transaction) === undefined) return false;
       const writes = partsOf(transaction).filter(([kind]) => kind !== 'r');
       if (writes.some(([, key]) => changedKeys.has(key))) return false;
@@ -102,10 +103,10 @@ export function snapshotOrderExists(history: readonly Operation[]): boolean {
       for (const [kind, key, value] of writes)
         after.set(key, applyWrite(after.get(key), kind, value));
       const others = running
-        .filter((each) => each.o !== transaction)
+        .filter((each) => each.transaction !== transaction)
         .map((each) => ({
           ...each,
-          touched: new Set([...each.touched, ...writes.map(([, key]) => key)]),
+          changedKeys: new Set([...each.changedKeys, ...writes.map(([, key]) => key)]),
         }));
       return run(waiting, others, after);
     });

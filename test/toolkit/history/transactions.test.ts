@@ -4,6 +4,7 @@ import type { IsolationLevel, Operation, Status } from '../../../conformance/his
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 
+/** One read or write within a transaction. */
 type Part = [kind: 'r' | 'w', key: string, value: unknown];
 
 /**

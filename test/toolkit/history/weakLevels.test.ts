@@ -41,8 +41,11 @@ function appendAndRead(process: number, lists: Record<string, number[]>): Operat
   };
 }
 
-/** Twenty clients of a correct store, each calling at the instant its last call returned. */
-function closedLoop(keys: number): Operation[] {
+/**
+ * A history of twenty clients of a correct store. Each client starts an operation at the instant
+ * its previous one returned.
+ */
+function closedLoopHistory(keys: number): Operation[] {
   const random = randomFrom(1);
   const store = new Map<number, number>();
   const clocks = new Map<number, number>();
@@ -57,12 +60,15 @@ function closedLoop(keys: number): Operation[] {
 }
 
 describe('a list read after the transaction’s own append', () => {
-  it.each(isolationLevels)('must not fork at %s', (level) => {
-    const history = [appendAndRead(1, { x: [1] }), appendAndRead(2, { x: [2] })];
-    expect(checkTransactions(history, level).anomalies[0]?.anomaly).toBe('incompatible-order');
-  });
+  it.each(isolationLevels)(
+    'is a violation at %s if two transactions each see only their own element',
+    (level) => {
+      const history = [appendAndRead(1, { x: [1] }), appendAndRead(2, { x: [2] })];
+      expect(checkTransactions(history, level).anomalies[0]?.anomaly).toBe('incompatible-order');
+    },
+  );
 
-  it('orders that append before the ones it does not show', () => {
+  it('orders that append before the appends that the list does not contain', () => {
     const reader = appendAndRead(1, { x: [1], y: [2, 1] });
     const writer = { ...appendAndRead(2, {}), value: ['x', 'y'].map((key) => ['append', key, 2]) };
     expect(checkTransactions([reader, writer], 'read-committed').anomalies[0]?.anomaly).toBe('G0');
@@ -105,7 +111,7 @@ it('does not linearize a write of unknown outcome before its call', () => {
 });
 
 describe('sequential consistency', () => {
-  it('keeps program order when timestamps touch', () => {
+  it('keeps program order when a call has the same timestamp as the previous return', () => {
     expect(checkSequential([put(1, 1, 0), get(1, null, 1)], kv).verdict).toBe('violation');
     expect(checkSequential([put(1, 1, 0), get(2, null, 1)], kv).verdict).toBe('ok');
   });
@@ -124,30 +130,31 @@ describe('sequential consistency', () => {
   });
 
   it('accepts a long history recorded with a coarse clock', () => {
-    expect(checkSequential(closedLoop(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+    expect(checkSequential(closedLoopHistory(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
   });
 
-  it('accepts such a history when it is grouped by process', () => {
-    const history = closedLoop(200).sort((a, b) => Number(a.process) - Number(b.process));
+  it('accepts a long history with a coarse clock whose operations are grouped by process', () => {
+    const history = closedLoopHistory(200).sort((a, b) => Number(a.process) - Number(b.process));
     expect(checkSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
   });
 });
 
 describe('session guarantees with repeated values', () => {
   const sessions = ['monotonic-reads'] as const;
-  const goesBack = [put(1, 1, 0), put(1, 2, 2), put(1, 2, 4), get(2, 2, 6), get(2, 1, 8)];
+  const backwardReads = [put(1, 1, 0), put(1, 2, 2), put(1, 2, 4), get(2, 2, 6), get(2, 1, 8)];
 
-  it('are violated if every choice of sources violates them', () => {
-    expect(checkSessions(goesBack, sessions).anomaly).toBe('monotonic-reads');
-    expect(checkStaleness(goesBack, { sessions }).verdict).toBe('violation');
+  it('are violated if they fail whichever matching write each read saw', () => {
+    expect(checkSessions(backwardReads, sessions).anomaly).toBe('monotonic-reads');
+    expect(checkStaleness(backwardReads, { sessions }).verdict).toBe('violation');
   });
 
   it('are inconclusive when the search runs out of time', () => {
-    const result = checkSessions(goesBack, sessions, null, { limitMs: 0 });
+    const result = checkSessions(backwardReads, sessions, null, { limitMs: 0 });
+    // `spent` names the limit that was reached.
     expect(result).toMatchObject({ verdict: 'unknown', spent: 'time' });
   });
 
   it('hold in a long history of a correct store', () => {
-    expect(checkSessions(closedLoop(2), sessionGuarantees).verdict).toBe('ok');
+    expect(checkSessions(closedLoopHistory(2), sessionGuarantees).verdict).toBe('ok');
   });
 });

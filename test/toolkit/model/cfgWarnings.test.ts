@@ -65,7 +65,7 @@ describe('warns that the cfg merges states', () => {
     '====',
   ];
 
-  it('by a SYMMETRY that includes a value which the spec names', () => {
+  it('by a SYMMETRY set that includes a value which the spec refers to by name', () => {
     const warning = 'SYMMETRY Same treats boss like any other value of the set';
     const cfg = 'CONSTANTS boss = boss SYMMETRY Same CONSTANT Crew =';
     expect(warningsFor(`${cfg} {ann, boss}`, crew)).toEqual([expect.stringContaining(warning)]);
@@ -89,7 +89,7 @@ it('warns that a constraint bounds the search', () => {
   );
 });
 
-it('warns that a constant with two values takes the last', () => {
+it('warns that a constant that is assigned twice takes the last value', () => {
   expect(warningsFor('CONSTANTS Top = 5 Top = 2')).toEqual([
     'the cfg gives Top more than once: TLC took the last, 2',
   ]);

@@ -1,7 +1,7 @@
 /**
- * Tests that the expression at which the engine and TLC diverge is found. The engine's cfg
- * overrides definitions with other values than TLC's cfg, so the spec is parsed once for all these
- * mutants.
+ * Tests locating the expression at which Bisim's own evaluator (the engine) and TLC diverge. To
+ * provoke a divergence, the engine's cfg overrides definitions with values that differ from those
+ * in TLC's cfg. The spec itself never changes, so it is parsed only once.
  */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -39,10 +39,11 @@ const requestFor = (constants: string) => ({
   ...limits,
   module,
   cfg: cfgOf(constants),
+  // Tunes the JVM for a short run.
   tiny: true,
 });
 const programOf = (constants: string) =>
-  loadProgram({ module, cfgText: cfgOf(constants), isOracle: true });
+  loadProgram({ module, cfgText: cfgOf(constants), withStepCheck: true });
 
 async function divergenceFor(
   constants: string,
@@ -106,12 +107,12 @@ describe.skipIf(!hasJava)('a divergence between the engine and TLC', () => {
       ['Bound = 4', 12, 'the engine finds Bounded false, TLC does not'],
       ['Bound = 5 Small = 3', 11, 'the engine finds SmallInv false, TLC does not'],
       ['Bound = 5', undefined, undefined],
-    ])('with %s', async (constants, line, how) => {
+    ])('with %s', async (constants, line, description) => {
       const divergence = await runYielding(
         divergenceInGraph(await programOf(constants), graph),
         limits,
       );
-      expect([divergence?.at?.line, divergence?.description]).toEqual([line, how]);
+      expect([divergence?.at?.line, divergence?.description]).toEqual([line, description]);
     });
   });
 

@@ -22,15 +22,15 @@ it('discovers a running binding, unless a pure one binds the same spec', () => {
 });
 
 it('discovers the binding of a spec whose comment mentions a spec that is already bound', async () => {
-  const toy = new ToyProject({
+  const project = new ToyProject({
     'specs/Second.tla':
       '---- MODULE Second ----\n\\* Unlike Register, this has one client.\n====\n',
     'specs/Second.cfg': toyFiles['specs/MCRegister.cfg'],
     'specs/models.json': { models: [{ ...toyModel, model: 'Second', cfg: 'Second.cfg' }] },
     'test/second.ts': `// defineBinding\n${toyFiles['test/register.ts'].replace('Register.tla', 'Second.tla')}`,
   });
-  onTestFinished(() => toy.remove());
-  const config = await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache);
-  const { models } = await loadProject(config, toy.cache);
-  expect(models[0]?.binding?.path).toBe(join(toy.root, 'test/second.ts'));
+  onTestFinished(() => project.remove());
+  const config = await loadConfig(join(project.root, 'bisim.config.ts'), project.cache);
+  const { models } = await loadProject(config, project.cache);
+  expect(models[0]?.binding?.path).toBe(join(project.root, 'test/second.ts'));
 });

@@ -27,5 +27,6 @@ it.each([
     'check',
     new Error('no', { cause: permissionError(join(folder, path)) }),
   );
+  // `next` is the error's advice on what to do next.
   expect(reported).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
 });

@@ -14,7 +14,7 @@ async function errorAcrossThreads(thrown: Error): Promise<Error> {
   const run = createJobHandler('work', () => Promise.reject(thrown));
   const reply: Reply<unknown> = await run({ job: 1, port: port2 });
   port1.close();
-  if ('answer' in reply) throw new Error('expected the job to fail');
+  if ('result' in reply) throw new Error('expected the job to fail');
   return deserializeError(structuredClone(reply.error));
 }
 
@@ -47,7 +47,7 @@ describe('an error in a worker thread', () => {
     const run = createJobHandler('work', (_: number, { signal }) =>
       Promise.resolve(signal.aborted),
     );
-    expect(await run({ job: 1, port: port2 })).toEqual({ answer: true });
+    expect(await run({ job: 1, port: port2 })).toEqual({ result: true });
     port1.close();
   });
 });

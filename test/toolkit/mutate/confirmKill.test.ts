@@ -23,7 +23,8 @@ const reason = 'SafeInv fails after 6 states';
 
 describe.skipIf(!hasJava)('a mutant that both the engine and TLC check', () => {
   const cfgText = 'INIT Init\nNEXT Next\nINVARIANT SafeInv\nCHECK_DEADLOCK FALSE\n';
-  // The engine gets the unpatched text.
+  // The engine gets the unpatched spec while TLC gets the mutant, so the two diverge at the mutated
+  // expression.
   const source = { module: join(folder, 'Counter.tla'), cfgText };
   let mutant: SeededSpecMutant;
   let tlc: TlcResult;

@@ -39,7 +39,7 @@ const targetOf = (entry: string, timeoutMs = 60_000) =>
   codeTarget(graph, {
     facts,
     root,
-    temporary,
+    temporaryRoot: temporary,
     closure: codeClosure(entry),
     pairsMax: 9,
     timeoutMs,
@@ -47,8 +47,8 @@ const targetOf = (entry: string, timeoutMs = 60_000) =>
 
 it('rejects code whose unmutated copy fails', async () => {
   writeFile('limits.json', '{}');
-  const reads = `import { readFileSync } from 'node:fs'; readFileSync(new URL('./limits.json', import.meta.url));`;
-  const target = targetOf(writeFile('reads.ts', lightBinding(reads)));
+  const readsDataFile = `import { readFileSync } from 'node:fs'; readFileSync(new URL('./limits.json', import.meta.url));`;
+  const target = targetOf(writeFile('reads.ts', lightBinding(readsDataFile)));
   await expect(judge.assertCopyPasses({ target }, signal)).rejects.toThrow(
     /fails without any mutant.*limits\.json/,
   );
@@ -56,9 +56,13 @@ it('rejects code whose unmutated copy fails', async () => {
 
 const file = writeFile('light.ts', lightBinding());
 
-const jobOf = (mutated: string, probed = '', timeoutMs?: number) => ({
+/**
+ * A job whose mutant and probe are the binding with a preamble added. The probe is the copy that
+ * runs after a mutant survives, to find out whether the mutated location is reached.
+ */
+const jobOf = (mutantPreamble: string, probePreamble = '', timeoutMs?: number) => ({
   target: targetOf(file, timeoutMs),
-  mutant: { file, mutated: lightBinding(mutated), probed: lightBinding(probed) },
+  mutant: { file, mutated: lightBinding(mutantPreamble), probed: lightBinding(probePreamble) },
 });
 
 it('counts no kill for a mutant that does not parse, or for a thread that exits after the replay', async () => {
@@ -67,10 +71,10 @@ it('counts no kill for a mutant that does not parse, or for a thread that exits 
   await expect(survivor).rejects.toThrow(/survived the replay/);
 }, 120_000);
 
-it('counts no kill for a time limit that the real code comes close to, or was never measured against', async () => {
-  const endless = jobOf('for (;;);', '', 20);
-  await expect(judge.judge(endless, signal, 10)).rejects.toThrow(/the real code takes/);
-  await expect(judge.judge(endless, signal)).rejects.toThrow(/does not end within 0.02 s$/);
+it('counts no kill for a timeout if the unmutated code is nearly as slow as the limit, or was never timed', async () => {
+  const endlessLoopJob = jobOf('for (;;);', '', 20);
+  await expect(judge.judge(endlessLoopJob, signal, 10)).rejects.toThrow(/the real code takes/);
+  await expect(judge.judge(endlessLoopJob, signal)).rejects.toThrow(/does not end within 0.02 s$/);
 }, 120_000);
 
 it('stops a mutant that never returns when the run is interrupted', async () => {
@@ -83,7 +87,12 @@ it('loads each copy of a JavaScript module afresh', async () => {
   const loaded = [];
   for (const which of [1, 2]) {
     const replaced = new Map([[entry, `export const which = ${which};`]]);
-    const staged = stageCode({ root, closure: codeClosure(entry), replaced, temporary });
+    const staged = stageCode({
+      root,
+      closure: codeClosure(entry),
+      replacements: replaced,
+      temporaryRoot: temporary,
+    });
     loaded.push((await loadModule(staged.entry))['which']);
     staged.dispose();
   }

@@ -59,7 +59,10 @@ describe('a code mutant', () => {
     const { file, mutated } = patchedFile(change, root);
     const closure = codeClosure(join(root, 'test/binding.ts'));
     const replaced = new Map([[file, mutated]]);
-    return withStagedCode({ root, closure, temporary, replaced }, ({ entry }) => use(entry));
+    return withStagedCode(
+      { root, closure, temporaryRoot: temporary, replacements: replaced },
+      ({ entry }) => use(entry),
+    );
   }
   const run = async (path: string): Promise<number> =>
     ((await loadModule(path))['run'] as () => number)();
@@ -70,7 +73,7 @@ describe('a code mutant', () => {
     expect([mutated, original]).toEqual([7, 1]);
   });
 
-  it('loads fresh modules each time, which all their importers share', async () => {
+  it('gets fresh module instances on each run, shared by all importers within that run', async () => {
     const other = { ...guard, replace: 'false' };
     const results = [await withMutant(other, run), await withMutant(other, run)];
     expect(results).toEqual([1, 1]);

@@ -1,6 +1,9 @@
 /**
  * Tests `bisim mutate`: which mutants are killed and by which check, and how survivors are
- * classified. The spec and code below contain one survivor of each kind.
+ * classified. The spec and code below contain a survivor of each kind:
+ * - 'equivalent': the mutation changes no behaviour.
+ * - 'outside': the mutated location is never reached within the model's bounds.
+ * - 'hole': behaviour changed, but no check detected it.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -187,6 +190,7 @@ async function mutate(
   return { ...outcome, report: mutateReportSchema.parse(outcome.report), lines };
 }
 
+/** The operator, verdict and killing check of the first mutant whose new text contains `after`. */
 const outcomeOf = ({ mutants }: MutateReport, after: string) => {
   const found = mutants.find((each) => each.after.includes(after));
   if (!found) throw new Error(`no mutant ${after}: ${mutants.map((m) => m.after).join(' | ')}`);
@@ -235,13 +239,13 @@ describe('mutants with a running binding', () => {
     return mutants.map(({ after, verdict, by }) => [after, verdict, by]);
   };
 
-  it('are killed by tours of the mutated model if no property detects them', async () => {
+  it('are killed by replaying paths of the mutated model if no property detects them', async () => {
     expect(await runMutants('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
       ['/\\ TRUE', 'killed', 'replay'],
     ]);
   }, 180_000);
 
-  it('are killed by tours on the mutated code', async () => {
+  it('are killed by replaying paths of the model on the mutated code', async () => {
     const { report } = await mutate(
       { code: true, only: ['comparison'] },
       undefined,
@@ -352,13 +356,13 @@ describe('a mutation run', () => {
 
 it('does not cache a verdict for code that was edited while its mutants were checked', async () => {
   vi.stubEnv('BISIM_CACHE', join(workspace, 'cache'));
-  const bound = await bindingFiles({ path: 'test/gate.ts', from: root });
+  const bindingSources = await bindingFiles({ path: 'test/gate.ts', from: root });
   const { signal } = new AbortController();
   const shared = join(root, '../shared/step.ts');
   const runMutants = async (onStart?: () => void): Promise<boolean[]> => {
     const limits = { seed: 1, parallel: 1, timeoutMs: 60_000, memoryMb: 512 };
     const request = { spec: false, code: true, only: ['src/gate.ts'], max: 1, cache: true, signal };
-    const report = await mutateBinding(bound, {
+    const report = await mutateBinding(bindingSources, {
       ...limits,
       ...request,
       ...(onStart && { onStart }),

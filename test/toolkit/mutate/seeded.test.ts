@@ -1,14 +1,17 @@
-/** Tests failures of the mutants in mutants.json that must not count as kills. */
+/**
+ * Tests that a hand-written (seeded) mutant from mutants.json does not count as killed when it
+ * fails for an unrelated reason.
+ */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { toyFiles, ToyProject } from '../toyProject.ts';
 
 const [, codeMutant] = toyFiles['specs/mutants.json'];
 
-function toyWith(files: ConstructorParameters<typeof ToyProject>[0]): ToyProject {
-  const toy = new ToyProject(files);
-  onTestFinished(() => toy.remove());
-  return toy;
+function projectWith(files: ConstructorParameters<typeof ToyProject>[0]): ToyProject {
+  const project = new ToyProject(files);
+  onTestFinished(() => project.remove());
+  return project;
 }
 
 describe.skipIf(!hasJava)('a seeded mutant', () => {
@@ -19,8 +22,8 @@ describe.skipIf(!hasJava)('a seeded mutant', () => {
       broken('Exits', ', value: process.exit(0) }'),
       codeMutant,
     ];
-    const toy = toyWith({ 'specs/mutants.json': mutants });
-    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
+    const project = projectWith({ 'specs/mutants.json': mutants });
+    const { report } = await project.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
     expect(report.mutants.list).toMatchObject([
       { verdict: 'error', reason: expect.stringContaining('ParseError') },
       { verdict: 'error', reason: 'replay is inconclusive: it ended its thread' },

@@ -1,5 +1,6 @@
 /**
- * The tests of the verdict and of the command share this module, so that SANY parses it only once.
+ * A token bucket spec. The tests of proof verdicts and of the `bisim prove` command share it, so
+ * that SANY parses it only once.
  */
 export const bucketSpec = String.raw`---- MODULE Bucket ----
 EXTENDS Integers, FiniteSets
@@ -33,7 +34,12 @@ Drains == <>(tokens = 0)
 ====
 `;
 
-export function bucketCfg({ init = 'Init', next = 'Next', capacity = 3, more = '' } = {}): string {
+export function bucketCfg({
+  init = 'Init',
+  next = 'Next',
+  capacity = 3,
+  extraEntries = '',
+} = {}): string {
   return `INIT ${init} NEXT ${next} INVARIANT Bounded
-    CONSTANTS Capacity = ${capacity} Clients = {a, b} ${more}\n`;
+    CONSTANTS Capacity = ${capacity} Clients = {a, b} ${extraEntries}\n`;
 }

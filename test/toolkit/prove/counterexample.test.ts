@@ -1,4 +1,6 @@
-// The solver's models are written by hand here, so that the tests can also supply wrong ones.
+// Tests that the engine confirms the counterexamples of the SMT solver. The solver's models
+// (assignments of constants and variables) are written by hand here, so that the tests can also
+// supply wrong ones.
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   confirmCounterexample,
@@ -56,6 +58,7 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
     shared = { source, input: { syntax, cfg, open: [] }, translation };
   });
 
+  // `open` lists the names that are left arbitrary instead of taking their values from the cfg.
   const confirm = (task: Task, model: Partial<Model>, open = ['Max']) =>
     confirmCounterexample({
       ...shared,
@@ -107,7 +110,7 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
     });
   });
 
-  it('confirms a step over a restored infinite set, and shows how to reach it', async () => {
+  it('confirms a step over an infinite set that the cfg had overridden, and shows how to reach the step', async () => {
     const task: Task = { kind: 'implication', action: 'Add', goal: 'Slow' };
     const model = { before: { x: 0, y: 0 }, after: { x: 6, y: 0 }, args: [3] };
     expect(await confirm(task, model, ['Max', 'Amount'])).toMatchObject({

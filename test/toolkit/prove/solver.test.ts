@@ -14,13 +14,16 @@ const settings = { rlimit: 20_000 };
 const positive = '(declare-const x Int)(assert (> x 0))';
 const contradiction = `${positive}(assert (< x 0))`;
 
-/** Unsatisfiable, and exponentially hard. */
+/**
+ * A script that puts `holes + 1` pigeons into distinct holes. It is unsatisfiable, and
+ * exponentially hard.
+ */
 function pigeonhole(holes: number): string {
   const pigeons = Array.from({ length: holes + 1 }, (_, i) => `p${i}`);
-  const placed = pigeons.map(
+  const declarations = pigeons.map(
     (name) => `(declare-const ${name} Int)(assert (<= 1 ${name} ${holes}))`,
   );
-  return `${placed.join('')}(assert (distinct ${pigeons.join(' ')}))`;
+  return `${declarations.join('')}(assert (distinct ${pigeons.join(' ')}))`;
 }
 
 const wasm = await openSolver();
@@ -50,7 +53,7 @@ for (const name of [undefined, 'z3', 'cvc5']) {
   });
 }
 
-it('spends the same resources on a query whatever ran before it', async () => {
+it('the solver spends the same resources on a query regardless of earlier queries', async () => {
   const cost = (strategy: number): Promise<string> =>
     wasm.session({ rlimit: 1e6, strategy }, (send) =>
       send(`${pigeonhole(4)}(check-sat)(get-info :rlimit)`),
@@ -92,7 +95,7 @@ describe('cached answers', () => {
     return new Cache({ folder });
   }
 
-  /** Prints `output` for a check, and then exits. */
+  /** A fake solver that prints `output` in reply to check-sat, and then exits. */
   function brokenSolver(output: string, version = wasm.program.version): Solver {
     const script = `process.stdin.on('data', (text) => text.includes('check-sat')
       ? process.stdout.write(${JSON.stringify(output)}, () => process.exit(1))
@@ -128,7 +131,7 @@ describe('cached answers', () => {
 
 it('does not treat a model found under fewer hypotheses as a counterexample', async () => {
   const query = { script: (lemmas) => (lemmas ? positive : contradiction) } as Query;
-  const fewer = { ...settings, lemmas: [] };
-  expect(await decide(query, [fewer], new AnswerCache(wasm))).toBe('unknown');
-  expect(await decide(query, [fewer, settings], new AnswerCache(wasm))).toBe('unsat');
+  const withoutLemmas = { ...settings, lemmas: [] };
+  expect(await decide(query, [withoutLemmas], new AnswerCache(wasm))).toBe('unknown');
+  expect(await decide(query, [withoutLemmas, settings], new AnswerCache(wasm))).toBe('unsat');
 });

@@ -55,6 +55,7 @@ describe.skipIf(!hasJava)('suggest', () => {
       cfg,
       invariants: ['TypeOK'],
       properties: ['Bounded'],
+      // `any` lists the constants that are arbitrary; the others keep their cfg values.
       scope: { any: [] },
     };
     solver = await openSolver();
@@ -103,8 +104,11 @@ describe.skipIf(!hasJava)('suggest', () => {
   });
 
   it('ends quietly at the time limit, and throws when interrupted', async () => {
-    const late = AbortSignal.abort(new DOMException('', 'TimeoutError'));
-    expect(await suggestion({}, late)).toMatchObject({ result: 'incomplete', definitions: [] });
+    const timedOutSignal = AbortSignal.abort(new DOMException('', 'TimeoutError'));
+    expect(await suggestion({}, timedOutSignal)).toMatchObject({
+      result: 'incomplete',
+      definitions: [],
+    });
     await expect(suggestion({}, AbortSignal.abort(new Error('Ctrl-C')))).rejects.toThrow('Ctrl-C');
   });
 
@@ -114,7 +118,7 @@ describe.skipIf(!hasJava)('suggest', () => {
     expect(await runYielding(search.conjecture(), limits)).toMatchObject([{ text: 'x >= y' }]);
   });
 
-  it('replaces a lemma that only suits the cfg, however often it is refuted', async () => {
+  it('replaces a lemma that holds only for the constants in the cfg, even if it is refuted repeatedly', async () => {
     const search = await searchFor('Bounded', parseCfg('INIT Init NEXT Follow CONSTANT Max = 1'));
     await runYielding(search.prepare(), limits);
     const lemmas = await runYielding(search.conjecture(), limits);

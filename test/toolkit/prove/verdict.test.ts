@@ -31,6 +31,8 @@ async function run(
   project.write({ 'Bucket.cfg': cfg });
   const files = { spec: join(project.root, 'Bucket.tla'), cfg: join(project.root, 'Bucket.cfg') };
   const input = await loadInput({ module: files.spec }, files.cfg);
+  // A scope lists either the constants that keep their cfg values (`fixed`) or those that are
+  // arbitrary (`any`).
   const defaults = { invariants: ['Inv'], properties: ['Bounded'], scope: { fixed: [] } };
   const proof = await prove({ ...input, ...defaults, ...request }, { solver, cache, ...tools });
   const { report, cases, exitCode, text } = proveOutcome(files, proof.report);
@@ -39,9 +41,9 @@ async function run(
   return text;
 }
 
-describe.skipIf(!hasJava)('proved', () => {
+describe.skipIf(!hasJava)('a successful proof', () => {
   it('covers all constants, and lists the cfg entries that it ignores', async () => {
-    const text = await run({}, bucketCfg({ more: 'CONSTRAINT Small PROPERTY Drains' }));
+    const text = await run({}, bucketCfg({ extraEntries: 'CONSTRAINT Small PROPERTY Drains' }));
     expect(text).toContain(
       'Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows\nproved',
     );
@@ -49,7 +51,7 @@ describe.skipIf(!hasJava)('proved', () => {
     expect(await run({})).toContain('cached (exit 0)');
   });
 
-  it('names a constant that had to stay fixed, unless it was required to be open', async () => {
+  it('names a constant that had to keep its cfg value, and is inconclusive if that constant must be arbitrary', async () => {
     const invariants = ['Inv', 'FewServed'];
     expect(await run({ invariants })).toMatch(
       /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*Cardinality[^]*for any Capacity that ASSUME allows, with Clients fixed\nproved/,
@@ -67,23 +69,26 @@ describe.skipIf(!hasJava)('proved', () => {
     expect(await run({}, bucketCfg({ capacity: 0 }))).toMatch(/WARNING: .*violate an ASSUME/);
   });
 
-  it('claims only the conjunction with a type invariant that it added', async () => {
+  it('claims inductiveness only together with the type invariant that it added', async () => {
     expect(await run({ invariants: ['Conserved'] })).toContain('TypeOK /\\ Conserved is inductive');
   });
 
-  it('keeps an override that is not a bound', async () => {
-    const text = await run({}, bucketCfg({ more: 'Bounded <- Small' }));
+  it('keeps a cfg override that does not merely bound the model', async () => {
+    const text = await run({}, bucketCfg({ extraEntries: 'Bounded <- Small' }));
     expect(text).toMatch(/Bounded +fixed: Small[^]*exit 1/);
   });
 
   it('is not prevented by a counterexample that needs the cfg’s override', async () => {
-    const text = await run({ scope: { any: ['Count'] } }, bucketCfg({ more: 'Count <- Bit' }));
+    const text = await run(
+      { scope: { any: ['Count'] } },
+      bucketCfg({ extraEntries: 'Count <- Bit' }),
+    );
     expect(text).toMatch(/not with the cfg’s overrides[^]*with the original Count[^]*exit 0/);
   });
 });
 
-describe.skipIf(!hasJava)('refuted', () => {
-  it('prefers the cfg’s constants', async () => {
+describe.skipIf(!hasJava)('a refuted proof', () => {
+  it('prefers a counterexample with the constants of the cfg', async () => {
     const text = await run({ invariants: ['Weak'] });
     expect(text).toMatch(/Refill does not preserve Bounded[^]*Capacity = 3[^]*exit 1/);
     expect(text).not.toContain('ASSUME');
@@ -104,7 +109,7 @@ describe.skipIf(!hasJava)('refuted', () => {
   });
 });
 
-describe.skipIf(!hasJava)('not proved', () => {
+describe.skipIf(!hasJava)('nothing is proved', () => {
   it.each<[string, Partial<ProofRequest>, Parameters<typeof bucketCfg>[0], RegExp]>([
     [
       'false assumptions',
@@ -137,7 +142,7 @@ describe.skipIf(!hasJava)('not proved', () => {
     await expect(run({}, cfg)).rejects.toThrow(message);
   });
 
-  it('if the property holds only at the small sizes', async () => {
+  it('if the property holds only for small sets', async () => {
     expect(await run({ properties: ['NotFive'] })).toMatch(/exit [14]/);
   });
 
@@ -157,6 +162,7 @@ describe.skipIf(!hasJava)('not proved', () => {
     [{ invariants: ['Refill'] }, 'Refill is not a state predicate'],
     [{ properties: ['Sum'] }, 'Sum takes arguments'],
     [{ scope: { fixed: ['Typo'] } }, '"Typo" is not a constant'],
+    // `uses` maps a proof obligation to the lemmas to try first as hypotheses.
     [{ uses: { 'Typo/Conserved': [] } }, '"Typo" is not an action'],
     [{ uses: { Conserved: ['Bounded'] } }, '"Bounded" is not a lemma'],
   ])('with %j', async (request, message) => {

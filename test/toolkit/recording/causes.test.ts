@@ -1,6 +1,10 @@
 /**
- * Tests the causes that are inferred from recordings: the events of other processes that must
- * precede an event, and no others.
+ * Tests the causes that are inferred from recordings. The causes of an event are the events of
+ * other processes that must precede it. Results are indexed by recording and then by event. Each
+ * event has a list of requirements, and each requirement is a list of alternative causes.
+ *
+ * In a recorded line, `heard` lists the logical clock values received from unknown senders since
+ * the previous event, and `heardFrom` has the latest value received from each named sender.
  */
 import { afterAll, describe, expect, it } from 'vitest';
 import { createRecorder, type Recorder } from '../../../conformance/recorder.ts';
@@ -21,13 +25,13 @@ async function causesIn(files: readonly string[]): Promise<Cause[][][]> {
 
 function causesOfRun(
   run: string,
-  act: (one: Recorder, two: Recorder, three: Recorder) => void,
+  runScenario: (one: Recorder, two: Recorder, three: Recorder) => void,
 ): Promise<Cause[][][]> {
   const files = names.map((name) => recordings.path(`${run}-${name}`));
   const recorderOf = (i: number): Recorder =>
     createRecorder({ file: files[i]!, process: names[i]!, run });
   const recorders = [recorderOf(0), recorderOf(1), recorderOf(2)] as const;
-  act(...recorders);
+  runScenario(...recorders);
   for (const recorder of recorders) recorder.close();
   return causesIn(files);
 }
@@ -44,6 +48,7 @@ const causesOfLines = (
     }),
   );
 
+/** The first `count` events of the recording at index `recording`. */
 const cause = (recording: number, count: number) => ({ recording, count });
 
 describe('the causes of an event', () => {
@@ -153,8 +158,8 @@ describe('the causes of an event', () => {
   });
 
   it('are the events of the sender in a file with several processes', async () => {
-    const several = [{ clock: 1 }, { clock: 2, process: 'dan' }, { clock: 3 }];
-    const lines = [several, [{ clock: 5, heardFrom: { dan: 4 } }]];
+    const multiProcessLines = [{ clock: 1 }, { clock: 2, process: 'dan' }, { clock: 3 }];
+    const lines = [multiProcessLines, [{ clock: 5, heardFrom: { dan: 4 } }]];
     expect((await causesOfLines('several', lines))[1]).toEqual([[[cause(0, 2)]]]);
   });
 

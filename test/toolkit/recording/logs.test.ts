@@ -1,4 +1,7 @@
-/** Tests reading logs through a mapping, and reading traces that other tools wrote. */
+/**
+ * Tests reading traces that other tools wrote, and reading logs through a mapping: a user's module
+ * that converts each log line to events.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -8,8 +11,8 @@ import type { MergedTrace } from '../../../conformance/recording/mergeRecordings
 import { readTraces, type LoadedTraces } from '../../../conformance/validate/readTraces.ts';
 import { ToyProject } from '../toyProject.ts';
 
-const toy = new ToyProject();
-afterAll(() => toy.remove());
+const project = new ToyProject();
+afterAll(() => project.remove());
 
 function read(
   logs: Record<string, string | Buffer>,
@@ -17,8 +20,8 @@ function read(
   map = 'map.ts',
 ): Promise<LoadedTraces> {
   for (const [name, content] of Object.entries({ ...logs, [map]: mapping ?? '' }))
-    writeFileSync(join(toy.root, name), content);
-  const options = { from: toy.root, modelValues: new Set<string>(), constants: ['Acceptors'] };
+    writeFileSync(join(project.root, name), content);
+  const options = { from: project.root, modelValues: new Set<string>(), constants: ['Acceptors'] };
   return readTraces(Object.keys(logs), { ...options, ...(mapping !== undefined && { map }) });
 }
 
@@ -29,7 +32,7 @@ const steps = ({ events }: MergedTrace): string[] =>
 const identity = 'export default (text) => JSON.parse(text)';
 
 describe('a mapping', () => {
-  it('skips lines, yields several events and holds events back', async () => {
+  it('can skip a line, yield several events for a line, and delay an event until the end', async () => {
     const trace = await traceOf(
       'A B\r\n\r\n# noise\r\nlate\r\nC',
       `let held;
@@ -73,7 +76,7 @@ describe('a mapping', () => {
 
   it('changes the cache key when code that it imports changes', async () => {
     const keyWith = async (action: string): Promise<string> => {
-      toy.write({ 'name.ts': `export const action = '${action}'` });
+      project.write({ 'name.ts': `export const action = '${action}'` });
       return (
         await read(
           { log: 'x\n' },
@@ -167,7 +170,7 @@ describe.each(['quint', 'apalache'])('the ITF of %s', (tool) => {
   });
 });
 
-it('takes the constants of the spec from the params of ITF, and lists the others', async () => {
+it('reads the constants of the spec from the params of an ITF trace, and lists the unused params', async () => {
   const itf = (Acceptors: unknown): string =>
     JSON.stringify({
       vars: ['x'],

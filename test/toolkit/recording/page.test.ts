@@ -1,6 +1,6 @@
 /**
- * Runs the Python and Go writers exactly as docs/bisim/recordings.md prints them, and validates
- * their output, without a binding, against the spec that `bisim init` generates.
+ * Runs the Python and Go recording writers exactly as docs/bisim/recordings.md prints them, and
+ * validates their output, without a binding, against the spec that `bisim init` generates.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -17,13 +17,13 @@ const codeBlocks = (language: string): string[] =>
 const isInstalled = (command: string, arg: string): boolean =>
   spawnSync(command, [arg]).status === 0;
 
-let toy: ToyProject;
+let project: ToyProject;
 beforeAll(() => {
   const specs = Object.entries(exampleFiles).filter(([path]) => path.startsWith('specs/Lock'));
-  toy = new ToyProject(Object.fromEntries(specs));
-  mkdirSync(join(toy.root, 'runs'));
+  project = new ToyProject(Object.fromEntries(specs));
+  mkdirSync(join(project.root, 'runs'));
 });
-afterAll(() => toy.remove());
+afterAll(() => project.remove());
 
 const languages = [
   { language: 'python', file: 'ann.py', command: ['python3'], version: '--version' },
@@ -45,18 +45,18 @@ describe.each(languages)('the writer in $language', ({ language, file, command, 
       const recording = `runs/${name}.ndjson`;
       const validate = ['validate', 'specs/Lock.tla', recording, '--json'];
       const run = (text: string): void => {
-        toy.write({ [file]: text });
-        execFileSync(program, [...args, file], { cwd: toy.root, stdio: 'pipe' });
+        project.write({ [file]: text });
+        execFileSync(program, [...args, file], { cwd: project.root, stdio: 'pipe' });
       };
       run(`${writer}\n${usage}`);
-      const good = await runInProcess(toy, validate);
+      const good = await runInProcess(project, validate);
       expect(JSON.parse(good.stdout), good.stderr).toMatchObject({
         verdict: 'ok',
         hidden: ['line'],
         traces: [{ name: recording, verdict: 'accepted', events: 3 }],
       });
       run(`${writer}\n${usage.replace('"Ask"', '"GiveBack"')}`);
-      const bad = await runInProcess(toy, validate);
+      const bad = await runInProcess(project, validate);
       expect(JSON.parse(bad.stdout), bad.stderr).toMatchObject({
         verdict: 'violation',
         traces: [{ matched: 0, rejection: { falseGuard: { text: 'holder = c' } } }],

@@ -1,6 +1,7 @@
 /**
- * Tests replay of behaviours on toy code: the code's state is carried from step to step, the
- * history is collected, and each seeded bug is caught.
+ * Tests the replay of behaviours (sequences of model states) on toy code: the code's state is
+ * carried from step to step, the client history is collected, and each seeded bug is caught. A tour
+ * is one of a set of paths through the state graph that together cover every edge.
  */
 import { describe, expect, it } from 'vitest';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
@@ -62,13 +63,13 @@ describe('a behaviour on correct code', () => {
     expect(historyOf(result.events)).toMatchObject([{ op: 'write', invoke: 0, return: 1 }]);
   });
 
-  it('needs no labels, or only action names, if it is given the labels to try', () => {
-    const bare: Trace = { ...shortTrace, labels: [undefined, undefined, undefined] };
-    const named: Trace = {
+  it('runs without step labels, or with only action names, if the options list the labels to try', () => {
+    const unlabelled: Trace = { ...shortTrace, labels: [undefined, undefined, undefined] };
+    const withoutArgs: Trace = {
       ...shortTrace,
       labels: shortTrace.labels.map((l) => ({ ...l!, args: [] })),
     };
-    for (const trace of [bare, named]) {
+    for (const trace of [unlabelled, withoutArgs]) {
       const withLabels = { ...options, labels: graph.labels };
       expect(runBehaviour(trace, voting, withLabels)).toMatchObject({ verdict: 'ok', steps: 3 });
       expect(() => runBehaviour(trace, voting, options)).toThrow(
@@ -124,17 +125,17 @@ describe('a behaviour on buggy code', () => {
   });
 
   it('finds a bug that depends on extra state in the code, which decoding would reset', () => {
-    type WorldWithCounter = VotingState & { forgotten?: number };
+    type StateWithCounter = VotingState & { forgotten?: number };
     const violations = failingTours(
       {},
       {
-        Forget: (s: WorldWithCounter, { a }: { a: string }) =>
+        Forget: (s: StateWithCounter, { a }: { a: string }) =>
           (s.forgotten ?? 0) >= 2 || s.acceptors[a]!.votes.length === 0
             ? undefined
             : ({
                 ...withAcceptor(s, a, { votes: [] }),
                 forgotten: (s.forgotten ?? 0) + 1,
-              } as WorldWithCounter),
+              } as StateWithCounter),
       },
     );
     expect(violations.length).toBeGreaterThan(0);

@@ -17,17 +17,21 @@ import {
 import { ToyProject } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
-const original = toyFiles['test/register.ts'];
+const originalBinding = toyFiles['test/register.ts'];
 
-/** The file `blocked` signals that the loop has started. */
-const block = `import { writeFileSync } from 'node:fs';
+/**
+ * Source code of an endless loop. It first creates the file `blocked`, so that a test can tell that
+ * the loop has started.
+ */
+const blockSource = `import { writeFileSync } from 'node:fs';
 const block = (): never => { writeFileSync('blocked', ''); for (;;); };\n`;
 
-const blocking = {
-  action: block + original.replace('apply(s, c)', 'block()'),
-  view: block + original.replace('({ value: s.value, call: s.call })', 'block()'),
-  history: block + original.replace("if (action === 'Invoke')", 'block(); if (!action)'),
-  load: `${block}block();\n${original}`,
+const blockingBindings = {
+  action: blockSource + originalBinding.replace('apply(s, c)', 'block()'),
+  view: blockSource + originalBinding.replace('({ value: s.value, call: s.call })', 'block()'),
+  history:
+    blockSource + originalBinding.replace("if (action === 'Invoke')", 'block(); if (!action)'),
+  load: `${blockSource}block();\n${originalBinding}`,
 };
 
 const config = (timeoutMs: number): string =>
@@ -46,10 +50,10 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
 
   afterAll(() => toy.remove());
 
-  it('is named by verify, in a pure action and in the history of a tour', async () => {
+  it('makes verify name the blocked function, whether it is a pure action or the history callback', async () => {
     for (const [binding, name] of [
-      [blocking.action, 'Apply'],
-      [blocking.history, 'history'],
+      [blockingBindings.action, 'Apply'],
+      [blockingBindings.history, 'history'],
     ] as const) {
       toy.write({ 'test/register.ts': binding, 'bisim.config.ts': config(8_000) });
       const { exitCode, report } = await toy.verify();
@@ -61,7 +65,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
   });
 
   it('is stopped while its module is loaded', async () => {
-    toy.write({ 'test/register.ts': blocking.load });
+    toy.write({ 'test/register.ts': blockingBindings.load });
     const { exitCode, stderr } = await toy.run(['replay', 'test/register.ts', '--timeout', '1']);
     expect(exitCode).toBe(4);
     expect(stderr).toMatch(/time limit .* while .*register\.ts was loaded/);
@@ -76,7 +80,10 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     async (command, where, args) => {
       const marker = join(toy.root, 'blocked');
       rmSync(marker, { force: true });
-      toy.write({ 'test/register.ts': blocking[where], 'bisim.config.ts': config(600_000) });
+      toy.write({
+        'test/register.ts': blockingBindings[where],
+        'bisim.config.ts': config(600_000),
+      });
       const child = toy.start([command, ...args]);
       const result = waitForExit(child);
       try {
@@ -96,7 +103,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     toy.write({
       'vitest.config.js': `export default { ${externalToolkit} };`,
       'bisim.config.ts': config(600_000),
-      'test/register.ts': original,
+      'test/register.ts': originalBinding,
       'test/blocked.test.ts': `import { conformanceSuite } from 'bisim/vitest';
         import { register } from './register.ts';
         const model = '../specs/MCRegister.cfg';

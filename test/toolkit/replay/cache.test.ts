@@ -42,6 +42,7 @@ afterAll(() => {
 
 async function run(options: ReplayBindingOptions = {}) {
   const bound = await bindingFiles({ path: 'test/register.ts', from: toy.root });
+  // `here: true` replays in the current thread instead of a worker.
   const { report } = await replayBinding(bound, { from: toy.root, here: true, ...options });
   return { verdict: report.verdict, cached: report.cached };
 }
@@ -109,7 +110,7 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
   });
 });
 
-describe('opaque code, whose inputs may change undetected,', () => {
+describe('opaque code (code whose inputs can change without the cache noticing)', () => {
   const opaqueReason = (text: string): string | undefined => {
     writeFileSync(join(toy.root, 'src/entry.ts'), text);
     return codeClosure(join(toy.root, 'src/entry.ts')).opaque;

@@ -8,12 +8,12 @@ const failure = (kind: string, action: string, steps: number, summary = kind) =>
 });
 
 it('groups the forbidden and missing steps of an action, shortest first, and groups errors by message', () => {
-  const [far, near] = [failure('forbidden', 'Grant', 3), failure('missing', 'Grant', 1)];
+  const [longPath, shortPath] = [failure('forbidden', 'Grant', 3), failure('missing', 'Grant', 1)];
   const other = failure('missing', 'Ask', 2);
   const errors = ['Ask', 'Grant'].map((action) => failure('threw', action, 1, 'no holder'));
-  const all = [far, near, other, ...errors];
+  const all = [longPath, shortPath, other, ...errors];
   const causes = groupByCause(all);
-  expect(causes.map(({ first }) => first)).toEqual([near, other, errors[0]]);
+  expect(causes.map(({ first }) => first)).toEqual([shortPath, other, errors[0]]);
   expect(causes.map(({ failures }) => failures.length)).toEqual([2, 1, 2]);
-  expect(causesFirst(all)).toEqual([near, other, errors[0], far, errors[1]]);
+  expect(causesFirst(all)).toEqual([shortPath, other, errors[0], longPath, errors[1]]);
 });

@@ -1,4 +1,9 @@
-/** Tests `bisim replay` through the built CLI: modes, saved failures, exit codes and bad input. */
+/**
+ * Tests `bisim replay` through the built CLI: modes, saved failures, exit codes and bad input. A
+ * pure binding is a set of functions on immutable states, and a running binding drives a live,
+ * mutable instance. A `missing` failure is a model step that the code cannot take, and a
+ * `forbidden` failure is a step of the code that the model does not allow.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -16,7 +21,7 @@ import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../toyProject.ts';
 
-const running = `import { answer, apply, invoke } from '../src/register.ts';
+const runningBindingSource = `import { answer, apply, invoke } from '../src/register.ts';
 type Args = { c: string };
 type Subject = { state: any; answered: number };
 const step = (name: any) => async (s: Subject, { c }: Args) => {
@@ -40,13 +45,13 @@ export const register = {
   actions: { Invoke: step(invoke), Apply: step(apply), Answer: step(answer) },
 };
 `;
-const pure = toyFiles['test/register.ts'].replace(
+const pureBindingSource = toyFiles['test/register.ts'].replace(
   "spec: 'specs/Register.tla',",
   "spec: 'specs/Register.tla', model: 'specs/MCRegister.cfg',",
 );
-const code = toyFiles['src/register.ts'];
-/** A binding that refuses Apply after it has answered twice. */
-const failsAfterTwoAnswers = running.replace(
+const registerSource = toyFiles['src/register.ts'];
+/** A running binding with a seeded bug: it refuses Apply once it has answered twice. */
+const failsAfterTwoAnswers = runningBindingSource.replace(
   'if (next === undefined) return false;',
   'if (next === undefined || (name === apply && s.answered > 1)) return false;',
 );
@@ -55,14 +60,16 @@ let toy: ToyProject;
 beforeAll(async () => {
   assertBuildIsFresh();
   toy = new ToyProject({
-    'test/register.ts': pure,
-    'test/running.ts': running,
-    'test/tired.ts': failsAfterTwoAnswers,
-    'src/lossy.ts': code.replace(', value: c }', ' }'),
-    'test/lossy.ts': pure.replaceAll('register.ts', 'lossy.ts'),
-    'src/lax.ts': code.replace("s.call[c] === 'applied' ?", "s.call[c] !== 'open' ?"),
-    'test/lax.ts': pure.replaceAll('register.ts', 'lax.ts'),
-    'test/laxRunning.ts': running
+    'test/register.ts': pureBindingSource,
+    'test/running.ts': runningBindingSource,
+    'test/failsAfterTwoAnswers.ts': failsAfterTwoAnswers,
+    // Apply loses the written value.
+    'src/lossy.ts': registerSource.replace(', value: c }', ' }'),
+    'test/lossy.ts': pureBindingSource.replaceAll('register.ts', 'lossy.ts'),
+    // Answer has too weak a guard.
+    'src/lax.ts': registerSource.replace("s.call[c] === 'applied' ?", "s.call[c] !== 'open' ?"),
+    'test/lax.ts': pureBindingSource.replaceAll('register.ts', 'lax.ts'),
+    'test/laxRunning.ts': runningBindingSource
       .replaceAll('register.ts', 'lax.ts')
       .replace(
         'name(s.state, c);',
@@ -78,14 +85,20 @@ afterAll(() => {
   toy.remove();
 });
 
-/** Replays in this process, because starting the CLI takes longer than most runs. */
-async function inProcess(path: string, options: ReplayBindingOptions = {}): Promise<ReplayReport> {
+/**
+ * Replays in this process, because starting the CLI takes longer than most runs. `here: true` also
+ * keeps the code in the current thread instead of a worker.
+ */
+async function replayInProcess(
+  path: string,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayReport> {
   const bound = await bindingFiles({ path, from: toy.root });
   const { report } = await replayBinding(bound, { from: toy.root, here: true, ...options });
   return replayReportSchema.parse(report);
 }
 
-async function replay(...args: string[]): Promise<CliResult & { report: ReplayReport }> {
+async function replayWithCli(...args: string[]): Promise<CliResult & { report: ReplayReport }> {
   const result = await toy.run(['replay', '--json', ...args]);
   expect(result.stderr).not.toMatch(/^\s+at /m);
   const json: unknown = JSON.parse(result.stdout);
@@ -94,26 +107,30 @@ async function replay(...args: string[]): Promise<CliResult & { report: ReplayRe
 
 describe.skipIf(!hasJava)('bisim replay', () => {
   it('replays every edge of pure code, and uses the cached result until the code changes', async () => {
-    const first = await replay('test/register.ts');
+    const first = await replayWithCli('test/register.ts');
     expect(first.report).toMatchObject({ verdict: 'ok', mode: 'edges', subject: 'pure' });
     expect(first.exitCode).toBe(0);
     expect(first.report.edges).toBeGreaterThan(20);
     expect(first.report.replayed).toBe(first.report.edges);
+    // Known-bad cases are deliberately corrupted models that replay must reject.
     expect(first.report.knownBad.length).toBe(2);
-    expect((await replay('test/register.ts')).report.cached).toBe(true);
-    toy.write({ 'src/register.ts': `${code}// changed\n` });
-    expect(await inProcess('test/register.ts')).toMatchObject({ cached: false, verdict: 'ok' });
-    expect(await inProcess('test/register.ts')).toMatchObject({ cached: true });
-    expect(await inProcess('test/register.ts', { maxFailures: 3 })).toMatchObject({
+    expect((await replayWithCli('test/register.ts')).report.cached).toBe(true);
+    toy.write({ 'src/register.ts': `${registerSource}// changed\n` });
+    expect(await replayInProcess('test/register.ts')).toMatchObject({
+      cached: false,
+      verdict: 'ok',
+    });
+    expect(await replayInProcess('test/register.ts')).toMatchObject({ cached: true });
+    expect(await replayInProcess('test/register.ts', { maxFailures: 3 })).toMatchObject({
       cached: false,
     });
-    toy.write({ 'src/register.ts': code });
+    toy.write({ 'src/register.ts': registerSource });
   });
 
   for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
     it(`runs mode ${mode} on pure and on running code`, async () => {
       for (const binding of ['test/register.ts', 'test/running.ts']) {
-        const report = await inProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
+        const report = await replayInProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
         expect([report.verdict, report.reason]).toEqual(['ok', null]);
         expect(report.paths).toBeGreaterThan(0);
         expect(report.knownBad.length).toBeGreaterThan(0);
@@ -125,21 +142,26 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   }
 
   it('splits tours into shards and threads that together cover every edge', async () => {
-    const unsharded = (await replay('test/running.ts', '--mode', 'tours', '--parallel', '2'))
+    const unsharded = (await replayWithCli('test/running.ts', '--mode', 'tours', '--parallel', '2'))
       .report;
     expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
     const bound = await bindingFiles({ path: 'test/running.ts', from: toy.root });
-    const taken = new Set<number>();
+    const coveredEdges = new Set<number>();
     let paths = 0;
     for (const index of [0, 1, 2]) {
       const shard = { index, count: 3 };
-      const part = await replayBinding(bound, { from: toy.root, here: true, mode: 'tours', shard });
-      part.taken!.forEach((one, edge) => one === 1 && taken.add(edge));
-      paths += part.report.paths;
+      const shardOutcome = await replayBinding(bound, {
+        from: toy.root,
+        here: true,
+        mode: 'tours',
+        shard,
+      });
+      shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
+      paths += shardOutcome.report.paths;
     }
-    expect([paths, taken.size]).toEqual([unsharded.paths, unsharded.edges]);
+    expect([paths, coveredEdges.size]).toEqual([unsharded.paths, unsharded.edges]);
     const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
-    expect(await inProcess('test/running.ts', emptyShard)).toMatchObject({
+    expect(await replayInProcess('test/running.ts', emptyShard)).toMatchObject({
       verdict: 'violation',
       failures: [{ kind: 'empty' }],
     });
@@ -149,13 +171,14 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     ['a lost update', 'test/lossy.ts', 'missing'],
     ['a missing guard', 'test/lax.ts', 'forbidden'],
     ['a missing guard in running code', 'test/laxRunning.ts', 'forbidden'],
-    ['a bug that appears only after two answers', 'test/tired.ts', 'missing'],
+    ['a bug that appears only after two answers', 'test/failsAfterTwoAnswers.ts', 'missing'],
   ] as const) {
     it(`finds ${name}, and saves a trace that reproduces the failure`, async () => {
-      const report = await inProcess(binding, { save: `kept/${kind} 'of' ${name}` });
+      const report = await replayInProcess(binding, { save: `kept/${kind} 'of' ${name}` });
       expect(report.verdict).toBe('violation');
       const failure = report.failures.find((each) => each.kind === kind)!;
       expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
+      // `saved` is the path of the trace file, and `repeat` is the command that replays it.
       expect(failure.repeat).toContain('--trace');
       expect(failure.enabled?.length).toBeGreaterThan(0);
       // A forbidden step may leave the state unchanged, so only a missing step must have
@@ -169,17 +192,17 @@ describe.skipIf(!hasJava)('bisim replay', () => {
         '#meta': { format: string };
       };
       expect(meta.format).toBe('ITF');
-      const rerun = await inProcess(binding, { traces: [failure.saved!] });
+      const rerun = await replayInProcess(binding, { traces: [failure.saved!] });
       expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
       expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
       const correctBinding = report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
-      const fixed = await inProcess(correctBinding, { traces: [failure.saved!] });
+      const fixed = await replayInProcess(correctBinding, { traces: [failure.saved!] });
       expect([fixed.verdict, fixed.failures]).toEqual(['ok', []]);
     });
   }
 
   it.each(['test/register.ts', 'test/running.ts'])(
-    'checks %s against the action of a step whose arguments do not match',
+    'still checks the action name of a trace step whose argument names are wrong, and warns (%s)',
     async (binding) => {
       const state = (c1: string) => ({ value: 'none', call: { c1, c2: 'idle' } });
       const warnings: string[] = [];
@@ -190,9 +213,11 @@ describe.skipIf(!hasJava)('bisim replay', () => {
           },
         });
         const onWarning = (text: string): void => void warnings.push(text);
-        return (await inProcess(binding, { traces: ['t.itf.json'], onWarning })).verdict;
+        return (await replayInProcess(binding, { traces: ['t.itf.json'], onWarning })).verdict;
       };
 
+      // The step is really Invoke(c). Wrong argument names are tolerated, but a wrong action is
+      // not.
       expect(await verdictOf('Answer', { client: 'c1' })).toBe('violation');
       expect(await verdictOf('Invoke', { client: 'c1' })).toBe('ok');
       expect(await verdictOf('Invoke', { c: 'c1', to: 'c2' })).toBe('ok');
@@ -200,29 +225,33 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       if (binding.includes('running')) expect(await verdictOf('Next', {})).toBe('ok');
       else await expect(verdictOf('Next', {})).rejects.toThrow('Next');
       expect(warnings.slice(1)).toEqual([
-        't.itf.json: Invoke(c) is given client: any arguments are tried',
-        't.itf.json: Invoke(c) is given c, to: the rest is left out',
-        't.itf.json: Invoke(c) is given nothing: any arguments are tried',
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'client'; the step is tried with every possible argument value",
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'c', 'to'; the extra arguments are ignored",
+        't.itf.json: the spec declares Invoke(c), but the trace passes no arguments; the step is tried with every possible argument value',
         't.itf.json: Next is not an action of the spec',
       ]);
     },
   );
 
   it('reproduces a saved failure with the command that it prints', async () => {
-    const report = await inProcess('test/lossy.ts', { save: 'printed' });
+    const report = await replayInProcess('test/lossy.ts', { save: 'printed' });
+    // `repeat` is the command line that reproduces the failure.
     const { kind, action, repeat } = report.failures[0]!;
     const [command, ...words] = repeat
       .replaceAll(relative(process.cwd(), toy.root) + '/', '')
       .split(' ')
       .slice(1);
     expect(command).toBe('replay');
-    const rerun = await replay(...words);
+    const rerun = await replayWithCli(...words);
     expect(rerun.exitCode).toBe(1);
     expect(rerun.report.failures[0]).toMatchObject({ kind, action });
   });
 
   it('shrinks a failure that occurs late in a long walk', async () => {
-    const report = await inProcess('test/tired.ts', { mode: 'walk', depth: 200 });
+    const report = await replayInProcess('test/failsAfterTwoAnswers.ts', {
+      mode: 'walk',
+      depth: 200,
+    });
     const [failure] = report.failures;
     expect(failure!.foundSteps).toBeGreaterThanOrEqual(failure!.steps!);
     // Two complete calls of three steps each, then the third call's Invoke and its refused Apply.
@@ -245,19 +274,19 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   it('stops code that never answers or never returns, and reports uncaught errors', async () => {
     const hang = 'if (name === answer) return new Promise(() => {});';
     toy.write({
-      'test/hang.ts': running.replace('const next =', `${hang} const next =`),
-      'test/loop.ts': running.replace('const next =', 'for (;;); const next ='),
-      'test/stray.ts': running.replace(
+      'test/hang.ts': runningBindingSource.replace('const next =', `${hang} const next =`),
+      'test/loop.ts': runningBindingSource.replace('const next =', 'for (;;); const next ='),
+      'test/stray.ts': runningBindingSource.replace(
         'const next =',
         "void Promise.reject(new Error('stray')); const next =",
       ),
     });
-    const hangs = await replay('test/hang.ts');
+    const hangs = await replayWithCli('test/hang.ts');
     expect([hangs.exitCode, hangs.report.failures[0]!.kind]).toEqual([1, 'no-answer']);
-    const loops = await replay('test/loop.ts', '--timeout', '5');
+    const loops = await replayWithCli('test/loop.ts', '--timeout', '5');
     expect([loops.exitCode, loops.report.verdict]).toEqual([4, 'unknown']);
     expect(loops.report.reason).toMatch(/was still blocking its thread .*\(last started: \w+\)$/);
-    const uncaught = await replay('test/stray.ts');
+    const uncaught = await replayWithCli('test/stray.ts');
     expect(uncaught.exitCode).toBe(1);
     expect(uncaught.report.failures.at(-1)!.summary).toContain(
       'uncaught exception in the code under test: stray',
@@ -275,7 +304,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     });
     const badInputs = ['empty', 'none', 'other', 'noise', 'folder', 'missing'];
     const exits = badInputs.map(async (name) => {
-      const pending = inProcess('test/register.ts', { traces: [`${name}.itf.json`] });
+      const pending = replayInProcess('test/register.ts', { traces: [`${name}.itf.json`] });
       const error = await pending.then(
         () => undefined,
         (thrown: unknown) => taskError('replay', thrown),

@@ -24,15 +24,15 @@ const graph = graphOf({
     locked === (action === 'TryLock') ? [] : [{ locked: action !== 'Unlock' }],
 });
 
-/** A lock whose TryLock returns `whenHeld` if it is already held. */
-function gate(whenHeld: unknown): RunningBinding<{ locked: boolean }> {
+/** Returns a binding for a lock whose TryLock returns `resultIfLocked` if the lock is already held. */
+function lockBinding(resultIfLocked: unknown): RunningBinding<{ locked: boolean }> {
   return {
     name: 'gate',
     spec: 'Gate.tla',
     start: () => ({ locked: false }),
     actions: {
       TryLock: (lock) => {
-        if (lock.locked) return whenHeld;
+        if (lock.locked) return resultIfLocked;
         lock.locked = true;
         return true;
       },
@@ -47,19 +47,20 @@ function gate(whenHeld: unknown): RunningBinding<{ locked: boolean }> {
   };
 }
 
-const modes: Record<string, (whenHeld: unknown) => Promise<Failure | undefined>> = {
-  tours: async (whenHeld) => {
+const modes: Record<string, (resultIfLocked: unknown) => Promise<Failure | undefined>> = {
+  tours: async (resultIfLocked) => {
     const paths = edgeTours(graph, { maxLength: 10 });
-    return (await replayRunning(graph, gate(whenHeld), { ...baseOptions, paths })).failed[0]
-      ?.failure;
+    return (await replayRunning(graph, lockBinding(resultIfLocked), { ...baseOptions, paths }))
+      .failed[0]?.failure;
   },
-  walks: async (whenHeld) =>
-    (await walkRunning(graph, gate(whenHeld), { ...baseOptions, seed: 1, steps: 20 })).failed[0]
-      ?.failure,
-  'a shrunk case': (whenHeld) =>
-    caseRunner({ graph, binding: gate(whenHeld), options: baseOptions })({
+  walks: async (resultIfLocked) =>
+    (await walkRunning(graph, lockBinding(resultIfLocked), { ...baseOptions, seed: 1, steps: 20 }))
+      .failed[0]?.failure,
+  'a shrunk case': (resultIfLocked) =>
+    caseRunner({ graph, binding: lockBinding(resultIfLocked), options: baseOptions })({
       start: 0,
       edges: [0],
+      // The index of the label to call after the path: TryLock, which is then disabled.
       probe: 0,
     }),
 };
@@ -70,14 +71,14 @@ describe.each(Object.entries(modes))('a disabled action in %s', (_, failureOf) =
     ['nothing', undefined],
     ['a promise of true', Promise.resolve(true)],
     ['its own outcome', outcome('TryLock')],
-  ])('is forbidden if it returns %s', async (_name, whenHeld) => {
-    expect(await failureOf(whenHeld)).toMatchObject({ kind: 'forbidden', action: 'TryLock' });
+  ])('is forbidden if it returns %s', async (_name, resultIfLocked) => {
+    expect(await failureOf(resultIfLocked)).toMatchObject({ kind: 'forbidden', action: 'TryLock' });
   });
 
   it.each([
     ['false', false],
     ['an outcome that the model allows', outcome('Busy')],
-  ])('conforms if it returns %s', async (_name, whenHeld) => {
-    expect(await failureOf(whenHeld)).toBeUndefined();
+  ])('conforms if it returns %s', async (_name, resultIfLocked) => {
+    expect(await failureOf(resultIfLocked)).toBeUndefined();
   });
 });

@@ -10,7 +10,7 @@ import { parameterNames, voting, votingGraph, type VotingState } from './voting.
 const options = { constants: {}, parameterNames, boundedLeaves: false };
 
 /** A buggy binding whose Forget also resets the promise. */
-const forgetful = {
+const resetsPromise = {
   ...voting,
   actions: {
     ...voting.actions,
@@ -22,7 +22,7 @@ const forgetful = {
 } as Binding<VotingState>;
 
 describe('a failure', () => {
-  const result = replayGraph(votingGraph(), forgetful, options);
+  const result = replayGraph(votingGraph(), resetsPromise, options);
 
   it('is formatted as readable text', () => {
     expect(result.failures[0]?.text).toMatchInlineSnapshot(`
@@ -55,12 +55,12 @@ describe('a failure', () => {
       { kind: 'forbidden', action: 'Forget', count: 48 },
       { kind: 'missing', action: 'Forget', count: 48 },
     ]);
-    const one = replayGraph(votingGraph(), forgetful, { ...options, maxFailures: 1 });
-    expect(one).toMatchObject({ failureCount: 96, failures: [{ kind: 'forbidden' }] });
+    const limitedToOne = replayGraph(votingGraph(), resetsPromise, { ...options, maxFailures: 1 });
+    expect(limitedToOne).toMatchObject({ failureCount: 96, failures: [{ kind: 'forbidden' }] });
   });
 
   it('stops the replay once stopAfter is reached', () => {
-    const stopped = replayGraph(votingGraph(), forgetful, { ...options, stopAfter: 1 });
+    const stopped = replayGraph(votingGraph(), resetsPromise, { ...options, stopAfter: 1 });
     expect(stopped.failureCount).toBeLessThan(6);
     expect(stopped.verdict).toBe('violation');
   });

@@ -78,7 +78,7 @@ describe('two outcomes of one call', () => {
     expect(walked.verdict).toBe('ok');
   });
 
-  it('fail if the model does not allow the reported one', async () => {
+  it('fail if the model does not allow the outcome that the call reported', async () => {
     const binding = deskBinding(() => Object.assign(new Desk(), { isGreedy: true }));
     const paths = edgeTours(graph, { maxLength: 20 });
     const { failed } = await replayRunning(graph, binding, { ...baseOptions, paths });

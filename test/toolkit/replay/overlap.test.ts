@@ -1,6 +1,6 @@
 /**
- * Tests overlapping calls: races are found, shrunk and reproduced, and correct code raises no
- * alarm.
+ * Tests overlapping (concurrent) calls to running code: races are found, shrunk and reproduced, and
+ * correct code raises no alarm. `turn()` waits for one turn of the event loop.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -61,7 +61,7 @@ interface Lock {
   readonly runtime: Runtime;
 }
 
-const lock = (
+const lockBinding = (
   acquire: (s: Lock, c: string) => unknown,
   overrides: Partial<RunningBinding<Lock>> = {},
 ): RunningBinding<Lock> => ({
@@ -84,8 +84,10 @@ async function checkThenAct(s: Lock, c: string): Promise<boolean> {
 }
 
 describe('a lock', () => {
-  it('fails by default if two callers get it, although its state is legal', async () => {
-    const { phases, failures } = await runStrategies(contextOf(lockModel, lock(checkThenAct), 1));
+  it('fails by default if two callers acquire it, although its final state is legal', async () => {
+    const { phases, failures } = await runStrategies(
+      contextOf(lockModel, lockBinding(checkThenAct), 1),
+    );
     expect(phases?.map(({ name }) => name)).toEqual(['tour', 'walk', 'overlap']);
     const { failure } = failures[0]!;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
@@ -96,20 +98,20 @@ describe('a lock', () => {
     expect(steps.at(-1)?.action).toMatch(/^Acquire\("."\) \|\| Acquire\("."\)$/);
   });
 
-  it('is not overlapped if the binding opts out', async () => {
+  it('gets no overlapping calls if the binding opts out', async () => {
     for (const overlap of [false, { except: ['Acquire'] }]) {
       const { verdict } = await runStrategies(
-        contextOf(lockModel, lock(checkThenAct, { overlap }), 1),
+        contextOf(lockModel, lockBinding(checkThenAct, { overlap }), 1),
       );
       expect(verdict).toBe('ok');
     }
-    const misspelt = lock(checkThenAct, { overlap: { except: ['Aquire'] } });
+    const misspelt = lockBinding(checkThenAct, { overlap: { except: ['Aquire'] } });
     await expect(failureOf(lockModel, misspelt)).rejects.toThrow('names Aquire');
   });
 
-  it('is overlapped only on request if it opens sockets', async () => {
+  it('that opens sockets gets overlapping calls only if the binding asks for them', async () => {
     const overSockets = (overrides = {}) =>
-      lock(checkThenAct, {
+      lockBinding(checkThenAct, {
         start: async (_constants, _initial, runtime) => {
           const server = createServer();
           await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -124,7 +126,7 @@ describe('a lock', () => {
   });
 
   it('passes if it checks and acts atomically', async () => {
-    const atomic = lock((s, c) => turn().then(() => s.holder === '' && (s.holder = c)));
+    const atomic = lockBinding((s, c) => turn().then(() => s.holder === '' && (s.holder = c)));
     for (const seed of seeds) expect(await failureOf(lockModel, atomic, seed)).toBeUndefined();
   });
 
@@ -137,17 +139,18 @@ describe('a lock', () => {
       s.contenders -= 1;
       return isAlone && s.holder === '' && (s.holder = c);
     };
-    expect((await failureOf(lockModel, lock(backOff))).kind).toBe('forbidden');
-    expect(await failureOf(lockModel, lock(backOff, { refines: true }))).toBeUndefined();
+    expect((await failureOf(lockModel, lockBinding(backOff))).kind).toBe('forbidden');
+    expect(await failureOf(lockModel, lockBinding(backOff, { refines: true }))).toBeUndefined();
   });
 
   it.each([
     ['blocks', () => new Promise(() => undefined)],
     ['throws', () => Promise.reject(new Error('already locked'))],
-  ])('may have a loser that %s', async (_name, lose) => {
+  ])('passes if the caller that loses the race %s', async (_name, loseRace) => {
     let running = 0;
-    const binding = lock(
-      (s, c) => s.holder === '' && turn().then(() => (s.holder === '' ? (s.holder = c) : lose())),
+    const binding = lockBinding(
+      (s, c) =>
+        s.holder === '' && turn().then(() => (s.holder === '' ? (s.holder = c) : loseRace())),
       { stop: () => (running -= 1) },
     );
     const start: typeof binding.start = (...args) => ((running += 1), binding.start(...args));
@@ -158,22 +161,22 @@ describe('a lock', () => {
   it.each([
     ['no-answer', () => new Promise(() => undefined)],
     ['threw', () => Promise.reject(new Error('already locked'))],
-  ])('fails with %s if every caller loses', async (kind, lose) => {
+  ])('fails with %s if every caller loses the race', async (kind, loseRace) => {
     const acquire = async (s: Lock, c: string): Promise<unknown> => {
       if (s.holder !== '') return false;
       s.contenders += 1;
       await turn();
-      if (s.contenders > 1) return lose();
+      if (s.contenders > 1) return loseRace();
       s.contenders = 0;
       return (s.holder = c);
     };
-    const binding = lock(acquire, { stepMs: 500 });
+    const binding = lockBinding(acquire, { stepMs: 500 });
     const { failures } = await runOverlaps(contextOf(lockModel, binding, 1));
     expect(failures[0]?.failure.kind).toBe(kind);
     expect(failures[0]?.failure.overlap?.calls).toHaveLength(2);
   });
 
-  it('does not expire in virtual time while the loser waits', async () => {
+  it('does not expire in virtual time while the caller that lost the race waits', async () => {
     const lease = async (s: Lock, c: string): Promise<unknown> => {
       if (s.holder !== '') return false;
       await Promise.resolve();
@@ -182,7 +185,7 @@ describe('a lock', () => {
       return (s.holder = c);
     };
     const { verdict } = await runOverlaps(
-      contextOf(lockModel, lock(lease, { deterministic: true }), 1),
+      contextOf(lockModel, lockBinding(lease, { deterministic: true }), 1),
     );
     expect(verdict).toBe('ok');
   });
@@ -194,8 +197,8 @@ describe('a lock', () => {
       return true;
     };
     const deterministic = true;
-    expect(await failureOf(lockModel, lock(lazy, { deterministic }))).toBeUndefined();
-    const strict = lock(lazy, { deterministic, overlap: { strict: true } });
+    expect(await failureOf(lockModel, lockBinding(lazy, { deterministic }))).toBeUndefined();
+    const strict = lockBinding(lazy, { deterministic, overlap: { strict: true } });
     expect((await failureOf(lockModel, strict)).kind).toBe('forbidden');
   });
 });
@@ -216,8 +219,11 @@ interface Counter {
   readonly runtime: Runtime;
 }
 
-/** The bound is the model's, so the binding enforces it. */
-const counter = (
+/**
+ * Returns a binding for a counter. Only the model has the limit, so the binding enforces it before
+ * it calls `increment`.
+ */
+const counterBinding = (
   increment: (s: Counter) => unknown,
   overrides: Partial<RunningBinding<Counter>> = {},
   action = 'Increment',
@@ -240,12 +246,12 @@ describe('a counter', () => {
   const model = counterModel('Increment');
 
   it('is not pushed past a bound that the binding checks', async () => {
-    const atomic = counter((s) => turn().then(() => (s.n += 1)));
+    const atomic = counterBinding((s) => turn().then(() => (s.n += 1)));
     for (const seed of seeds) expect(await failureOf(model, atomic, seed)).toBeUndefined();
   });
 
   it('fails with two calls in the first state where it loses an update', async () => {
-    const binding = counter((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
+    const binding = counterBinding((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
     for (const seed of seeds) {
       const { path, overlap, differences } = await failureOf(model, binding, seed);
       expect(path!.length + overlap!.calls.length).toBe(4);
@@ -253,14 +259,14 @@ describe('a counter', () => {
     }
   });
 
-  it('is not overlapped if its name says that it waits', async () => {
-    const binding = counter(readThenWrite, {}, 'ClockTick');
+  it("gets no overlapping calls if the action's name suggests that it waits, as ClockTick does", async () => {
+    const binding = counterBinding(readThenWrite, {}, 'ClockTick');
     const result = await runOverlaps(contextOf(counterModel('ClockTick'), binding, 1));
     expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
   });
 
   it('reproduces a race that depends on the schedule from its seed', async () => {
-    const binding = counter(
+    const binding = counterBinding(
       async (s) => {
         const store = s.runtime.interleave({
           get: () => Promise.resolve(s.n),
@@ -278,7 +284,7 @@ describe('a counter', () => {
   });
 
   it('finds a race that needs the second call to start late', async () => {
-    const binding = counter(async (s) => {
+    const binding = counterBinding(async (s) => {
       if (s.busy > 0) return (s.n += 1);
       await turn();
       if (s.busy > 0) return turn().then(() => turn().then(() => (s.n += 1)));
@@ -290,7 +296,7 @@ describe('a counter', () => {
   });
 
   it('finds corruption that only a later step reveals', async () => {
-    const binding = counter(async (s) => {
+    const binding = counterBinding(async (s) => {
       if (s.busy < 0) return false;
       const wasBusy = s.busy;
       s.busy = 1;
@@ -312,13 +318,13 @@ describe('a counter', () => {
       s.n += 1;
     };
     const stuck = guarded(() => new Promise(() => undefined));
-    expect((await failureOf(model, counter(stuck, { stepMs: 500 }))).kind).toBe('no-answer');
-    const throwing = counter(guarded(() => Promise.reject(new Error('torn read'))));
+    expect((await failureOf(model, counterBinding(stuck, { stepMs: 500 }))).kind).toBe('no-answer');
+    const throwing = counterBinding(guarded(() => Promise.reject(new Error('torn read'))));
     expect((await failureOf(model, throwing)).summary).toContain('the action threw: torn read');
   });
 });
 
-it('accepts a late write that turns one legal result into another', async () => {
+it('overlap checking accepts a delayed write that turns one legal result into another', async () => {
   const model: Model = {
     parameterNames: { Write: ['c'], Never: [] },
     graph: graphOf({
@@ -332,11 +338,11 @@ it('accepts a late write that turns one legal result into another', async () => 
     spec: 'Register.tla',
     start: () => ({ value: '', pending: [] }),
     actions: { Write: (s, { c }: { c: string }) => s.pending.push(c), Never: () => false },
-    // Waits only for the latest write.
+    // Applies only the latest pending write, so an earlier one takes effect on a later observation.
     observe: (s) => ({ value: (s.value = s.pending.splice(-1)[0] ?? s.value) }),
   };
   const context = contextOf(model, register, 1);
-  // The first rounds have only pairs.
+  // Few steps, because the first rounds overlap only two calls at a time.
   const result = await runOverlaps({ ...context, settings: { ...context.settings, steps: 40 } });
   expect(result).toMatchObject({ verdict: 'ok', failures: [] });
   expect(result.paths).toBeGreaterThan(1);
@@ -358,7 +364,7 @@ describe('a ticket', () => {
     s.used = true;
     return undefined;
   };
-  const ticket = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
+  const ticketBinding = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
     ...{ name: 'ticket', spec: 'Ticket.tla', overlap },
     start: () => ({ used: false }),
     actions: { Redeem: useTicket(), Cancel: useTicket() },
@@ -366,7 +372,7 @@ describe('a ticket', () => {
   });
 
   it('fails if it is redeemed twice, which only the results show', async () => {
-    const { overlap, differences } = await failureOf(modelFor(2), ticket({}));
+    const { overlap, differences } = await failureOf(modelFor(2), ticketBinding({}));
     expect(overlap?.calls.map(({ label }) => label.slice(0, 6))).toEqual(['Redeem', 'Redeem']);
     expect(differences).toEqual([]);
   });
@@ -379,13 +385,13 @@ describe('a ticket', () => {
       return (s.used = false);
     };
     const start = () => ({ used: false, calls: 0 });
-    const binding = { ...ticket({}), start, actions: { Redeem: redeem } };
+    const binding = { ...ticketBinding({}), start, actions: { Redeem: redeem } };
     const { kind, summary } = await failureOf(modelFor(2), { ...binding, ignored: ['Cancel'] });
     expect([kind, summary]).toEqual(['mutated', expect.stringMatching(/^after Redeem/)]);
   });
 
-  it('may be cancelled to no effect by a binding whose guard is out of date', async () => {
-    expect(await failureOf(modelFor(1), ticket({}))).toBeUndefined();
-    expect((await failureOf(modelFor(1), ticket({ strict: true }))).kind).toBe('forbidden');
+  it('may report a cancellation that has no effect after an outdated check, except in strict mode', async () => {
+    expect(await failureOf(modelFor(1), ticketBinding({}))).toBeUndefined();
+    expect((await failureOf(modelFor(1), ticketBinding({ strict: true }))).kind).toBe('forbidden');
   });
 });

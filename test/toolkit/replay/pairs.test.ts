@@ -21,7 +21,7 @@ interface Light {
 }
 
 /** A bug that depends on `last`: the right switch cannot turn the light off if it turned it on. */
-const stuck: Binding<Light> = {
+const sticksOn: Binding<Light> = {
   name: 'light',
   spec: 'Light.tla',
   init: () => ({ on: false, last: 'left' }),
@@ -32,7 +32,7 @@ const stuck: Binding<Light> = {
   },
 };
 const correct: Binding<Light> = {
-  ...stuck,
+  ...sticksOn,
   actions: { Press: (s, { side }: { side: string }) => ({ on: !s.on, last: side }) },
 };
 const options = { constants: {}, parameterNames: { Press: ['side'] }, boundedLeaves: false };
@@ -40,8 +40,8 @@ const options = { constants: {}, parameterNames: { Press: ['side'] }, boundedLea
 describe('pairs of a model state and a code state', () => {
   it('find a path-dependent bug that one code state per node would miss', () => {
     const decode = ({ on }: { on: boolean }) => ({ on, last: 'left' });
-    expect(replayGraph(graph, { ...stuck, decode }, options).verdict).toBe('ok');
-    const result = replayGraph(graph, stuck, options);
+    expect(replayGraph(graph, { ...sticksOn, decode }, options).verdict).toBe('ok');
+    const result = replayGraph(graph, sticksOn, options);
     expect(result.failureCounts).toEqual([{ kind: 'missing', action: 'Press', count: 1 }]);
     expect(result.failures[0]?.path?.map(({ label }) => label)).toEqual(['Press("right")']);
     expect(result.replayed).toBe(result.edges);
@@ -82,7 +82,7 @@ describe('pairs of a model state and a code state', () => {
 
   it('show the choices on the path to a failure', () => {
     const withChoices: Binding<Light> = {
-      ...stuck,
+      ...sticksOn,
       choices: { Press: () => ['firm'] },
       actions: {
         Press: (s, { side }: { side: string }, how: string) =>

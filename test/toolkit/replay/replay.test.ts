@@ -79,7 +79,7 @@ describe('replay of correct code', () => {
     expect(coverage.uncoveredLabels(2)).toHaveLength(2);
   });
 
-  it('also covers every edge by pairs, with or without a key', () => {
+  it('also covers every edge without `decode`, by exploring pairs of model and code states', () => {
     const { decode: _, ...binding } = voting;
     const keyed = { ...binding, key: (s: VotingState) => JSON.stringify(s) };
     for (const subject of [binding, keyed]) {
@@ -172,6 +172,7 @@ describe('replay of code with a seeded bug', () => {
         voting.actions['Vote']?.(s, { a: otherAcceptor[a]! }, m, {}),
     });
     expect(failureKinds(result)).toEqual(['forbidden Vote', 'missing Vote']);
+    // `alike` lists the model steps that lead to the state that the code reached.
     expect(result.failures[0]?.alike).toEqual(['Vote("a2")']);
   });
 
@@ -268,7 +269,7 @@ describe('bounds', () => {
     within: (state) => (state['msgs'] as Set<unknown>).size < 2,
   });
 
-  it('counts leaves and does not expand them', () => {
+  it('counts the states at the bound as leaves and does not expand them', () => {
     const result = replayGraph(bounded, voting, { ...options, boundedLeaves: true });
     expect(result).toMatchObject({ verdict: 'ok', replayed: bounded.edgeCount });
     expect(result.leaves).toBeGreaterThan(0);

@@ -89,23 +89,23 @@ describe('replay of code that breaks the rules', () => {
     expect(failureKinds(assign)).toContain('mutated Forget');
   });
 
-  it('detects mutated Sets, model values and typed arrays, both with decoded states and with pairs', () => {
-    type ExtendedWorld = VotingState & { readonly seen: Set<number>; readonly bytes: Uint8Array };
+  it('detects mutated Sets, model values and typed arrays, with and without decoding states', () => {
+    type ExtendedState = VotingState & { readonly seen: Set<number>; readonly bytes: Uint8Array };
     const mutatingBinding = (
-      change: (s: ExtendedWorld, m: { votes?: unknown }) => void,
-    ): Binding<ExtendedWorld> => {
-      const extend = (s: VotingState): ExtendedWorld => ({
+      change: (s: ExtendedState, m: { votes?: unknown }) => void,
+    ): Binding<ExtendedState> => {
+      const extend = (s: VotingState): ExtendedState => ({
         ...s,
         seen: new Set([1]),
         bytes: new Uint8Array(2),
       });
       return {
-        ...(voting as unknown as Binding<ExtendedWorld>),
+        ...(voting as unknown as Binding<ExtendedState>),
         init: () => extend(voting.init({}) as VotingState),
         decode: (m) => extend(voting.decode!(m, {})),
         actions: {
           ...voting.actions,
-          Forget: (s: ExtendedWorld, { a }: { a: string }) => {
+          Forget: (s: ExtendedState, { a }: { a: string }) => {
             if (s.acceptors[a]!.votes.length === 0) return undefined;
             change(s, {});
             return { ...s, ...withAcceptor(s, a, { votes: [] }) };

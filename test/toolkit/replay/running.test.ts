@@ -1,6 +1,8 @@
 /**
  * Tests replay of running code: paths from an initial state cover every edge, and each seeded bug
- * is caught.
+ * is caught. A subject is one live instance of the code under test. The option `lanes` is the
+ * number of subjects that run concurrently, and `offers: false` turns off the check that the code
+ * refuses the actions that the model disables.
  */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
@@ -53,10 +55,10 @@ describe('a correct running subject', () => {
 
   it('reaches every state with state tours, and every pair of edges with path tours', async () => {
     const states = [...coverTours(graph, { coverage: 'state' })];
-    const reached = new Set(
+    const visitedNodes = new Set(
       states.flatMap(({ start, edges }) => [start, ...[...edges].map((e) => graph.edgeTarget[e]!)]),
     );
-    expect(reached.size).toBe(graph.nodeCount);
+    expect(visitedNodes.size).toBe(graph.nodeCount);
     const pairs = new Set<string>();
     for (const { edges } of coverTours(graph, { coverage: 'path' }))
       edges.forEach((edge, i) => i > 0 && pairs.add(`${edges[i - 1]} ${edge}`));
@@ -71,7 +73,7 @@ describe('a correct running subject', () => {
     expect(result.verdict).toBe('ok');
   });
 
-  it('is not confused with another when many subjects answer out of order', async () => {
+  it('is not confused with another subject when many subjects answer out of order', async () => {
     const waiting: (() => void)[] = [];
     const answerLastFirst = async (): Promise<void> => {
       await new Promise<void>((answer) => {
@@ -215,7 +217,7 @@ describe('a buggy running subject', () => {
 
   it('fails if its start times out, and is stopped when that start completes', async () => {
     const stopped: VotingServer[] = [];
-    const late = new VotingServer();
+    const lateServer = new VotingServer();
     let answer: (server: VotingServer) => void = () => undefined;
     const binding = runningVoting(undefined, {
       stepMs: 10,
@@ -225,9 +227,9 @@ describe('a buggy running subject', () => {
     const result = await replay(binding, { maxFailures: 1, lanes: 1 });
     expect(result.failed[0]!.failure.summary).toContain('start timed out');
     expect(stopped).toEqual([]);
-    answer(late);
+    answer(lateServer);
     await setImmediate();
-    expect(stopped).toEqual([late]);
+    expect(stopped).toEqual([lateServer]);
   });
 
   it('fails if any function of its binding throws', async () => {
@@ -319,16 +321,16 @@ describe('walks in lockstep', () => {
     walkRunning(graph, binding, { ...baseOptions, seed: 1, steps: 2_000, depth: 60, ...overrides });
 
   it('cover nearly every edge of correct code, deterministically for a seed', async () => {
-    const [one, same, other] = [
+    const [first, sameSeed, otherSeed] = [
       await walk(runningVoting()),
       await walk(runningVoting()),
       await walk(runningVoting(), { seed: 2 }),
     ];
-    expect(one).toMatchObject({ verdict: 'ok', failed: [] });
-    expect(one.coverage.replayed).toBeGreaterThan(graph.edgeCount * 0.9);
-    expect(same.coverage.taken).toEqual(one.coverage.taken);
-    expect([same.steps, same.paths]).toEqual([one.steps, one.paths]);
-    expect(other.verdict).toBe('ok');
+    expect(first).toMatchObject({ verdict: 'ok', failed: [] });
+    expect(first.coverage.replayed).toBeGreaterThan(graph.edgeCount * 0.9);
+    expect(sameSeed.coverage.taken).toEqual(first.coverage.taken);
+    expect([sameSeed.steps, sameSeed.paths]).toEqual([first.steps, first.paths]);
+    expect(otherSeed.verdict).toBe('ok');
   });
 
   it('find a forbidden choice that tours of the model never make', async () => {

@@ -1,5 +1,8 @@
 /**
- * Tests running bindings in a separate project: subjects, phases, refinement and misbehaving code.
+ * Tests running bindings in a separate project: the number of subjects (live instances of the
+ * code), the phases of a replay, refinement and misbehaving code. The option `here: true` replays
+ * in the current thread instead of a worker, and a failure's `repeat` is the command that
+ * reproduces it.
  */
 import { symlinkSync, mkdirSync } from 'node:fs';
 import { spawn } from 'node:child_process';
@@ -27,7 +30,10 @@ Next == Seat \/ Clear
 ====
 `;
 
-/** Always takes the lowest free seat. `fault` runs after each seat is taken. */
+/**
+ * Returns the source of a binding that always takes the lowest free seat. The statement `fault`
+ * runs after each seat is taken.
+ */
 const source = (fault = ''): string => `export const seats = {
   name: 'seats', spec: 'specs/Seats.tla', model: 'specs/Seats.cfg', refines: true,
   start: () => ({ taken: new Set(), clears: 0 }),
@@ -112,7 +118,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     },
   );
 
-  it('may choose among the results of the model only if it declares that it refines it', async () => {
+  it("may implement only some of the model's successors if it declares that it refines the spec", async () => {
     expect(await replay({}, { mode: 'tours' })).toMatchObject({
       verdict: 'ok',
       replayed: 6,
@@ -136,15 +142,15 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it('reproduces a failure with the seed of its runtime, and with its trace', async () => {
     const seeded = { ...withSeat(({ taken }) => void taken.add(9)), deterministic: true };
     const [found] = (await replay(seeded, { seed: 7, save: 'saved', from: toy.root })).failures;
-    const [again] = (await replay(seeded, { seed: 7, traces: [found!.saved!] })).failures;
-    for (const { repeat } of [found!, again!])
+    const [reproduced] = (await replay(seeded, { seed: 7, traces: [found!.saved!] })).failures;
+    for (const { repeat } of [found!, reproduced!])
       expect(repeat).toMatch(/--trace \S+\.itf\.json --seed 7$/);
   });
 
-  it('is walked after its tours, which miss a bug in a later round', async () => {
-    const late = await bindingFiles({ path: 'test/late.ts', from: toy.root });
-    const tours = await replayBinding(late, { here: true, mode: 'tours' });
-    const { report } = await replayBinding(late, { here: true });
+  it('gets random walks after its tours, which find a bug that appears only after five resets', async () => {
+    const lateBugBinding = await bindingFiles({ path: 'test/late.ts', from: toy.root });
+    const tours = await replayBinding(lateBugBinding, { here: true, mode: 'tours' });
+    const { report } = await replayBinding(lateBugBinding, { here: true });
     expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
     expect(report.phases?.map(({ name }) => name)).toEqual(['tour', 'walk']);
   });
@@ -155,7 +161,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(exitCode).toBe(0);
   });
 
-  it('is walked by verify for the number of steps in models.json', async () => {
+  it('gets random walks from verify for the number of steps in models.json', async () => {
     const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
     const exitCodes = [];
     const failsAfter300Seats = 'if ((seated += 1) > 300) s.taken.add(9);';
@@ -168,7 +174,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(exitCodes).toEqual([0, 1]);
   });
 
-  it('prints to stderr, and has a late background error traced to its steps', async () => {
+  it('has its logs sent to stderr, and a late background error traced to the steps that caused it', async () => {
     const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
     const { failures, stderr } = await replayWithFault(`console.log('seated'); ${fault}`);
     expect(stderr).toMatch(/loaded[^]*seated/);
@@ -181,7 +187,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
   });
 
-  it('is walked in vitest too, where an action that is never taken fails', async () => {
+  it('gets random walks in Vitest too, where an action that is never taken fails', async () => {
     const repository = fileURLToPath(new URL('../../..', import.meta.url));
     mkdirSync(join(toy.root, 'node_modules'));
     symlinkSync(repository, join(toy.root, 'node_modules/bisim'));

@@ -130,13 +130,13 @@ describe('the seed', () => {
       crypto.randomBytes(8).toString('hex'),
       globalThis.crypto.getRandomValues(new Uint32Array(2)).join(),
     ];
-    const [first, again, other] = [
+    const [first, sameSeed, otherSeed] = [
       await inRuntime(sampleRandomness),
       await inRuntime(sampleRandomness),
       await inRuntime(sampleRandomness, 2),
     ];
-    expect(again).toEqual(first);
-    for (const [i, value] of other.entries()) expect(value).not.toBe(first[i]);
+    expect(sameSeed).toEqual(first);
+    for (const [i, value] of otherSeed.entries()) expect(value).not.toBe(first[i]);
     expect(crypto.randomUUID()).not.toBe(crypto.randomUUID());
   });
 

@@ -16,10 +16,10 @@ import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } f
 import { packGraph, unpackGraph } from '../../../conformance/replay/shards/packedTraces.ts';
 
 const graph = votingGraph();
-const facts = { constants: {}, parameterNames, boundedLeaves: false };
+const modelOptions = { constants: {}, parameterNames, boundedLeaves: false };
 
 /** A buggy binding whose Forget also resets the promise. */
-const forgetful = {
+const resetsPromise = {
   ...voting,
   actions: {
     ...voting.actions,
@@ -39,11 +39,12 @@ function edgeFrom(node: number, action: string, arg: unknown): number {
 }
 
 function replayInOneShard(binding: unknown, mode: ReplaySettings['mode']) {
+  // `offers` also calls disabled actions. `inRow` matters only for path coverage.
   const settings: ReplaySettings = {
     ...{ mode, coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
     ...{ offers: true, maxFailures: 10 },
   };
-  const job = { settings, shard: { index: 0, count: 1 }, facts };
+  const job = { settings, shard: { index: 0, count: 1 }, facts: modelOptions };
   const tools = { signal: new AbortController().signal, onProgress: () => undefined };
   return runShard(
     { ...job, graph: unpackGraph(structuredClone(packGraph(graph))) },
@@ -65,7 +66,7 @@ describe('a failing case', () => {
       edges.push(
         edgeFrom(edges.length === 0 ? start : graph.edgeTarget[edges.at(-1)!]!, action, arg),
       );
-    const run = caseRunner({ graph, binding: forgetful, options: facts });
+    const run = caseRunner({ graph, binding: resetsPromise, options: modelOptions });
     const failure = (await run({ start, edges }))!;
     expect(failure.summary).toContain('Forget("a1") reaches a state that the code\'s does not');
     const shrunk = await shrinkCase(graph, { failure, failing: { start, edges } }, run);
@@ -77,7 +78,7 @@ describe('a failing case', () => {
   });
 
   it('is reported once, even if several failures shrink to it', async () => {
-    const { failures, failureCount } = await replayInOneShard(forgetful, 'edges');
+    const { failures, failureCount } = await replayInOneShard(resetsPromise, 'edges');
     const texts = failures.map(({ failure }) => failure.text);
     expect(new Set(texts).size).toBe(texts.length);
     expect(failureCount).toBeGreaterThan(texts.length);
@@ -100,10 +101,10 @@ describe('a failing case', () => {
   });
 });
 
-describe('a subject that is hard to catch', () => {
+describe('running or pure code whose bug is hard to reproduce', () => {
   // In isolation, a step that reports success but changes nothing looks like a refusal.
-  it('answers before it acts: the failure says so, and reproduces in isolation', async () => {
-    const early = runningVoting(() =>
+  it('is reported as having no effect if it answers before it acts, and reproduces in isolation', async () => {
+    const answersEarly = runningVoting(() =>
       Object.assign(new VotingServer(), {
         forget(this: VotingServer, a: string): Promise<boolean> {
           if (this.votes[a]!.length === 0) return Promise.resolve(false);
@@ -112,13 +113,13 @@ describe('a subject that is hard to catch', () => {
         },
       }),
     );
-    const { failures } = await replayInOneShard(early, 'tours');
+    const { failures } = await replayInOneShard(answersEarly, 'tours');
     expect(failures[0]!.failure.summary).toContain("has no effect, but the model's does");
     expect(failures[0]!.steps).toBe(2);
     expect(failures[0]!.trace).toContain('"ITF"');
   });
 
-  it('fails intermittently: the failure says so, and no trace is saved', async () => {
+  it('is reported as not reproducible if it fails intermittently, and no trace is saved', async () => {
     let votes = 0;
     const flaky = runningVoting(() =>
       Object.assign(new VotingServer(), {
@@ -135,7 +136,7 @@ describe('a subject that is hard to catch', () => {
     expect(failures[0]!.trace).toBeUndefined();
   });
 
-  it('is nondeterministic: only that is reported, not a missing step as well', async () => {
+  it('is reported only as unstable if it is nondeterministic, without a missing step as well', async () => {
     const calls: Record<number, number> = { 1: 0, 2: 0 };
     const toggling = {
       ...voting,
@@ -173,25 +174,26 @@ describe('a failing case of running code with hidden variables', () => {
       actions: { Toss: () => {}, Reveal: (s: { shown: number }) => void (s.shown = side) },
       observe: (s: { shown: number }) => ({ ...s }),
     }) as AnyRunningBinding;
+  // The probe is the label that is called after the path.
   const probe = coin.labels.findIndex(({ action }) => action === 'Reveal');
   const failing = { start: 0, edges: [0], probe };
   const run = (side: number) =>
     caseRunner({
       graph: coin,
       binding: coinBinding(side),
-      options: { ...facts, parameterNames: { Toss: [], Reveal: [] } },
+      options: { ...modelOptions, parameterNames: { Toss: [], Reveal: [] } },
     })(failing);
 
-  it('passes if any state that looks the same allows the step', async () => {
+  it('passes if the step is allowed in any model state with the same visible variables', async () => {
     expect([await run(1), await run(2)]).toEqual([undefined, undefined]);
     expect(probeOf(coin, failing, coinBinding(1))!.allowed).toHaveLength(2);
   });
 
-  it('shows changes to hidden variables as the model’s', async () => {
+  it('marks changes to hidden variables as model only', async () => {
     expect((await run(3))!.text).toContain('1. Toss\n       side = 1  (model only)\n');
   });
 
-  it('fails if no state that looks the same allows the step', async () => {
+  it('fails if the step is allowed in no model state with the same visible variables', async () => {
     expect(await run(3)).toMatchObject({ kind: 'forbidden', differences: [{ variable: 'shown' }] });
   });
 });

@@ -67,15 +67,18 @@ describe('code that blocks the calling thread', () => {
       'unknown',
     ],
     ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
-  ])('is named by %s, and the next call works', async (call, off, result) => {
-    const args = ['--input-type=module', '--eval', script(call, off)];
-    const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
-    const { stdout, stderr, exitCode } = await waitForExit(child);
-    expect([exitCode, stdout], stderr).toEqual([
-      0,
-      `ok \n${result} the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
-    ]);
-  });
+  ])(
+    'is stopped by %s, which names the blocked action, and the next call works',
+    async (call, off, result) => {
+      const args = ['--input-type=module', '--eval', script(call, off)];
+      const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
+      const { stdout, stderr, exitCode } = await waitForExit(child);
+      expect([exitCode, stdout], stderr).toEqual([
+        0,
+        `ok \n${result} the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
+      ]);
+    },
+  );
 });
 
 describe('a script whose binding loops in the callback of a timer', () => {
@@ -122,13 +125,16 @@ describe('a script whose binding loops in the callback of a timer', () => {
     expect(exitCode).toBe(0);
   });
 
-  it.concurrent('fails if its timers cannot be repaired', async () => {
-    const withoutResources = `const hooks = process.binding('async_wrap');
+  it.concurrent(
+    "fails if the interruption broke Node's timers and they cannot be repaired",
+    async () => {
+      const withoutResources = `const hooks = process.binding('async_wrap');
       process.binding = () => ({ clearAsyncIdStack: () => hooks.clearAsyncIdStack() });`;
-    const { stderr, exitCode } = await run('setTimeout(spin, 5)', withoutResources);
-    expect(stderr).toContain('an interruption broke its timers');
-    expect(exitCode).toBe(1);
-  });
+      const { stderr, exitCode } = await run('setTimeout(spin, 5)', withoutResources);
+      expect(stderr).toContain('an interruption broke its timers');
+      expect(exitCode).toBe(1);
+    },
+  );
 });
 
 describe('code that is merely slow', () => {

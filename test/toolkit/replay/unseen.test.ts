@@ -74,7 +74,7 @@ describe('states with private fields', () => {
     expect(replayGraph(counterGraph(), bindingWithLaps(2), options).verdict).toBe('violation');
   });
 
-  it('pass up to a bound, with a warning unless a key removes the bound', () => {
+  it('pass, with a warning that exploration was bounded unless the binding has a `key`', () => {
     const { verdict, warning } = replayGraph(counterGraph(), bindingWithLaps(Infinity), options);
     expect(verdict).toBe('ok');
     expect(warning).toContain('`key`');
@@ -88,7 +88,7 @@ describe('states with private fields', () => {
 });
 
 it('detects a mutation inside an object that the code has frozen itself', () => {
-  const kindsOf = <T>(make: () => T, change: (held: T) => unknown): string[] => {
+  const failureKindsOf = <T>(make: () => T, change: (inner: T) => unknown): string[] => {
     const decode = ({ n }: Counter): object => Object.freeze({ n, held: make() });
     const mutatingInc = (s: Counter & { held: T }): Counter | undefined => (change(s.held), Inc(s));
     const binding = counter({ decode, actions: { Inc: mutatingInc, Reset } });
@@ -96,15 +96,15 @@ it('detects a mutation inside an object that the code has frozen itself', () => 
   };
   const frozenSet = (): Set<number> => Object.freeze(new Set<number>());
   expect(
-    kindsOf(
+    failureKindsOf(
       (): number[] => [],
-      (held) => held.push(1),
+      (inner) => inner.push(1),
     ),
   ).toEqual(['mutated']);
-  expect(kindsOf(frozenSet, (held) => held.add(1))).toEqual(['mutated']);
-  expect(kindsOf(frozenSet, (held) => held.has(1))).toEqual([]);
+  expect(failureKindsOf(frozenSet, (inner) => inner.add(1))).toEqual(['mutated']);
+  expect(failureKindsOf(frozenSet, (inner) => inner.has(1))).toEqual([]);
   const wordPattern = (): RegExp => /\w+/g;
-  expect(kindsOf(wordPattern, (held) => 'a'.match(held))).toEqual([]);
+  expect(failureKindsOf(wordPattern, (inner) => 'a'.match(inner))).toEqual([]);
 });
 
 describe('a replay with ignored actions', () => {
@@ -122,6 +122,7 @@ describe('a replay with ignored actions', () => {
     count = 1,
   ) {
     const mode = source.graph === undefined ? 'trace' : 'edges';
+    // `offers` also calls disabled actions. `inRow` matters only for path coverage.
     const limits = { inRow: 2, seed: 1, steps: 9, depth: 9, maxFailures: 1 };
     const settings = { mode, coverage: 'edge', offers: true, ...limits } as const;
     const tools = { signal: new AbortController().signal, onProgress: () => undefined };
@@ -141,7 +142,7 @@ describe('a replay with ignored actions', () => {
     return replayReport(run, { bound, settings, ...metadata });
   }
 
-  it('fails if they leave no edge to replay', async () => {
+  it('fails if no edge is left to replay', async () => {
     const empty = { verdict: 'violation', failures: [{ kind: 'empty' }] };
     expect(replayGraph(graph, counter(ignoring('Inc')), options)).toMatchObject(empty);
     const decode = ({ n }: Counter): Counter => ({ n });
@@ -168,7 +169,7 @@ it.each([
   ['no state has two edges', {}],
   ['the first edge is ignored', { crashes: true }],
   ['edges differ only in hidden variables', { choosesHidden: true }],
-])('rejects both known-bad cases with correct code if %s', (_, overrides) => {
+])('correct code fails against both deliberately corrupted graphs if %s', (_, overrides) => {
   const cases = corruptedGraphs(counterGraph(overrides), counter(), false);
   const verdicts = cases.map(({ graph }) => replayGraph(graph, counter(), options).verdict);
   expect(verdicts).toEqual(['violation', 'violation']);

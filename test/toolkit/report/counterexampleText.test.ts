@@ -17,6 +17,7 @@ import type { TlcResult } from '../../../conformance/tlc/result.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
+// `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
 const module = join(specs, 'Inbox.tla');
 const constants = 'CONSTANTS\n  Clients = {c1, c2}\n  Limit = 2\nCHECK_DEADLOCK FALSE\n';

@@ -82,7 +82,7 @@ describe('the report', () => {
       model: 'kv',
       consistency: 'linearizable',
       recover: false,
-      drawn: true,
+      rendersTimelines: true,
     };
     const { signal } = new AbortController();
     const outcome = await linearize({ ...options, cwd: process.cwd(), signal });

@@ -15,52 +15,56 @@ const commit = '[type |-> "Commit"]';
  * Two resource managers prepare and the transaction manager commits, but one resource manager still
  * aborts.
  */
-export function inconsistentCommit(mark = ''): BehaviourView {
+export function inconsistentCommit(suffix = ''): BehaviourView {
   const state = (rm: string, tm: string, messages: readonly string[]): Record<string, string> => ({
-    rmState: rm + mark,
-    tmState: `"${tm}"${mark}`,
+    rmState: rm + suffix,
+    tmState: `"${tm}"${suffix}`,
     msgs: `{${messages.join(', ')}}`,
   });
-  const [one, two] = [prepared('rm1'), prepared('rm2')];
+  const [preparedRm1, preparedRm2] = [prepared('rm1'), prepared('rm2')];
   const working = '[rm1 |-> "working", rm2 |-> "working"]';
   const ready = '[rm1 |-> "prepared", rm2 |-> "prepared"]';
   const rm = (value: string): { name: string; value: string }[] => [{ name: 'rm', value }];
   return {
-    title: `TCConsistent does not hold${mark}`,
-    reason: `Invariant TCConsistent is violated.${mark}\nat TwoPhase.tla, line 80`,
-    repeat: `bisim check specs/TwoPhase.tla${mark}`,
+    title: `TCConsistent does not hold${suffix}`,
+    reason: `Invariant TCConsistent is violated.${suffix}\nat TwoPhase.tla, line 80`,
+    repeat: `bisim check specs/TwoPhase.tla${suffix}`,
     steps: [
       { args: [], state: state(working, 'init', []), changed: [] },
       {
-        action: `RMPrepare${mark}`,
+        action: `RMPrepare${suffix}`,
         args: rm('rm1'),
         process: 'rm1',
-        state: state('[rm1 |-> "prepared", rm2 |-> "working"]', 'init', [one]),
+        state: state('[rm1 |-> "prepared", rm2 |-> "working"]', 'init', [preparedRm1]),
         changed: ['rmState', 'msgs'],
-        sent: [one + mark],
+        sent: [preparedRm1 + suffix],
       },
       {
         action: 'RMPrepare',
         args: rm('rm2'),
         process: 'rm2',
-        state: state(ready, 'init', [one, two]),
+        state: state(ready, 'init', [preparedRm1, preparedRm2]),
         changed: ['rmState', 'msgs'],
-        sent: [two],
+        sent: [preparedRm2],
       },
       {
         action: 'TMCommit',
         args: [],
-        process: `TM${mark}`,
-        state: state(ready, 'committed', [one, two, commit]),
+        process: `TM${suffix}`,
+        state: state(ready, 'committed', [preparedRm1, preparedRm2, commit]),
         changed: ['tmState', 'msgs'],
-        received: [one + mark, two],
+        received: [preparedRm1 + suffix, preparedRm2],
         sent: [commit],
       },
       {
         action: 'RMAbort',
-        args: rm(`rm2${mark}`),
+        args: rm(`rm2${suffix}`),
         process: 'rm2',
-        state: state('[rm1 |-> "prepared", rm2 |-> "aborted"]', 'committed', [one, two, commit]),
+        state: state('[rm1 |-> "prepared", rm2 |-> "aborted"]', 'committed', [
+          preparedRm1,
+          preparedRm2,
+          commit,
+        ]),
         changed: ['rmState'],
         received: [commit],
       },
@@ -69,45 +73,45 @@ export function inconsistentCommit(mark = ''): BehaviourView {
 }
 
 /** A history in which a read does not see the preceding write. */
-function staleRead(mark: string): { timeline: string; reason: string; verdict: string } {
-  const key = `k${mark}`;
+function staleRead(suffix: string): { timeline: string; reason: string; verdict: string } {
+  const key = `k${suffix}`;
   const common = { key, status: 'ok' } as const;
   const history: Operation[] = [
     {
       ...common,
-      process: `c1${mark}`,
+      process: `c1${suffix}`,
       op: 'put',
-      value: `x${mark}`,
+      value: `x${suffix}`,
       result: null,
       invoke: 1,
       return: 3,
     },
     { ...common, process: 'c2', op: 'get', result: null, invoke: 5, return: 7 },
   ];
-  const reason = `c2 misses a write${mark}`;
+  const reason = `c2 misses a write${suffix}`;
   const result = { verdict: 'violation', key, operationsInvolved: history, reason } as const;
   const timeline = timelineHtml(history, result as unknown as HistoryResult, {
-    title: `A stale read${mark}`,
+    title: `A stale read${suffix}`,
   });
   return { timeline, reason, verdict: result.verdict };
 }
 
-/** Returns a page with every section filled. `mark` is appended to every user-supplied text. */
-export function fullPage(mark = ''): ReportPage {
+/** Returns a page with every section filled. `suffix` is appended to every user-supplied text. */
+export function fullPage(suffix = ''): ReportPage {
   const node = (id: number): { id: number; initial: boolean; state: Record<string, string> } => ({
     id,
     initial: id === 0,
-    state: { [`value${mark}`]: `${id}${mark}` },
+    state: { [`value${suffix}`]: `${id}${suffix}` },
   });
-  const label = `Write(c1)${mark}`;
+  const label = `Write(c1)${suffix}`;
   return {
-    title: `bisim verify${mark}`,
+    title: `bisim verify${suffix}`,
     verdict: 'violation',
-    facts: [[`TLC${mark}`, `2.18${mark}`]],
+    facts: [[`TLC${suffix}`, `2.18${suffix}`]],
     models: [
       {
-        name: `MCRegister${mark}`,
-        verdict: `ok${mark}`,
+        name: `MCRegister${suffix}`,
+        verdict: `ok${suffix}`,
         distinct: 3,
         depth: 3,
         edges: 4,
@@ -117,10 +121,10 @@ export function fullPage(mark = ''): ReportPage {
     ],
     graphs: [
       {
-        name: `MCRegister${mark}`,
+        name: `MCRegister${suffix}`,
         states: 3,
         edges: 4,
-        actions: [{ action: `Write${mark}`, edges: 4 }],
+        actions: [{ action: `Write${suffix}`, edges: 4 }],
         nodes: [0, 1, 2].map(node),
         arrows: [
           { from: 0, to: 1, label },
@@ -133,7 +137,7 @@ export function fullPage(mark = ''): ReportPage {
         name: 'Large',
         states: 50_816,
         edges: 402_306,
-        actions: [{ action: `Prepare${mark}`, edges: 402_306 }],
+        actions: [{ action: `Prepare${suffix}`, edges: 402_306 }],
         degrees: [
           { degree: 4, states: 20_000 },
           { degree: 8, states: 30_816 },
@@ -141,48 +145,48 @@ export function fullPage(mark = ''): ReportPage {
       },
     ],
     coverage: [
-      { group: `MCRegister${mark}`, action: `Write${mark}`, edges: 4, reached: 4 },
-      { group: `MCRegister${mark}`, action: `Crash${mark}`, edges: 2, reached: 0 },
+      { group: `MCRegister${suffix}`, action: `Write${suffix}`, edges: 4, reached: 4 },
+      { group: `MCRegister${suffix}`, action: `Crash${suffix}`, edges: 2, reached: 0 },
     ],
-    counterexamples: [inconsistentCommit(mark), { ...inconsistentCommit(mark), lasso: 2 }],
-    histories: [{ title: `behaviour 7${mark}`, ...staleRead(mark) }],
+    counterexamples: [inconsistentCommit(suffix), { ...inconsistentCommit(suffix), lasso: 2 }],
+    histories: [{ title: `behaviour 7${suffix}`, ...staleRead(suffix) }],
     mutants: [
       {
-        id: `M1${mark}`,
-        file: `src/a.ts${mark}`,
-        what: `drops a guard${mark}`,
+        id: `M1${suffix}`,
+        file: `src/a.ts${suffix}`,
+        description: `drops a guard${suffix}`,
         verdict: 'killed',
-        by: `replay${mark}`,
-        reason: `3 edges${mark}`,
+        by: `replay${suffix}`,
+        reason: `3 edges${suffix}`,
       },
       {
         id: 'M2',
         file: 'specs/A.tla',
-        what: 'a bound is one less',
+        description: 'a bound is one less',
         verdict: 'survived',
         by: '',
         reason: 'no model reaches it',
       },
     ],
-    problems: [`MCRegister: one edge is missing${mark}\nnext: run it again${mark}`],
+    problems: [`MCRegister: one edge is missing${suffix}\nnext: run it again${suffix}`],
   };
 }
 
-export function fullOutcome(mark = ''): Outcome {
+export function fullOutcome(suffix = ''): Outcome {
   const cases: ReportCase[] = [
-    { group: `specs${mark}`, name: `MCRegister${mark}`, verdict: 'passed', seconds: 1.25 },
+    { group: `specs${suffix}`, name: `MCRegister${suffix}`, verdict: 'passed', seconds: 1.25 },
     {
-      group: `specs${mark}`,
-      name: `edge${mark}`,
+      group: `specs${suffix}`,
+      name: `edge${suffix}`,
       verdict: 'failed',
-      message: `missing${mark}`,
-      details: `the code cannot${mark}`,
-      file: `specs/A.tla${mark}`,
+      message: `missing${suffix}`,
+      details: `the code cannot${suffix}`,
+      file: `specs/A.tla${suffix}`,
       line: 12,
     },
-    { group: 'machine', name: 'java', verdict: 'error', message: `old${mark}` },
-    { group: 'skipped', name: 'Big', verdict: 'skipped', message: `long tier${mark}` },
+    { group: 'machine', name: 'java', verdict: 'error', message: `old${suffix}` },
+    { group: 'skipped', name: 'Big', verdict: 'skipped', message: `long tier${suffix}` },
   ];
   const report = { schema: 'bisim.verify.1', verdict: 'violation' } as const;
-  return { exitCode: 1, report, text: 'text\n', cases, page: fullPage(mark) };
+  return { exitCode: 1, report, text: 'text\n', cases, page: fullPage(suffix) };
 }

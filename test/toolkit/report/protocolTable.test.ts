@@ -16,10 +16,10 @@ function model(name: string, directory: string): ModelReport {
 }
 
 function report(
-  second: Partial<ModelReport> = {},
-  mutant: MutantReport['verdict'] = 'killed',
+  secondModelOverrides: Partial<ModelReport> = {},
+  mutantVerdict: MutantReport['verdict'] = 'killed',
 ): VerifyReport {
-  const list = [{ model: 'LockTwo', file: 'Lock.tla', verdict: mutant } as MutantReport];
+  const list = [{ model: 'LockTwo', file: 'Lock.tla', verdict: mutantVerdict } as MutantReport];
   return {
     schema: 'bisim.verify.1',
     verdict: 'ok',
@@ -27,7 +27,7 @@ function report(
     titles: { 'specs/lock': 'Locking' },
     models: [
       model('LockOne', 'specs/lock'),
-      { ...model('LockTwo', 'specs/lock'), ...second },
+      { ...model('LockTwo', 'specs/lock'), ...secondModelOverrides },
       model('Queue', 'specs/queue'),
     ],
     edges: 30,
@@ -45,28 +45,28 @@ function report(
   };
 }
 
-function cells(page: string, first: string): string[] | undefined {
+function rowCells(page: string, firstCell: string): string[] | undefined {
   return page
     .split('\n')
     .map((line) => line.trim().split(/ {2,}/))
-    .find(([cell]) => cell === first);
+    .find(([cell]) => cell === firstCell);
 }
 
 it('sums the models of each directory in one row', () => {
   const page = formatVerifyReport(report());
-  expect(cells(page, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
-  expect(cells(page, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
+  expect(rowCells(page, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
+  expect(rowCells(page, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
   expect(page).not.toContain('LockOne');
 });
 
 it('lists every model with --verbose', () => {
   const page = formatVerifyReport(report(), { verbose: true });
-  for (const { name } of report().models) expect(cells(page, name)?.at(-1)).toBe('ok');
+  for (const { name } of report().models) expect(rowCells(page, name)?.at(-1)).toBe('ok');
 });
 
 it('lists only the finished models of an interrupted run', () => {
   const page = formatVerifyReport({ ...report(), verdict: 'interrupted' });
-  expect(cells(page, 'Locking')).toBeUndefined();
+  expect(rowCells(page, 'Locking')).toBeUndefined();
   expect(page).toContain('LockOne');
 });
 
@@ -78,7 +78,9 @@ it.each([
   [{}, 'survived', ['20', '0 of 1', 'violation']],
   [{}, 'error', ['20', '0 of 1', 'error']],
 ] as const)('shows the worst verdict of model %j and mutant "%s"', (second, mutant, expected) => {
-  expect(cells(formatVerifyReport(report(second, mutant)), 'Locking')?.slice(3)).toEqual(expected);
+  expect(rowCells(formatVerifyReport(report(second, mutant)), 'Locking')?.slice(3)).toEqual(
+    expected,
+  );
 });
 
 it('names the HTML report only if one was requested', () => {

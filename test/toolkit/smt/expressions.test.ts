@@ -92,7 +92,13 @@ interface Sample {
 
 const samplesPerExpression = 6;
 
-/** One query looks for a wrong value in all samples. The first sample must also have a model. */
+/**
+ * Compares the translation of an expression with the engine's value in each sample. One query looks
+ * for a wrong value in all samples, and further queries check that the first sample is satisfiable.
+ * The result is `equal`, `undefined` (both sides agree that there is no value), `stricter` (only
+ * the translation finds no value), `refused` (not translatable), the solver's `unknown`, or a text
+ * that starts with WRONG.
+ */
 async function compare(
   spec: SymbolicSpec,
   name: string,
@@ -113,15 +119,18 @@ async function compare(
   const types = samples[0]!.state.map(([variable]) => spec.holds(`${variable}Type`));
   const solve = (...formulas: Expr[]) =>
     check(scriptOf(spec.allEqual(spec.constants.values, constantValues), ...types, ...formulas));
-  const pins = samples.map(({ state }) =>
+  const sampleConstraints = samples.map(({ state }) =>
     and(...state.map(([variable, value]) => spec.equals(spec.state.get(variable)!, value))),
   );
-  const differs = await solve(defined, anyOf(pins.map((pin, i) => and(pin, not(agrees[i]!)))));
+  const differs = await solve(
+    defined,
+    anyOf(sampleConstraints.map((pin, i) => and(pin, not(agrees[i]!)))),
+  );
   if (differs !== 'unsat') return differs === 'sat' ? 'WRONG: another value' : differs;
   const hasValue = samples[0]!.expected !== undefined;
-  const possible = hasValue ? await solve(pins[0]!, defined, agrees[0]!) : 'unsat';
+  const possible = hasValue ? await solve(sampleConstraints[0]!, defined, agrees[0]!) : 'unsat';
   if (possible !== 'unsat') return possible === 'sat' ? 'equal' : possible;
-  if ((await solve(pins[0]!, not(defined))) === 'unsat') return 'WRONG: no model';
+  if ((await solve(sampleConstraints[0]!, not(defined))) === 'unsat') return 'WRONG: no model';
   return hasValue ? 'stricter' : 'undefined';
 }
 
@@ -142,7 +151,7 @@ describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
     const states = generate(seed, 2 * samplesPerExpression * expressions.length, (writer) =>
       sets.map((set) => writer.pick([...set])),
     );
-    for (const [scope, open] of Object.entries(scopes)) {
+    for (const [scope, symbolicConstants] of Object.entries(scopes)) {
       const tally = new Tally();
       for (const [index, text] of expressions.entries()) {
         const samples = states.splice(0, samplesPerExpression).map((values) => ({
@@ -155,16 +164,16 @@ describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
             .map((name, i) => [name, values[i]!] as const)
             .filter(([name]) => text.includes(name)),
         }));
-        const spec = new SymbolicSpec(parsed.syntax, cfgText, open);
+        const spec = new SymbolicSpec(parsed.syntax, cfgText, symbolicConstants);
         const outcome = await compare(spec, `E${index}`, samples);
         const where = `${scope}: ${text} with ${samples.map(stateText).join(' or ')}`;
         expect.soft(outcome, where).not.toMatch(lazyForms.test(text) ? /WRONG/ : /WRONG|stricter/);
         tally.add(outcome);
       }
       if (isLong) console.log(scope, JSON.stringify(tally.counts));
-      expect(tally.of('equal')).toBeGreaterThan(expressions.length / 2);
-      expect(tally.of('undefined')).toBeGreaterThan(0);
-      expect(tally.of('stricter')).toBeLessThan(expressions.length / 10);
+      expect(tally.countOf('equal')).toBeGreaterThan(expressions.length / 2);
+      expect(tally.countOf('undefined')).toBeGreaterThan(0);
+      expect(tally.countOf('stricter')).toBeLessThan(expressions.length / 10);
     }
   });
 });

@@ -18,7 +18,7 @@ const tla = String.raw;
 const outsideDomain = 'applied outside its domain';
 
 /** Each expression is defined for x = 1 and undefined for x = 0. */
-const partial = [
+const partialExpressions = [
   [tla`[i \in 1..2 |-> 0][x]`, outsideDomain],
   [tla`[i \in 1..100 |-> 0][x]`, outsideDomain],
   [tla`SubSeq(<<0>>, 1, x)[1]`, outsideDomain],
@@ -61,7 +61,7 @@ interface Spec {
 }
 
 /** The engine finds a violation in each of these specs. */
-const violated: Readonly<Record<string, Spec>> = {
+const violatedSpecs: Readonly<Record<string, Spec>> = {
   'the next state leaves the type': { next: "x' = x + 1" },
   'a range ends at the largest value of a type': {
     next: tla`x' = IF \E i \in 0..x : i = 1 THEN 2 ELSE 1`,
@@ -177,7 +177,7 @@ Of(e) == INSTANCE Inner WITH v <- e`;
   const result = (cfg: string): Promise<string> =>
     proofResult(translationOf(spec, cfg, openConstants), check);
 
-  for (const [expression, reason] of partial) {
+  for (const [expression, reason] of partialExpressions) {
     const unguarded = declare({ next: stepEvaluating(expression) });
     const guarded = declare({ next: tla`x > 0 /\ ${stepEvaluating(expression)}` });
     it(`needs a guard for ${expression}`, async () => {
@@ -194,7 +194,7 @@ Of(e) == INSTANCE Inner WITH v <- e`;
     });
   }
 
-  for (const [title, each] of Object.entries(violated)) {
+  for (const [title, each] of Object.entries(violatedSpecs)) {
     const cfg = declare(each);
     it(`finds the violation when ${title}`, async () => {
       expect(await engineVerdict(spec, cfg)).toBe('violated');

@@ -25,7 +25,10 @@ const { writeModule } = createSpecFolder();
 const check = await solverForTests(50_000);
 const tla = String.raw;
 
-/** X and Y are the types of the variables. */
+/**
+ * Templates of actions, in the notation of test/toolkit/engine/anyModule.ts. X and Y are the types
+ * of the variables, and § is replaced with the index of the spec.
+ */
 const actions = [
   tla`«bool» /\ x' = «X» /\ UNCHANGED y`,
   tla`x' = «X» /\ y' = «Y»`,
@@ -95,8 +98,10 @@ describe.skipIf(!hasJava)('generated specs', () => {
         const kind = await classify(spec, cfgText);
         tally.add(kind);
         if (kind === 'trivial') continue;
-        for (const [scope, open] of Object.entries(scopes)) {
-          const translation = catchUntranslatable(() => translationOf(spec, cfgText, open));
+        for (const [scope, symbolicConstants] of Object.entries(scopes)) {
+          const translation = catchUntranslatable(() =>
+            translationOf(spec, cfgText, symbolicConstants),
+          );
           const result =
             translation instanceof Untranslatable
               ? 'refused'
@@ -108,9 +113,9 @@ describe.skipIf(!hasJava)('generated specs', () => {
         }
       }
       if (isLong) console.log(JSON.stringify(tally.counts));
-      expect(tally.of('violated')).toBeGreaterThan(texts.length / 10);
-      expect(tally.of('safe fixed proved')).toBeGreaterThan(tally.of('safe') * 0.6);
-      expect(tally.of('safe open proved')).toBeGreaterThan(tally.of('safe') * 0.4);
+      expect(tally.countOf('violated')).toBeGreaterThan(texts.length / 10);
+      expect(tally.countOf('safe fixed proved')).toBeGreaterThan(tally.countOf('safe') * 0.6);
+      expect(tally.countOf('safe open proved')).toBeGreaterThan(tally.countOf('safe') * 0.4);
     },
     900_000,
   );

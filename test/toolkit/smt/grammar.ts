@@ -126,6 +126,7 @@ export function generate<T>(
 
 export const header = 'EXTENDS Tools\nCONSTANTS N, Nodes, Leader, None';
 export const constants = 'CONSTANTS N = 2 Nodes = {m1, m2} Leader = m1 None = None';
+// The constants that stay symbolic in each scope, instead of taking the cfg's values.
 export const scopes = { fixed: [], open: ['N', 'Nodes'] } as const;
 
 /**

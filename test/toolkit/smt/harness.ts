@@ -65,7 +65,10 @@ export async function engineVerdict(spec: Parsed, cfgText: string): Promise<stri
   return tryEvaluate(() => explore(program, { checkDeadlock: false }).verdict) ?? 'error';
 }
 
-/** Takes the invariants and properties from the cfg. */
+/**
+ * Translates the spec with the invariants and properties of the cfg. The constants named in `open`
+ * stay symbolic instead of taking the cfg's values.
+ */
 export function translationOf(
   spec: Parsed,
   cfgText: string,
@@ -94,10 +97,10 @@ export class Tally {
   readonly counts: Record<string, number> = {};
 
   add(outcome: string): void {
-    this.counts[outcome] = this.of(outcome) + 1;
+    this.counts[outcome] = this.countOf(outcome) + 1;
   }
 
-  of(outcome: string): number {
+  countOf(outcome: string): number {
     return this.counts[outcome] ?? 0;
   }
 }

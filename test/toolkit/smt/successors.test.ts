@@ -23,19 +23,21 @@ const check = await solverForTests(5_000_000);
 
 interface Node {
   readonly name: string;
-  readonly pinned: Expr;
+  readonly stateConstraint: Expr;
   readonly successors: readonly State[];
 }
 
 async function expectSuccessors(
   spec: SymbolicSpec,
   actions: readonly Action[],
-  { name, pinned, successors }: Node,
+  { name, stateConstraint: pinned, successors }: Node,
 ): Promise<void> {
   const steps = actions.flatMap((action) => action.steps);
   for (const [i, next] of successors.entries()) {
-    const taken = steps.map(({ guard, assigned }) => and(guard, spec.allEqual(assigned, next)));
-    expect(await check(scriptOf(pinned, anyOf(taken))), `edge ${i} of ${name}`).toBe('sat');
+    const matchingSteps = steps.map(({ guard, assigned }) =>
+      and(guard, spec.allEqual(assigned, next)),
+    );
+    expect(await check(scriptOf(pinned, anyOf(matchingSteps))), `edge ${i} of ${name}`).toBe('sat');
   }
   const others = steps.map(({ guard, assigned }) =>
     and(guard, ...successors.map((next) => not(spec.allEqual(assigned, next)))),
@@ -74,7 +76,7 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
       for (const node of generate(seeds(1)[0]!, isLong ? 20 : 2, (writer) => writer.pick(nodes)))
         await expectSuccessors(spec, actions, {
           name: `node ${node}`,
-          pinned: and(spec.holds('TypeOK'), spec.allEqual(spec.state, stateOf(node))),
+          stateConstraint: and(spec.holds('TypeOK'), spec.allEqual(spec.state, stateOf(node))),
           successors: [...new Set(edgeTarget.slice(edgeOffset[node], edgeOffset[node + 1]))].map(
             stateOf,
           ),
@@ -114,7 +116,7 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
           () => program.step(now, () => void successors.push(stateOf(program.next))),
           name,
         ).not.toThrow();
-        await expectSuccessors(spec, actions, { name, pinned, successors });
+        await expectSuccessors(spec, actions, { name, stateConstraint: pinned, successors });
         edges += successors.length;
       }
     }

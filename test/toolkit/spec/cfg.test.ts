@@ -102,6 +102,7 @@ CHECK_DEADLOCK FALSE
 it('blanks out what TLC cannot parse, and preserves the position of everything else', () => {
   const text = 'ALIAS A INVARIANTS B, C\r\nCONSTANTS S = {1, 2}, N = 1';
   const rest = 'INVARIANTS B  C\r\nCONSTANTS S = {1, 2}  N = 1';
+  // `rolling` means a pre-release of TLC 1.8, which understands ALIAS.
   expect(cfgForJar(text, { rolling: false })).toBe(`        ${rest}`);
   expect(cfgForJar(text, { rolling: true })).toBe(`ALIAS A ${rest}`);
 });

@@ -14,6 +14,7 @@ import { modelValue } from '../../../conformance/value/value.ts';
 import { hasJava, specs } from '../tlcPresent.ts';
 import { createSpecFolder } from './specFolder.ts';
 
+// `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
 const shapes = join(specs, 'Shapes.tla');
 const voting = join(specs, 'MCVoting.tla');

@@ -28,7 +28,10 @@ const violationWith = (trace: readonly TlcTraceStep[]): TlcResult =>
 
 it('draws arrows to steps that read a message without removing it', async () => {
   const module = fileURLToPath(new URL('../examples/twoPhase/TwoPhase.tla', import.meta.url));
-  const [one, two] = ['[rm |-> "rm1", type |-> "prepared"]', '[rm |-> "rm2", type |-> "prepared"]'];
+  const [preparedRm1, preparedRm2] = [
+    '[rm |-> "rm1", type |-> "prepared"]',
+    '[rm |-> "rm2", type |-> "prepared"]',
+  ];
   const state = (rms: string, decision: string, votes: string, msgs: string) => {
     const rmState = `[rm1 |-> "${rms}", rm2 |-> "${rms === 'working' ? 'working' : 'prepared'}"]`;
     return { rmState, decision: `"${decision}"`, votes, msgs };
@@ -38,19 +41,35 @@ it('draws arrows to steps that read a message without removing it', async () => 
     {
       action: 'Prepare',
       state: {
-        ...state('working', 'none', '{}', `{${one}}`),
+        ...state('working', 'none', '{}', `{${preparedRm1}}`),
         rmState: '[rm1 |-> "prepared", rm2 |-> "working"]',
       },
     },
-    { action: 'Prepare', state: state('prepared', 'none', '{}', `{${one}, ${two}}`) },
-    { action: 'ReadVote', state: state('prepared', 'none', '{"rm2"}', `{${one}, ${two}}`) },
+    {
+      action: 'Prepare',
+      state: state('prepared', 'none', '{}', `{${preparedRm1}, ${preparedRm2}}`),
+    },
+    {
+      action: 'ReadVote',
+      state: state('prepared', 'none', '{"rm2"}', `{${preparedRm1}, ${preparedRm2}}`),
+    },
     {
       action: 'Abort',
-      state: state('prepared', 'abort', '{"rm2"}', `{[type |-> "abort"], ${one}, ${two}}`),
+      state: state(
+        'prepared',
+        'abort',
+        '{"rm2"}',
+        `{[type |-> "abort"], ${preparedRm1}, ${preparedRm2}}`,
+      ),
     },
     {
       action: 'Obey',
-      state: state('aborted', 'abort', '{"rm2"}', `{[type |-> "abort"], ${one}, ${two}}`),
+      state: state(
+        'aborted',
+        'abort',
+        '{"rm2"}',
+        `{[type |-> "abort"], ${preparedRm1}, ${preparedRm2}}`,
+      ),
     },
   ];
   const cfg = parseCfg('SPECIFICATION Spec\nCONSTANTS RMs = {"rm1", "rm2"}\n');
@@ -71,16 +90,18 @@ it('draws arrows to steps that read a message without removing it', async () => 
     '"rm1"',
   ]);
   expect(tlc.trace?.map(({ reads }) => reads)).toEqual([
-    ...[undefined, undefined, undefined, [two], undefined],
+    ...[undefined, undefined, undefined, [preparedRm2], undefined],
     ['[type |-> "abort"]'],
   ]);
-  const { lanes, flights } = laneLayout(
+  // The diagram has one lane per process. A flight is an arrow from the step that sent a message to
+  // the step that read it.
+  const { lanes, messageArrows: flights } = laneLayout(
     toBehaviourView(tlc, { parameterNames: parameterNames ?? {} }).steps,
   );
   expect(lanes).toEqual(['rm1', 'rm2', 'other']);
   expect(flights).toEqual([
-    { message: one, from: 1 },
-    { message: two, from: 2, to: 3 },
+    { message: preparedRm1, from: 1 },
+    { message: preparedRm2, from: 2, to: 3 },
     { message: '[type |-> "abort"]', from: 4, to: 5 },
   ]);
 });

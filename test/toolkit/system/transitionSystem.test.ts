@@ -134,10 +134,10 @@ Next == Pop`;
         );
         return [verdict, matched];
       };
-      const fill = [call('Take', 2), call('Take', 1), call('Drop')];
-      expect(match(fill)).toEqual(['accepted', 3]);
-      expect(match([...fill, call('Drop')])).toEqual(['rejected', 3]);
-      expect(match(fill, 0)[0]).toBe('unknown');
+      const fillAndDrop = [call('Take', 2), call('Take', 1), call('Drop')];
+      expect(match(fillAndDrop)).toEqual(['accepted', 3]);
+      expect(match([...fillAndDrop, call('Drop')])).toEqual(['rejected', 3]);
+      expect(match(fillAndDrop, 0)[0]).toBe('unknown');
     }
   });
 });

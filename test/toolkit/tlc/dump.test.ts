@@ -36,7 +36,7 @@ describe('runWithDump', () => {
     const read = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const chunk of stream) bytes += chunk.length;
     };
-    const { ended } = await runWithDump({ path, read, ...limits }, () => {
+    const { jvmRun: ended } = await runWithDump({ path, read, ...limits }, () => {
       appendFileSync(path, backlog);
       return Promise.resolve(exited);
     });

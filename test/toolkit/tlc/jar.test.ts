@@ -209,6 +209,7 @@ describe('getJar', () => {
     'accepts any jar whose hash is declared, and detects its version: %s',
     async (line, version, rolling) => {
       const jar = await getJar(await fakeJar(line, sha256(line).toUpperCase()));
+      // `rolling` is true for a pre-release build of TLC 1.8.
       expect(jar).toMatchObject({ version, rolling, notes: [expect.stringContaining(version)] });
       expect(featuresOf(jar)).toEqual({ alias: rolling, postcondition: rolling });
     },

@@ -10,7 +10,7 @@ import { hasJava } from '../tlcPresent.ts';
 const standIns = (sources: Record<string, string>): Map<string, string> =>
   proofStandIns(['Root'], (name) => sources[name]);
 
-describe('proofStandIns', () => {
+describe('proofStandIns (substitutes for the modules of the TLAPS proof library)', () => {
   it('supplies only what the spec imports and the user does not provide', () => {
     const found = standIns({
       Root: 'EXTENDS Base',
@@ -75,7 +75,7 @@ ToSet(<<4, 4>>) = {4} /\ Contains(<<4>>, 4) /\ ~Contains(<<4>>, 1) /\ Remove(<<4
 ReplaceAll(<<4, 5, 4>>, 4, 1) = <<1, 5, 1>> /\ ReplaceAt(<<4, 5>>, 2, 1) = <<4, 1>>
 <<SeqMod(0, 3), SeqMod(3, 3), SeqMod(4, 3)>> = <<3, 3, 1>>`;
 
-describe.skipIf(!hasJava)('the stand-ins in TLC', () => {
+describe.skipIf(!hasJava)('the substitute proof modules in TLC', () => {
   const folder = mkdtempSync(join(tmpdir(), 'bisim-proofs-'));
   afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -12,6 +12,7 @@ import type { TlcResult } from '../../../conformance/tlc/result.ts';
 import { runTlc, type TlcOptions } from '../../../conformance/tlc/run.ts';
 import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
+// `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
 const runKinds = (cfg: string, options: Partial<TlcOptions> = {}): Promise<TlcResult> =>
   runTlc({

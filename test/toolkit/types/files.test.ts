@@ -76,6 +76,7 @@ describe('a generated file', () => {
         await staleTypes(root),
         await runTypes(true),
       ]);
+      // `repeat` is the command that regenerates the file.
       expect(stale.map(({ repeat }) => repeat)).toEqual([
         'bisim types MCVoting.tla --config MCVoting.cfg --out MCVoting.types.ts',
       ]);

@@ -68,10 +68,13 @@ it.skipIf(!hasJava)(
   },
 );
 
-it.skipIf(!hasJava)('shortens a corrupted copy that it cannot reject in time', async () => {
-  const countDecided = await createDecisionCounter();
-  // The run matches immediately, but rejecting its corrupted copy requires a search of all hidden
-  // states.
-  expect(await countDecided({ timeoutMs: 60_000, stepsMax: 1_000 }, shortRun)).toBe(1);
-  expect(await countDecided({ timeoutMs: 60_000, stepsMax: 10 }, shortRun)).toBe(1);
-});
+it.skipIf(!hasJava)(
+  'shortens the corrupted copy of a run (its negative control) if rejecting it exceeds the step limit',
+  async () => {
+    const countDecided = await createDecisionCounter();
+    // The run matches immediately, but rejecting its corrupted copy requires a search of all hidden
+    // states.
+    expect(await countDecided({ timeoutMs: 60_000, stepsMax: 1_000 }, shortRun)).toBe(1);
+    expect(await countDecided({ timeoutMs: 60_000, stepsMax: 10 }, shortRun)).toBe(1);
+  },
+);

@@ -61,7 +61,7 @@ async function followPipe(content: string | Buffer): Promise<ValidateOutcome> {
   return (await Promise.all([follow(path), writeFile(path, content)]))[0];
 }
 
-it('splits the same lines wherever a chunk ends', () => {
+it('LineSplitter yields the same lines wherever a chunk ends', () => {
   const bytes = Buffer.from('\ufeffé\r\n\n😀x\nrest');
   for (let cut = 0; cut <= bytes.length; cut++) {
     const splitter = new LineSplitter('log');
@@ -73,7 +73,7 @@ it('splits the same lines wherever a chunk ends', () => {
   }
 });
 
-it('reads every rotated file to its end, even when it lags', async () => {
+it('followFile reads every rotated file to its end, even when it lags behind the writer', async () => {
   writeFileSync(log, 'a');
   const chunks: string[] = [];
   for await (const chunk of followFile(log, new AbortController().signal)) {

@@ -57,45 +57,52 @@ const step = (action: string | string[], args = {}, changed?: Line): Line => ({
   changed,
   partial: true,
 });
-const part = (entries: unknown): Line => ({ '#partial': entries });
+const partialValue = (entries: unknown): Line => ({ '#partial': entries });
 const votes = [step('Vote', { n: 'a' }), step('Vote', { n: 'b' })];
-const counted = [...votes, step('Receive', { m: { type: 'vote', from: 'a' } })];
-const elected = [...counted, step('Count', { who: 'b' }), step('Lead', { n: 'a' })];
-const stored = [
-  ...elected,
+const afterOneVoteCounted = [...votes, step('Receive', { m: { type: 'vote', from: 'a' } })];
+const afterElection = [
+  ...afterOneVoteCounted,
+  step('Count', { who: 'b' }),
+  step('Lead', { n: 'a' }),
+];
+const afterStore = [
+  ...afterElection,
   step(
     ['Write', 'Ship'],
     { n: 'a', to: 'b', span: [1, 1] },
-    { net: { '#has': [part({ to: 'b' })] } },
+    { net: { '#has': [partialValue({ to: 'b' })] } },
   ),
-  step('Store', { m: { items: { '#size': 1 } } }, { log: part({ b: [7] }) }),
+  step('Store', { m: { items: { '#size': 1 } } }, { log: partialValue({ b: [7] }) }),
 ];
 const state = { net: [], votes: { '#set': [] }, chief: 'c', log: { a: [], b: [], c: [] }, done: 3 };
 
 /** Every run whose name does not start with "good" has an invalid last event. */
 const runs = {
-  droppedVote: [...counted, step('Lead', { n: 'a' })],
-  inventedAck: [...stored, step('Receive', { m: { type: 'ack', from: 'b', upTo: 2 } })],
-  tooHigh: [...stored, step('Finish', {}, { done: 2 })],
-  followerPing: [...elected, step('Ping', { n: 'b', to: 'c' })],
-  wrongPart: [...elected, step('Write', { n: 'a' }, { log: part({ a: { '#size': 2 } }) })],
-  wrongHandler: [...stored, step('Store')],
-  wrongElse: [...elected, step('Ping'), step('Finish')],
-  wrongSender: [...counted, step('Count', { who: 'a' })],
-  wrongSpan: [...stored, step('Ship', { span: [1, 2] })],
+  droppedVote: [...afterOneVoteCounted, step('Lead', { n: 'a' })],
+  inventedAck: [...afterStore, step('Receive', { m: { type: 'ack', from: 'b', upTo: 2 } })],
+  tooHigh: [...afterStore, step('Finish', {}, { done: 2 })],
+  followerPing: [...afterElection, step('Ping', { n: 'b', to: 'c' })],
+  wrongPart: [
+    ...afterElection,
+    step('Write', { n: 'a' }, { log: partialValue({ a: { '#size': 2 } }) }),
+  ],
+  wrongHandler: [...afterStore, step('Store')],
+  wrongElse: [...afterElection, step('Ping'), step('Finish')],
+  wrongSender: [...afterOneVoteCounted, step('Count', { who: 'a' })],
+  wrongSpan: [...afterStore, step('Ship', { span: [1, 2] })],
   wrongField: [...votes, step('Receive', { m: { sender: 'a' } })],
-  wrongMember: [step('Vote', { n: 'a' }, { net: { '#has': [part({ from: 'b' })] } })],
+  wrongMember: [step('Vote', { n: 'a' }, { net: { '#has': [partialValue({ from: 'b' })] } })],
   missingKey: [step('Vote', {}, { log: { a: { '#size': 0 } } })],
   wrongLoss: [...votes, step('Lose', { lost: { from: 'c' } })],
   emptyHead: [step('Trim', { first: 7 })],
-  good: [...stored, step('Receive', { m: { type: 'ack' } }, { done: 1 }), step('Normal')],
+  good: [...afterStore, step('Receive', { m: { type: 'ack' } }, { done: 1 }), step('Normal')],
   goodLoss: [...votes, step('Lose', { lost: { from: 'a' } }), step('Count', { who: 'b' })],
   goodSnapshot: [{ state, snapshot: true }, step('Write', { n: 'c' }, { done: 3 })],
 };
 type Runs = Readonly<Record<string, readonly Line[]>>;
 
-async function writeRuns(all: Runs, line = ''): Promise<ValidationTarget> {
-  await writeModule('Chief', body + line);
+async function writeRuns(all: Runs, extraSpecLine = ''): Promise<ValidationTarget> {
+  await writeModule('Chief', body + extraSpecLine);
   await writeFile(join(folder, 'Chief.cfg'), 'INIT Init NEXT Next INVARIANT Short');
   for (const [name, lines] of Object.entries(all)) {
     const header = {
@@ -113,8 +120,8 @@ async function writeRuns(all: Runs, line = ''): Promise<ValidationTarget> {
   return { files: await specFiles({ spec: 'Chief.tla', from: folder }) };
 }
 
-const validateRuns = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
-  validateTraces(await writeRuns(all, line), Object.keys(all), { from: folder });
+const validateRuns = async (all: Runs, extraSpecLine = ''): Promise<ValidateOutcome> =>
+  validateTraces(await writeRuns(all, extraSpecLine), Object.keys(all), { from: folder });
 
 async function validateIncrementally(
   bound: ValidationTarget,
@@ -224,7 +231,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       [{ state: { chief: 'c' } }, ...votes],
       { differences: [{ variable: 'chief', recorded: '"c"', expected: '"none"' }] },
     ],
-  ])('has TLC explain the rejection of %s', async (_, run, rejection) => {
+  ])('gets an explanation from TLC for the rejection of %s', async (_, run, rejection) => {
     const { traces } = await validateRuns({ run }, tlcOnly);
     expect(traces).toMatchObject([{ verdict: 'rejected', judgedBy: 'tlc', rejection }]);
   });
@@ -240,7 +247,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       [],
       'violation',
     ],
-    ['vacuous', [step('stutter', {}, { log: part({}) })], [], 'unknown'],
+    ['vacuous', [step('stutter', {}, { log: partialValue({}) })], [], 'unknown'],
   ])('has the same result with incremental validation: %s', async (name, run, silent, verdict) => {
     const bound = { ...(await writeRuns({ [name]: run })), silent };
     const batch = await validateTraces(bound, [name], { from: folder });
@@ -291,9 +298,9 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it.each([
-    [{ votes: { '#set': [part({})] } }, 'use #has'],
+    [{ votes: { '#set': [partialValue({})] } }, 'use #has'],
     [{ votes: { '#size': -1 } }, 'takes a count'],
-    [{ log: part(3) }, 'takes a record'],
+    [{ log: partialValue(3) }, 'takes a record'],
     [{ log: { '#change': [{ at: ['a'], put: { '#size': 1 } }] } }, 'cannot be a pattern'],
   ])('refuses the misplaced pattern %j', async (changed, message) => {
     await expect(validateRuns({ run: [step('Vote', {}, changed)] })).rejects.toThrow(message);
@@ -332,9 +339,9 @@ Add(n) == Assert(load[n] < 1, "full") /\ load' = [load EXCEPT ![n] = 1] /\ UNCHA
 Next == Poll \/ \E n \in Nodes : Add(n)
 `;
 
-async function writeWorkerRuns(all: Runs, line = ''): Promise<ValidationTarget> {
+async function writeWorkerRuns(all: Runs, extraSpecLine = ''): Promise<ValidationTarget> {
   await writeRuns(all);
-  await writeModule('Worker', workerSpec + line);
+  await writeModule('Worker', workerSpec + extraSpecLine);
   await writeFile(join(folder, 'Worker.cfg'), 'INIT Init NEXT Next CONSTANT Nodes = {n1, n2}');
   return { files: await specFiles({ spec: 'Worker.tla', from: folder }) };
 }
@@ -348,8 +355,8 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
   ])('short-circuits conditions and matches keys by model value: %s', async (judgedBy, line) => {
     const all = {
       idle: [step('Idle'), step('Idle')],
-      right: [add({ load: part({ n1: 1 }) })],
-      wrong: [add({ load: part({ n2: 1 }) })],
+      right: [add({ load: partialValue({ n1: 1 }) })],
+      wrong: [add({ load: partialValue({ n2: 1 }) })],
     };
     const options = { from: folder, explain: false };
     const { traces } = await validateTraces(

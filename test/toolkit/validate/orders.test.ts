@@ -1,6 +1,7 @@
 /**
- * Tests recordings of several processes. Events that no message orders may have happened in any
- * order, so a run is rejected only if none of those orders is a behaviour of the spec.
+ * Tests recordings of several processes. Events that are not causally ordered by a message may have
+ * happened in any order, so a run is rejected only if none of those orders is a behaviour of the
+ * spec.
  */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -36,7 +37,7 @@ Spec == Init /\\ [][Next]_vars
 `;
 
 async function bindPenSpec(
-  change: Partial<Binding<unknown>> = {},
+  bindingOverrides: Partial<Binding<unknown>> = {},
   text = spec,
 ): Promise<BoundModel> {
   const path = recordings.path('binding.ts');
@@ -45,7 +46,14 @@ async function bindPenSpec(
   writeFileSync(path, '');
   const actions = { Take: () => undefined, Write: () => undefined, Give: () => undefined };
   const files = { spec: recordings.path('Pen.tla'), model: recordings.path('Pen.cfg') };
-  const binding = { name: 'pen', ...files, init: () => 0, view: () => ({}), actions, ...change };
+  const binding = {
+    name: 'pen',
+    ...files,
+    init: () => 0,
+    view: () => ({}),
+    actions,
+    ...bindingOverrides,
+  };
   return boundModel(binding, { path, from: recordings.folder });
 }
 
@@ -90,9 +98,9 @@ function recordRun(
 async function validateByName(
   files: readonly string[],
   options: ValidateOptions = {},
-  change: Partial<Binding<unknown>> = {},
+  bindingOverrides: Partial<Binding<unknown>> = {},
 ): Promise<Record<string, ValidatedTrace>> {
-  const { traces } = await validateTraces(await bindPenSpec(change), files, {
+  const { traces } = await validateTraces(await bindPenSpec(bindingOverrides), files, {
     from: recordings.folder,
     explain: false,
     ...options,
@@ -161,7 +169,7 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
     expect(byTlc!.rejection!.tlc).toContain('Attempted to check equality');
   });
 
-  it('are never reordered against a message', async () => {
+  it('are never reordered so that a message is received before it is sent', async () => {
     /** Ann still holds the pen when Bob takes it after receiving her message. */
     const recordHandover = (
       run: string,

@@ -20,8 +20,8 @@ const none = modelValue('None');
 const message = (type: string, bal: number, from = none) => ({ type, bal, from });
 
 /**
- * Records a client and a server, each in its own file. Their messages carry a logical clock, unless
- * `lostToken` is set.
+ * Records a client and a server, each in its own file. Their messages carry a token with the
+ * sender's logical clock, unless `lostToken` is set.
  */
 function recordClientAndServer(run: string, options: { lostToken?: boolean } = {}): string[] {
   const files = ['client', 'server'].map((name) => recordings.path(`${run}-${name}`));

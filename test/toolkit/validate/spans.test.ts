@@ -39,9 +39,9 @@ async function validateFiles(
 
 type Times = readonly [begin: number, end: number];
 
-const buy = (c: string, left: number, [begin, end]: Times, more: Line = {}): Line => ({
+const buy = (c: string, left: number, [begin, end]: Times, extraFields: Line = {}): Line => ({
   ...{ action: 'Buy', args: { c }, changed: { left }, begin, end },
-  ...more,
+  ...extraFields,
 });
 
 const writeRecording = (name: string, lines: readonly Line[], process = name): string =>
@@ -94,6 +94,7 @@ describe.skipIf(!hasJava)('events with times', () => {
     const { traces } = await validateFiles([
       writeRecording('open', [{ action: 'Buy' }, { action: 'Fill' }]),
     ]);
+    // `fits` lists the other steps that would have had the recorded effect.
     const { states, enabled, fits } = traces[0]!.rejection!;
     expect(states).toBe(3);
     expect(fits.map(({ args }) => args['c']).sort()).toEqual(['"ann"', '"bob"', '"cy"']);

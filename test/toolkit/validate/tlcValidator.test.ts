@@ -30,8 +30,11 @@ it('reruns a timed-out batch one trace at a time, each with a share of the time'
   const traces = ['hard', 'easy'].map((name) => ({ trace: { name }, events: [{}] }));
   const judgements = await validator.judge(traces as unknown as PlannedTrace[]);
   expect(runs).toEqual(['hard,easy in 60000', 'hard in 30000', 'easy in 30000']);
-  expect(judgements.map(({ matched, open, rejection }) => ({ matched, open, rejection }))).toEqual([
-    { matched: 0, open: 'hard: timed out' },
-    { matched: 1 },
-  ]);
+  expect(
+    judgements.map(({ matched, undecidedReason, rejection }) => ({
+      matched,
+      undecidedReason,
+      rejection,
+    })),
+  ).toEqual([{ matched: 0, undecidedReason: 'hard: timed out' }, { matched: 1 }]);
 });

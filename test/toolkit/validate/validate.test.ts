@@ -27,10 +27,10 @@ const correctLines = (): Line[] =>
 
 async function validateFiles(
   files: readonly string[],
-  change: Partial<Binding<unknown>> = {},
+  bindingOverrides: Partial<Binding<unknown>> = {},
   options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
-  return validateTraces(await votingModel(change), files, {
+  return validateTraces(await votingModel(bindingOverrides), files, {
     from: recordings.folder,
     explain: false,
     ...options,
@@ -38,7 +38,7 @@ async function validateFiles(
 }
 
 /** Renumbers the clocks to follow the order of the lines. */
-const inOrder = (lines: Line[]): Line[] =>
+const renumberClocks = (lines: Line[]): Line[] =>
   lines.map((line, i) => (i === 0 ? line : { ...line, clock: i }));
 
 describe.skipIf(!hasJava)('validate', () => {
@@ -47,9 +47,9 @@ describe.skipIf(!hasJava)('validate', () => {
     (wrongValue[6]!.changed as Line)['chosen'] = 1;
     const wrongArgument = correctLines();
     (wrongArgument[2]!.args as Line)['s'] = 's2';
-    const skipped = inOrder(correctLines().filter((_, i) => i !== 3));
+    const skipped = renumberClocks(correctLines().filter((_, i) => i !== 3));
     const [head, first, second, ...rest] = correctLines() as [Line, Line, Line];
-    const swapped = inOrder([head, second, first, ...rest]);
+    const swapped = renumberClocks([head, second, first, ...rest]);
     const omittedChange = correctLines();
     delete (omittedChange[4]!.changed as Line)['msgs'];
     const files = Object.entries({
@@ -80,6 +80,7 @@ describe.skipIf(!hasJava)('validate', () => {
       state: { chosen: 'None', promised: '(s1 :> 2 @@ s2 :> 2)' },
       differences: [{ variable: 'chosen', recorded: '1', expected: '2' }],
     });
+    // `fits` lists the other steps that would have had the recorded effect.
     expect(rejected[1]!.rejection!.fits).toEqual([{ action: 'Answer', args: { s: 's1', b: '1' } }]);
     const { falseGuard, enabled } = rejected[2]!.rejection!;
     expect(falseGuard).toMatchObject({
@@ -112,12 +113,14 @@ describe.skipIf(!hasJava)('validate', () => {
   it('lets hidden variables take any value that the spec allows', async () => {
     const lines = correctLines();
     for (const line of lines.slice(1)) delete (line['changed'] as Line)['msgs'];
-    const seen = recordings.write('seen', lines);
+    const withAsksFile = recordings.write('seen', lines);
     // Remove the Ask events. No Answer is enabled without them, unless Ask is silent.
-    const withoutAsks = inOrder(lines.filter(({ action }) => action !== 'Ask'));
+    const withoutAsks = renumberClocks(lines.filter(({ action }) => action !== 'Ask'));
     const silent = recordings.write('silent', withoutAsks);
-    const verdicts = async (change: Partial<Binding<unknown>>): Promise<string[]> =>
-      (await validateFiles([seen, silent], change)).traces.map(({ verdict }) => verdict);
+    const verdicts = async (bindingOverrides: Partial<Binding<unknown>>): Promise<string[]> =>
+      (await validateFiles([withAsksFile, silent], bindingOverrides)).traces.map(
+        ({ verdict }) => verdict,
+      );
     expect(await verdicts({})).toEqual(['rejected', 'rejected']);
     expect(await verdicts({ hidden: ['msgs'] })).toEqual(['accepted', 'rejected']);
     const binding = { hidden: ['msgs'], silent: ['Ask'], silentMax: 1 };
@@ -141,12 +144,12 @@ describe.skipIf(!hasJava)('validate', () => {
     const [head, ask, answer, ...rest] = lines as [Line, Line, Line];
     const changed = answer['changed'];
     const both = { ...answer, action: ['Ask', 'Answer'], args: [{ b: 1 }, { s: 's1', b: 1 }] };
-    const listed = recordings.write('listed', inOrder([head, both, ...rest]));
+    const listed = recordings.write('listed', renumberClocks([head, both, ...rest]));
     const named = { ...answer, action: 'AskAndAnswer', args: { s: 's1', b: 1 }, changed };
-    const byName = recordings.write('byName', inOrder([head, named, ...rest]));
+    const byName = recordings.write('byName', renumberClocks([head, named, ...rest]));
     const wrong = recordings.write(
       'wrongPart',
-      inOrder([head, ask, { ...both, args: [{ b: 2 }, { s: 's1', b: 1 }] }]),
+      renumberClocks([head, ask, { ...both, args: [{ b: 2 }, { s: 's1', b: 1 }] }]),
     );
     const composed = { AskAndAnswer: ['Ask', 'Answer'] };
 
@@ -172,7 +175,7 @@ describe.skipIf(!hasJava)('validate', () => {
       return file;
     };
     const whole = composed('whole', (program) => ({ ...program.ask(2), ...program.choose(1) }));
-    // This event omits the change to `msgs`, which only its last action leaves unchanged.
+    // This event omits the change that its first action makes to `msgs`.
     const part = composed('last part', (program) => program.choose(1));
     const { traces } = await validateFiles([whole, part]);
     expect(traces.map(({ verdict, matched }) => [verdict, matched])).toEqual([
@@ -190,7 +193,7 @@ describe.skipIf(!hasJava)('validate', () => {
     const partial = { ...rest[1], changed: { promised }, partial: true };
     const loose = recordings.write(
       'loose',
-      inOrder([head, ask, stutter, withoutArgs, unnamed, partial, ...rest.slice(2)]),
+      renumberClocks([head, ask, stutter, withoutArgs, unnamed, partial, ...rest.slice(2)]),
     );
     const start = {
       promised: {
@@ -202,17 +205,20 @@ describe.skipIf(!hasJava)('validate', () => {
       chosen: 'None',
     };
     const from = recordings.write('from', [{ ...head, state: start }, ask]);
-    const elsewhere = recordings.write('elsewhere', [{ ...head, state: { chosen: 2 } }, ask]);
+    const wrongInitialState = recordings.write('elsewhere', [
+      { ...head, state: { chosen: 2 } },
+      ask,
+    ]);
     const nine = { ...ask, args: { b: 9 } };
     const ballotNine = recordings.write('ballotNine', [head, nine]);
     const noStutter = recordings.write(
       'noStutter',
-      inOrder([head, { ...stutter, changed: ask['changed'] }]),
+      renumberClocks([head, { ...stutter, changed: ask['changed'] }]),
     );
 
     const outcome = await validateFiles([loose, from, noStutter]);
     // For an invalid initial state, the rejection shows the nearest valid one and the differences.
-    const other = await validateFiles([elsewhere, ballotNine], {}, { explain: true });
+    const other = await validateFiles([wrongInitialState, ballotNine], {}, { explain: true });
 
     expect(outcome.traces.map(({ verdict }) => verdict)).toEqual([
       'accepted',
@@ -224,8 +230,8 @@ describe.skipIf(!hasJava)('validate', () => {
     expect(event).toBeUndefined();
     expect(state).toMatchObject({ chosen: 'None', msgs: '{}' });
     expect(differences).toMatchObject([{ variable: 'chosen', recorded: '2', expected: 'None' }]);
-    const outside = { action: 'Ask', text: 'b \\in Ballots', file: 'Voting.tla', line: 55 };
-    expect(other.traces[1]!.rejection!.falseGuard).toMatchObject(outside);
+    const outOfRangeGuard = { action: 'Ask', text: 'b \\in Ballots', file: 'Voting.tla', line: 55 };
+    expect(other.traces[1]!.rejection!.falseGuard).toMatchObject(outOfRangeGuard);
   });
 
   it('finds the only invalid trace among fifty', async () => {

@@ -1,4 +1,8 @@
-/** Tests the rules that determine the verdict of trace validation, and the text of a rejection. */
+/**
+ * Tests the rules that determine the verdict of trace validation, and the text of a rejection.
+ * `knownBad` counts the deliberately corrupted copies of traces, which the validator must reject to
+ * prove that it can detect violations.
+ */
 import { describe, expect, it } from 'vitest';
 import { rejectionLines } from '../../../conformance/validate/rejection.ts';
 import { verdictOf } from '../../../conformance/validate/verdict.ts';

@@ -30,9 +30,9 @@ export const votingBinding: Binding<unknown> = {
   actions: { Ask: () => undefined, Answer: () => undefined, Choose: () => undefined },
 };
 
-export function votingModel(change: Partial<Binding<unknown>> = {}): Promise<BoundModel> {
+export function votingModel(bindingOverrides: Partial<Binding<unknown>> = {}): Promise<BoundModel> {
   const path = fileURLToPath(import.meta.url);
-  return boundModel({ ...votingBinding, ...change }, { path, from: specs });
+  return boundModel({ ...votingBinding, ...bindingOverrides }, { path, from: specs });
 }
 
 /** One line of a recording. It is mutable so that tests can corrupt it before writing it. */

@@ -1,6 +1,7 @@
 /**
  * Tests runtime monitoring: a worker thread checks the steps of a running two-phase commit against
- * its spec.
+ * its spec. `monitor.see(before, after)` submits a step, `judged` counts the steps that got a
+ * verdict, and `share` is the fraction of a core that the monitor may use.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -44,21 +45,21 @@ describe.skipIf(!hasJava)('a monitored process', () => {
 
   it('is notified of a step that the spec rejects, with the action and location', async () => {
     await testJar();
-    const refused: RefusedStep[] = [];
+    const refusedSteps: RefusedStep[] = [];
     const monitor = watchSteps(twoPhase, {
       from,
       share: 1,
-      onRefused: (step) => refused.push(step),
+      onRefused: (step) => refusedSteps.push(step),
     });
     watch = monitor;
     monitor.see(start, prepared);
     // The monitor checks one step at a time, so it skips this one.
     monitor.see(start, tooEarly);
     await vi.waitFor(() => expect(monitor.judged).toBe(1), waitOptions);
-    expect(refused).toEqual([]);
+    expect(refusedSteps).toEqual([]);
     monitor.see(start, tooEarly);
-    await vi.waitFor(() => expect(refused).toHaveLength(1), waitOptions);
-    expect(refused[0]).toMatchObject({ action: 'Commit', location: { file: 'TwoPhase.tla' } });
+    await vi.waitFor(() => expect(refusedSteps).toHaveLength(1), waitOptions);
+    expect(refusedSteps[0]).toMatchObject({ action: 'Commit', location: { file: 'TwoPhase.tla' } });
     expect(monitor).toMatchObject({ seen: 3, judged: 2, refused: 1, undecided: 0 });
   });
 

@@ -311,11 +311,11 @@ describe('memo', () => {
   });
 
   it('copies a frozen object that contains a Set instead of leaving the Set mutable', () => {
-    const held = new Set([1]);
-    const view = memo(() => Object.freeze({ held }));
+    const mutableSet = new Set([1]);
+    const view = memo(() => Object.freeze({ held: mutableSet }));
     const result = view({});
     expect(errorCodeOf(() => result.held.add(2))).toBe('frozen');
-    held.add(3);
+    mutableSet.add(3);
     expect(result.held.size).toBe(1);
   });
 });

@@ -1,4 +1,8 @@
-/** Tests whole-system harnesses in `bisim verify`, on the toy register. */
+/**
+ * Tests whole-system harnesses in `bisim verify`, on the toy register. A harness drives the
+ * complete system along tours (paths through the model's graph) and through seeded random runs. Its
+ * `controls` are runs with a seeded bug, which must fail.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';

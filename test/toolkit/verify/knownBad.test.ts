@@ -1,5 +1,6 @@
 /**
- * Tests the negative controls. A run must fail if a known-bad case is accepted, or if none was run.
+ * Tests the negative controls, or known-bad cases: deliberately faulty inputs that prove that a
+ * checker can fail. A run must fail if a known-bad case is accepted, or if none was run.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -52,7 +53,10 @@ describe('verify', () => {
       1,
       'history did not reject a known-bad case: a stale read',
     ]);
-    expect(summary([])).toEqual([1, 'no known-bad case was run: the check itself is not checked']);
+    expect(summary([])).toEqual([
+      1,
+      'no known-bad case was run, so nothing shows that the checks can fail',
+    ]);
   });
 });
 

@@ -7,7 +7,7 @@ import type { Model, Mutant, Project } from '../../../conformance/model/project.
 import { modelRow } from '../../../conformance/model/manifests.ts';
 import { plan, type PlanOptions } from '../../../conformance/verify/plan.ts';
 import { schedule } from '../../../conformance/verify/schedule.ts';
-import { isSampled } from '../../../conformance/mutate/seeded.ts';
+import { isSampledForTlc } from '../../../conformance/mutate/seeded.ts';
 
 function modelOf(name: string, row: object): Model {
   const cfg = `${name}.cfg`;
@@ -21,17 +21,17 @@ function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
 
 const small = modelOf('Small', { expect: { generated: 100 } });
 const large = modelOf('Large', { seconds: 60 });
-const live = modelOf('Live', { mode: 'liveness', seconds: 10 });
+const livenessModel = modelOf('Live', { mode: 'liveness', seconds: 10 });
 
 describe('the tasks of verify', () => {
   const mutants = [
-    mutantOf('Starves', 'spec', live),
+    mutantOf('Starves', 'spec', livenessModel),
     ...['C1', 'C2'].map((id) => mutantOf(id, 'code', large)),
     ...['L1', 'L2'].map((id) => mutantOf(id, 'spec', large)),
     mutantOf('S1', 'spec', small),
   ];
   const project = {
-    models: [small, live, large],
+    models: [small, livenessModel, large],
     mutants,
     proofs: [],
     combinations: [],
@@ -95,7 +95,7 @@ describe('the tasks of verify', () => {
 describe('the spec mutants that TLC cross-checks', () => {
   const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
   const sampledIds = (hash: string): string[] =>
-    ids.filter((id) => isSampled(mutantOf(id, 'spec', { ...small, hash }), 1));
+    ids.filter((id) => isSampledForTlc(mutantOf(id, 'spec', { ...small, hash }), 1));
 
   it('are about a tenth of all mutants, and stay the same while the spec is unchanged', () => {
     expect(sampledIds('one')).toEqual(sampledIds('one'));

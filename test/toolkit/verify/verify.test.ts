@@ -24,12 +24,12 @@ const verify = (project: ToyProject, args: readonly string[] = []) =>
  * All cases overwrite the same project, so that unchanged files are not checked or transpiled
  * again.
  */
-const reused = new ToyProject();
-afterAll(() => reused.remove());
+const sharedProject = new ToyProject();
+afterAll(() => sharedProject.remove());
 
 function resetProject(change: Record<string, string | object> = {}): ToyProject {
-  reused.write({ ...toyFiles, ...change });
-  return reused;
+  sharedProject.write({ ...toyFiles, ...change });
+  return sharedProject;
 }
 
 const leftoverFiles = (project: ToyProject): string[] =>

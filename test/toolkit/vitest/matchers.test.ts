@@ -18,11 +18,14 @@ const { writeModule } = createSpecFolder();
 const model = '../examples/twoPhase/TwoPhase.cfg';
 
 /** The two-phase example, with its spec path relative to the root of this repository. */
-const bound: Binding<System> = { ...twoPhase, spec: 'test/toolkit/examples/twoPhase/TwoPhase.tla' };
+const twoPhaseBinding: Binding<System> = {
+  ...twoPhase,
+  spec: 'test/toolkit/examples/twoPhase/TwoPhase.tla',
+};
 const withActions = (actions: Partial<Binding<System>['actions']>): Binding<System> =>
   defineBinding<System>({
-    ...bound,
-    actions: { ...bound.actions, ...actions } as Binding<System>['actions'],
+    ...twoPhaseBinding,
+    actions: { ...twoPhaseBinding.actions, ...actions } as Binding<System>['actions'],
   });
 
 async function messageOf(failing: Promise<unknown>): Promise<string> {
@@ -34,8 +37,8 @@ async function messageOf(failing: Promise<unknown>): Promise<string> {
 
 describe.skipIf(!hasJava)('toConform', () => {
   it('accepts conforming code in edge mode and in tours mode', async () => {
-    await expect(bound).toConform({ model });
-    await expect(bound).toConform({ model, mode: 'tours' });
+    await expect(twoPhaseBinding).toConform({ model });
+    await expect(twoPhaseBinding).toConform({ model, mode: 'tours' });
   });
 
   it('reports the failing step, the shortest path to it and the steps that the model allows', async () => {
@@ -95,7 +98,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
   ];
 
   it('accepts partially observed steps of the model', async () => {
-    await expect(steps).toBeBehaviorOf(bound, { model });
+    await expect(steps).toBeBehaviorOf(twoPhaseBinding, { model });
   });
 
   it('reports the last matching step, the steps that the model allows and the differences', async () => {
@@ -107,7 +110,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
         state: { rmState: { rm1: 'committed', rm2: 'prepared', rm3: 'working' } },
       },
     ];
-    const message = await messageOf(expect(wrong).toBeBehaviorOf(bound, { model }));
+    const message = await messageOf(expect(wrong).toBeBehaviorOf(twoPhaseBinding, { model }));
     expect(message).toContain('step 4 of the trace (Obey(rm = "rm1")) is not a step of the model');
     expect(message).toContain('last step that the model allows: step 3, Abort');
     expect(message).toContain(
@@ -118,7 +121,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
 
   it('names the false guard, as validate does', async () => {
     const message = await messageOf(
-      expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model }),
+      expect([{ action: 'Commit' }]).toBeBehaviorOf(twoPhaseBinding, { model }),
     );
     expect(message).toMatch(
       /the guard that is false there: votes = RMs \(TwoPhase\.tla, line \d+\)/,
@@ -127,24 +130,24 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
 
   it('names the arguments for which a refused action is enabled', async () => {
     const twice = [steps[0]!, steps[0]!];
-    const message = await messageOf(expect(twice).toBeBehaviorOf(bound, { model }));
+    const message = await messageOf(expect(twice).toBeBehaviorOf(twoPhaseBinding, { model }));
     expect(message).toContain('here, only for rm in {"rm1", "rm3"}');
   });
 
   it('accepts a stuttering step, as validate does', async () => {
     const state = { rmState: { rm1: 'working', rm2: 'working', rm3: 'working' }, decision: 'none' };
-    await expect([{ state }, { state }, ...steps]).toBeBehaviorOf(bound, { model });
+    await expect([{ state }, { state }, ...steps]).toBeBehaviorOf(twoPhaseBinding, { model });
   });
 
   it('refuses a step that is not enabled, an unknown action and an unknown variable', async () => {
     expect(
-      await messageOf(expect([{ action: 'Commit' }]).toBeBehaviorOf(bound, { model })),
+      await messageOf(expect([{ action: 'Commit' }]).toBeBehaviorOf(twoPhaseBinding, { model })),
     ).toContain('the model does not allow Commit here');
     expect(
-      await messageOf(expect([{ action: 'Comit' }]).toBeBehaviorOf(bound, { model })),
+      await messageOf(expect([{ action: 'Comit' }]).toBeBehaviorOf(twoPhaseBinding, { model })),
     ).toContain('the spec has no action Comit; it has Prepare');
     expect(
-      await messageOf(expect([{ state: { vote: 1 } }]).toBeBehaviorOf(bound, { model })),
+      await messageOf(expect([{ state: { vote: 1 } }]).toBeBehaviorOf(twoPhaseBinding, { model })),
     ).toContain('the spec has no variable vote');
   });
 
@@ -157,25 +160,25 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     [[{ args: { rm: 'rm9' } }], 'neither an action nor a variable'],
     [[{ action: 'Comit' }], 'the spec has no action Comit'],
   ])('throws for %j, even when negated', async (trace, expectedMessage) => {
-    expect(await messageOf(expect(trace).toBeBehaviorOf(bound, { model }))).toContain(
+    expect(await messageOf(expect(trace).toBeBehaviorOf(twoPhaseBinding, { model }))).toContain(
       expectedMessage,
     );
-    expect(await messageOf(expect(trace).not.toBeBehaviorOf(bound, { model }))).toContain(
+    expect(await messageOf(expect(trace).not.toBeBehaviorOf(twoPhaseBinding, { model }))).toContain(
       expectedMessage,
     );
   });
 
   it('accepts steps with custom fields, even after its test has finished', ({ onTestFinished }) => {
     const logged = steps.map((step, at) => ({ ...step, at }));
-    onTestFinished(() => expect(logged).toBeBehaviorOf(bound, { model }));
+    onTestFinished(() => expect(logged).toBeBehaviorOf(twoPhaseBinding, { model }));
   });
 
   it.fails('fails a test that does not await it', () => {
-    void expect(steps).toBeBehaviorOf(bound, { model });
+    void expect(steps).toBeBehaviorOf(twoPhaseBinding, { model });
   });
 
   it('never accepts a trace without steps', async () => {
-    expect(await messageOf(expect([]).toBeBehaviorOf(bound, { model }))).toContain(
+    expect(await messageOf(expect([]).toBeBehaviorOf(twoPhaseBinding, { model }))).toContain(
       'nothing was checked',
     );
   });
@@ -228,23 +231,23 @@ describe.skipIf(!hasJava)('trace files', () => {
 
   it('are checked against the model by their states and actions', async () => {
     write(start, abort);
-    await expect(file).toBeBehaviorOf(bound, { model });
+    await expect(file).toBeBehaviorOf(twoPhaseBinding, { model });
     write(start, { ...abort, decision: 'commit' });
-    const message = await messageOf(expect(file).toBeBehaviorOf(bound, { model }));
+    const message = await messageOf(expect(file).toBeBehaviorOf(twoPhaseBinding, { model }));
     expect(message).toContain('decision: trace "commit", model "abort"');
   });
 
   it('are each replayed on the code as a separate check', async () => {
     write(start, abort);
     const from = fileURLToPath(import.meta.url);
-    const { files } = await boundModel(bound, {
+    const { files } = await boundModel(twoPhaseBinding, {
       path: from,
       cfg: model,
       from: dirname(from),
     });
     const check = { files, from, timeoutMs: 60_000 };
     expect(traceFilesOf([folder], from)).toEqual([file]);
-    await checkTraceFile(file, { ...check, binding: bound });
+    await checkTraceFile(file, { ...check, binding: twoPhaseBinding });
     const missingStep = withActions({ Abort: () => undefined }) as Binding<unknown>;
     const message = await messageOf(checkTraceFile(file, { ...check, binding: missingStep }));
     expect(message).toMatch(

@@ -6,5 +6,5 @@ export interface AdapterExample {
   readonly command: string;
   readonly files: Readonly<Record<string, string>>;
   /** Files that are written only if the project has none of that name. */
-  readonly unlessPresent?: Readonly<Record<string, string>>;
+  readonly filesIfAbsent?: Readonly<Record<string, string>>;
 }

@@ -171,5 +171,5 @@ export const go: AdapterExample = {
     'adapter/lock.go': lock,
     'adapter/protocol.go': withTags(protocol),
   },
-  unlessPresent: { 'go.mod': 'module example.com/lock\n\ngo 1.18\n' },
+  filesIfAbsent: { 'go.mod': 'module example.com/lock\n\ngo 1.18\n' },
 };

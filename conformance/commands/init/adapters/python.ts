@@ -89,5 +89,5 @@ if __name__ == "__main__":
 export const python: AdapterExample = {
   command: 'python3 adapter/main.py',
   files: { 'adapter/main.py': main + pythonProtocol, 'adapter/lock.py': lock },
-  unlessPresent: { '.gitignore': '__pycache__/\n' },
+  filesIfAbsent: { '.gitignore': '__pycache__/\n' },
 };

@@ -14,16 +14,17 @@ export interface Adapter {
   /** Called after the last record. Throws for problems that only the whole file reveals. */
   finish?(): void;
   /** The fields that `convert` has ignored so far. */
-  readonly unread?: Iterable<string>;
+  readonly ignoredFields?: Iterable<string>;
   /** The defaults that the source format implies. They are known once all records are converted. */
-  readonly suggested?: FormatDefaults | undefined;
+  readonly formatDefaults?: FormatDefaults | undefined;
 }
 
 const writeOperations = ['put', 'write', 'append', 'add', 'enqueue', 'push'];
 
 /**
- * Detects a field that no record of a history has. A record may omit a null, but if all omit the
- * field, it has an unknown name, and every operation would appear to read or write null.
+ * Detects a required field that no record of a history has. A single record may omit a field whose
+ * value is null. If every record omits it, the file probably calls it by an unrecognized name, and
+ * every operation would appear to read or write null.
  */
 export class RequiredFieldTracker {
   /** For each required field, whether any record had it. */

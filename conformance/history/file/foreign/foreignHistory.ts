@@ -66,13 +66,13 @@ export async function readForeign(
   } catch (cause) {
     throw new HistoryError(`${source.name}: ${(cause as Error).message}`, { cause });
   }
-  for (const field of adapter?.unread ?? []) reader.noteIgnoredField(field);
-  const suggested = {
+  for (const field of adapter?.ignoredFields ?? []) reader.noteIgnoredField(field);
+  const formatDefaults = {
     ...(initialValue === undefined ? {} : { init: initialValue }),
     ...(format.startsWith('session') ? { timeless: true as const } : {}),
-    ...adapter?.suggested,
+    ...adapter?.formatDefaults,
   };
-  if (Object.keys(suggested).length > 0) reader.suggest(suggested);
+  if (Object.keys(formatDefaults).length > 0) reader.setFormatDefaults(formatDefaults);
 }
 
 /**

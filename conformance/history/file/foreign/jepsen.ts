@@ -1,8 +1,8 @@
 /**
  * The adapter for the events of Jepsen, Knossos, Elle and Maelstrom: `{type, process, f, value}`,
- * where the type is invoke, ok, fail or info. As in Jepsen's own checkers, only the order of events
- * matters, so their positions serve as timestamps. The nemesis is not a client, and its events are
- * skipped.
+ * where the type is invoke, ok, fail or info (unknown outcome), and `f` is the operation name. As
+ * in Jepsen's own checkers, only the order of events matters, so their positions serve as
+ * timestamps. The nemesis, Jepsen's fault injector, is not a client, and its events are skipped.
  */
 import type { FormatDefaults } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
@@ -59,8 +59,8 @@ export class JepsenAdapter implements Adapter {
    */
   #isKeyed = false;
   readonly #requiredFields = new RequiredFieldTracker();
-  readonly unread = new Set<string>();
-  suggested: FormatDefaults | undefined;
+  readonly ignoredFields = new Set<string>();
+  formatDefaults: FormatDefaults | undefined;
 
   finish(): void {
     this.#requiredFields.checkAllPresent();
@@ -79,7 +79,7 @@ export class JepsenAdapter implements Adapter {
     const isLater = Number.isSafeInteger(index) && (index as number) > this.#time;
     this.#time = isLater ? (index as number) : this.#time + 1;
     if (process === 'nemesis') return [];
-    for (const field in event) if (!knownFields.has(field)) this.unread.add(field);
+    for (const field in event) if (!knownFields.has(field)) this.ignoredFields.add(field);
     const time = this.#time;
     const keyField = key === undefined ? {} : { key };
     if (type === 'invoke') {
@@ -100,7 +100,7 @@ export class JepsenAdapter implements Adapter {
       );
     // Stores written in Go, including Porcupine's example, return the empty string for an unwritten
     // key.
-    if (key !== undefined && value === '' && type === 'ok') this.suggested ??= { init: '' };
+    if (key !== undefined && value === '' && type === 'ok') this.formatDefaults ??= { init: '' };
     if (pending !== undefined) {
       this.#lastEventTimes.set(process, time);
       return [
@@ -256,8 +256,9 @@ function withStringAccounts(transfer: Transfer): Transfer {
 
 /**
  * Reads the lines in which Jepsen logs a history (`jepsen.util - 3 :invoke :write 4`), in
- * history.txt or a run's log. Other lines are skipped, as are those that a log repeats without the
- * logger's prefix when it reports the checker's result.
+ * history.txt or a run's log, and skips other lines. A run's log repeats some operations without
+ * the logger's prefix when it prints the checker's result. To skip those, a line counts only if it
+ * has a prefix exactly when the first matching line has one.
  */
 export async function* readJepsenLog(
   source: TextSource,

@@ -56,18 +56,21 @@ export class NamedFieldsAdapter implements Adapter {
    * Undefined until that is known.
    */
   #isResultAStatus: boolean | undefined;
-  /** True once a read in such a file has had its result in the value field. */
+  /**
+   * In a file whose result field holds the status, true once a read has been seen to return its
+   * result in the value field.
+   */
   #readsUseValueField = false;
   #anonymousCount = 0;
   readonly #requiredFields = new RequiredFieldTracker();
   readonly #presentKeys = new Set<string>();
   readonly #usedKeys = new Set<string>();
 
-  get unread(): readonly string[] {
+  get ignoredFields(): readonly string[] {
     return [...this.#presentKeys].filter((name) => !this.#usedKeys.has(name));
   }
 
-  get suggested(): FormatDefaults | undefined {
+  get formatDefaults(): FormatDefaults | undefined {
     return this.#anonymousCount === 0 ? undefined : { nameless: true };
   }
 
@@ -141,8 +144,9 @@ export class NamedFieldsAdapter implements Adapter {
     const isStatus = typeof word === 'string' && statusAliases[normalizeWord(word)] !== undefined;
     const op = String(record[fields.get('op') ?? ''] ?? '').toLowerCase();
     const isRead = valueReturningOps.includes(op);
-    // The first record that is not a read, or whose result is a status word, decides this. Later
-    // reads may then return any word.
+    // The first record that is not a read, or whose result is a status word, decides whether the
+    // result field holds the status. A later read that happens to return a word such as "ok" does
+    // not change that decision.
     if (this.#isResultAStatus === undefined && (isStatus || !isRead))
       this.#isResultAStatus = isStatus;
     if (this.#isResultAStatus !== true || (op === 'cas' && typeof word === 'boolean'))

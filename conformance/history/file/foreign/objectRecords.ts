@@ -98,12 +98,12 @@ function parseEdn({ text, line }: ObjectText, name: string): unknown {
 }
 
 function parseJson({ text, line }: ObjectText, name: string): unknown {
-  const { text: exact, lost } = withExactNumbers(text);
-  if (lost !== undefined) {
+  const { text: exact, lost: inexactNumber } = withExactNumbers(text);
+  if (inexactNumber !== undefined) {
     throw new HistoryFileError(
       name,
       line,
-      `${lost} cannot be represented exactly: write it as a string`,
+      `${inexactNumber} cannot be represented exactly: write it as a string`,
     );
   }
   try {

@@ -17,17 +17,17 @@ export function isPorcupine(record: Fields): boolean {
 
 export class PorcupineAdapter implements Adapter {
   readonly #namedFields = new NamedFieldsAdapter();
-  suggested: FormatDefaults | undefined;
+  formatDefaults: FormatDefaults | undefined;
 
-  get unread(): readonly string[] {
-    return this.#namedFields.unread;
+  get ignoredFields(): readonly string[] {
+    return this.#namedFields.ignoredFields;
   }
 
   convert({ ClientId = 0, Input, Call, Output, Return }: Fields): readonly Fields[] {
     const times = { invoke: Call, return: Return };
     const [input, output] = [asRecord(Input), asRecord(Output)];
     if (isEtcdRequest(input)) {
-      this.suggested ??= { model: 'etcd' };
+      this.formatDefaults ??= { model: 'etcd' };
       const { result, status } = convertResponse(input, output);
       const end = status === 'info' ? null : Return;
       return [
@@ -48,7 +48,7 @@ export class PorcupineAdapter implements Adapter {
     const zeroRead = records.find(
       ({ op, result }) => valueReturningOps.includes(String(op)) && isZero(result),
     );
-    if (zeroRead !== undefined) this.suggested ??= { init: zeroRead['result'] };
+    if (zeroRead !== undefined) this.formatDefaults ??= { init: zeroRead['result'] };
     return records;
   }
 }

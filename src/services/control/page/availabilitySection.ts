@@ -20,42 +20,43 @@ const windowCounts = [24, 72, 144, serviceWindows];
 const windowsPerHour = 3_600_000 / windowMs;
 const axisTickCount = 4;
 
+/** One row of the section: a labelled timeline of availability. */
 interface Lane {
   readonly name: string;
-  readonly by: string;
-  readonly figures: AvailabilityStats | undefined;
+  readonly source: string;
+  readonly stats: AvailabilityStats | undefined;
   readonly countOf: (counts: Counts) => Count;
   readonly isScaled?: boolean;
 }
 
 function lanesOf({ service, canaries }: AvailabilityStatus): readonly Lane[] {
-  const served = { by: 'at the endpoints', figures: service.served, isScaled: true };
-  const clients = { name: 'Clients', by: 'client-reported', figures: service.clients };
+  const served = { source: 'at the endpoints', stats: service.served, isScaled: true };
+  const clients = { name: 'Clients', source: 'client-reported', stats: service.clients };
   return [
     { ...served, name: 'Reads', countOf: ({ read }) => read },
     { ...served, name: 'Writes', countOf: ({ write }) => write },
     ...(service.clients === undefined ? [] : [{ ...clients, countOf: sumKinds }]),
-    ...canaries.map((figures) => ({
+    ...canaries.map((stats) => ({
       name: 'Canary',
-      by: figures.zone,
-      figures,
+      source: stats.zone,
+      stats,
       countOf: sumKinds,
     })),
   ];
 }
 
-function historyLength({ figures }: Lane): number {
-  const first = figures?.windows?.findIndex((counts) => counts !== null) ?? -1;
-  return first < 0 ? 0 : figures!.windows!.length - first;
+function historyLength({ stats }: Lane): number {
+  const first = stats?.windows?.findIndex((counts) => counts !== null) ?? -1;
+  return first < 0 ? 0 : stats!.windows!.length - first;
 }
 
 function laneRow(lane: Lane, options: { readonly length: number; readonly nowMs: number }): Markup {
-  const { name, by, figures, countOf, isScaled = false } = lane;
+  const { name, source, stats, countOf, isScaled = false } = lane;
   const recentCounts =
-    figures?.windows?.slice(-options.length) ?? Array<null>(options.length).fill(null);
+    stats?.windows?.slice(-options.length) ?? Array<null>(options.length).fill(null);
   const windows = recentCounts.map((counts) => (counts === null ? undefined : countOf(counts)));
-  return markup`<div class="lane"><span class="name">${name} <small>${by}</small></span>
-${barChart({ windows, nowMs: options.nowMs, isScaled })}${availabilityLabel(figures && countOf(figures.lately))}</div>`;
+  return markup`<div class="lane"><span class="name">${name} <small>${source}</small></span>
+${barChart({ windows, nowMs: options.nowMs, isScaled })}${availabilityLabel(stats && countOf(stats.lately))}</div>`;
 }
 
 function axis(length: number, nowMs: number): Markup {

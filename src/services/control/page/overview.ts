@@ -58,11 +58,11 @@ export class OverviewCache {
 
   async #usageOrFallback(): Promise<Overview['uses']> {
     const pending = (this.#pendingUsage ??= this.#fetchUsage());
-    let giveUp = (): void => undefined;
+    let onTimeout = (): void => undefined;
     const fallback = new Promise<Overview['uses']>(
-      (resolve) => (giveUp = () => resolve(this.#lastUsage)),
+      (resolve) => (onTimeout = () => resolve(this.#lastUsage)),
     );
-    const timer = this.#options.clock.after(usageTimeoutMs, giveUp);
+    const timer = this.#options.clock.after(usageTimeoutMs, onTimeout);
     return Promise.race([pending, fallback]).finally(() => timer.cancel());
   }
 

@@ -34,7 +34,7 @@ function noticesOf(overview: Overview): readonly string[] {
     underReplicated > 0 &&
       `A replica of ${formatCount(underReplicated, 'group')} is missing: do not wipe any node until it is rebuilt`,
     ...(overview.zoneWarnings ?? []).map(capitalize),
-    ...nodes.flatMap(({ node, reasons }) => reasons.map((why) => `${node}: ${why}`)),
+    ...nodes.flatMap(({ node, reasons }) => reasons.map((reason) => `${node}: ${reason}`)),
     archive !== undefined &&
       isArchiveLate(archive) &&
       `The archive is behind: ${archiveText(archive)}`,

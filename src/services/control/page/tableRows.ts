@@ -36,12 +36,12 @@ const hashFraction = (keyHash: string): number =>
 
 function partitionRows(
   partitionStatuses: TableStatus['partitions'],
-  uses: readonly TableUsage[],
+  usages: readonly TableUsage[],
 ): PartitionRow[] {
   const usageByGroup = new Map<number, Usage>();
-  for (const each of uses.flatMap(({ partitions }) => partitions)) {
-    const before = usageByGroup.get(each.group);
-    usageByGroup.set(each.group, sumUsage(before === undefined ? [each] : [before, each]));
+  for (const each of usages.flatMap(({ partitions }) => partitions)) {
+    const previous = usageByGroup.get(each.group);
+    usageByGroup.set(each.group, sumUsage(previous === undefined ? [each] : [previous, each]));
   }
   return partitionStatuses.map(({ group, leader, from }, i) => {
     const next = partitionStatuses[i + 1];
@@ -75,9 +75,9 @@ export function tableRows({ tables = [], uses = [], availability }: Overview): r
   const statusByTable = new Map(tables.map((each) => [each.table, each]));
   const availabilityByTable = new Map(availability.tables.map((each) => [each.table, each]));
   const usagesByTable = new Map<string, TableUsage[]>();
-  for (const use of uses) {
-    const [table = ''] = use.name.split('/');
-    usagesByTable.set(table, [...(usagesByTable.get(table) ?? []), use]);
+  for (const usage of uses) {
+    const [table = ''] = usage.name.split('/');
+    usagesByTable.set(table, [...(usagesByTable.get(table) ?? []), usage]);
   }
   const alarmed = availability.alarms.filter(({ rule }) => rule === 'table' || rule === 'clients');
   // Tables that are stored in the config's shared groups are known only from their requests.

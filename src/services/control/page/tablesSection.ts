@@ -26,8 +26,8 @@ const heatSteps = [0, 0.02, 0.1, 0.3, 0.7];
 const loadOf = ({ read, write }: Usage): number =>
   Math.max(read / partitionMax.read, write / partitionMax.write);
 
-const hottest = (all: readonly PartitionRow[], max: number): readonly PartitionRow[] =>
-  all
+const hottest = (entries: readonly PartitionRow[], max: number): readonly PartitionRow[] =>
+  entries
     .toSorted((a, b) => Number(b.leader === '') - Number(a.leader === '') || loadOf(b) - loadOf(a))
     .slice(0, max);
 
@@ -64,9 +64,12 @@ function partitionTable({ partitions }: TableRow): Markup {
 <tbody>${rows}</tbody></table>${hiddenCount > 0 && markup`<p>… and ${formatNumber(hiddenCount)} more with equal or lower load</p>`}`;
 }
 
-function historyChart(figures: AvailabilityStats | undefined, nowMs: number): Markup {
-  const all = figures?.windows ?? Array<null>(tableWindows).fill(null);
-  return barChart({ windows: all.map((counts) => (counts ? sumKinds(counts) : undefined)), nowMs });
+function historyChart(stats: AvailabilityStats | undefined, nowMs: number): Markup {
+  const entries = stats?.windows ?? Array<null>(tableWindows).fill(null);
+  return barChart({
+    windows: entries.map((counts) => (counts ? sumKinds(counts) : undefined)),
+    nowMs,
+  });
 }
 
 function clientsLine({ clients }: TableRow, nowMs: number): Markup | undefined {

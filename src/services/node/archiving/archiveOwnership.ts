@@ -1,10 +1,11 @@
 /**
  * Checks that an archive belongs to this region. The archive's owner record must name this region
- * and its history ID. The last entries archived for a group must also match what the group chose,
- * because the nodes' data may be older than the archive.
+ * and its history ID, a random ID assigned when the region is bootstrapped. The last entries
+ * archived for a group must also match what the group chose, because the nodes' data may be older
+ * than the archive.
  *
- * Invariant: the node adds nothing to the archive of another region or history, and counts nothing
- * in it as archived, so no log is truncated on its account.
+ * Invariant: the node adds nothing to the archive of another region or history. It also treats no
+ * slot in such an archive as archived, so that no log is truncated because of it.
  */
 import { sameCommand } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
@@ -119,9 +120,9 @@ export class ArchiveOwnership {
    */
   async lastSegmentSlot(group: number): Promise<number | undefined> {
     const { archive } = this.#options;
-    let through = await archive.lastSegmentSlot(group);
-    // Read before the check, because another group may claim the archive meanwhile, which does not
-    // indicate a loss.
+    let lastArchivedSlot = await archive.lastSegmentSlot(group);
+    // Read this flag before the check below. Another group may claim an empty archive meanwhile,
+    // which would look as if the archive had lost its owner record.
     const wasOwned = this.#wasOwned;
     // Checked after reading the slot, so that an archive that was emptied meanwhile does not count
     // as owned.
@@ -130,12 +131,12 @@ export class ArchiveOwnership {
       // A node that has restarted since the loss can recognize its own segments only by their
       // contents.
       await archive.removeLeftovers(async () => wasOwned || this.#anyGroupMatchesLog());
-      through = await archive.lastSegmentSlot(group);
+      lastArchivedSlot = await archive.lastSegmentSlot(group);
     }
-    const matchesLog = through > 0 && (await this.#matchesLog(group, through));
+    const matchesLog = lastArchivedSlot > 0 && (await this.#matchesLog(group, lastArchivedSlot));
     if (this.#options.replicas.get(group)?.serving !== true) return undefined;
     if (!isOwned) await this.#claim(matchesLog, wasOwned);
-    return through;
+    return lastArchivedSlot;
   }
 
   /** Claims an archive that has no owner, provided that it is empty or agrees with the logs. */
@@ -159,8 +160,8 @@ export class ArchiveOwnership {
     const record: ArchiveOwner = {
       ...ours,
       ...(isClaimedLate && { sinceMs: wallMs() }),
-      // Completeness marks are optional only in an archive that had data before it ever had an
-      // owner.
+      // A completeness mark is a checkpoint across all groups. Restores require
+      // one, unless the archive had data before it ever had an owner.
       ...((isEmpty || wasOwned) && { needsMarks: true }),
     };
     if (!(await this.isOwned())) await archive.setOwner(record);
@@ -172,8 +173,8 @@ export class ArchiveOwnership {
 
   async #anyGroupMatchesLog(): Promise<boolean> {
     for (const group of this.#options.replicas.keys()) {
-      const through = await this.#options.archive.lastSegmentSlot(group);
-      if (through > 0 && (await this.#matchesLog(group, through))) return true;
+      const lastArchivedSlot = await this.#options.archive.lastSegmentSlot(group);
+      if (lastArchivedSlot > 0 && (await this.#matchesLog(group, lastArchivedSlot))) return true;
     }
     return false;
   }
@@ -182,25 +183,25 @@ export class ArchiveOwnership {
    * Whether the last archived entries are known to be those that the group chose. Throws if they
    * differ.
    */
-  async #matchesLog(group: number, through: number): Promise<boolean> {
+  async #matchesLog(group: number, lastArchivedSlot: number): Promise<boolean> {
     if (this.#verifiedGroups.has(group)) return true;
     const { archive, replicas } = this.#options;
     const replica = replicas.get(group);
     if (replica === undefined) return false;
     const { commit } = replica.state;
-    if (through > commit) {
+    if (lastArchivedSlot > commit) {
       // A follower's commit index may lag behind its leader's.
       if (!replica.serving) return false;
-      const why = `it ends at slot ${through}, but the group has chosen ${commit} slots`;
-      throw new ForeignArchive(this.#divergedMessage(group, why));
+      const reason = `it ends at slot ${lastArchivedSlot}, but the group has chosen ${commit} slots`;
+      throw new ForeignArchive(this.#divergedMessage(group, reason));
     }
     for await (const entries of archive.newestFirst(group)) {
       for (const entry of [...entries].reverse()) {
         const matches = isChosen(replica, entry.slot, decodeArchivedCommand(entry));
         if (matches === undefined) continue;
         if (!matches) {
-          const why = `it differs from the group's log at slot ${entry.slot}`;
-          throw new ForeignArchive(this.#divergedMessage(group, why));
+          const reason = `it differs from the group's log at slot ${entry.slot}`;
+          throw new ForeignArchive(this.#divergedMessage(group, reason));
         }
         this.#verifiedGroups.add(group);
         return true;
@@ -209,10 +210,10 @@ export class ArchiveOwnership {
     return false;
   }
 
-  #divergedMessage(group: number, why: string): string {
+  #divergedMessage(group: number, reason: string): string {
     const { location } = this.#options;
     return (
-      `the archive at ${location} has diverged from the nodes' data: in group ${group}, ${why}. ` +
+      `the archive at ${location} has diverged from the nodes' data: in group ${group}, ${reason}. ` +
       `Another region wrote to it, or the nodes were restored from an older backup. ${remedy}. ` +
       '`triad restore` gives a restored region its own archive.'
     );
@@ -235,7 +236,7 @@ function isChosen(
   const { tokens } = calls;
   const knownSlot = tokens.slotOf(command.call);
   if (knownSlot !== undefined) return knownSlot === slot;
-  // The deduplication table evicts its oldest tokens, so a missing token counts only if older ones
-  // remain.
+  // The deduplication table evicts its oldest tokens first, so a missing token proves a mismatch
+  // only if older tokens remain.
   return tokens.through(slot).length > 0 ? false : undefined;
 }

@@ -40,6 +40,6 @@ export class ArchiveRetention {
     // If the region's time is unavailable, nothing is removed and archiving continues.
     const agreedFromMs = async (): Promise<number> =>
       Math.min(keepFromMs, (await regionMs().catch(() => 0)) - keepMs);
-    return { keepFromMs, agreedFromMs };
+    return { keepFromMs, confirmKeepFromMs: agreedFromMs };
   }
 }

@@ -18,24 +18,24 @@ export const entryOverheadBytes = 32;
 /** The archiving progress of one group, while this node leads it. */
 export interface ArchiveProgress {
   /** The last archived slot. Undefined until it has been read from the archive. */
-  through: number | undefined;
+  archivedThrough: number | undefined;
   /**
    * `measuredThrough` is the last chosen slot that was measured, and `bytes` the size of the backlog up to it.
    */
   measuredThrough: number;
-  bytes: number;
+  backlogBytes: number;
   /** When the backlog became non-empty. */
-  sinceMs: number;
+  backlogSinceMs: number;
   /** When to archive a backlog that consists only of no-ops. */
   noopsDueMs?: number | undefined;
   backoffMs: number;
   notBeforeMs: number;
   queued: boolean;
-  /** `through` must be read again, because the archive may have lost slots. */
+  /** `archivedThrough` must be read again, because the archive may have lost slots. */
   needsRecheck?: boolean;
   /** The error of the last attempt, if it failed. */
   lastError: Error | undefined;
-  waiters: ((through: number) => void)[];
+  waiters: ((archivedThrough: number) => void)[];
 }
 
 /**
@@ -65,10 +65,10 @@ export function hasOnlyNoops(log: CommandLog | undefined, after: number, upTo: n
  * measured ones.
  */
 export function estimateBacklogBytes(
-  { through, measuredThrough, bytes }: ArchiveProgress,
+  { archivedThrough, measuredThrough, backlogBytes: bytes }: ArchiveProgress,
   { state }: ArchivedReplica,
 ): number {
-  const after = Math.max(through ?? 0, state.log.base);
+  const after = Math.max(archivedThrough ?? 0, state.log.base);
   return measuredThrough > after
     ? (bytes * (state.commit - after)) / (measuredThrough - after)
     : bytes;

@@ -38,10 +38,10 @@ interface ArchiverOptions extends ArchiveRetentionOptions {
   /** Called after each attempt to archive a group, since its archived slot may have advanced. */
   readonly onAttempted?: (group: number) => void;
   /** Called with the error when the store starts failing, and with undefined when it recovers. */
-  readonly failing: (error: Error | undefined) => void;
+  readonly onHealthChange: (error: Error | undefined) => void;
   /** Returns an error while the store is not responding, which counts as failing. */
   readonly stalled?: () => Error | undefined;
-  readonly enoughBytes?: number;
+  readonly targetBytes?: number;
 }
 
 /** A group's backlog is archived once it reaches this size or this age. */
@@ -81,17 +81,17 @@ export class Archiver {
   readonly #deferredUntilMs = new Map<number, number>();
   readonly #queue: number[] = [];
   readonly #running = new Set<Promise<void>>();
-  readonly #marks = new ChosenMarks();
+  readonly #chosenTimes = new ChosenMarks();
   readonly #timer: Timer;
   readonly #pacer: ArchivePacer;
   readonly #retention: ArchiveRetention;
   #waitingBytes = 0;
   #runningBytes = 0;
-  #waiters = 0;
+  #waiterCount = 0;
   #isFailing = false;
   #failures = 0;
   #lastSuccessMs: number;
-  #slots = 0;
+  #archivedSlotCount = 0;
   #closed = false;
 
   constructor(options: ArchiverOptions) {
@@ -102,13 +102,13 @@ export class Archiver {
     this.#pacer = new ArchivePacer({
       clock: options.clock,
       waitingBytes: () => this.#waitingBytes,
-      isUrgent: () => this.#closed || this.#waiters > 0,
+      isUrgent: () => this.#closed || this.#waiterCount > 0,
     });
   }
 
   /** The last archived slot of a group that this node leads, or 0 if unknown. */
   archivedOf(group: number): number {
-    return this.#groups.get(group)?.through ?? 0;
+    return this.#groups.get(group)?.archivedThrough ?? 0;
   }
 
   get archive(): Archive {
@@ -117,7 +117,7 @@ export class Archiver {
 
   /** The number of slots that this node has archived since startup. */
   get slots(): number {
-    return this.#slots;
+    return this.#archivedSlotCount;
   }
 
   /** Why archiving fails for a group that this node leads, or undefined if no failure is known. */
@@ -133,7 +133,7 @@ export class Archiver {
   }
 
   /** The time since the last successful attempt, or since startup. */
-  get sinceWorkedMs(): number {
+  get msSinceLastSuccess(): number {
     return this.#options.clock.nowMs() - this.#lastSuccessMs;
   }
 
@@ -143,16 +143,16 @@ export class Archiver {
    */
   get lag(): number {
     let lag = 0;
-    for (const [group, { through, bytes }] of this.#groups) {
+    for (const [group, { archivedThrough, backlogBytes: bytes }] of this.#groups) {
       if (bytes === 0) continue;
       const { commit = 0 } = this.#options.replicas.get(group)?.state ?? {};
-      lag += Math.max(0, commit - (through ?? 0));
+      lag += Math.max(0, commit - (archivedThrough ?? 0));
     }
     return lag;
   }
 
   /** Call this when a replica gains or loses leadership, or its commit index advances. */
-  changed(group: number): void {
+  onGroupChanged(group: number): void {
     this.#active.add(group);
     // Record the time before any client gets a reply, so that the times of different groups respect
     // causality.
@@ -165,7 +165,7 @@ export class Archiver {
       this.#active.add(group);
       const progress = this.#progressOf(group);
       progress.waiters.push(done);
-      this.#waiters += 1;
+      this.#waiterCount += 1;
       progress.notBeforeMs = 0;
       progress.needsRecheck = true;
       this.#enqueue(group, progress);
@@ -177,10 +177,10 @@ export class Archiver {
     let progress = this.#groups.get(group);
     if (progress === undefined) {
       progress = {
-        through: undefined,
+        archivedThrough: undefined,
         measuredThrough: 0,
-        bytes: 0,
-        sinceMs: this.#options.clock.nowMs(),
+        backlogBytes: 0,
+        backlogSinceMs: this.#options.clock.nowMs(),
         backoffMs: 0,
         notBeforeMs: 0,
         queued: false,
@@ -198,7 +198,7 @@ export class Archiver {
     const nowMs = this.#options.clock.nowMs();
     this.#waitingBytes = 0;
     const stalled = this.#isFailing ? undefined : this.#options.stalled?.();
-    if (stalled !== undefined) this.#options.failing(stalled);
+    if (stalled !== undefined) this.#options.onHealthChange(stalled);
     this.#isFailing ||= stalled !== undefined;
     for (const [group, untilMs] of this.#deferredUntilMs)
       if (untilMs <= nowMs && this.#deferredUntilMs.delete(group)) this.#active.add(group);
@@ -215,9 +215,9 @@ export class Archiver {
   }
 
   #recordChosenTime(group: number, replica: ArchivedReplica | undefined): void {
-    if (replica === undefined) return this.#marks.forget(group);
+    if (replica === undefined) return this.#chosenTimes.forget(group);
     const { commit, log } = replica.state;
-    this.#marks.record(group, { slot: commit, atMs: this.#options.wallMs() }, log.base);
+    this.#chosenTimes.record(group, { slot: commit, atMs: this.#options.wallMs() }, log.base);
   }
 
   #enqueueIfDue(group: number, replica: ArchivedReplica, nowMs: number): void {
@@ -226,11 +226,11 @@ export class Archiver {
     this.#remeasure(progress, replica);
     this.#waitingBytes += estimateBacklogBytes(progress, replica);
     if (progress.queued) return;
-    if (commit === 0 || commit === progress.through) this.#active.delete(group);
+    if (commit === 0 || commit === progress.archivedThrough) this.#active.delete(group);
     else if (nowMs < progress.notBeforeMs || !replica.serving) return;
     else if (this.#isNewChild(group, progress, replica) || this.#isDue(progress, replica, nowMs))
       this.#enqueue(group, progress);
-    else if (progress.bytes === 0 && progress.noopsDueMs !== undefined) {
+    else if (progress.backlogBytes === 0 && progress.noopsDueMs !== undefined) {
       this.#active.delete(group);
       this.#deferredUntilMs.set(group, progress.noopsDueMs);
     }
@@ -240,19 +240,23 @@ export class Archiver {
    * Whether the group is a split's child with no archive yet. It is archived at once, to shorten
    * the period that cannot be restored: see src/services/node/archiving/childArchive.ts.
    */
-  #isNewChild(group: number, { through }: ArchiveProgress, { state }: ArchivedReplica): boolean {
+  #isNewChild(
+    group: number,
+    { archivedThrough }: ArchiveProgress,
+    { state }: ArchivedReplica,
+  ): boolean {
     const { base } = this.#options.itemsOf?.(group).range ?? {};
-    return through === undefined && base !== undefined && base === state.log.base;
+    return archivedThrough === undefined && base !== undefined && base === state.log.base;
   }
 
   #isDue(progress: ArchiveProgress, { state }: ArchivedReplica, nowMs: number): boolean {
-    const wasIdle = progress.bytes === 0 && progress.through !== undefined;
-    if (wasIdle) progress.sinceMs = nowMs;
+    const wasIdle = progress.backlogBytes === 0 && progress.archivedThrough !== undefined;
+    if (wasIdle) progress.backlogSinceMs = nowMs;
     this.#measure(progress, state);
-    if (wasIdle && progress.bytes === 0)
+    if (wasIdle && progress.backlogBytes === 0)
       return nowMs >= (progress.noopsDueMs ??= nowMs + noopAgeMs);
-    const { enoughBytes = segmentBytesTarget } = this.#options;
-    return progress.bytes >= enoughBytes || nowMs - progress.sinceMs >= segmentAgeMs;
+    const { targetBytes = segmentBytesTarget } = this.#options;
+    return progress.backlogBytes >= targetBytes || nowMs - progress.backlogSinceMs >= segmentAgeMs;
   }
 
   /**
@@ -260,19 +264,24 @@ export class Archiver {
    * knows the remaining backlog.
    */
   #remeasure(progress: ArchiveProgress, { state }: ArchivedReplica): void {
-    const { queued, through, measuredThrough } = progress;
-    if (!queued || through === undefined || measuredThrough > through || state.commit <= through)
+    const { queued, archivedThrough, measuredThrough } = progress;
+    if (
+      !queued ||
+      archivedThrough === undefined ||
+      measuredThrough > archivedThrough ||
+      state.commit <= archivedThrough
+    )
       return;
-    progress.measuredThrough = through;
-    progress.bytes = 0;
+    progress.measuredThrough = archivedThrough;
+    progress.backlogBytes = 0;
     this.#measure(progress, state);
   }
 
   #measure(progress: ArchiveProgress, { commit, log }: ArchivedReplica['state']): void {
     for (let slot = Math.max(progress.measuredThrough, log.base) + 1; slot <= commit; slot += 1) {
       // A backlog that already fills a segment needs no further measuring.
-      if (progress.bytes >= segmentBytesTarget) break;
-      progress.bytes += commandBytes(log.at(slot));
+      if (progress.backlogBytes >= segmentBytesTarget) break;
+      progress.backlogBytes += commandBytes(log.at(slot));
       progress.measuredThrough = slot;
     }
   }
@@ -287,7 +296,7 @@ export class Archiver {
     while (!this.#closed && this.#running.size < jobsMax) {
       const [group] = this.#queue;
       if (group === undefined) return;
-      const { bytes } = this.#progressOf(group);
+      const { backlogBytes: bytes } = this.#progressOf(group);
       if (this.#running.size > 0 && this.#runningBytes + bytes > concurrentBytesMax) return;
       this.#queue.shift();
       this.#runningBytes += bytes;
@@ -307,16 +316,16 @@ export class Archiver {
       progress.backoffMs = 0;
       this.#lastSuccessMs = this.#options.clock.nowMs();
       progress.lastError = undefined;
-      if (this.#isFailing) this.#options.failing(undefined);
+      if (this.#isFailing) this.#options.onHealthChange(undefined);
       this.#isFailing = false;
     } catch (error) {
       progress.backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * progress.backoffMs));
       progress.notBeforeMs = this.#options.clock.nowMs() + progress.backoffMs;
       // The upload may have succeeded despite the error.
-      progress.through = undefined;
+      progress.archivedThrough = undefined;
       this.#failures += 1;
       progress.lastError = error as Error;
-      if (!this.#isFailing && !this.#closed) this.#options.failing(error as Error);
+      if (!this.#isFailing && !this.#closed) this.#options.onHealthChange(error as Error);
       this.#isFailing = true;
     }
     progress.queued = false;
@@ -326,64 +335,66 @@ export class Archiver {
 
   /** Gives waiting callers the last archived slot, also after a failure. */
   #resolveWaiters(progress: ArchiveProgress): void {
-    const { waiters, through = 0 } = progress;
+    const { waiters, archivedThrough = 0 } = progress;
     progress.waiters = [];
-    this.#waiters -= waiters.length;
-    for (const done of waiters) done(through);
+    this.#waiterCount -= waiters.length;
+    for (const done of waiters) done(archivedThrough);
   }
 
   async #archive(group: number, progress: ArchiveProgress): Promise<void> {
     const { archive, replicas } = this.#options;
-    if (progress.through === undefined || progress.needsRecheck === true) {
+    if (progress.archivedThrough === undefined || progress.needsRecheck === true) {
       progress.needsRecheck = false;
-      progress.through = await this.#readArchivedSlot(group);
+      progress.archivedThrough = await this.#readArchivedSlot(group);
     }
-    if (progress.through === undefined) return;
+    if (progress.archivedThrough === undefined) return;
     const { commit: upTo = 0, log: currentLog } = replicas.get(group)?.state ?? {};
     const mayWait =
       progress.waiters.length === 0 &&
       this.#options.clock.nowMs() < (progress.noopsDueMs ?? Infinity);
-    if (mayWait && hasOnlyNoops(currentLog, progress.through, upTo)) {
+    if (mayWait && hasOnlyNoops(currentLog, progress.archivedThrough, upTo)) {
       // The measured entries had already been archived by another leader.
-      progress.measuredThrough = progress.through;
-      progress.bytes = 0;
+      progress.measuredThrough = progress.archivedThrough;
+      progress.backlogBytes = 0;
       return;
     }
-    while (!this.#closed && progress.through < upTo) {
+    while (!this.#closed && progress.archivedThrough < upTo) {
       const state = replicas.get(group)?.state;
       if (state === undefined) return;
       const { log } = state;
-      const after = progress.through;
+      const after = progress.archivedThrough;
       const segment = nextSegment(state, { after, upTo, bytesMax: segmentBytesMax });
       if (segment === undefined) {
         // The leader's replica may have been replaced by one that does not know these slots to be
         // chosen.
-        if (progress.through >= log.base) return;
-        // Another leader may have archived these slots meanwhile, and had the log truncated.
-        progress.through = await this.#ensureArchiveReaches(group, log.base, progress);
+        if (progress.archivedThrough >= log.base) return;
+        // Another leader may have archived these slots meanwhile, which allowed the log to be
+        // truncated.
+        progress.archivedThrough = await this.#ensureArchiveReaches(group, log.base, progress);
         continue;
       }
       const yieldControl = (bytes: number): Promise<void> => this.#pacer.pauseAfter(bytes);
       const entries = await runYielding(segment, yieldControl);
-      progress.through = await archive.add(group, entries, {
+      progress.archivedThrough = await archive.add(group, entries, {
         yieldControl,
-        marks: this.#marks.upTo(group, {
+        marks: this.#chosenTimes.upTo(group, {
           slot: after + entries.length,
           atMs: this.#options.wallMs(),
         }),
         ...this.#retention.cutoffFor(group),
       });
-      // A concurrent archiver of this group may have listed fewer slots. The archive's own answer
-      // counts.
-      if (progress.through <= after) progress.through = await archive.lastSegmentSlot(group);
-      if (progress.through <= after)
+      // Another node that archives this group concurrently may have listed fewer slots in the
+      // manifest, so read the last slot from the archive again.
+      if (progress.archivedThrough <= after)
+        progress.archivedThrough = await archive.lastSegmentSlot(group);
+      if (progress.archivedThrough <= after)
         throw new Error(`group ${group}: the archive is not accepting writes`);
-      this.#slots += progress.through - after;
+      this.#archivedSlotCount += progress.archivedThrough - after;
     }
-    progress.measuredThrough = progress.through;
+    progress.measuredThrough = progress.archivedThrough;
     progress.noopsDueMs = undefined;
-    progress.bytes = 0;
-    progress.sinceMs = this.#options.clock.nowMs();
+    progress.backlogBytes = 0;
+    progress.backlogSinceMs = this.#options.clock.nowMs();
   }
 
   /**
@@ -391,8 +402,8 @@ export class Archiver {
    */
   async #readArchivedSlot(group: number): Promise<number | undefined> {
     const { archive, ownership, itemsOf } = this.#options;
-    const through = await (ownership ?? archive).lastSegmentSlot(group);
-    if (through !== 0 || itemsOf === undefined) return through;
+    const archivedThrough = await (ownership ?? archive).lastSegmentSlot(group);
+    if (archivedThrough !== 0 || itemsOf === undefined) return archivedThrough;
     return startChildArchive(archive.snapshots(group), itemsOf(group), this.#options.wallMs);
   }
 
@@ -406,12 +417,12 @@ export class Archiver {
     { lastError }: ArchiveProgress,
   ): Promise<number> {
     const { archive, itemsOf, wallMs } = this.#options;
-    const through = await archive.lastArchivedSlot(group);
-    if (through >= base) return through;
+    const archivedThrough = await archive.lastArchivedSlot(group);
+    if (archivedThrough >= base) return archivedThrough;
     if (lastError instanceof ArchiveBehind && itemsOf !== undefined)
       return seedArchive(archive, { group, items: itemsOf(group), base, wallMs });
     throw new ArchiveBehind(
-      `the archive of group ${group} has lost slots: it ends at slot ${through}, but the group's ` +
+      `the archive of group ${group} has lost slots: it ends at slot ${archivedThrough}, but the group's ` +
         `logs begin after slot ${base}. It will be seeded again from this replica; the times in ` +
         'between cannot be restored.',
     );

@@ -1,5 +1,6 @@
 /**
  * Starts the archive of a group that was created by a split, with a snapshot of its leader's items.
+ * The archive lists the slot and time of such an initial snapshot as a "birth".
  *
  * Invariant: none of the child's log is archived before that snapshot. Its earlier history is in
  * its parent's archive.
@@ -15,30 +16,30 @@ export type ChildItems = Pick<Items, 'range' | 'snapshot'>;
  * split.
  */
 export async function startChildArchive(
-  archived: ArchiveSnapshots,
+  snapshots: ArchiveSnapshots,
   items: ChildItems,
   wallMs: () => number,
 ): Promise<number> {
   const base = items.range?.base;
   if (base === undefined) return 0;
-  const last = (await archived.births()).at(-1)?.slot;
-  return last ?? (await addFirstSnapshot(archived, { items, base, wallMs })).slot;
+  const last = (await snapshots.births()).at(-1)?.slot;
+  return last ?? (await addFirstSnapshot(snapshots, { items, base, wallMs })).slot;
 }
 
 /** Archives a snapshot of the current items, which must include the slots up to `base`. */
 export async function addFirstSnapshot(
-  archived: ArchiveSnapshots,
+  snapshots: ArchiveSnapshots,
   options: { readonly items: ChildItems; readonly base: number; readonly wallMs: () => number },
 ): Promise<Mark> {
   const snapshot = options.items.snapshot();
-  const birth = { slot: snapshot.slot, atMs: options.wallMs() };
+  const startPoint = { slot: snapshot.slot, atMs: options.wallMs() };
   try {
     if (snapshot.slot < options.base)
       throw new Error('the replica and its items are no longer on this node');
-    await archived.add(await snapshot.checksum(), snapshot.items());
-    await archived.addBirth(birth);
+    await snapshots.add(await snapshot.checksum(), snapshot.items());
+    await snapshots.addBirth(startPoint);
   } finally {
     await snapshot.close();
   }
-  return birth;
+  return startPoint;
 }

@@ -1,6 +1,7 @@
 /**
- * Records when the slots of a node's groups were known to be chosen. Followers record this too,
- * because the next leader archives what its predecessor did not.
+ * Records when the slots of a node's groups were known to be chosen. Each record, called a mark, is
+ * a slot and a wall-clock time. Followers record marks too, because the next leader archives what
+ * its predecessor did not.
  *
  * Invariant: a slot's recorded time is never earlier than the time it was chosen, nor than that of
  * an earlier slot.

@@ -16,9 +16,9 @@ export const defaultBackupDays = 35;
 
 /** The archive to which the groups' logs are written, and its callbacks. */
 export interface ArchiveSetup {
-  readonly to: Archive;
+  readonly destination: Archive;
   /** Called with the error when archiving starts failing, and with undefined when it recovers. */
-  readonly failing: (error: Error | undefined) => void;
+  readonly onHealthChange: (error: Error | undefined) => void;
   /**
    * Returns an error while the store is not responding: see src/storage/archive/watchedStore.ts.
    */
@@ -46,7 +46,7 @@ export function createArchiver(
   itemsOf: (group: number) => ChildItems,
 ): Archiver | undefined {
   if (archive === undefined) return undefined;
-  const { to, failing, stalled, regionMs } = archive;
+  const { destination: to, onHealthChange, stalled, regionMs } = archive;
   const common = { archive: to, clock, replicas };
   const owner = () => handshakes.terms;
   const location = archiveLocation(region.archive);
@@ -54,7 +54,7 @@ export function createArchiver(
     ...common,
     location,
     owner,
-    onForeign: failing,
+    onForeign: onHealthChange,
     fresh,
     wallMs,
   });
@@ -67,9 +67,9 @@ export function createArchiver(
     regionMs,
     keepMs,
     ownership,
-    failing,
+    onHealthChange,
     onAttempted,
     ...(stalled && { stalled }),
-    ...(limits && { enoughBytes: limits.archiveBytes }),
+    ...(limits && { targetBytes: limits.archiveBytes }),
   });
 }

@@ -16,7 +16,7 @@ export interface SeedOptions {
 
 /** Returns the slot after which the log is archived from now on. */
 export async function seedArchive(archive: Archive, options: SeedOptions): Promise<number> {
-  const birth = await addFirstSnapshot(archive.snapshots(options.group), options);
-  await archive.skipTo(options.group, birth);
-  return birth.slot;
+  const startPoint = await addFirstSnapshot(archive.snapshots(options.group), options);
+  await archive.skipTo(options.group, startPoint);
+  return startPoint.slot;
 }

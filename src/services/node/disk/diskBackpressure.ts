@@ -11,16 +11,24 @@ import type { Replica } from '../../replica/replica.ts';
 export const appendBacklogMax = 32_768;
 
 /**
- * Whether a node with a full disk still handles the message. Such a node reports what it has, may
- * learn that it was removed from a group, and continues to renew and grant leases.
+ * Whether a node with a full disk still handles the message. Such a node answers failure-detector
+ * probes and requests for its log, may learn that it was removed from a group, and continues to
+ * renew and grant leases.
  */
 export function needsNoDisk(message: GroupMessage, { state }: Replica): boolean {
   const { type } = message;
   if (type === 'epoch') return !message.members.includes(state.group.id);
-  return ['question', 'copyAsk', 'renew', 'grant'].includes(type);
+  return ['question', 'copyRequest', 'renew', 'grant'].includes(type);
 }
 
-const appendingTypes: readonly string[] = ['prepare', 'join', 'accept', 'epoch', 'copy', 'takeUp'];
+const appendingTypes: readonly string[] = [
+  'prepare',
+  'join',
+  'accept',
+  'epoch',
+  'copy',
+  'logTruncated',
+];
 
 /**
  * Whether handling the message appends to the log. A node that is behind with its fsyncs ignores

@@ -1,7 +1,8 @@
 /**
- * Repairs damaged log records of groups that cannot rebuild this replica, because other members are damaged too. The
- * rules are in src/protocol/logRepair.ts. Copies come from this node's own log, the archive and the other nodes. They
- * stay in memory until the node restarts, so that a group never leaves quarantine without a replica to host it.
+ * Repairs damaged log records of groups that cannot rebuild this replica, because other members are
+ * damaged too. The rules are in src/protocol/logRepair.ts. Intact copies of the records come from
+ * this node's own log, the archive and the other nodes. The copies are written only when the node
+ * restarts, so that a group never leaves quarantine without a running replica.
  */
 import { z } from 'zod/v3';
 import * as repair from '../../../protocol/logRepair.ts';
@@ -49,7 +50,7 @@ export interface LogRepairsOptions {
   readonly peers: readonly string[];
   readonly send: Send;
   readonly archive: Archive | undefined;
-  readonly restart: ((why: string) => void) | undefined;
+  readonly restart: ((reason: string) => void) | undefined;
 }
 
 export class LogRepairs {

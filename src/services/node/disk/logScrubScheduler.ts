@@ -1,7 +1,7 @@
 /**
- * Schedules the passes in which a running node rereads its log to find damage. A damaged file is
- * repaired by truncating it away like any other file, only as early as possible: the node has the
- * contents of its records in memory.
+ * Schedules the passes in which a running node rereads its log to find damage. The node has the
+ * contents of its records in memory, so a damaged file needs no special repair: ordinary log
+ * truncation removes it, as early as possible.
  *
  * Invariants:
  * - Only one chunk is read at a time.
@@ -13,7 +13,7 @@ import type { Clock } from '../../../platform/clock.ts';
 /** The scrub results that are reported to operators. */
 export interface LogFindings {
   /** The names of the log files that are currently damaged. */
-  readonly rotten: readonly string[];
+  readonly corruptFiles: readonly string[];
   /** The number of damaged files found since startup, including those that have been repaired. */
   readonly found: number;
   /** The time since the last complete pass, or since startup. */
@@ -45,9 +45,9 @@ export class LogScrubScheduler {
   }
 
   get findings(): LogFindings {
-    const { corruptFiles, found } = this.#options.log.scrub;
+    const { corruptFiles, damagedFileCount: found } = this.#options.log.scrub;
     return {
-      rotten: corruptFiles,
+      corruptFiles,
       found,
       ageMs: this.#options.clock.nowMs() - this.#lastPassMs,
       failure: this.#failure,

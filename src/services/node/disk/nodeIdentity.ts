@@ -6,8 +6,8 @@
  * - Anything that this node has announced or promised on the basis of its identity is durable, or
  *   can be learned again from its peers.
  *
- * A disk that lost records of unknown ownership takes a new identity, so that no member can be
- * initialized on it twice.
+ * If the log has lost records and cannot tell which groups they belonged to, the disk gets a new ID
+ * and `hasForgotten` is set. That keeps a group member from being created on the same disk twice.
  */
 import { start } from '../../../protocol/deployment.ts';
 import type { FormatState } from '../../../protocol/deployment.ts';
@@ -90,7 +90,8 @@ export class NodeIdentity {
     const grantMs = region.leaseMs + region.driftMs;
     // Read again, because another process may have used the directory before this one locked it.
     const starts = 1 + ((await readIdentity(this.#options.disk))?.starts ?? 0);
-    // Members assigned to the disk under its old name may have started within the lost records.
+    // The lost records may show that members assigned to the old disk ID have already been created
+    // here.
     const renamedDisk = log.hasLostUnknownRecords === true && {
       disk: newDiskId(),
       hasForgotten: true,
@@ -123,10 +124,10 @@ export class NodeIdentity {
   }
 
   /**
-   * Durably records that this disk hosts groups that the config does not list. Call it before
-   * creating the first one.
+   * Durably records, in the identity's `bears` field, that this disk hosts groups that the config
+   * does not list. Call it before creating the first one.
    */
-  async bears(): Promise<void> {
+  async recordRuntimeGroups(): Promise<void> {
     if (this.#identity.bears !== true) await this.#update(() => ({ bears: true }));
   }
 

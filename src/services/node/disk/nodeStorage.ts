@@ -6,7 +6,8 @@
  *   it.
  * - After a failure nothing more is written, and the node is notified once.
  */
-import { memoryEngine, upgradeItemFormat } from '../../../storage/items/itemEngine.ts';
+import { upgradeItemFormat } from '../../../storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../storage/items/itemStore.ts';
 import { toStoreError, StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
 import type { Engine, ItemStoreOptions } from '../../../storage/items/itemStore.ts';
@@ -34,7 +35,7 @@ const truncationGainMin = 4;
 /** The most appends that may be pending. */
 export const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
-/** The most end records that are written at once. */
+/** The most end records, which say that a group has no replica here, that are written at once. */
 const endRecordsMax = 4_096;
 /** The interval between compactions of deleted items, so that many small deletions share one. */
 const reclaimMs = 10_000;
@@ -49,11 +50,11 @@ export interface NodeStorageOptions {
   readonly engine?: () => Promise<Engine>;
   readonly clock: Clock;
   /** Called once when the disk is full. Existing data can still be read. */
-  readonly full: (error: Error) => void;
+  readonly onFull: (error: Error) => void;
   /** Called once when the disk has failed. */
-  readonly failed: (error: Error) => void;
+  readonly onFailed: (error: Error) => void;
   /** Notified of every append, and again when it is durable. */
-  readonly pace?: SlowDiskDetector;
+  readonly slowDisk?: SlowDiskDetector;
   readonly limits?: Limits | undefined;
 }
 
@@ -90,11 +91,11 @@ interface OpenedStorage {
   /**
    * The groups whose end record must be written again: see src/services/node/disk/endedGroups.ts.
    */
-  readonly ended: number[];
+  readonly groupsToEnd: number[];
 }
 
 export class NodeStorage {
-  readonly scrubbing: LogScrubScheduler;
+  readonly scrubScheduler: LogScrubScheduler;
   readonly space: DiskSpace;
   readonly #options: NodeStorageOptions;
   readonly #log: LogFile;
@@ -119,13 +120,13 @@ export class NodeStorage {
     this.#log = opened.log;
     this.#items = opened.items;
     this.#images = opened.images;
-    this.#groupsToEnd = opened.ended;
+    this.#groupsToEnd = opened.groupsToEnd;
     this.#suspectGroups =
       this.mode === 'up' ? [] : [...opened.images.keys(), ...opened.log.affectedGroups];
     for (const [group, { kept }] of opened.images) this.#durablyChosen.set(group, kept);
-    const { commitMs, logRestMs: restMs } = options.limits ?? defaultLimits;
+    const { commitMs, logScrubPauseMs: restMs } = options.limits ?? defaultLimits;
     const onStopped = (error: Error): void => this.#stop(error);
-    this.scrubbing = new LogScrubScheduler({
+    this.scrubScheduler = new LogScrubScheduler({
       log: opened.log,
       clock: options.clock,
       restMs,
@@ -150,7 +151,7 @@ export class NodeStorage {
       segmentBytesMax: (options.limits ?? defaultLimits).segmentBytes,
       pendingMax,
       // One fsync then covers the input of all sockets that are readable, not only the first.
-      gather: yieldControl,
+      beforeWrite: yieldControl,
       onAppend: (durable) => appendListener(durable),
       onWithheld: (entry) => endedGroups.observe(entry),
       onRecord: (entry) => {
@@ -175,8 +176,8 @@ export class NodeStorage {
         waitForLog: (slots) => logChosenSlots(slots),
       };
       const items = await openStore(options, storeOptions);
-      const ended = endedGroups.groupsToEnd(log, items.groups);
-      const storage = new NodeStorage(options, { log, items, images, ended });
+      const groupsToEnd = endedGroups.groupsToEnd(log, items.groups);
+      const storage = new NodeStorage(options, { log, items, images, groupsToEnd });
       appendListener = (durable) => storage.#onAppend(durable);
       logChosenSlots = (slots) => storage.#logChosenSlots(slots);
       failureListener = (error) => storage.#stop(error);
@@ -199,9 +200,9 @@ export class NodeStorage {
   /**
    * Whether the log has lost durable records of an unknown group, which may have been all of that
    * group's records. Once the damage is truncated, no trace of the group remains, so the disk must
-   * take a new name to keep the same member from being created again. A split cannot recreate it
-   * either: the parent's records are truncated first, and only once the parent's items are past
-   * them.
+   * take a new ID to keep the same member from being created again. A repeated split cannot
+   * recreate the member either: the parent's earlier records are truncated first, and only after
+   * the split has been persisted in the parent's items.
    */
   get hasLostUnknownRecords(): boolean {
     return this.#log.damage.some(
@@ -257,7 +258,7 @@ export class NodeStorage {
     return this.#suspectGroups.filter((group) => this.modeOf(group) === 'quarantined');
   }
 
-  holds(group: number): boolean {
+  hasRecordsOf(group: number): boolean {
     return this.#images.has(group);
   }
 
@@ -275,19 +276,20 @@ export class NodeStorage {
   }
 
   /**
-   * Marks a quarantined group's replica as in doubt, and returns its ID. That is possible only if
-   * the lost records may never have been durable, and the remaining ones show how the replica
-   * started. Otherwise this does nothing and returns ''.
+   * Marks a quarantined group's replica as in doubt (it may have lost its last promises, so its
+   * vote alone is not trusted), and returns its ID. That is possible only if the lost records may
+   * never have been durable, and the remaining ones show how the replica started. Otherwise this
+   * does nothing and returns ''.
    */
   resumeInDoubt(group: number): string {
     const replica = this.replicaOf(group) ?? '';
     if (replica === '' || !this.#log.isTorn(group)) return '';
     try {
-      // This includes a replica that was in no epoch yet, since its group may have made it a member
-      // meanwhile.
+      // Only check that the records yield a state. A replica that was in no epoch yet also
+      // qualifies, since its group may have made it a member meanwhile.
       this.imageOf(group);
     } catch {
-      // Slots are missing that the other members have truncated.
+      // The log lacks slots, which the other members have truncated.
       return '';
     }
     this.#log.resumeInDoubt(group).catch(() => undefined);
@@ -304,7 +306,10 @@ export class NodeStorage {
     return true;
   }
 
-  /** Ends a replica's doubt, once it has recovered everything that it may have lost. */
+  /**
+   * Records that a replica is no longer in doubt, because it has recovered everything that it may
+   * have lost.
+   */
   clearDoubt(group: number): void {
     this.#log.trust(group).catch(() => undefined);
   }
@@ -379,9 +384,10 @@ export class NodeStorage {
   }
 
   /**
-   * Logs that the slots which the item store is about to persist are chosen. These records follow
-   * the entries, and are durable before the items. Copied items alone prove nothing about this log,
-   * which may be behind them or from another ballot.
+   * Before the item store persists these slots, logs that they are chosen. These records follow the
+   * log entries, and are durable before the items. Only slots that the replica knows to be chosen
+   * are recorded: items copied from another node may be ahead of this log, or the log may hold
+   * entries of another ballot.
    */
   #logChosenSlots(slots: ReadonlyMap<number, number>): Promise<unknown> {
     for (const [group, slot] of slots) {
@@ -402,10 +408,10 @@ export class NodeStorage {
 
   #onAppend(durable: Promise<unknown>): void {
     this.#lastAppend = durable;
-    const { pace } = this.#options;
-    pace?.recordAppend();
+    const { slowDisk } = this.#options;
+    slowDisk?.recordAppend();
     durable.then(
-      () => pace?.recordDurable(),
+      () => slowDisk?.recordDurable(),
       (error: unknown) => this.#stop(error as Error),
     );
   }
@@ -413,8 +419,8 @@ export class NodeStorage {
   #stop(error: Error): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    if (error instanceof LogFull || error instanceof StoreFull) this.#options.full(error);
-    else this.#options.failed(error);
+    if (error instanceof LogFull || error instanceof StoreFull) this.#options.onFull(error);
+    else this.#options.onFailed(error);
   }
 
   /** `finalWrite` may write to the log after the items and truncation have stopped. */

@@ -87,12 +87,12 @@ const formerLogsMax = 100;
 export const otherLogsName = 'other-logs';
 export const otherLogsKind: FileKind = { magic: 'triadoth', format: 1 };
 
-/** Whether a node at position `now` has lost state that it had reported earlier. */
-export function isBehind(now: ReportedPosition, known: PeerRecord | undefined): boolean {
+/** Whether a node's current position shows that it has lost state that it had reported earlier. */
+export function isBehind(current: ReportedPosition, known: PeerRecord | undefined): boolean {
   if (known === undefined) return false;
-  if (known.log !== now.log) return known.former.includes(now.log);
-  if (now.starts === known.starts && now.run !== known.run) return true;
-  return now.starts < known.starts || now.position < known.position;
+  if (known.log !== current.log) return known.former.includes(current.log);
+  if (current.starts === known.starts && current.run !== known.run) return true;
+  return current.starts < known.starts || current.position < known.position;
 }
 
 /** Updates the record of a node with its newly reported position. */
@@ -147,7 +147,8 @@ export class PeerLogTracker {
       }),
       options.clock.every(saveIntervalMs, () => {
         this.#save();
-        // This also clears a node that is ignored by mistake and was never informed of it.
+        // The periodic report also corrects a peer that ignores this node by mistake and has not
+        // said so.
         this.reportToAll();
       }),
     ];
@@ -180,7 +181,7 @@ export class PeerLogTracker {
   /**
    * Marks nodes as permanently lost. They are ignored if they ever return with their current logs.
    */
-  async giveUp(nodes: readonly string[]): Promise<void> {
+  async markLost(nodes: readonly string[]): Promise<void> {
     for (const node of nodes) {
       const known = this.#peerRecords.get(node);
       // This is called once per group. Repeating it would push the log out of the bounded list of
@@ -248,9 +249,9 @@ export class PeerLogTracker {
 
   #receive(node: string, report: PositionReport): void {
     if (this.#isStale(node, report)) return;
-    const { node: self, onRolledBack: rolledBackNodes } = this.#options;
+    const { node: self, onRolledBack } = this.#options;
     if (isBehind(this.#currentPosition, report.known)) {
-      rolledBackNodes(
+      onRolledBack(
         new FolderBehind(
           `${node} has seen ${self} at a later log position than its folder contains: it was ` +
             'restored from an older copy, or its disk lost synced writes',
@@ -280,7 +281,7 @@ export class PeerLogTracker {
     this.#writing = this.#writing
       .then(() => replaceFile(disk, otherLogsName, bytes))
       .then(() => disk.syncFolder())
-      // The log reports a disk that rejects writes.
+      // Ignore the error: if the disk rejects writes, the node's log reports that.
       .catch(() => undefined);
   }
 

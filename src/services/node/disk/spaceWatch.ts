@@ -8,8 +8,8 @@ import type { DiskSpace } from './diskSpace.ts';
 
 const measureMs = 200;
 /**
- * The delay before handing over. By then, peers that filled up at the same moment have announced
- * it. Handing over to them would leave no leader.
+ * The delay before giving up leadership. It lets peers whose disks filled up at the same moment
+ * announce that, because handing over to them would leave no leader.
  */
 const handOverMs = 2 * measureMs;
 const probeMs = 2_000;
@@ -24,7 +24,7 @@ export interface SpaceWatchOptions {
    * while the disk is full.
    */
   readonly handOver: () => void;
-  readonly restart: ((why: string) => void) | undefined;
+  readonly restart: ((reason: string) => void) | undefined;
 }
 
 export class SpaceWatch {

@@ -28,8 +28,11 @@ export interface ChildState {
   readonly image: GroupImage;
   readonly isNew?: boolean;
   readonly inherited?: DeduplicationState;
-  /** The replica starts in doubt: see src/services/node/hosting/doubtTracker.ts. */
-  readonly isDoubtful?: boolean;
+  /**
+   * The replica starts in doubt, because it may have lost durable state: see
+   * src/services/node/hosting/doubtTracker.ts.
+   */
+  readonly isInDoubt?: boolean;
 }
 
 export interface ChildReplicasOptions {
@@ -60,7 +63,7 @@ export class ChildReplicas {
    * Children that wait for their parent to apply the split again, or for their first record to be
    * durable.
    */
-  readonly #awaited = new Map<number, ChildState>();
+  readonly #pendingChildren = new Map<number, ChildState>();
 
   constructor(options: ChildReplicasOptions) {
     this.#options = options;
@@ -68,14 +71,14 @@ export class ChildReplicas {
 
   /** Whether the group is a child that will start on this node but has not yet. */
   isAwaited(group: number): boolean {
-    return this.#awaited.has(group);
+    return this.#pendingChildren.has(group);
   }
 
   /**
    * Defers a child whose items are missing until its parent splits again. Returns false if no
    * replica here will do so.
    */
-  awaitParent(group: number, childState: Pick<ChildState, 'id' | 'isDoubtful'>): boolean {
+  awaitParent(group: number, childState: Pick<ChildState, 'id' | 'isInDoubt'>): boolean {
     const { storage, replicas, replicasInDoubt } = this.#options;
     const image = storage.imageOf(group);
     if (
@@ -83,7 +86,7 @@ export class ChildReplicas {
       !this.expectedChildren([...replicas.values(), ...replicasInDoubt()]).has(group)
     )
       return false;
-    this.#awaited.set(group, { ...childState, image });
+    this.#pendingChildren.set(group, { ...childState, image });
     return true;
   }
 
@@ -95,7 +98,7 @@ export class ChildReplicas {
         pendingChildrenIn(state, storage.itemsOf(group).applied),
       ),
       // A waiting child may itself be a parent.
-      ...[...this.#awaited.values()].flatMap(({ image }) =>
+      ...[...this.#pendingChildren.values()].flatMap(({ image }) =>
         pendingChildrenIn(image, image.log.base),
       ),
     ]);
@@ -104,17 +107,17 @@ export class ChildReplicas {
   /** The child's state as an earlier process left it in the log. */
   #recoverFromLog(group: number): ChildState | undefined {
     const { storage } = this.#options;
-    const isDoubtful = storage.modeOf(group) === 'quarantined';
-    const id = isDoubtful ? storage.resumeInDoubt(group) : (storage.replicaOf(group) ?? '');
+    const isInDoubt = storage.modeOf(group) === 'quarantined';
+    const id = isInDoubt ? storage.resumeInDoubt(group) : (storage.replicaOf(group) ?? '');
     const image = id === '' ? undefined : storage.imageOf(group);
-    return image && { id, image, isDoubtful };
+    return image && { id, image, isInDoubt };
   }
 
   /**
    * Stops waiting for a child, because another replica has replaced it or the group was dropped.
    */
   forget(group: number): void {
-    this.#awaited.delete(group);
+    this.#pendingChildren.delete(group);
   }
 
   /**
@@ -125,8 +128,8 @@ export class ChildReplicas {
   watchSplits(items: Items, id: string): (parent: Replica) => void {
     let parentReplica: Replica | undefined;
     const deferredStarts: ((parent: Replica) => void)[] = [];
-    items.onSplit = (fork) => {
-      const startChild = this.#prepareChild(fork, id);
+    items.onSplit = (split) => {
+      const startChild = this.#prepareChild(split, id);
       if (parentReplica === undefined) deferredStarts.push(startChild);
       else startChild(parentReplica);
     };
@@ -136,23 +139,23 @@ export class ChildReplicas {
     };
   }
 
-  #prepareChild(fork: AppliedSplit, id: string): (parent: Replica) => void {
+  #prepareChild(split: AppliedSplit, id: string): (parent: Replica) => void {
     const { storage, replicas, tryCreate, onItemsLost, hostReplica } = this.#options;
-    const { group } = fork.child;
+    const { group } = split.child;
     const exists = replicas.has(group) || storage.itemsOf(group).applied > 0;
     const childState = exists
       ? undefined
-      : (this.#awaited.get(group) ?? this.#recoverFromLog(group));
-    this.#awaited.delete(group);
-    if (childState?.image.log.base === fork.slot) {
-      fork.transferItemsTo(group);
+      : (this.#pendingChildren.get(group) ?? this.#recoverFromLog(group));
+    this.#pendingChildren.delete(group);
+    if (childState?.image.log.base === split.slot) {
+      split.transferItemsTo(group);
       return () => hostReplica(group, childState);
     }
-    if (childState === undefined && !exists && tryCreate(group, id, fork.members)) {
-      fork.transferItemsTo(group);
-      return (parent) => this.#createChild(fork, parent);
+    if (childState === undefined && !exists && tryCreate(group, id, split.members)) {
+      split.transferItemsTo(group);
+      return (parent) => this.#createChild(split, parent);
     }
-    fork.transferItemsTo(undefined);
+    split.transferItemsTo(undefined);
     return () => childState && onItemsLost(group);
   }
 
@@ -160,23 +163,23 @@ export class ChildReplicas {
     const { storage, hostReplica } = this.#options;
     const { id } = parent.stateWithoutLeases.group;
     const inherited = parent.calls.fork(slot);
-    const facts = birth.begin(id, members, slot);
-    const record = imageRecord({ ...facts, tokens: inherited.tokens.encodedThrough(slot) });
-    const image = { ...facts, log: CommandLog.of([], slot), tokens: [] };
-    const isDoubtful = storage.modeOf(group) === 'quarantined';
-    const childState = { id, image, inherited, isNew: !isDoubtful, isDoubtful };
+    const initialState = birth.begin(id, members, slot);
+    const record = imageRecord({ ...initialState, tokens: inherited.tokens.encodedThrough(slot) });
+    const image = { ...initialState, log: CommandLog.of([], slot), tokens: [] };
+    const isInDoubt = storage.modeOf(group) === 'quarantined';
+    const childState = { id, image, inherited, isNew: !isInDoubt, isInDoubt };
     const durable = storage.log.append(toLogEntry(group, record));
     // A failure can be ignored: if the log has stopped, this node sends no messages either.
-    if (isDoubtful || !birth.waitsForDisk(facts)) {
+    if (isInDoubt || !birth.waitsForDisk(initialState)) {
       durable.catch(() => undefined);
       hostReplica(group, childState);
       return;
     }
-    this.#awaited.set(group, childState);
+    this.#pendingChildren.set(group, childState);
     durable.then(
       () => {
-        if (this.#awaited.get(group) !== childState) return;
-        this.#awaited.delete(group);
+        if (this.#pendingChildren.get(group) !== childState) return;
+        this.#pendingChildren.delete(group);
         const { calls } = hostReplica(group, childState);
         // Once this write is chosen, a majority of the members is known to exist, as with an
         // elected leader's no-op.
@@ -189,6 +192,6 @@ export class ChildReplicas {
 
   /** Prevents waiting children from starting. */
   close(): void {
-    this.#awaited.clear();
+    this.#pendingChildren.clear();
   }
 }

@@ -13,7 +13,7 @@ export interface DamagedGroupsOptions {
   readonly storage: NodeStorage;
   readonly replicas: ReadonlyMap<number, Replica>;
   readonly doubts: DoubtTracker;
-  readonly births: ChildReplicas;
+  readonly childReplicas: ChildReplicas;
   /** Called once for each group whose items are damaged. */
   readonly onDamaged: ((group: number, error: Error) => void) | undefined;
 }
@@ -60,18 +60,18 @@ export class DamagedGroups {
   }
 
   /**
-   * The groups that have damaged data here but no replica: not one in doubt, nor one that a split
-   * will create.
+   * The groups that have damaged data here but no replica. This excludes groups whose replica is in
+   * doubt (recovering from a torn write), and groups that a split is about to create.
    */
   get orphaned(): readonly number[] {
-    const { storage, replicas, doubts, births } = this.#options;
+    const { storage, replicas, doubts, childReplicas } = this.#options;
     const withoutReplica = [...new Set([...storage.quarantined, ...this.#damagedItems])].filter(
       (group) => {
         return !replicas.has(group) && doubts.replicaOf(group) === undefined;
       },
     );
     if (withoutReplica.length === 0) return withoutReplica;
-    const expected = births.expectedChildren([
+    const expected = childReplicas.expectedChildren([
       ...replicas.values(),
       ...doubts.waiting,
       ...doubts.overdue,

@@ -21,9 +21,12 @@ import type { Replica } from '../../replica/replica.ts';
 import { startupLeaseEndMs } from '../../replica/startupLease.ts';
 
 /**
- * Messages about doubt are sent under the group's number plus this offset. No real group has such a
- * number, so earlier versions ignore them. A `question` asks either what the receiver has promised,
- * which `accepted` answers, or for a new ballot. A `promise` comes from a replica in doubt.
+ * Messages about replicas in doubt are sent under the group's number plus this offset, called the
+ * doubt channel. No real group has such a number, so earlier versions ignore them. The channel
+ * reuses three message types:
+ * - `question` asks for the receiver's promised ballot, or asks the leader to start a new ballot.
+ * - `accepted` reports the promised ballot.
+ * - `promise` is a promise made by a replica in doubt.
  */
 const doubtChannel = 2 ** 33;
 /** The `number` field of each kind of question. */
@@ -54,8 +57,8 @@ interface ReplicaInDoubt {
   doubt: Doubt;
   lastAskedMs: number;
   /**
-   * When its timeout started, which restarts whenever another member first answers. Undefined
-   * before the first tick.
+   * When the replica's timeout started. The timeout restarts each time another member answers for
+   * the first time. Undefined before the first tick.
    */
   waitingSinceMs: number | undefined;
 }
@@ -71,14 +74,14 @@ interface HeldPromise {
 /** The promise in a message, which may be the first part of a multi-part one. */
 function promiseIn(message: GroupMessage): Pick<HeldPromise, 'promise' | 'length'> | undefined {
   if (message.type === 'promise') return { promise: message, length: end(message) };
-  if (message.type !== 'partly' || message.message.type !== 'promise') return undefined;
-  return { promise: message.message, length: end(message.message) + message.left };
+  if (message.type !== 'partial' || message.message.type !== 'promise') return undefined;
+  return { promise: message.message, length: end(message.message) + message.omitted };
 }
 
 /** The ballot that a message asks the receiver to join. */
 function ballotToJoin(message: GroupMessage): Ballot | undefined {
   if (message.type === 'join') return message.ballot;
-  const isJoin = message.type === 'partly' && message.message.type === 'join';
+  const isJoin = message.type === 'partial' && message.message.type === 'join';
   return isJoin ? message.message.ballot : undefined;
 }
 
@@ -87,7 +90,15 @@ function ballotToJoin(message: GroupMessage): Ballot | undefined {
  * detection, the end of a ballot, and catching up with a later epoch.
  */
 const safeInDoubt: ReadonlySet<GroupMessage['type']> = new Set([
-  ...(['question', 'answer', 'relinquish', 'holds', 'epoch', 'copy', 'copyAsk'] as const),
+  ...([
+    'question',
+    'answer',
+    'relinquish',
+    'logAnnouncement',
+    'epoch',
+    'copy',
+    'copyRequest',
+  ] as const),
 ]);
 
 export class DoubtTracker {
@@ -114,8 +125,8 @@ export class DoubtTracker {
   }
 
   /**
-   * The replicas whose doubt may end soon. Like members that have just restarted, they are not
-   * replaced.
+   * The replicas in doubt that have not timed out yet. Like members that have just restarted, they
+   * are not replaced.
    */
   get waiting(): readonly Replica[] {
     return [...this.#inDoubt.values()].flatMap((one) => (this.#isWaiting(one) ? one.replica : []));
@@ -204,7 +215,7 @@ export class DoubtTracker {
     });
     const ballot = { ...next, round: Math.max(next.round, ...rounds) };
     const requiredPeers = this.#requiredPeers(replica);
-    const isAllowed = this.#applyStep(member, stand(doubt, { ballot, fellows: requiredPeers }));
+    const isAllowed = this.#applyStep(member, stand(doubt, { ballot, requiredPeers }));
     return isAllowed ? ballot : undefined;
   }
 
@@ -277,8 +288,8 @@ export class DoubtTracker {
   }
 
   /**
-   * A member that sends a message is not lost after all. It may come to hold entries that only one
-   * other member has.
+   * Revokes the declaration that a node's members are lost, because the node has sent a message.
+   * Such a member may accept entries that only one other member has.
    */
   #markAlive(group: number, node: string): void {
     const lost = this.#lostMembers
@@ -360,11 +371,15 @@ export class DoubtTracker {
     const member = this.#inDoubt.get(group);
     const replica = member?.replica ?? this.#options.replicas.get(group);
     if (replica === undefined) return;
-    const held = this.#heldPromisesFor(group, replica.state.ballot);
-    if (held.size === 0 || !this.#mayLead(replica, member?.doubt ?? init(false), held)) return;
+    const heldPromises = this.#heldPromisesFor(group, replica.state.ballot);
+    if (
+      heldPromises.size === 0 ||
+      !this.#mayLead(replica, member?.doubt ?? init(false), heldPromises)
+    )
+      return;
     this.#heldPromises.delete(group);
     // The first promise delivered may complete a quorum, so it must be the one with the best log.
-    for (const one of [...held.values()].sort(bestLogFirst)) {
+    for (const one of [...heldPromises.values()].sort(bestLogFirst)) {
       replica.receive(one.message, one.node, nowMs);
       // The promise omits slots beyond the candidate's commit index, so it was not counted. The
       // candidate must not win without it.
@@ -374,24 +389,32 @@ export class DoubtTracker {
   }
 
   #heldPromisesFor(group: number, ballot: Ballot): Map<string, HeldPromise> {
-    const held = this.#heldPromises.get(group);
-    const [one] = held?.values() ?? [];
-    if (held !== undefined && one !== undefined && sameBallot(one.promise.ballot, ballot))
-      return held;
+    const heldPromises = this.#heldPromises.get(group);
+    const [one] = heldPromises?.values() ?? [];
+    if (heldPromises !== undefined && one !== undefined && sameBallot(one.promise.ballot, ballot))
+      return heldPromises;
     const empty = new Map<string, HeldPromise>();
     this.#heldPromises.set(group, empty);
     return empty;
   }
 
-  #mayLead(replica: Replica, doubt: Doubt, held: ReadonlyMap<string, HeldPromise>): boolean {
+  #mayLead(
+    replica: Replica,
+    doubt: Doubt,
+    heldPromises: ReadonlyMap<string, HeldPromise>,
+  ): boolean {
     const { group, votes, acked } = replica.state;
-    const heard = new Set([group.id, ...votes.map(({ from }) => from)]);
-    for (const [member, length] of Object.entries(acked)) if (length > 0) heard.add(member);
-    const sure = [...heard].flatMap((from) => (held.has(from) ? [] : { from, sure: true }));
-    const unsure = [...held.keys()].map((from) => ({ from, sure: false }));
+    const responders = new Set([group.id, ...votes.map(({ from }) => from)]);
+    for (const [member, length] of Object.entries(acked)) if (length > 0) responders.add(member);
+    const trustedPromises = [...responders].flatMap((from) =>
+      heldPromises.has(from) ? [] : { from, sure: true },
+    );
+    const promisesInDoubt = [...heldPromises.keys()].map((from) => ({ from, sure: false }));
     const members = group.members.filter(hasDisk);
     const lost = this.#lostMembers.get(replica.group) ?? [];
-    return lead(doubt, { members, lost, heard: [...sure, ...unsure] }) !== undefined;
+    return (
+      lead(doubt, { members, lost, heard: [...trustedPromises, ...promisesInDoubt] }) !== undefined
+    );
   }
 
   /**

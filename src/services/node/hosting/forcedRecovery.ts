@@ -27,7 +27,7 @@ export interface ForcedRecoveryContext {
   readonly archive: Archive | undefined;
   /** This region's identity. */
   readonly owner: ArchiveOwner;
-  readonly peerLogs: Pick<PeerLogTracker, 'giveUp'> | undefined;
+  readonly peerLogs: Pick<PeerLogTracker, 'markLost'> | undefined;
 }
 
 const failure = (value: string): CallResult => ({ status: 'failed', value });
@@ -49,7 +49,7 @@ async function proceedWithoutMembers(
   op: AbandonMembers,
   node: ForcedRecoveryContext,
 ): Promise<CallResult> {
-  await node.peerLogs?.giveUp(op.lost);
+  await node.peerLogs?.markLost(op.lost);
   if (node.doubts?.proceedWithout(group, op.members) === true) return { status: 'ok', value: null };
   return failure('its members have changed: try again');
 }
@@ -64,7 +64,7 @@ async function recoverFromReplica(
   if (replica.serving) return failure('the group has a serving leader and needs no recovery');
   const after = replica.state.commit;
   const commands = await archivedAfter(group, replica.state, node);
-  await peerLogs?.giveUp(op.lost);
+  await peerLogs?.markLost(op.lost);
   const { epoch, members, storage } = op;
   const args = { epoch, members, storage, archived: { after, commands } };
   if (replica.force({ ...args, nowMs: clock.nowMs() })) return { status: 'ok', value: null };
@@ -81,7 +81,7 @@ function commandsBeforeArchive(
   archiveBase: number,
 ): Command[] {
   if (archiveBase <= commit) return [];
-  // A child's first slot changes no item, whichever leader filled it: see
+  // The first slot of a split's child changes no item, whichever leader filled it: see
   // src/services/node/hosting/childReplicas.ts.
   const isUnwritten = epoch === 1 && opened > 0 && commit === opened;
   if (isUnwritten && archiveBase === commit + 1)
@@ -102,15 +102,15 @@ async function archivedAfter(
   if (archiveOwner.region !== owner.region || archiveOwner.history !== owner.history) {
     throw new Error('the archive belongs to another region: correct `archive` in the config');
   }
-  const through = await archive.lastSegmentSlot(group);
+  const lastArchivedSlot = await archive.lastSegmentSlot(group);
   const archiveBase =
-    through > 0
+    lastArchivedSlot > 0
       ? (await archive.firstListedSlot(group)) - 1
       : ((await archive.snapshots(group).births()).at(-1)?.slot ?? 0);
   const commands = commandsBeforeArchive(group, state, archiveBase);
   const after = state.commit + commands.length;
-  if (through <= after) return commands;
-  for await (const entry of archive.entries(group, after + 1, through)) {
+  if (lastArchivedSlot <= after) return commands;
+  for await (const entry of archive.entries(group, after + 1, lastArchivedSlot)) {
     const command = decodeArchivedCommand(entry);
     if (command === undefined) throw new Error(`slot ${entry.slot} was written by a newer version`);
     commands.push(command);

@@ -33,7 +33,7 @@ import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { CopySemaphores } from '../../replica/replicaOptions.ts';
 import { newReplicaName, createNodeLookup, replicaNameOn } from '../../region/replicaNames.ts';
-import type { Resume } from '../../requests/requestCodec.ts';
+import type { RebuildFromItems } from '../../requests/requestCodec.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { NodeIdentity } from '../disk/nodeIdentity.ts';
 import { TimerWheel } from './timerWheel.ts';
@@ -58,7 +58,7 @@ export interface ReplicaHostOptions {
    * The node's identity, which names its disk and records that it hosts groups that the config does
    * not list.
    */
-  readonly own?: Pick<NodeIdentity, 'disk' | 'bears' | 'hasForgotten'>;
+  readonly own?: Pick<NodeIdentity, 'disk' | 'recordRuntimeGroups' | 'hasForgotten'>;
   readonly clock: Clock;
   /**
    * The node's batched lease rounds. Without them, each replica handles its lease messages
@@ -71,7 +71,7 @@ export interface ReplicaHostOptions {
    */
   readonly earlierGrantMs?: number;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
-  readonly dirty: (replica: Replica) => void;
+  readonly markDirty: (replica: Replica) => void;
   /** How much later than other nodes this node currently campaigns. */
   readonly holdBackMs?: () => number;
   /**
@@ -88,7 +88,7 @@ export interface ReplicaHostOptions {
   readonly archivedOf?: (group: number) => number;
   readonly trace?: RegionTrace;
   /** Called once for each group whose items on this node are found to be damaged. */
-  readonly damaged?: (group: number, error: Error) => void;
+  readonly onDamaged?: (group: number, error: Error) => void;
   readonly limits?: Limits;
 }
 
@@ -116,9 +116,12 @@ export class ReplicaHost {
 
   readonly #leases: LeaseRounds;
   readonly #listShortGroups: () => readonly number[];
-  /** The local replicas that may have forgotten their promises. They are not in `replicas`. */
+  /**
+   * The local replicas that are in doubt: after a torn write, they may have forgotten their
+   * promises. They are not in `replicas`.
+   */
   readonly doubts: DoubtTracker;
-  readonly births: ChildReplicas;
+  readonly childReplicas: ChildReplicas;
 
   constructor(options: ReplicaHostOptions, replicas: Map<number, Replica>) {
     this.#options = options;
@@ -139,12 +142,13 @@ export class ReplicaHost {
         options.storage.clearDoubt(group);
       },
     });
-    this.births = new ChildReplicas({
+    this.childReplicas = new ChildReplicas({
       replicas,
       storage: options.storage,
       replicasInDoubt: () => this.doubts.waiting,
       tryCreate: (number, id, members) =>
-        this.#groups.bear({ number, id, members, inDoubt: true }) !== undefined,
+        this.#groups.registerInitialMember({ number, id, members, mayStartInDoubt: true }) !==
+        undefined,
       hostReplica: (number, childState) =>
         this.#hostReplica(this.#groups.all.get(number)!, childState.id, {
           ...childState,
@@ -153,9 +157,9 @@ export class ReplicaHost {
       onItemsLost: (number) =>
         this.#markItemsLost(number, new ItemsLost('its items do not match its log')),
     });
-    const { doubts, births } = this;
-    const { storage, damaged: onDamaged } = options;
-    this.#damaged = new DamagedGroups({ storage, replicas, doubts, births, onDamaged });
+    const { doubts, childReplicas } = this;
+    const { storage, onDamaged } = options;
+    this.#damaged = new DamagedGroups({ storage, replicas, doubts, childReplicas, onDamaged });
   }
 
   /**
@@ -171,20 +175,21 @@ export class ReplicaHost {
       if (this.replicas.has(group.number) || this.doubts.replicaOf(group.number)) continue;
       // A quarantined group gets either no replica or one in doubt, so it neither serves clients
       // nor counts in a quorum.
-      const isDoubtful = storage.modeOf(group.number) === 'quarantined';
-      const replica = isDoubtful
+      const isInDoubt = storage.modeOf(group.number) === 'quarantined';
+      const replica = isInDoubt
         ? storage.resumeInDoubt(group.number)
         : initialReplicaId(this.#options, group, fresh);
       if (replica === '') continue;
-      // A replica record starts a new replica, so writing one for an existing replica would end it.
-      if (storage.replicaOf(group.number) === undefined && !storage.holds(group.number)) {
+      // Write a replica record only for a new replica. On recovery, such a record discards the
+      // group's earlier records.
+      if (storage.replicaOf(group.number) === undefined && !storage.hasRecordsOf(group.number)) {
         written.push(storage.log.append(toLogEntry(group.number, replicaRecord(replica))));
       }
       try {
-        this.#hostReplica(group, replica, { isDoubtful });
+        this.#hostReplica(group, replica, { isInDoubt });
       } catch (error) {
         if (!(error instanceof ItemsLost)) throw error;
-        if (this.births.awaitParent(group.number, { id: replica, isDoubtful }))
+        if (this.childReplicas.awaitParent(group.number, { id: replica, isInDoubt }))
           this.#missingItems.add(group.number);
         else this.#markItemsLost(group.number, error);
       }
@@ -229,11 +234,20 @@ export class ReplicaHost {
     group: GroupConfig,
     id: string,
     {
-      isDoubtful = false,
+      isInDoubt = false,
       childState,
-    }: { readonly isDoubtful?: boolean; readonly childState?: ChildState } = {},
+    }: { readonly isInDoubt?: boolean; readonly childState?: ChildState } = {},
   ): Replica {
-    const { region, clock, storage, dirty, trace, holdBackMs, archivedOf, limits } = this.#options;
+    const {
+      region,
+      clock,
+      storage,
+      markDirty: dirty,
+      trace,
+      holdBackMs,
+      archivedOf,
+      limits,
+    } = this.#options;
     const { canElect, reaches } = this.#options;
     const { doubts } = this;
     const { leaseMs, driftMs } = region;
@@ -244,7 +258,7 @@ export class ReplicaHost {
       storage: members.filter(({ role }) => role === 'storage').map(({ replica }) => replica),
     };
     const items = storage.itemsOf(number);
-    const startChildren = this.births.watchSplits(items, id);
+    const startChildren = this.childReplicas.watchSplits(items, id);
     const replica: Replica = new Replica({
       number,
       identity: { id, leaseMs, driftMs },
@@ -254,7 +268,8 @@ export class ReplicaHost {
       isNew: childState?.isNew === true,
       inherited: childState?.inherited,
       items,
-      takesItems: region.nodes.find((node) => node.id === this.#options.node)?.role === 'storage',
+      willStoreItems:
+        region.nodes.find((node) => node.id === this.#options.node)?.role === 'storage',
       times: electionTimes(leaseMs, holdBackMs),
       elections: this.#elections,
       leases: this.#leases,
@@ -281,7 +296,7 @@ export class ReplicaHost {
       ...(trace !== undefined && { trace: trace.of(number, id) }),
       ...(limits !== undefined && { limits }),
     });
-    if (isDoubtful) doubts.add(number, replica);
+    if (isInDoubt) doubts.add(number, replica);
     else this.replicas.set(number, replica);
     if (childState !== undefined) this.#missingItems.delete(number);
     this.#ticks.wake(number);
@@ -314,12 +329,12 @@ export class ReplicaHost {
       let existing = this.replicas.get(number);
       if (existing === undefined) {
         const id = newReplicaName(this.#options.node);
-        this.births.forget(number);
+        this.childReplicas.forget(number);
         await this.doubts.remove(number);
         // An earlier replica's items may be damaged, or ahead of the log that the new one copies.
         await this.#options.storage.deleteItems(number);
         this.#damaged.delete(number);
-        if (number > configuredGroupsMax) await this.#options.own?.bears();
+        if (number > configuredGroupsMax) await this.#options.own?.recordRuntimeGroups();
         existing = await this.#createReplica(group, id, replicaRecord(id));
       }
       if (existing.state.epoch > 0) return undefined;
@@ -333,7 +348,7 @@ export class ReplicaHost {
    * starts from the old one's items and chosen log. A crash in between leaves items that are ahead of
    * the log, as after any copy of items.
    */
-  resume(number: number, { replica, epoch, source }: Resume): Promise<boolean> {
+  resume(number: number, { replica, epoch, source }: RebuildFromItems): Promise<boolean> {
     return this.#serializer.runExclusive(number, async () => {
       const { storage, node } = this.#options;
       const [old, group] = [this.replicas.get(number), this.#groups.all.get(number)];
@@ -341,7 +356,7 @@ export class ReplicaHost {
       if (!isTarget || group === undefined || this.#damaged.has(number)) return false;
       const chosen = old.chosenLog;
       await this.#endReplica(number);
-      // A log replica has no items for the slots that it has truncated.
+      // A log replica stores no items, so it lacks the effects of the slots that it has truncated.
       const hasItems = storage.itemsOf(number).applied >= chosen.base;
       if (!hasItems) await storage.deleteItems(number);
       const id = newReplicaName(node);
@@ -367,14 +382,19 @@ export class ReplicaHost {
    * has never seen the group's number. This is `Bear` in specs/placement/Placement.tla. Returns
    * whether the member now exists here.
    */
-  bear(number: number, members: readonly string[]): Promise<boolean> {
+  createInitialMember(number: number, members: readonly string[]): Promise<boolean> {
     return this.#serializer.runExclusive(number, async () => {
       const { node, own } = this.#options;
       const id = replicaNameOn(node, this.disk);
       if (this.replicas.get(number)?.state.group.id === id) return true;
-      const group = this.#groups.bear({ number, id, members, inDoubt: false });
+      const group = this.#groups.registerInitialMember({
+        number,
+        id,
+        members,
+        mayStartInDoubt: false,
+      });
       if (group === undefined) return false;
-      await own?.bears();
+      await own?.recordRuntimeGroups();
       (await this.#createReplica(group, id, newGroupRecord(id, members))).tick(
         this.#options.clock.nowMs(),
       );
@@ -406,7 +426,7 @@ export class ReplicaHost {
     const existing = this.replicas.get(number);
     this.replicas.delete(number);
     this.#elections.cancel(number);
-    this.births.forget(number);
+    this.childReplicas.forget(number);
     await this.doubts.remove(number);
     await existing?.close();
     await this.#options.storage.resetGroup(number, replicaRecord(''));
@@ -474,7 +494,10 @@ export class ReplicaHost {
     return this.#options.own?.disk ?? '';
   }
 
-  /** The groups with a replica here in which a log replica has replaced a storage replica. */
+  /**
+   * The groups with a replica here that are short of a storage replica, because a log replica has
+   * replaced one.
+   */
   get shortGroups(): readonly number[] {
     return this.#listShortGroups();
   }
@@ -492,10 +515,10 @@ export class ReplicaHost {
   /** Which of a group's records truncation may remove, and the record to write in their place. */
   retentionOf(number: number): GroupRetention {
     const replica = this.replicas.get(number);
-    if (replica !== undefined) return replica.records.kept(replica.state);
+    if (replica !== undefined) return replica.records.retention(replica.state);
     // As in quarantine, retain everything: only the control plane knows whether the other replicas
     // are intact.
-    const isNeeded = this.#missingItems.has(number) || this.births.isAwaited(number);
+    const isNeeded = this.#missingItems.has(number) || this.childReplicas.isAwaited(number);
     const removableThrough = isNeeded ? 0 : Number.MAX_SAFE_INTEGER;
     // Truncation must not undo a replica record that has just been written.
     const image = toLogEntry(number, this.#pendingStarts.get(number) ?? replicaRecord(''));
@@ -509,7 +532,7 @@ export class ReplicaHost {
 
   async close(): Promise<void> {
     this.#elections.close();
-    this.births.close();
+    this.childReplicas.close();
     await this.doubts.close();
     await Promise.all([...this.replicas.values()].map((replica) => replica.close()));
   }
@@ -523,11 +546,11 @@ function initialReplicaId(
 ): string {
   const loggedId = storage.replicaOf(number);
   if (loggedId !== undefined) return loggedId;
-  // A disk that has lost track of groups never bootstraps, even if told to, because it may have
-  // lost this member.
+  // A disk that has lost records of unknown groups never bootstraps, even if told to, because those
+  // records may have been this member's.
   const isBootstrapping = fresh && own?.hasForgotten !== true;
   // Logs of earlier versions do not name their replica, so the config does.
-  const isMember = isBootstrapping || storage.holds(number);
+  const isMember = isBootstrapping || storage.hasRecordsOf(number);
   return (isMember && members.find((member) => member.node === node)?.replica) || '';
 }
 
@@ -541,8 +564,8 @@ function cachedShortGroups(
 ): () => readonly number[] {
   let last: { readonly at: number; readonly groups: readonly number[] } | undefined;
   return () => {
-    const at = changes();
-    if (last?.at !== at) last = { at, groups: findShortGroups(replicas) };
+    const version = changes();
+    if (last?.at !== version) last = { at: version, groups: findShortGroups(replicas) };
     return last.groups;
   };
 }

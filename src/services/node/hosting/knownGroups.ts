@@ -17,14 +17,20 @@ interface CreateRequest {
   /** The ID of the replica to create. */
   readonly id: string;
   readonly members: readonly string[];
-  /** Whether the replica may start in doubt, if the log has lost records. */
-  readonly inDoubt: boolean;
+  /**
+   * Whether the replica may start in doubt, that is, as one that may have lost durable state, if
+   * the log has lost records.
+   */
+  readonly mayStartInDoubt: boolean;
 }
 
 export class KnownGroups {
   readonly #storage: NodeStorage;
   readonly #groups: Map<number, GroupConfig>;
-  /** The run-time groups that this disk has held or dropped. It never creates any of them again. */
+  /**
+   * The run-time groups that this disk has hosted or been told to delete. The node never creates
+   * any of them on this disk again.
+   */
   #known: ReadonlySet<number> = new Set();
   /**
    * The groups that this process was told to drop. The log cannot distinguish them from replicas
@@ -83,7 +89,12 @@ export class KnownGroups {
    * Registers the creation of an initial member. Returns undefined if this disk must never create
    * it.
    */
-  bear({ number, id, members, inDoubt }: CreateRequest): GroupConfig | undefined {
+  registerInitialMember({
+    number,
+    id,
+    members,
+    mayStartInDoubt: inDoubt,
+  }: CreateRequest): GroupConfig | undefined {
     const storage = this.#storage;
     const diskAfter = bear({ id, ...this.#disk }, { number, members });
     if (diskAfter === undefined || number <= configuredGroupsMax) return undefined;

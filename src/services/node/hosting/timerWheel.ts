@@ -8,8 +8,8 @@
  *   until then.
  *
  * Every group is woken at least every 6.4 seconds, and periodic work aligns to 50 ms. Code that
- * gives a replica work must wake it, and code that visits all groups should read `stateWithoutLeases` rather
- * than `state`.
+ * gives a replica work must wake it, and code that visits all groups should read a replica's
+ * `stateWithoutLeases`, which is cheaper than its `state`.
  */
 
 /**

@@ -1,6 +1,7 @@
 /**
  * The single gate for all writes that earlier versions would misread. It runs the protocol of
- * src/protocol/deployment.ts.
+ * src/protocol/deployment.ts: a storage format comes into use once every node has pinned it, that
+ * is, durably promised never to run a version that cannot read it.
  *
  * Invariant: the node announces a format, and accepts writes in it, only after persisting it in its
  * data directory.
@@ -60,7 +61,7 @@ export class FormatGate {
     return { reads: newestFormat, ...this.#persisted };
   }
 
-  hear(node: string, announcement: FormatAnnouncement): void {
+  receiveAnnouncement(node: string, announcement: FormatAnnouncement): void {
     this.#announcements.set(node, announcement);
     this.#transitionTo(hear(this.#state, node, announcement));
   }
@@ -74,13 +75,14 @@ export class FormatGate {
     if (write(this.#persisted, format)) return undefined;
     const state = this.#rebuildState(this.#state);
     this.#transitionTo(pin(state, format) ?? state);
-    const lacking = Object.entries(this.#state.heard).flatMap(([node, { reads }]) => {
+    const nodesWithoutFormat = Object.entries(this.#state.heard).flatMap(([node, { reads }]) => {
       return reads < format ? node : [];
     });
-    const outdatedNodes = lacking.filter((node) => this.#announcements.has(node));
+    const outdatedNodes = nodesWithoutFormat.filter((node) => this.#announcements.has(node));
     if (outdatedNodes.length > 0)
       return `${outdatedNodes.join(' and ')} cannot read the format that ${name} need: upgrade to this version`;
-    const missing = lacking.length > 0 ? `: start ${lacking.join(' and ')}` : '';
+    const missing =
+      nodesWithoutFormat.length > 0 ? `: start ${nodesWithoutFormat.join(' and ')}` : '';
     return `${describeFormat(format)} is enabled once every node has pinned it${missing}`;
   }
 

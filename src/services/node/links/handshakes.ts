@@ -44,7 +44,7 @@ export interface HandshakesOptions {
   /** Whether a connection from the given node to this one is open. */
   readonly isConnectedFrom: (node: string) => boolean;
   /** Called once for each node whose config or data is incompatible. */
-  readonly refused: (why: string) => void;
+  readonly onPeerRejected: (reason: string) => void;
 }
 
 type DiskFlags = Pick<HandshakeInfo, 'isFull' | 'isLow'>;
@@ -64,7 +64,7 @@ export class Handshakes {
   readonly #founder: string;
   /** The handshake of each accepted peer. Undefined for an earlier version that sends none. */
   readonly #peerHandshakes = new Map<string, HandshakeInfo | undefined>();
-  readonly #refusals = new Map<string, { readonly why: string; readonly atMs: number }>();
+  readonly #refusals = new Map<string, { readonly reason: string; readonly atMs: number }>();
   readonly #deferred: (() => void)[] = [];
   #ownHandshake: HandshakeInfo;
   /** The nodes whose disks are full, including this one. */
@@ -115,8 +115,8 @@ export class Handshakes {
   /** Why peers are currently being rejected or deferred. */
   get refusals(): readonly string[] {
     const sinceMs = this.#options.clock.nowMs() - rejectionTtlMs;
-    const all = [...this.#refusals.values()].flatMap(({ why, atMs }) => {
-      return atMs > sinceMs ? [why] : [];
+    const all = [...this.#refusals.values()].flatMap(({ reason, atMs }) => {
+      return atMs > sinceMs ? [reason] : [];
     });
     if (this.#deferred.length === 0) return all;
     const waitingMessage = `it is bootstrapping and waiting for the region's identity from ${this.#founder}`;
@@ -137,26 +137,26 @@ export class Handshakes {
    * rejected, or undefined if it is accepted.
    */
   receiveHandshake(node: string, theirs: HandshakeInfo | undefined): string | undefined {
-    const why = theirs
+    const reason = theirs
       ? findIncompatibility(this.terms, theirs)
       : findOutdatedFormat(node, theirs, this.terms);
-    if (why === undefined) {
+    if (reason === undefined) {
       this.#peerHandshakes.set(node, theirs);
       this.#recordDiskFlags(node, theirs ?? {});
       this.#refusals.delete(node);
       this.#learnHistory(theirs);
-      this.formats.hear(node, advertisedFormats(theirs));
+      this.formats.receiveAnnouncement(node, advertisedFormats(theirs));
     } else {
-      if (this.#refusals.get(node)?.why !== why) this.#options.refused(why);
-      this.#refusals.set(node, { why, atMs: this.#options.clock.nowMs() });
+      if (this.#refusals.get(node)?.reason !== reason) this.#options.onPeerRejected(reason);
+      this.#refusals.set(node, { reason, atMs: this.#options.clock.nowMs() });
     }
-    return why;
+    return reason;
   }
 
   /**
-   * Whether a bootstrapping node must defer this peer's frames. The peer's data may be from an
-   * older region, which would then survive in the new one, so only the founder's history ID is
-   * trusted.
+   * Whether a bootstrapping node must defer this peer's frames. Only the founder's history ID is
+   * trusted, because another peer's data may be left from an older region and must not enter the
+   * new one.
    */
   mustDefer({ node, history }: HandshakeInfo): boolean {
     if (!this.#options.fresh || this.#ownHandshake.history !== '') return false;

@@ -29,21 +29,24 @@ export class InboundConnection {
   readonly hello: Hello;
   readonly leases = new LeaseReader();
   /** The client has been rejected. Its connection is closing, and none of its frames are read. */
-  readonly refused: boolean;
+  readonly isClientRejected: boolean;
   readonly #assembler = new FrameAssembler();
   readonly #handshakes: Handshakes;
   #hasHandshake = false;
   #isDeferred = false;
   /** The handshake was rejected, and the connection is closing. */
-  #isRejected = false;
-  /** False if this node has an archive and the peer does not. */
+  #isHandshakeRejected = false;
+  /**
+   * Whether the peer's truncation floor, the slot up to which logs may be truncated, is safe to
+   * use. False if this node has an archive and the peer does not.
+   */
   #trustsFloor = true;
   /** How much earlier than usual a local leader must stop relying on this peer's lease grants. */
   #leaseShorteningMs = 0;
 
-  constructor(hello: Hello, refused: boolean, handshakes: Handshakes) {
+  constructor(hello: Hello, isClientRejected: boolean, handshakes: Handshakes) {
     this.hello = hello;
-    this.refused = refused;
+    this.isClientRejected = isClientRejected;
     this.#handshakes = handshakes;
   }
 
@@ -53,29 +56,29 @@ export class InboundConnection {
    * called then.
    */
   receiveFrame(frame: Buffer, redeliver: () => void): Buffer | undefined {
-    if (this.#isRejected) return undefined;
-    const terms = decodeHandshake(frame);
-    if (terms !== undefined) this.#isDeferred = this.#handshakes.mustDefer(terms);
+    if (this.#isHandshakeRejected) return undefined;
+    const handshake = decodeHandshake(frame);
+    if (handshake !== undefined) this.#isDeferred = this.#handshakes.mustDefer(handshake);
     if (this.#isDeferred) {
       this.#handshakes.defer(redeliver);
       return undefined;
     }
-    if (terms !== undefined || !this.#hasHandshake) this.#acceptHandshake(terms);
-    return terms === undefined ? this.#assembler.add(frame) : undefined;
+    if (handshake !== undefined || !this.#hasHandshake) this.#acceptHandshake(handshake);
+    return handshake === undefined ? this.#assembler.add(frame) : undefined;
   }
 
   #acceptHandshake(theirs: HandshakeInfo | undefined): void {
     const { from } = this.hello;
     if (theirs !== undefined && theirs.node !== from)
       throw new Malformed(`${from} is another node`);
-    const why = this.#handshakes.receiveHandshake(from, theirs);
-    this.#isRejected = why !== undefined;
-    if (why !== undefined) throw new Malformed(why);
+    const reason = this.#handshakes.receiveHandshake(from, theirs);
+    this.#isHandshakeRejected = reason !== undefined;
+    if (reason !== undefined) throw new Malformed(reason);
     this.#hasHandshake = true;
-    const { terms } = this.#handshakes;
+    const { terms: ours } = this.#handshakes;
     if (theirs === undefined) return;
-    this.#leaseShorteningMs = terms.leaseMs - effectiveLeaseMs(terms, theirs);
-    this.#trustsFloor = theirs.archives || !terms.archives;
+    this.#leaseShorteningMs = ours.leaseMs - effectiveLeaseMs(ours, theirs);
+    this.#trustsFloor = theirs.archives || !ours.archives;
   }
 
   /**
@@ -120,13 +123,13 @@ export function acceptConnection(
     throw new Malformed(`its certificate does not belong to ${hello.from}`);
   const isPeer = hello.role === 'peer';
   const known = !isPeer || nodes.some(({ id }) => id === hello.from);
-  const refused = hello.region !== region || !known;
-  if (refused && isPeer) throw new Malformed('it belongs to another region');
-  if (refused) {
+  const isRejected = hello.region !== region || !known;
+  if (isRejected && isPeer) throw new Malformed('it belongs to another region');
+  if (isRejected) {
     const answer = new ByteWriter();
     writeResponse(answer, { id: helloResponseId, status: 'refused', value: region, leader: '' });
     link.send(answer.take());
     link.close();
   }
-  return new InboundConnection(hello, refused, handshakes);
+  return new InboundConnection(hello, isRejected, handshakes);
 }

@@ -84,7 +84,7 @@ export class Inbox implements LinkEvents {
     this.#connections.set(link, connection);
     const { role } = connection.hello;
     if (role === 'peer') return;
-    if (connection.refused) link.heardBy(() => undefined);
+    if (connection.isClientRejected) link.heardBy(() => undefined);
     else link.heardBy(this.#options.requests.frameHandlerFor(link, role === 'control'));
   }
 
@@ -120,7 +120,7 @@ export class Inbox implements LinkEvents {
   }
 
   #dispatchLeases(
-    { each, ...header }: DecodedLeaseRound,
+    { forEach: each, ...header }: DecodedLeaseRound,
     connection: InboundConnection,
     adaptAndDeliver: (group: number, message: GroupMessage, round: LeaseRound) => void,
   ): void {

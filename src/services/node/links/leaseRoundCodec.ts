@@ -88,11 +88,13 @@ export class LeaseWriter {
     if (this.#count < this.#sentList.length) this.#newList ??= this.#sentList.slice(0, this.#count);
     const list = this.#newList;
     if (list !== undefined) this.#listNumber += 1;
-    const to = startSpecialFrame('leases').byte(types.indexOf(this.#type)).count(this.#listNumber);
-    to.count(this.#sentAtMs).flag(list !== undefined);
+    const writer = startSpecialFrame('leases')
+      .byte(types.indexOf(this.#type))
+      .count(this.#listNumber);
+    writer.count(this.#sentAtMs).flag(list !== undefined);
     if (list !== undefined) {
       this.#sentList = list;
-      to.list(list, (each, { group, ballot, from }) => {
+      writer.list(list, (each, { group, ballot, from }) => {
         each.count(group);
         writeBallot(each, ballot);
         if (this.#type === 'grant') each.text(from);
@@ -101,7 +103,7 @@ export class LeaseWriter {
     this.#newList = undefined;
     this.#count = 0;
     this.#rounds += 1;
-    return to.take();
+    return writer.take();
   }
 }
 
@@ -118,37 +120,37 @@ export interface DecodedLeaseRound {
   /** Stays the same object for as long as the sender repeats the list. */
   readonly round: LeaseRound;
   readonly count: number;
-  readonly each: (visit: (group: number, message: LeaseMessage) => void) => void;
+  readonly forEach: (visit: (group: number, message: LeaseMessage) => void) => void;
 }
 
 /** Decodes the rounds of one connection. */
 export class LeaseReader {
   readonly #lists: (LeaseList | undefined)[] = [];
 
-  read(from: ByteReader): DecodedLeaseRound {
-    const tag = from.byte();
+  read(reader: ByteReader): DecodedLeaseRound {
+    const tag = reader.byte();
     const type = types[tag];
     if (type === undefined) throw new Malformed(`unknown lease round tag: ${tag}`);
-    const number = from.count();
-    const sentAtMs = from.count();
-    if (from.flag()) {
-      const leases = from.list((each) => ({
+    const number = reader.count();
+    const sentAtMs = reader.count();
+    if (reader.flag()) {
+      const leases = reader.list((each) => ({
         group: each.count(),
         ballot: readBallot(each),
         from: type === 'grant' ? each.text() : '',
       }));
       this.#lists[tag] = { number, leases, round: new LeaseRound() };
     }
-    from.end();
+    reader.end();
     const list = this.#lists[tag];
     if (list?.number !== number) throw new Malformed(`unknown lease list ${number}`);
     const { leases, round } = list;
-    const each: DecodedLeaseRound['each'] = (visit) => {
+    const each: DecodedLeaseRound['forEach'] = (visit) => {
       for (const { group, ballot, from: grantor } of leases) {
         if (type === 'renew') visit(group, { type, ballot, sentAtMs });
         else visit(group, { type, ballot, from: grantor, sentAtMs });
       }
     };
-    return { type, sentAtMs, round, count: leases.length, each };
+    return { type, sentAtMs, round, count: leases.length, forEach: each };
   }
 }

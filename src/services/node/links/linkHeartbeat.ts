@@ -52,8 +52,8 @@ export class Heartbeat {
   #hasAnswered = false;
 
   /**
-   * An isolated leader steps down within `minTimeoutMs`, and needs its connections until then to announce
-   * that.
+   * The timeout is at least `minTimeoutMs`. An isolated leader steps down within that time, and
+   * needs its connections until then to announce that it has.
    */
   constructor(minTimeoutMs = 0) {
     this.#initialMissedLimit = Math.min(

@@ -26,10 +26,10 @@ export interface LinksOptions {
   readonly clock: Clock;
   readonly trace?: RegionTrace;
   /** Called once for each peer whose config or data is incompatible. */
-  readonly refused?: (why: string) => void;
+  readonly onPeerRejected?: (why: string) => void;
   /** These two are passed to src/services/node/links/peers.ts. */
   readonly flushSoon: () => void;
-  readonly connected: (node?: string) => void;
+  readonly onConnected: (node?: string) => void;
   /** The remaining options are passed to src/services/node/links/inbox.ts. */
   readonly createDeliverer: () => DeliverMessage;
   readonly acceptsFrom: (node: string) => boolean;
@@ -46,15 +46,15 @@ export class Links {
   #listener: Listener | undefined;
 
   constructor(options: LinksOptions) {
-    const { region, node, trace, wire, clock, refused = () => undefined } = options;
+    const { region, node, trace, wire, clock, onPeerRejected = () => undefined } = options;
     this.#wire = wire;
     const onChanged = (): void => this.peers.sendHandshake();
     const isConnectedFrom = (other: string): boolean => this.#inbox.hasLinkFrom(other);
-    const handshakes = new Handshakes({ ...options, refused, onChanged, isConnectedFrom });
+    const handshakes = new Handshakes({ ...options, onPeerRejected, onChanged, isConnectedFrom });
     this.handshakes = handshakes;
-    const { connected, flushSoon } = options;
+    const { onConnected, flushSoon } = options;
     const { region: name, nodes } = region;
-    const peerOptions = { wire, clock, connected, flushSoon, self: node, region: name, nodes };
+    const peerOptions = { wire, clock, onConnected, flushSoon, self: node, region: name, nodes };
     const tokens = trace?.tokens;
     const token = tokens && { token: tokens.send };
     const minTimeoutMs = stepDownDelayMs(region.leaseMs);
@@ -62,7 +62,7 @@ export class Links {
       ...peerOptions,
       ...token,
       minTimeoutMs,
-      terms: () => handshakes.terms,
+      handshake: () => handshakes.terms,
     });
     const { peers } = this;
     this.leases = new SteadyLeases({

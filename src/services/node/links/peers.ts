@@ -106,7 +106,7 @@ class Peer {
         this.#leases = leaseWriters();
         link.send(writeHello({ role: 'peer', region, from: self }));
         this.sendHandshake();
-        this.#options.connected(this.#id);
+        this.#options.onConnected(this.#id);
       },
       () => this.#dialSoon(),
     );
@@ -139,7 +139,8 @@ class Peer {
 
   /** Sends this node's handshake, on connecting and whenever it changes. */
   sendHandshake(): void {
-    if (this.#link?.send(encodeHandshake(this.#options.terms())) === false) this.#dropped = true;
+    if (this.#link?.send(encodeHandshake(this.#options.handshake())) === false)
+      this.#dropped = true;
   }
 
   /** Queues a message. Returns false if it was dropped because there is no connection. */
@@ -201,7 +202,7 @@ class Peer {
     this.#dropped = !sent;
     if (hasRecovered) {
       this.sendHandshake();
-      this.#options.connected();
+      this.#options.onConnected();
     }
     return sent;
   }
@@ -224,12 +225,12 @@ interface PeersOptions {
   /** The minimum time before a connection with unanswered heartbeats is closed. */
   readonly minTimeoutMs?: number;
   /** This node's current handshake. */
-  readonly terms: () => HandshakeInfo;
+  readonly handshake: () => HandshakeInfo;
   /**
    * Called when a connection has opened, or accepts data again. Earlier messages may have been
    * lost.
    */
-  readonly connected: (node?: string) => void;
+  readonly onConnected: (node?: string) => void;
   /**
    * The trace recorder's token, which is sent before each frame of messages. Undefined if nothing
    * is recorded.

@@ -24,7 +24,7 @@ export interface ReceivedLeaseRound {
 
 /** The messages that the replicas sent when they handled a round one by one. */
 interface CachedResponse {
-  readonly changes: number;
+  readonly version: number;
   sentRounds: readonly SentLeaseRound[];
 }
 
@@ -77,8 +77,8 @@ export class SteadyLeases {
     const sentRounds = (): readonly SentLeaseRound[] =>
       this.#options.peers.outgoingLeaseRound('grant', node);
     this.#runAndCache(round, sentRounds, deliverAll);
-    // A replica that did not grant may do so next time without any counted change, so a partial
-    // response is not cached.
+    // Do not cache a partial response. A replica that did not grant may do so next time, without
+    // any change that would invalidate the cache.
     if (this.#cachedResponses.get(round)?.sentRounds[0]?.count !== count)
       this.#cachedResponses.delete(round);
   }
@@ -93,7 +93,7 @@ export class SteadyLeases {
     const wasQueueEmpty = sentRounds().every(({ count }) => count === 0);
     runReplicas();
     const isSteady = wasQueueEmpty && !isTraced && changes === rounds.version;
-    if (isSteady) this.#cachedResponses.set(round, { changes, sentRounds: sentRounds() });
+    if (isSteady) this.#cachedResponses.set(round, { version: changes, sentRounds: sentRounds() });
     else this.#cachedResponses.delete(round);
   }
 
@@ -105,7 +105,7 @@ export class SteadyLeases {
   ): boolean {
     const { rounds, peers } = this.#options;
     const cached = this.#cachedResponses.get(round);
-    if (cached === undefined || cached.changes !== rounds.version) return false;
+    if (cached === undefined || cached.version !== rounds.version) return false;
     if (typeToSend !== undefined) {
       const sentRounds = peers.repeatLeases(typeToSend, cached.sentRounds, sentAtMs);
       if (sentRounds === undefined) return false;

@@ -25,11 +25,13 @@ export interface GroupLoad extends GroupSize {
  */
 export function loadOf(
   size: GroupSize,
-  heat: PartitionLoad | undefined,
+  recentLoad: PartitionLoad | undefined,
   ownedRange: Pick<Owner, 'from' | 'until'> = { from: '', until: null },
 ): GroupLoad {
   const keyHashes =
-    heat && isHot(heat) ? heat.places.filter((keyHash) => owns(ownedRange, keyHash)) : [];
+    recentLoad && isHot(recentLoad)
+      ? recentLoad.places.filter((keyHash) => owns(ownedRange, keyHash))
+      : [];
   const hot = chooseSplitPoint(keyHashes);
   return { ...size, ...(hot !== undefined && { hot }) };
 }

@@ -1,6 +1,8 @@
 /**
- * Which writes add data, and so are rejected while a group is low on disk space. Deletes are not, and neither is
- * the bookkeeping that deletes depend on: table records, fences, and the steps that finish a transaction.
+ * Decides which writes add data, and so are rejected while a group is low on disk space. Deletes
+ * are still accepted, and so is the bookkeeping that they depend on: table records, fences (the
+ * oldest version of a table's definition for which a group accepts writes), and the steps that
+ * finish a transaction.
  */
 import { keysSetByChange } from '../../../item/change.ts';
 import { hasKeyHash } from '../../../storage/placement.ts';

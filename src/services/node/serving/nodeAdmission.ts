@@ -84,8 +84,9 @@ export class NodeAdmission {
   }
 
   /**
-   * Answers an admission request that is addressed to no group. Returns undefined for any other
-   * key, which asks for the time.
+   * Answers a request for a table's tokens, which is encoded in the key of a request that is
+   * addressed to no group. Returns undefined for any other key, since such a request asks for the
+   * time instead.
    */
   answerTokenRequest(key: string): string | undefined {
     if (key === chargeProbeKey) return chargeProbeKey;
@@ -97,7 +98,7 @@ export class NodeAdmission {
   }
 
   /** Charges a request that this node will serve. Returns false if its partition is throttled. */
-  admits({ key, op, toll: capacityCharge }: Request, replica: Replica): boolean {
+  admits({ key, op, charge: capacityCharge }: Request, replica: Replica): boolean {
     if (capacityCharge === undefined) return true;
     const { stateWithoutLeases, calls } = replica;
     const isLeader = stateWithoutLeases.phase === 'leader';

@@ -50,8 +50,8 @@ import { isStepBatch } from '../../transactions/steps.ts';
 /** The most writes of one group that may be in flight. With more, all of them would be late. */
 export const writesInFlightMax = 1_024;
 /**
- * A busy response is delayed, the more so the more are pending, which keeps clients from retrying
- * sooner.
+ * A busy response is delayed to slow down the client's retries. The delay grows with the number of
+ * busy responses that are pending.
  */
 const busyDelayMsMin = 50;
 const busyDelayMsMax = 700;
@@ -109,12 +109,12 @@ export interface RequestHandlerOptions {
 const controlOperations: readonly string[] = [
   'build',
   'retire',
-  'resume',
+  'rebuildFromItems',
   'handOver',
   'reconfigure',
   'force',
-  'without',
-  'bear',
+  'abandonMembers',
+  'createGroup',
   'drop',
   'split',
 ];
@@ -197,7 +197,7 @@ export class RequestHandler {
   }
 
   #serveClient(request: Request, respond: Respond): void {
-    const { group, key, op, valid } = request;
+    const { group, key, op, validity } = request;
     const { groups, replicas, clockJumps, isBusy, admission } = this.#options;
     if (group === timeGroup)
       return respond({
@@ -212,7 +212,8 @@ export class RequestHandler {
       const { hosting, storage } = this.#options.components();
       // A replica that is merely delayed must not answer `noGroup`: if all nodes do, the client
       // concludes that the table was deleted.
-      const isDelayed = hosting.births.isAwaited(group) || storage.modeOf(group) === 'quarantined';
+      const isDelayed =
+        hosting.childReplicas.isAwaited(group) || storage.modeOf(group) === 'quarantined';
       if (isDelayed) return respond({ status: 'notLeader', value: null });
       const dropped = hosting.hasDropped(group) ? droppedLine : '';
       return respond({ status: 'noGroup', value: this.#options.nodes + dropped });
@@ -226,30 +227,30 @@ export class RequestHandler {
     if (op.kind === 'item') return calls.read(key, op.isEventual, respond);
     if (op.kind === 'range') return this.#serveRange(replica, key, op, respond);
     if (!('token' in op)) return;
-    const why = state.phase === 'leader' ? this.#whyWriteRejected(replica, op, key) : undefined;
-    if (why !== undefined || isBusy() || state.waiting.length >= writesInFlightMax)
-      return this.#rejectAsBusy(respond, why);
-    if (valid !== undefined && valid.untilMs < clockJumps.elapsedMs)
+    const reason = state.phase === 'leader' ? this.#whyWriteRejected(replica, op, key) : undefined;
+    if (reason !== undefined || isBusy() || state.waiting.length >= writesInFlightMax)
+      return this.#rejectAsBusy(respond, reason);
+    if (validity !== undefined && validity.untilMs < clockJumps.elapsedMs)
       return respond({ status: 'expired', value: null });
     if (!admission.admits(request, replica)) return respond(throttled);
-    const bornMs = valid && valid.bornMs - clockJumps.skippedMs;
+    const firstAttemptMs = validity && validity.firstAttemptMs - clockJumps.skippedMs;
     const { call, toResponse } =
       op.kind === 'change' && isStepBatch(op.change)
         ? planSteps(op, {
-            bornMs,
+            firstAttemptMs,
             replica,
             admission,
             whyNoGrowth: this.#options.whyNoGrowth(replica),
           })
-        : planWrite(op, { key, bornMs, calls, isCharged: request.toll !== undefined });
+        : planWrite(op, { key, firstAttemptMs, calls, isCharged: request.charge !== undefined });
     calls.put(call, (result) => respond(toResponse(result)));
   }
 
   #whyWriteRejected(replica: Replica, op: Write, key: string): string | undefined {
     const format = op.kind === 'change' ? formatOfChange(op.change) : undefined;
-    const why =
+    const reason =
       (format && this.#options.whyFormatDisabled(format)) ?? this.#options.whyNoWrites(replica);
-    if (why !== undefined) return why;
+    if (reason !== undefined) return reason;
     const whyNoGrowth = this.#options.whyNoGrowth(replica);
     return whyNoGrowth !== undefined && writeAddsData(op, key) ? whyNoGrowth : undefined;
   }
@@ -281,7 +282,7 @@ export class RequestHandler {
     return replica && this.#options.whyNoWrites(replica);
   }
 
-  #rejectAsBusy(respond: Respond, why?: string): void {
+  #rejectAsBusy(respond: Respond, reason?: string): void {
     this.#delayedRejections += 1;
     const delayMs = Math.min(
       busyDelayMsMax,
@@ -289,19 +290,27 @@ export class RequestHandler {
     );
     this.#options.clock.after(delayMs, () => {
       this.#delayedRejections -= 1;
-      if (!this.#closed) respond({ status: 'busy', value: why ?? null });
+      if (!this.#closed) respond({ status: 'busy', value: reason ?? null });
     });
   }
 
-  #serveScrub(group: number, ask: ScrubOp): Promise<CallResult> {
+  #serveScrub(group: number, request: ScrubOp): Promise<CallResult> {
     const { replicas, clock, admission } = this.#options;
     const { storage, archiver, hosting } = this.#options.components();
-    const heat = admission.consumption.loadOf(group);
+    const recentLoad = admission.consumption.loadOf(group);
     const [items, replica] = [storage.itemsOf(group), replicas.get(group)];
-    const damaged = (why: string): void => {
-      if (replica !== undefined) hosting.handleDamagedItems(replica, new ItemsDamaged(why));
+    const reportDamage = (reason: string): void => {
+      if (replica !== undefined) hosting.handleDamagedItems(replica, new ItemsDamaged(reason));
     };
-    return handleScrubRequest(ask, { group, replica, items, archiver, clock, damaged, heat });
+    return handleScrubRequest(request, {
+      group,
+      replica,
+      items,
+      archiver,
+      clock,
+      reportDamage,
+      recentLoad,
+    });
   }
 
   /**
@@ -310,7 +319,7 @@ export class RequestHandler {
    */
   async #serveControl(group: number, op: ControlOp): Promise<CallResult> {
     const { hosting, archiver } = this.#options.components();
-    if (op.kind === 'force' || op.kind === 'without') return this.#options.force(group, op);
+    if (op.kind === 'force' || op.kind === 'abandonMembers') return this.#options.force(group, op);
     if (op.kind === 'build') {
       if (this.#options.isLow()) return { status: 'failed', value: 'its disk is almost full' };
       const value = await hosting.build(group, op.source);
@@ -318,24 +327,24 @@ export class RequestHandler {
     }
     if (op.kind === 'split') return this.#split(group, op);
     const succeeded = await this.#applyControlOperation(hosting, group, op);
-    archiver?.changed(group);
+    archiver?.onGroupChanged(group);
     return { status: succeeded ? 'ok' : 'failed', value: null };
   }
 
   #applyControlOperation(
     hosting: ReplicaHost,
     group: number,
-    op: Exclude<ControlOp, { readonly kind: 'force' | 'without' | 'build' | 'split' }>,
+    op: Exclude<ControlOp, { readonly kind: 'force' | 'abandonMembers' | 'build' | 'split' }>,
   ): Promise<boolean> | boolean {
     switch (op.kind) {
       case 'retire':
         return this.#afterRemoval(group, hosting.retire(group, op.replica, op.epoch));
-      case 'resume':
+      case 'rebuildFromItems':
         return this.#afterRemoval(group, hosting.resume(group, op));
       case 'handOver':
         return this.#options.replicas.get(group)?.handOver(op.from, op.to) ?? false;
-      case 'bear':
-        return hosting.bear(group, op.members);
+      case 'createGroup':
+        return hosting.createInitialMember(group, op.members);
       case 'drop':
         return this.#afterRemoval(group, hosting.drop(group));
       case 'reconfigure':
@@ -369,8 +378,8 @@ export class RequestHandler {
     const replica = this.#options.replicas.get(group);
     if (replica === undefined) return { status: 'failed', value: 'the group is not on this node' };
     // The caller retries, and all nodes will have pinned the format within a moment.
-    const why = this.#options.whyFormatDisabled('splits');
-    if (why !== undefined) return { status: 'unknown', value: why };
+    const reason = this.#options.whyFormatDisabled('splits');
+    if (reason !== undefined) return { status: 'unknown', value: reason };
     return splitGroup(op, replica, this.#options.components().storage.itemsOf(group));
   }
 

@@ -17,7 +17,7 @@ import type { Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ScrubOp } from '../../requests/requestCodec.ts';
 
-/** The response to `where`: a replica's position and membership. All response values are JSON. */
+/** The response to `position`: a replica's position and membership. All response values are JSON. */
 export interface ReplicaPosition {
   readonly replica: string;
   readonly serving: boolean;
@@ -50,9 +50,9 @@ interface ScrubContext {
   readonly archiver: Archiver | undefined;
   readonly clock: Clock;
   /** Reports that the replica is damaged and must be rebuilt. */
-  readonly damaged: (why: string) => void;
+  readonly reportDamage: (why: string) => void;
   /** The group's recent load on this node. */
-  readonly heat: PartitionLoad | undefined;
+  readonly recentLoad: PartitionLoad | undefined;
 }
 
 async function flushArchive(archiver: Archiver, group: number): Promise<ArchiveResponse> {
@@ -86,13 +86,13 @@ async function rearchiveSlots(
 
 export async function handleScrubRequest(
   request: ScrubOp,
-  { group, replica, items, archiver, clock, damaged, heat }: ScrubContext,
+  { group, replica, items, archiver, clock, reportDamage: damaged, recentLoad: heat }: ScrubContext,
 ): Promise<CallResult> {
   if (replica === undefined) return failed;
   const { state, serving } = replica;
   const { id, storage, members } = state.group;
   switch (request.kind) {
-    case 'where': {
+    case 'position': {
       const { epoch, commit } = state;
       return ok({ replica: id, serving, epoch, storage, members, commit });
     }
@@ -103,22 +103,24 @@ export async function handleScrubRequest(
       if (archiver === undefined || !serving || !storage.includes(id)) return failed;
       return ok(await archiveSnapshot(archiver, group, items));
     case 'load':
-      return serving ? ok(loadOf(await items.size(request.enough), heat, items.range)) : failed;
-    case 'wrong':
+      return serving ? ok(loadOf(await items.size(request.splitBytes), heat, items.range)) : failed;
+    case 'markCorrupt':
       if (id !== request.replica) return failed;
       damaged('a scrub found that it differs from the other replicas and the archive');
       return ok(null);
-    case 'again':
+    case 'rearchive':
       return archiver !== undefined && (await rearchiveSlots(archiver, replica, request))
         ? ok(null)
         : failed;
     case 'checksum': {
       if (!storage.includes(id)) return failed;
-      const mark = items.checksumAt(request.slot);
-      const timeout = clock.after(Math.min(request.waitMs, waitMsMax), () => mark.cancel());
-      const reading = await mark.result.finally(() => timeout.cancel());
-      if (reading.kind === 'damaged') damaged(reading.why);
-      return ok(reading);
+      const pendingChecksum = items.checksumAt(request.slot);
+      const timeout = clock.after(Math.min(request.waitMs, waitMsMax), () =>
+        pendingChecksum.cancel(),
+      );
+      const result = await pendingChecksum.result.finally(() => timeout.cancel());
+      if (result.kind === 'damaged') damaged(result.why);
+      return ok(result);
     }
   }
 }

@@ -5,7 +5,8 @@
  * Invariants:
  * - The child's members are those of the epoch that chooses the entry, and all of them are storage
  *   replicas.
- * - The child inherits the parent's fences.
+ * - The child inherits the parent's fences. A fence is the oldest version of a table's definition
+ *   for which a group accepts writes.
  */
 import { hasForked, split } from '../../../protocol/split.ts';
 import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
@@ -25,14 +26,15 @@ const textOf = (bytes: Uint8Array): string =>
 export const replicaMissingMessage =
   'a replica is missing; try again once triad status shows none missing';
 
-const failure = (why: string): CallResult => ({ status: 'failed', value: why });
+const failure = (reason: string): CallResult => ({ status: 'failed', value: reason });
 
 /**
  * The child's members, with its designated leader first: the follower with the most recent lease
  * grant, and then the longest log.
  */
-function childMembers({ group, acked, held }: State): readonly string[] {
-  const lastGrantOf = (member: string): number => (member === group.id ? -1 : (held[member] ?? 0));
+function childMembers({ group, acked, held: leaseGrants }: State): readonly string[] {
+  const lastGrantOf = (member: string): number =>
+    member === group.id ? -1 : (leaseGrants[member] ?? 0);
   const logLengthOf = (member: string): number => acked[member] ?? 0;
   return [...group.members].sort(
     (a, b) => lastGrantOf(b) - lastGrantOf(a) || logLengthOf(b) - logLengthOf(a),
@@ -56,12 +58,15 @@ async function appliedFences(items: Items): Promise<Fences> {
   return { slot: snapshot.slot, keys };
 }
 
-/** The fences as of the end of the log, since transactions change them all the time. */
+/**
+ * The fences as of the end of the log. The applied ones are not enough, since transactions change
+ * fences all the time.
+ */
 function latestFences(applied: Fences, { log }: State, lookUp: Lookup): readonly KeyValue[] {
-  const since = log
+  const unappliedWrites = log
     .slice(applied.slot + 1)
     .flatMap((command) => (command.kind === 'write' ? [command, ...(command.also ?? [])] : []));
-  const keys = new Set([...applied.keys, ...since.map(({ key }) => key).filter(isFence)]);
+  const keys = new Set([...applied.keys, ...unappliedWrites.map(({ key }) => key).filter(isFence)]);
   return [...keys]
     .map((key) => ({ key, value: lookUp(key) }))
     .filter(({ value }) => value !== null);
@@ -104,11 +109,15 @@ export async function splitGroup(
 const youngChildMs = 8_000;
 
 /**
- * Whether the parent may reconfigure to the `staying` members. A majority of its newest child's
- * members must exist. Also, a member that has not yet applied the split must leave the child first:
- * once removed from the parent it would never start in the child, and a child whose other members
- * are in doubt would wait for it for ever. That second rule applies only while the child is young,
- * because the member may exist in the child after all and have lost only the parent.
+ * Whether the parent may reconfigure to the `staying` members. There are two conditions:
+ * - A majority of the members of its newest child must exist.
+ * - A leaving member that has not yet applied the split must leave the child first. Once removed
+ *   from the parent, it would never start in the child. If the child's other members then lost
+ *   their last writes in a crash, they would wait for it for ever, since recovery needs all
+ *   members.
+ *
+ * The second condition applies only while the child is young, because the member may in fact have a
+ * replica of the child and have lost only that of the parent.
  */
 export function mayReconfigureParent(replica: Replica, context: ReconfigureContext): boolean {
   const { items, hosting, staying } = context;
@@ -120,7 +129,7 @@ export function mayReconfigureParent(replica: Replica, context: ReconfigureConte
   const child = items.range?.child?.group;
   if (child === undefined) return true;
   const childReplica = hosting.replicas.get(child) ?? hosting.doubts.replicaOf(child);
-  if (childReplica === undefined) return !hosting.births.isAwaited(child);
+  if (childReplica === undefined) return !hosting.childReplicas.isAwaited(child);
   const childState = childReplica.stateWithoutLeases;
   if (!hasForked(childState)) return false;
   if (childState.epoch !== 1) return true;
@@ -133,5 +142,5 @@ export function mayReconfigureParent(replica: Replica, context: ReconfigureConte
 export interface ReconfigureContext {
   readonly staying: readonly string[];
   readonly items: Items;
-  readonly hosting: Pick<ReplicaHost, 'replicas' | 'doubts' | 'births'>;
+  readonly hosting: Pick<ReplicaHost, 'replicas' | 'doubts' | 'childReplicas'>;
 }

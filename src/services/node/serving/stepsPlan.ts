@@ -31,14 +31,14 @@ import type { Write, WritePlan } from './writePlan.ts';
  */
 const entryLengthTarget = 1 << 19;
 /**
- * How far back the log is searched to validate the second round of a read. An older read counts as
- * overwritten.
+ * How far back the log is searched to check that a key has not been written since the first round
+ * of a transactional read. An older read counts as overwritten.
  */
 const lookBackSlotsMax = 10_000;
 const retryAnswer: Answer = { is: 'again' };
 
 export interface StepsContext {
-  readonly bornMs: number | undefined;
+  readonly firstAttemptMs: number | undefined;
   readonly replica: Replica;
   readonly admission: Pick<NodeAdmission, 'charge'>;
   /** Why steps that add data are rejected, if they are. */
@@ -62,32 +62,32 @@ export interface StepTaken {
  */
 export const stepsTaken = channel('triad.steps');
 
-function mayBeWrittenSince(log: CommandLog, position: number, key: string): boolean {
-  if (position < Math.max(log.base, log.length - lookBackSlotsMax)) return true;
-  return log.slice(position + 1).some((command) => valueIn(command, key) !== undefined);
+function mayBeWrittenSince(log: CommandLog, slot: number, key: string): boolean {
+  if (slot < Math.max(log.base, log.length - lookBackSlotsMax)) return true;
+  return log.slice(slot + 1).some((command) => valueIn(command, key) !== undefined);
 }
 
-function applyStep(step: Step, position: StepContext, context: StepsContext): Answer {
+function applyStep(step: Step, execution: StepContext, context: StepsContext): Answer {
   const { replica, admission, whyNoGrowth } = context;
   if (step.is === 'mark') {
-    position.draft.set(stepsKey, null);
-    return { is: 'marked', slot: position.slot };
+    execution.draft.set(stepsKey, null);
+    return { is: 'marked', slot: execution.slot };
   }
-  if (!('key' in step)) return executeLedgerStep(step, position.draft);
+  if (!('key' in step)) return executeLedgerStep(step, execution.draft);
   const { key } = step;
-  const range = position.draft.get(rangeKey);
+  const range = execution.draft.get(rangeKey);
   if (!ownsKey(replica.calls.rangeIn(range), key)) return { is: 'moved', range: range! };
   if (whyNoGrowth !== undefined && stepAddsData(step)) return { is: 'broken', why: whyNoGrowth };
   const capacityCharge = 'toll' in step ? step.toll : undefined;
   const kind = step.is === 'read' ? 'read' : 'write';
   if (capacityCharge !== undefined && !admission.charge(replica, { key, kind, capacityCharge }))
     return { is: 'throttled' };
-  return executeItemStep(step, position);
+  return executeItemStep(step, execution);
 }
 
-function tryApplyStep(step: Step, position: StepContext, context: StepsContext): Answer {
+function tryApplyStep(step: Step, execution: StepContext, context: StepsContext): Answer {
   try {
-    return applyStep(step, position, context);
+    return applyStep(step, execution, context);
   } catch (error) {
     if (error instanceof ItemsDamaged) throw error;
     return { is: 'broken', why: (error as Error).message };
@@ -114,8 +114,8 @@ export function planSteps(
         : tryApplyStep(step, { draft, slot, nth: index, isWrittenSince }, context);
       if (stepsTaken.hasSubscribers) {
         const isLast = index === steps.length - 1;
-        const taken: StepTaken = { replica, call: token, draft, step, answer: stepAnswer, isLast };
-        stepsTaken.publish(taken);
+        const event: StepTaken = { replica, call: token, draft, step, answer: stepAnswer, isLast };
+        stepsTaken.publish(event);
       }
       const text = JSON.stringify(stepAnswer);
       length += text.length;
@@ -126,7 +126,7 @@ export function planSteps(
     return also.length === 0 ? undefined : { value: null, answer, also };
   };
   return {
-    call: { token, key: stepsKey, bornMs: context.bornMs, decide, isPlain: true },
+    call: { token, key: stepsKey, firstAttemptMs: context.firstAttemptMs, decide, isPlain: true },
     toResponse: (result) => (result.status === 'failed' ? { status: 'ok', value: answer } : result),
   };
 }

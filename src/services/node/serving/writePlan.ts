@@ -35,7 +35,7 @@ export interface WritePlan {
 
 export interface WriteContext {
   readonly key: string;
-  readonly bornMs: number | undefined;
+  readonly firstAttemptMs: number | undefined;
   readonly calls: CallTracker;
   /** Whether the request carried a capacity charge. */
   readonly isCharged: boolean;
@@ -59,8 +59,9 @@ export function parseClientInput<T>(parse: () => T): T {
 }
 
 /**
- * Looks up fence versions. It caches the last one, because consecutive keys often belong to the
- * same table or index.
+ * Looks up a key's fence: the oldest version of its table's definition for which the group accepts
+ * writes. It caches the last one,
+ * because consecutive keys often belong to the same table or index.
  */
 function fenceLookup(lookUp: Lookup): FenceLookup {
   let last = '';
@@ -74,47 +75,58 @@ function fenceLookup(lookUp: Lookup): FenceLookup {
 
 /**
  * Plans an item change. If the change reads the item, its response is the previous item, or '' if
- * there was none. A blind write with a capacity charge instead returns the units consumed, if the
- * change alone does not determine them.
+ * there was none. A blind write, whose client does not need the previous item, instead returns the
+ * capacity units consumed, provided that it is charged and its cost depends on the previous item.
  */
 function planChange(
   { token, change }: Extract<Write, { kind: 'change' }>,
-  { key, bornMs, calls, isCharged }: WriteContext,
+  { key, firstAttemptMs, calls, isCharged }: WriteContext,
 ): WritePlan {
   const { decision, isBlind, isPlain, indexing } = parseClientInput(() =>
     prepareChange(change, key),
   );
   let touchesOtherGroup = false;
-  let holder: Holder | undefined;
+  let lockHolder: Holder | undefined;
   const decide: Decide = (current, slot, lookUp) => {
     const range = calls.rangeIn(lookUp(rangeKey));
     if (!ownsKey(range, key)) return undefined;
-    const item = readGuardIfPresent(key, lookUp);
-    holder = item?.holder;
+    const guard = readGuardIfPresent(key, lookUp);
+    lockHolder = guard?.holder;
     const decided = decision(current, slot, fenceLookup(lookUp));
     if (decided === undefined) return undefined;
     const { value, also = [] } = decided;
-    const guards = item === undefined ? [] : guardWritesForPlainWrite(key, item, value);
+    const guardWrites = guard === undefined ? [] : guardWritesForPlainWrite(key, guard, value);
     touchesOtherGroup = also.some((each) => !ownsKey(range, each.key));
-    if (touchesOtherGroup || guards === undefined) return undefined;
+    if (touchesOtherGroup || guardWrites === undefined) return undefined;
     const units = isBlind && isCharged && !isPlain ? encodeWrittenUnits(current, value) : null;
     const stamps = replicaWrites(key, { indexing, value }, lookUp);
-    return { value, also: also.concat(guards, stamps), answer: isBlind ? units : (current ?? '') };
+    return {
+      value,
+      also: also.concat(guardWrites, stamps),
+      answer: isBlind ? units : (current ?? ''),
+    };
   };
   const toResponse = (result: CallResult): ClientResponse => {
     if (result.status !== 'failed') return result;
     // The write may have been refused because of a split that was pending then, and is chosen now.
     if (touchesOtherGroup || !ownsKey(calls.range, key)) return wrongGroupResponse(calls.range);
-    return holder === undefined ? result : { status: 'failed', value: encodeHolder(holder) };
+    return lockHolder === undefined
+      ? result
+      : { status: 'failed', value: encodeHolder(lockHolder) };
   };
-  return { call: { token, key, bornMs, decide, isPlain }, toResponse };
+  return { call: { token, key, firstAttemptMs, decide, isPlain }, toResponse };
 }
 
 const passThrough = (result: CallResult): ClientResponse => result;
 
 export function planWrite(op: Write, context: WriteContext): WritePlan {
   if (op.kind === 'change') return planChange(op, context);
-  const call = { token: op.token, key: context.key, bornMs: context.bornMs, value: op.value };
+  const call = {
+    token: op.token,
+    key: context.key,
+    firstAttemptMs: context.firstAttemptMs,
+    value: op.value,
+  };
   if (op.kind === 'put') return { call, toResponse: passThrough };
   return { call: { ...call, condition: { expected: op.expected } }, toResponse: passThrough };
 }

@@ -15,7 +15,7 @@ export interface PolledNode {
   readonly slow: boolean;
   readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
-  readonly logFindings: Pick<LogFindings, 'rotten' | 'found'> | undefined;
+  readonly logFindings: Pick<LogFindings, 'corruptFiles' | 'found'> | undefined;
   readonly replicas: ReadonlyMap<
     number,
     { readonly stateWithoutLeases: { readonly phase: string } }
@@ -30,8 +30,8 @@ export class NodeEventLogger {
   readonly #logger: Pick<Logger, 'info' | 'warn' | 'error'>;
   readonly #timer: Timer;
   #mode: LogMode = 'up';
-  #slow = false;
-  #isLow = false;
+  #isDiskSlow = false;
+  #isLowOnSpace = false;
   /**
    * The number of damaged log files reported so far, and whether any of them still existed at the
    * last poll.
@@ -49,7 +49,7 @@ export class NodeEventLogger {
     this.poll();
   }
 
-  get elected(): number {
+  get electionsWon(): number {
     return this.#electionsWon;
   }
 
@@ -75,7 +75,7 @@ export class NodeEventLogger {
   }
 
   #checkLogFiles(): void {
-    const { rotten: corruptFiles = [], found = 0 } = this.#node.logFindings ?? {};
+    const { corruptFiles = [], found = 0 } = this.#node.logFindings ?? {};
     if (found > this.#reportedDamagedFiles) {
       const message = 'log files are damaged on disk: check the disk';
       this.#logger.error({ files: corruptFiles.slice(0, listedMax), found }, message);
@@ -89,32 +89,32 @@ export class NodeEventLogger {
 
   #checkDiskSpeed(): void {
     const { slow } = this.#node;
-    if (slow === this.#slow) return;
-    this.#slow = slow;
+    if (slow === this.#isDiskSlow) return;
+    this.#isDiskSlow = slow;
     if (slow) this.#logger.warn('the disk is slow: leadership moves to other nodes');
     else this.#logger.info('disk speed is back to normal');
   }
 
   #checkDiskSpace(): void {
     const { lowOnSpace = false } = this.#node;
-    if (lowOnSpace === this.#isLow) return;
-    this.#isLow = lowOnSpace;
+    if (lowOnSpace === this.#isLowOnSpace) return;
+    this.#isLowOnSpace = lowOnSpace;
     if (lowOnSpace) this.#logger.error('the disk is almost full: only its reserve is left');
     else this.#logger.info('the disk has free space again');
   }
 
   #checkLeadership(): void {
-    const led = new Set<number>();
+    const ledGroups = new Set<number>();
     for (const [group, { stateWithoutLeases }] of this.#node.replicas) {
-      if (stateWithoutLeases.phase === 'leader') led.add(group);
+      if (stateWithoutLeases.phase === 'leader') ledGroups.add(group);
     }
-    const gained = [...led].filter((group) => !this.#ledGroups.has(group));
-    const lost = [...this.#ledGroups].filter((group) => !led.has(group));
-    this.#ledGroups = led;
+    const gained = [...ledGroups].filter((group) => !this.#ledGroups.has(group));
+    const lost = [...this.#ledGroups].filter((group) => !ledGroups.has(group));
+    this.#ledGroups = ledGroups;
     this.#electionsWon += gained.length;
     if (gained.length + lost.length === 0) return;
     const listed = { gained: gained.slice(0, listedMax), lost: lost.slice(0, listedMax) };
-    this.#logger.info({ leads: led.size, ...listed }, 'leadership changed');
+    this.#logger.info({ leads: ledGroups.size, ...listed }, 'leadership changed');
   }
 
   close(): void {

@@ -17,12 +17,14 @@ export interface HealthSubject {
   readonly slow: boolean;
   readonly lowOnSpace?: boolean;
   readonly damagedGroups: readonly number[];
-  readonly logFindings?: Pick<LogFindings, 'rotten' | 'failure'> | undefined;
+  readonly logFindings?: Pick<LogFindings, 'corruptFiles' | 'failure'> | undefined;
   /** Undefined until the node has started. */
   readonly hosting:
     | {
         readonly stoppedGroups: readonly number[];
-        /** The groups in which a log replica has replaced a storage replica. */
+        /**
+         * The groups that are short of a storage replica, because a log replica has replaced it.
+         */
         readonly shortGroups: readonly number[];
         readonly doubts?: { readonly overdue: readonly { readonly group: number }[] };
       }
@@ -31,7 +33,7 @@ export interface HealthSubject {
   /** Why peers are being rejected. */
   readonly handshakes?: { readonly refusals: readonly string[] };
   readonly archiver:
-    { readonly failing: Error | undefined; readonly sinceWorkedMs: number } | undefined;
+    { readonly failing: Error | undefined; readonly msSinceLastSuccess: number } | undefined;
 }
 
 export interface NodeHealth {
@@ -53,9 +55,9 @@ function formatGroups(groups: readonly number[]): string {
 }
 
 /** One message for each reason why the node has not rejoined, with the groups that it affects. */
-function describeRejoinBlockers(lacking: ReadonlyMap<number, RejoinBlocker>): string[] {
+function describeRejoinBlockers(rejoinBlockers: ReadonlyMap<number, RejoinBlocker>): string[] {
   const groups = new Map<RejoinBlocker, number[]>();
-  for (const [group, blocker] of lacking) {
+  for (const [group, blocker] of rejoinBlockers) {
     if (!groups.has(blocker)) groups.set(blocker, []);
     groups.get(blocker)!.push(group);
   }
@@ -65,23 +67,24 @@ function describeRejoinBlockers(lacking: ReadonlyMap<number, RejoinBlocker>): st
 }
 
 /**
- * Describes the groups without a working replica. A log in doubt is not called damaged, because an
- * operator might then wipe data that its group needs.
+ * Describes the groups without a working replica on this node. A replica that may merely have lost
+ * the end of its log ("in doubt") is not reported as damaged, because an operator might then wipe
+ * data that its group needs.
  */
 function describeUnavailableGroups(
   unavailable: readonly number[],
   { hosting }: HealthSubject,
 ): string[] {
   const overdue = new Set(hosting?.doubts?.overdue.map(({ group }) => group));
-  const doubtful = unavailable.filter((group) => overdue.has(group));
+  const groupsInDoubt = unavailable.filter((group) => overdue.has(group));
   const damaged = unavailable.filter((group) => !overdue.has(group));
   const messages: string[] = [];
   if (damaged.length > 0) {
     messages.push(`its data for ${formatGroups(damaged)} is damaged and has not been rebuilt yet`);
   }
-  if (doubtful.length > 0) {
+  if (groupsInDoubt.length > 0) {
     messages.push(
-      `its log for ${formatGroups(doubtful)} is truncated, so it is waiting for all other ` +
+      `its log for ${formatGroups(groupsInDoubt)} is truncated, so it is waiting for all other ` +
         'members. Do not wipe it: start those members, or run triad recover if one is ' +
         'permanently lost',
     );
@@ -93,7 +96,7 @@ function describeUnavailableGroups(
  * Describes damaged log files. The node is still ready, because it has their contents in memory.
  */
 function describeLogDamage({ logFindings }: HealthSubject): string[] {
-  const { rotten: corruptFiles = [], failure } = logFindings ?? {};
+  const { corruptFiles = [], failure } = logFindings ?? {};
   const messages: string[] = [];
   if (corruptFiles.length > 0) {
     messages.push(
@@ -109,7 +112,7 @@ function describeLogDamage({ logFindings }: HealthSubject): string[] {
 
 export interface HealthContext {
   /** The number of other nodes in the region. */
-  readonly others: number;
+  readonly peerCount: number;
   /**
    * The groups that the node has not rejoined yet, and why: see
    * src/services/node/status/rejoinMonitor.ts.
@@ -123,37 +126,37 @@ export interface HealthContext {
 
 export function nodeHealth(
   node: HealthSubject,
-  { others, lacking, certificateLeftMs, unusableKeys }: HealthContext,
+  { peerCount, lacking, certificateLeftMs, unusableKeys }: HealthContext,
 ): NodeHealth {
-  const unready: string[] = [];
+  const notReadyReasons: string[] = [];
   const { mode, slow, damagedGroups, connectedPeers, archiver } = node;
   const stoppedGroups = node.hosting?.stoppedGroups ?? [];
   if (mode === 'readOnly') {
-    unready.push('its disk is full, so it rejects writes: it resumes once space is freed');
+    notReadyReasons.push('its disk is full, so it rejects writes: it resumes once space is freed');
   }
-  if (mode === 'down') unready.push('its log has stopped: the node is about to exit');
+  if (mode === 'down') notReadyReasons.push('its log has stopped: the node is about to exit');
   // Damage does not matter in a group of which this node should hold no replica.
   const unavailable = damagedGroups.filter((group) => {
     return !stoppedGroups.includes(group) && lacking.has(group);
   });
-  unready.push(...describeUnavailableGroups(unavailable, node));
+  notReadyReasons.push(...describeUnavailableGroups(unavailable, node));
   if (stoppedGroups.length > 0) {
-    unready.push(
+    notReadyReasons.push(
       `its data for ${formatGroups(stoppedGroups)} was found damaged; it is retained, and rebuilt ` +
         'once most other replicas are healthy. If those are damaged too, do not wipe any node: ' +
         'restart them, and they will serve their intact data',
     );
   }
-  if (others > 0 && connectedPeers.length === 0)
-    unready.push('it has no connection to any other node');
-  unready.push(...(node.handshakes?.refusals ?? []));
+  if (peerCount > 0 && connectedPeers.length === 0)
+    notReadyReasons.push('it has no connection to any other node');
+  notReadyReasons.push(...(node.handshakes?.refusals ?? []));
   const alreadyReported = new Set(unavailable);
-  unready.push(
+  notReadyReasons.push(
     ...describeRejoinBlockers(
       new Map([...lacking].filter(([group]) => !alreadyReported.has(group))),
     ),
   );
-  const reasons = [...unready, ...describeLogDamage(node)];
+  const reasons = [...notReadyReasons, ...describeLogDamage(node)];
   if (node.lowOnSpace === true && mode !== 'readOnly') {
     reasons.push(
       'its disk is almost full: a group rejects new data once most of its members are. ' +
@@ -162,13 +165,17 @@ export function nodeHealth(
   }
   if (slow) reasons.push('its disk is slow: leadership moves to other nodes');
   if (archiver?.failing !== undefined) {
-    const seconds = Math.round(archiver.sinceWorkedMs / 1_000);
-    const why = archiver.failing.message;
-    reasons.push(`archiving has stalled for ${seconds} s and logs are growing: ${why}`);
+    const seconds = Math.round(archiver.msSinceLastSuccess / 1_000);
+    const problem = archiver.failing.message;
+    reasons.push(`archiving has stalled for ${seconds} s and logs are growing: ${problem}`);
   }
   const keyProblems = [certificateExpiryWarning(certificateLeftMs?.()), unusableKeys?.()];
-  reasons.push(...keyProblems.flatMap((why) => why ?? []));
-  const short = node.hosting?.shortGroups ?? [];
-  const note = `a replica of ${formatGroups(short)} is missing: do not wipe any other node until it is rebuilt`;
-  return { ready: unready.length === 0, reasons, notes: short.length > 0 ? [note] : [] };
+  reasons.push(...keyProblems.flatMap((problem) => problem ?? []));
+  const shortGroups = node.hosting?.shortGroups ?? [];
+  const note = `a replica of ${formatGroups(shortGroups)} is missing: do not wipe any other node until it is rebuilt`;
+  return {
+    ready: notReadyReasons.length === 0,
+    reasons,
+    notes: shortGroups.length > 0 ? [note] : [],
+  };
 }

@@ -58,7 +58,7 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
 function logMetrics(node: StorageNode, registry: Registry): void {
   const gauge = gaugeFactory(registry);
   gauge('log_files_damaged', 'Log files that are currently damaged on disk', () => {
-    return node.logFindings?.rotten.length ?? 0;
+    return node.logFindings?.corruptFiles.length ?? 0;
   });
   gauge('log_scrub_age_seconds', 'Seconds since the last complete scrub of the log', () => {
     return (node.logFindings?.ageMs ?? 0) / 1_000;
@@ -78,8 +78,8 @@ function copyMetrics(node: StorageNode, registry: Registry): void {
     return node.hosting?.copies?.outgoing.running ?? 0;
   });
   gauge('copies_waiting', 'Incoming and outgoing replica copies that are queued', () => {
-    const { incoming: made, outgoing: served } = node.hosting?.copies ?? {};
-    return (made?.waiting ?? 0) + (served?.waiting ?? 0);
+    const { incoming, outgoing } = node.hosting?.copies ?? {};
+    return (incoming?.waiting ?? 0) + (outgoing?.waiting ?? 0);
   });
 }
 
@@ -101,7 +101,7 @@ function archiveMetrics({ archiver }: StorageNode, registry: Registry): void {
     'archive_last_success_age_seconds',
     'Seconds since the last successful archive operation',
     () => {
-      return archiver.sinceWorkedMs / 1_000;
+      return archiver.msSinceLastSuccess / 1_000;
     },
   );
   addCounter(registry, 'archive_failures_total', 'Failed archive attempts', () => {
@@ -156,13 +156,13 @@ export const spacePage = '/space';
 export interface MetricSources {
   /** Undefined if the node runs in memory. */
   readonly space: (() => Promise<Space>) | undefined;
-  readonly notices: Pick<NodeEventLogger, 'elected'>;
+  readonly eventLogger: Pick<NodeEventLogger, 'electionsWon'>;
 }
 
 export function nodePages(
   node: StorageNode,
   healthContext: HealthContext,
-  { space, notices }: MetricSources,
+  { space, eventLogger: notices }: MetricSources,
 ): Record<string, GetHandler> {
   const registry = processRegistry();
   for (const metrics of [nodeMetrics, logMetrics, copyMetrics, archiveMetrics])
@@ -180,7 +180,7 @@ export function nodePages(
     'elections_won_total',
     'Times this node became the leader of a group',
     () => {
-      return notices.elected;
+      return notices.electionsWon;
     },
   );
   return {

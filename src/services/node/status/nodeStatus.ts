@@ -69,8 +69,8 @@ export interface NodeStatus {
   /** The groups that are damaged on this node and have not been rebuilt yet. */
   readonly damaged?: readonly number[];
   /**
-   * The groups whose replicas here are in doubt. They may have lost the end of their logs, so other
-   * members cannot rely on them.
+   * The groups whose replicas on this node are "in doubt": they may have lost the end of their
+   * logs, so other members cannot rely on them.
    */
   readonly doubtful?: readonly number[];
   /**
@@ -87,9 +87,9 @@ export interface NodeStatus {
    * create groups, and omit this.
    */
   readonly disk?: string;
-  /** Whether the node supports `resume`. Earlier versions do not. */
+  /** Whether the node supports the `rebuildFromItems` operation. Earlier versions do not. */
   readonly resumes?: boolean;
-  /** Whether the node supports `handOver`. Earlier versions do not. */
+  /** Whether the node supports the `handOver` operation. Earlier versions do not. */
   readonly handsOver?: boolean;
 }
 
@@ -258,15 +258,15 @@ function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
 export function statusPage(
   getStatus: () => NodeStatus,
   processId: string,
-): (known: string) => Page | NotModified {
+): (clientEtag: string) => Page | NotModified {
   let last: NodeStatus | undefined;
   let changes = 0;
-  return (known) => {
+  return (clientEtag) => {
     const status = getStatus();
     if (last === undefined || !sameStatus(last, status)) changes += 1;
     last = status;
     const tag = `"${processId} ${changes}"`;
-    return known === tag ? { known } : { ...jsonPage(status), tag };
+    return clientEtag === tag ? { matchedEtag: clientEtag } : { ...jsonPage(status), tag };
   };
 }
 

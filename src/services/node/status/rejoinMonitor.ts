@@ -36,13 +36,13 @@ export type RejoinBlocker = keyof typeof rejoinBlockerMessages;
 export interface LocalReplicaPosition extends ReplicaPosition {
   /** The length of the replica's log. */
   readonly length: number;
-  /** The leader that this log came from. */
+  /** The leader from which this replica's log came. */
   readonly follows: string;
   /**
    * Whether a lease granted before the restart may still be valid, which the next leader would have
    * to wait out.
    */
-  readonly granted: boolean;
+  readonly hasStartupLease: boolean;
 }
 
 export interface RejoinTarget {
@@ -81,7 +81,7 @@ export function findRejoinBlocker(
   // A deposed leader that was cut off may have appended entries that were never chosen.
   const matchedSlots = local.follows === leader.replica ? local.length : local.commit;
   if (local.epoch < epoch || matchedSlots < leader.commit) return 'behind';
-  return local.granted ? 'granted' : undefined;
+  return local.hasStartupLease ? 'granted' : undefined;
 }
 
 /** The interval between checks. */
@@ -121,7 +121,10 @@ export class RejoinMonitor {
   #isChecking = false;
   #groups: readonly GroupConfig[];
   #hasGroupList = false;
-  /** The replicas and groups for which each group is known to be either blocked or rejoined. */
+  /**
+   * The replicas' change count and the list of groups at the last scan. While both are unchanged,
+   * every group is already recorded as blocked or rejoined.
+   */
   #lastScanned: { readonly changes: number; readonly groups: readonly GroupConfig[] } | undefined;
   /** The number of checks until the list of groups is fetched again. */
   #checksUntilRefresh = 0;
@@ -230,13 +233,13 @@ export class RejoinMonitor {
     }
     if (this.#blockers.size > 0) return;
     this.#checksUntilRefresh = 0;
-    this.#hangUp();
+    this.#disconnectAll();
   }
 
   /**
    * Marks the groups whose leader is unreachable, and returns whether there are any. The other
-   * nodes are asked about them only once that has ended, because they may be busy with thousands of
-   * elections.
+   * nodes are not asked about such a group until its leader is reachable again, because they may be
+   * busy with thousands of elections.
    */
   #markUnreachableLeaders(): boolean {
     const { node, connected, clock } = this.#options;
@@ -299,19 +302,19 @@ export class RejoinMonitor {
 
   #localPosition({ state, serving }: Replica): LocalReplicaPosition {
     const { group, epoch, commit, log, logBallot } = state;
-    const granted = startupLeaseEndMs(state) > this.#options.clock.nowMs();
+    const hasStartupLease = startupLeaseEndMs(state) > this.#options.clock.nowMs();
     const { id: replica, members, storage } = group;
     const matchedSlots = { length: log.length, follows: logBallot.replica };
-    return { replica, serving, epoch, storage, members, commit, ...matchedSlots, granted };
+    return { replica, serving, epoch, storage, members, commit, ...matchedSlots, hasStartupLease };
   }
 
   async #fetchPosition(link: NodeLink, group: number): Promise<ReplicaPosition | undefined> {
-    const answer = await link.ask({ group, key: '', op: { kind: 'where' } }, requestTimeoutMs);
+    const answer = await link.ask({ group, key: '', op: { kind: 'position' } }, requestTimeoutMs);
     if (typeof answer === 'string' || answer.status !== 'ok') return undefined;
     return JSON.parse(answer.value ?? 'null') as ReplicaPosition;
   }
 
-  #hangUp(): void {
+  #disconnectAll(): void {
     for (const link of this.#links) link.disconnect();
   }
 

@@ -41,7 +41,7 @@ interface CatchUpOptions {
   /** Persists the entries that a replica has copied while it waits to become a member. */
   readonly persistEntries: (start: number, entries: readonly Command[]) => void;
   /** Restarts the log after `slot`. This replica does not need the earlier slots. */
-  readonly takeUp: (slot: number, from: EpochStart, tokens: readonly TokenSlot[]) => void;
+  readonly restartLogAfter: (slot: number, from: EpochStart, tokens: readonly TokenSlot[]) => void;
   /** The entries that were copied before the last restart. */
   readonly copied: readonly Command[];
   /** Limits the number of snapshots that this node receives at once. */
@@ -94,7 +94,7 @@ export class CatchUp {
     return Math.max(this.#options.state().commit, this.#start + this.#entries.length);
   }
 
-  /** Like `have`, but 0 while the items are missing. */
+  /** Like `chosenThrough`, but 0 while the items are missing. */
   get copied(): number {
     return this.#lacksItems ? 0 : this.chosenThrough;
   }
@@ -125,7 +125,10 @@ export class CatchUp {
     }
   }
 
-  /** Starts from the chosen log of its predecessor on this node, whose items are still in the store. */
+  /**
+   * Starts from the chosen log of the group's previous replica on this node, whose items are still
+   * in the store.
+   */
   inherit({ base, from, tokens, entries }: ChosenLog): void {
     if (base > 0) this.#skipTo(base, from, tokens);
     // The whole log may exceed the maximum record size, so persist it in chunks.
@@ -169,7 +172,7 @@ export class CatchUp {
     const { items } = this.#options;
     if (items !== undefined && this.#lacksItems) return this.#copyItems(items, node);
     const { epoch } = this.#options.state();
-    this.#options.sendTo(node, { type: 'copyAsk', epoch, have: this.chosenThrough });
+    this.#options.sendTo(node, { type: 'copyRequest', epoch, chosenThrough: this.chosenThrough });
   }
 
   /**
@@ -178,7 +181,7 @@ export class CatchUp {
    * will request next.
    */
   answer(
-    { have: chosenThrough }: CopyRequest,
+    { chosenThrough }: CopyRequest,
     node: string,
   ): CopyMessage | LogTruncatedMessage | undefined {
     const { log, commit, opened, epoch, group } = this.#options.state();
@@ -187,7 +190,7 @@ export class CatchUp {
     this.#retentionByNode.set(node, { slot: Math.max(chosenThrough, log.base), untilMs });
     if (chosenThrough < log.base) {
       const { members, storage } = group;
-      return { type: 'takeUp', slot: log.base, from: { epoch, members, storage, opened } };
+      return { type: 'logTruncated', slot: log.base, from: { epoch, members, storage, opened } };
     }
     if (chosenThrough >= chosen) return undefined;
     const last = chunkEnd(chosenThrough, chosen, (slot) => log.at(slot));
@@ -212,7 +215,7 @@ export class CatchUp {
 
   receive(message: CopyMessage | LogTruncatedMessage | ItemsMessage, node: string): void {
     if (message.type === 'copy') this.#receiveCopy(message, node);
-    else if (message.type === 'takeUp') this.#receiveTakeUp(message, node);
+    else if (message.type === 'logTruncated') this.#receiveLogTruncated(message, node);
     else this.#snapshotReceiver?.receive(message, node);
   }
 
@@ -241,7 +244,7 @@ export class CatchUp {
   }
 
   /** Handles the reply that the source has truncated the slots that this replica lacks. */
-  #receiveTakeUp({ slot, from }: LogTruncatedMessage, node: string): void {
+  #receiveLogTruncated({ slot, from }: LogTruncatedMessage, node: string): void {
     if (!this.#isBehind || this.#options.state().epoch > 0 || slot <= this.chosenThrough) return;
     this.#lastResponseMs = this.#options.nowMs();
     const { items } = this.#options;
@@ -257,7 +260,7 @@ export class CatchUp {
       permit: semaphore.createPermit(),
       nowMs,
       sendTo,
-      install: (commandAt, all) => items.install(commandAt, all),
+      install: (slot, snapshotItems) => items.install(slot, snapshotItems),
       onDone: (copied) => this.#onItemsCopied(copied, node),
     });
   }
@@ -278,7 +281,7 @@ export class CatchUp {
   #skipTo(slot: number, from: EpochStart, tokens: readonly TokenSlot[]): void {
     this.#start = slot;
     this.#entries = [];
-    this.#options.takeUp(slot, from, tokens);
+    this.#options.restartLogAfter(slot, from, tokens);
   }
 
   /**

@@ -23,9 +23,9 @@ export interface LogRetentionOptions {
   readonly state: () => Pick<State, 'log' | 'commit'>;
   readonly nowMs: () => number;
   readonly isReachable: () => boolean;
-  readonly limits: Pick<Limits, 'cutSlots' | 'cutBytes'>;
+  readonly limits: Pick<Limits, 'truncateAfterSlots' | 'truncateAfterBytes'>;
   /** The absent replica durably knows at least this many slots to be chosen. */
-  readonly kept: number;
+  readonly absentReplicaCommit: number;
 }
 
 /** Returns the storage replica that a log replica replaces in the next epoch, if there is one. */
@@ -54,7 +54,7 @@ export class LogRetention {
   /** The slots after this one must be retained. Infinity once retention has ended. */
   get retainAfter(): number {
     this.#hasEnded ||= this.#hasExpired() || this.#isTooLong();
-    return this.#hasEnded ? Infinity : this.#options.kept;
+    return this.#hasEnded ? Infinity : this.#options.absentReplicaCommit;
   }
 
   #hasExpired(): boolean {
@@ -66,14 +66,14 @@ export class LogRetention {
   }
 
   #isTooLong(): boolean {
-    const { state, limits, kept } = this.#options;
+    const { state, limits, absentReplicaCommit } = this.#options;
     const { log, commit } = state();
     for (const command of log.slice(this.#measuredThrough + 1, commit))
       this.#bytes += commandSize(command);
     this.#measuredThrough = commit;
     return (
-      commit - kept > retentionFactor * limits.cutSlots ||
-      this.#bytes > retentionFactor * limits.cutBytes
+      commit - absentReplicaCommit > retentionFactor * limits.truncateAfterSlots ||
+      this.#bytes > retentionFactor * limits.truncateAfterBytes
     );
   }
 }

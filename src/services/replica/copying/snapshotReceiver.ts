@@ -92,7 +92,7 @@ export class SnapshotReceiver {
     this.#attempts += 1;
     this.#requestedMs = this.#options.nowMs();
     this.#options.sendTo(this.#options.node, {
-      type: 'itemsAsk',
+      type: 'itemsRequest',
       copy: this.#copyId,
       after: this.#lastKey,
     });

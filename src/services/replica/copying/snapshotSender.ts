@@ -13,7 +13,7 @@ import type { EpochStart, State } from '../../../protocol/membership/state.ts';
 import type { ItemSnapshot } from '../../../storage/items/itemSnapshot.ts';
 import { randomBelow } from '../../../platform/random.ts';
 import type { ItemsRequest, ItemsMessage } from '../messageCodec.ts';
-import { openingOf } from '../replicaRecords.ts';
+import { epochStartOf } from '../replicaRecords.ts';
 import type { DeduplicationTable, TokenSlot } from '../deduplicationTable.ts';
 import type { Permit, CopySemaphore } from './copySemaphore.ts';
 
@@ -50,7 +50,7 @@ export interface SnapshotMetadata {
 
 export function snapshotMetadata(state: State, tokens: DeduplicationTable): SnapshotMetadata {
   const { base } = state.log;
-  return { from: openingOf(state), base, tokens: tokens.through(base) };
+  return { from: epochStartOf(state), base, tokens: tokens.through(base) };
 }
 
 interface OpenSnapshot extends SnapshotMetadata {

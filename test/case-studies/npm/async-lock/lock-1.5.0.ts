@@ -5,10 +5,10 @@ interface Subject {
   readonly runtime: Runtime;
   readonly lock: AsyncLock;
   readonly features: Set<string>;
-  readonly line: Set<string>;
+  readonly line: Set<string>; // The clients that are waiting for the lock, in order.
   readonly holders: Set<string>;
-  readonly overdue: Set<string>;
-  readonly ends: Map<string, () => void>;
+  readonly overdue: Set<string>; // The clients whose jobs timed out but are still running.
+  readonly ends: Map<string, () => void>; // A callback that completes each running job.
 }
 
 export const lock: RunningBinding<Subject> = {

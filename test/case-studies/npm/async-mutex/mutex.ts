@@ -11,9 +11,9 @@ interface Mutex {
 interface Subject {
   readonly mutex: Mutex;
   readonly features: Set<string>;
-  readonly held: Record<string, number>;
-  line: { c: string; w: number }[];
-  watch: number;
+  readonly held: Record<string, number>; // The number of permits that each client holds.
+  line: { c: string; w: number }[]; // The wait queue: client `c` wants `w` permits.
+  watch: number; // The permits that a pending `waitForUnlock` waits for, or 0.
 }
 
 export const bindMutex = (Mutex: new () => Mutex): RunningBinding<Subject> => ({

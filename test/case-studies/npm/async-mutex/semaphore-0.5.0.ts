@@ -5,10 +5,10 @@ interface Subject {
   readonly runtime: Runtime;
   readonly semaphore: Semaphore;
   readonly features: Set<string>;
-  readonly held: Record<string, number>;
+  readonly held: Record<string, number>; // The number of permits that each client holds.
   readonly releases: Map<string, () => void>;
-  line: { c: string; w: number }[];
-  watch: number;
+  line: { c: string; w: number }[]; // The wait queue: client `c` wants `w` permits.
+  watch: number; // The permits that a pending `waitForUnlock` waits for, or 0.
   calls: number;
 }
 

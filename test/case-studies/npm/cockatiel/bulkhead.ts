@@ -7,7 +7,7 @@ interface Policy {
 interface Subject {
   readonly policy: Policy;
   readonly features: Set<string>;
-  readonly line: Map<string, AbortController>;
+  readonly line: Map<string, AbortController>; // The queued calls, in order.
   readonly running: Map<string, () => void>;
 }
 

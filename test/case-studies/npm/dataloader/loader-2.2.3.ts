@@ -6,7 +6,7 @@ interface Subject {
   readonly loader: DataLoader<string, string>;
   readonly cacheMap: Map<string, Promise<string>>;
   readonly requests: { keys: readonly string[]; end(ok: boolean): void }[];
-  readonly most: number;
+  readonly most: number; // The model's limit on `loads`.
   /** The number of uncached loads in the current batch window. */
   loads: number;
 }

@@ -13,8 +13,8 @@ type Library = (worker: (task: null, done: (error: null) => void) => void, limit
 
 interface Subject {
   readonly queue: Queue;
-  readonly most: number;
-  readonly ends: ((error: null) => void)[];
+  readonly most: number; // The model's limit on the number of waiting tasks.
+  readonly ends: ((error: null) => void)[]; // A callback that completes each running task.
 }
 
 export const bindQueue = (fastq: Library): RunningBinding<Subject> => ({

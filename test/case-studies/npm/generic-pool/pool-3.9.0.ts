@@ -3,7 +3,7 @@ import { createPool, type Pool } from 'generic-pool';
 
 interface Subject {
   readonly pool: Pool<number>;
-  readonly has: Record<string, number>;
+  readonly has: Record<string, number>; // The resource that each client has borrowed, or 0.
 }
 
 export const pool: RunningBinding<Subject> = {

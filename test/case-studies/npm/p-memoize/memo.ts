@@ -11,8 +11,8 @@ interface Subject {
   readonly memoized: Load;
   readonly cache: Map<string, string>;
   readonly features: Set<string>;
-  readonly got: Record<string, string>;
-  readonly ends: ((result: string) => void)[];
+  readonly got: Record<string, string>; // Each caller's last result, or 'idle' or 'waiting'.
+  readonly ends: ((result: string) => void)[]; // A callback that settles each running load.
 }
 
 export const bindMemo = (library: Library): RunningBinding<Subject> => ({

@@ -11,8 +11,8 @@ type Library = new (options: { intervalCap: number; interval: number }) => Queue
 interface Subject {
   readonly runtime: Runtime;
   readonly queue: Queue;
-  readonly most: number;
-  readonly ends: (() => void)[];
+  readonly most: number; // The model's limit on the number of unfinished tasks.
+  readonly ends: (() => void)[]; // A callback that completes each running task.
 }
 
 export const bindFixed = (Queue: Library): RunningBinding<Subject> => ({

@@ -4,8 +4,8 @@ import PQueue from 'p-queue';
 interface Subject {
   readonly runtime: Runtime;
   readonly queue: PQueue;
-  readonly most: number;
-  readonly ends: (() => void)[];
+  readonly most: number; // The model's limit on the number of waiting tasks.
+  readonly ends: (() => void)[]; // A callback that completes each running task.
   readonly controllers: AbortController[];
 }
 

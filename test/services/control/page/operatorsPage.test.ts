@@ -84,7 +84,7 @@ describe.skipIf(executablePath === undefined)(
     });
 
     it('lists problems first among 100 tables, and fits every screen in light and dark mode', async () => {
-      await open(overviewOf({ tables: 100, isBad: true }));
+      await open(overviewOf({ tables: 100, hasOutage: true }));
       expect(await page.title()).toBe('4 alarms · shop-eu · triad');
       expect(await texts('#summary .told b')).toEqual(['service', 'table', 'clients', 'canary']);
       expect(await texts('#summary .told.warn li')).toContain('n2 does not answer');
@@ -115,7 +115,7 @@ describe.skipIf(executablePath === undefined)(
       await page.getByLabel('Find a table').fill('RS');
       currentOverview = undefined;
       await page.locator('.lost').waitFor();
-      currentOverview = overviewOf({ tables: 7, isBad: true });
+      currentOverview = overviewOf({ tables: 7, hasOutage: true });
       await expect.poll(() => texts('h1'), waitOptions).toEqual(['4 alarms']);
       expect(await page.locator('.lost').isVisible()).toBe(false);
       expect(await texts('.table:visible .name b')).toEqual(['orders', 'customers']);
@@ -125,7 +125,7 @@ describe.skipIf(executablePath === undefined)(
 
     it('escapes all text', async () => {
       const markup = `"'><img src=x></title><script>console.log(1)</script>&amp;`;
-      const json = JSON.stringify(overviewOf({ tables: 7, isBad: true }));
+      const json = JSON.stringify(overviewOf({ tables: 7, hasOutage: true }));
       const names = /orders|shop-eu|\bn2\b|\bz2\b|no answer/g;
       await open(JSON.parse(json.replace(names, JSON.stringify(markup).slice(1, -1))) as Overview);
       expect(await page.locator('img, body script').count()).toBe(0);
@@ -138,7 +138,7 @@ describe.skipIf(executablePath === undefined)(
 
 it('the overview is served without consumption data, and is fetched once for concurrent viewers', async () => {
   const events = new EventQueue();
-  const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
+  const clocks = { rate: 1, monotonicLagUs: 0, wallOffsetUs: 0 };
   const { clock } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
   const empty = overviewOf({ tables: 0 });
   const callCounts = { status: 0, consumers: 0 };

@@ -21,15 +21,15 @@ const noopTimer = { cancel: () => undefined };
 interface OverviewOptions {
   readonly tables: number;
   /** A node is down, and requests to `orders` fail. */
-  readonly isBad?: boolean;
+  readonly hasOutage?: boolean;
 }
 
-function tableOf(i: number, isBad: boolean): TableStatus {
+function tableOf(i: number, hasOutage: boolean): TableStatus {
   const count = [16, 8, 12, 4][i] ?? 1 + (i % 3);
   const partitions = Array.from({ length: count }, (_, j) => ({
     group: 100 + 20 * i + j,
     from: j === 0 ? '' : keyHashAlphabet.charAt((j * keyHashAlphabet.length) / count),
-    leader: isBad && i === 0 && j === 11 ? '' : `n${1 + (j % 3)}`,
+    leader: hasOutage && i === 0 && j === 11 ? '' : `n${1 + (j % 3)}`,
   }));
   const table = names[i] ?? `tenant-${i}.${'events-of-the-day-'.repeat(i % 10 === 0 ? 12 : 0)}log`;
   const bytes = Math.round((count * 6.2e9) / (1 + i ** 3));
@@ -51,7 +51,7 @@ const rowOf = (table: string, requests: number, failed = 0): Row => ({
   write: { requests, failed },
 });
 
-function availabilityOf(tables: readonly string[], isBad: boolean): AvailabilityStatus {
+function availabilityOf(tables: readonly string[], hasOutage: boolean): AvailabilityStatus {
   const windows = tables.length === 0 ? 0 : 140;
   let nowMs = endMs - windows * windowMs;
   const clock: Clock = {
@@ -60,17 +60,17 @@ function availabilityOf(tables: readonly string[], isBad: boolean): Availability
     after: () => noopTimer,
     soon() {},
   };
-  const changed = (): void => undefined;
+  const ignoreAlarmChange = (): void => undefined;
   const availability = new Availability({
     clock,
     nowMs: clock.nowMs,
     zones,
     canaries: [],
-    onAlarmChange: changed,
+    onAlarmChange: ignoreAlarmChange,
   });
   for (let number = 1; number <= windows; number += 1) {
     nowMs += windowMs;
-    const isFailing = number === 52 || (isBad && number > windows - 2);
+    const isFailing = number === 52 || (hasOutage && number > windows - 2);
     const requests = Math.round(
       60_000 + 30_000 * Math.sin(number / 26) + 4_000 * Math.sin(number * number),
     );
@@ -96,13 +96,13 @@ function availabilityOf(tables: readonly string[], isBad: boolean): Availability
   return availability.status({ withWindows: true });
 }
 
-export function overviewOf({ tables: count, isBad = false }: OverviewOptions): Overview {
+export function overviewOf({ tables: count, hasOutage = false }: OverviewOptions): Overview {
   const random = new SeededRandom(7);
-  const tables = Array.from({ length: count }, (_, i) => tableOf(i, isBad));
+  const tables = Array.from({ length: count }, (_, i) => tableOf(i, hasOutage));
   const configGroups = [1, 2, 3].map((group) => ({ group, leader: `n${group}` }));
   const groups = [...configGroups, ...tables.flatMap(({ partitions }) => partitions)];
   const nodes = ['n1', 'n2', 'n3', 'l1'].map((node, i) => {
-    const up = !(isBad && node === 'n2');
+    const up = !(hasOutage && node === 'n2');
     const leads = groups.filter(({ leader }) => leader === node).length;
     const counts =
       up && node !== 'l1' ? { replicas: groups.length, leads } : { replicas: 0, leads: 0 };
@@ -129,12 +129,12 @@ export function overviewOf({ tables: count, isBad = false }: OverviewOptions): O
       copying: [],
     })),
     tables,
-    archive: archiveStatus(endMs - (isBad ? 200_000 : 7_000), 0, endMs),
+    archive: archiveStatus(endMs - (hasOutage ? 200_000 : 7_000), 0, endMs),
     metadata: [{ node: 'm1', up: true }],
     uses: tables.map((table, i) => usageOf(table, i, random)),
     availability: availabilityOf(
       tables.map(({ table }) => table),
-      isBad,
+      hasOutage,
     ),
   };
 }

@@ -1,6 +1,9 @@
 /**
  * An archive records which region owns it. Other regions cannot add to it, and none of their slots
  * count as archived in it.
+ *
+ * The owner record has a `history` ID, which tells apart two regions with the same name. Its
+ * `needsMarks` is set if a restore from this archive requires a region-wide checkpoint.
  */
 import { describe, expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
@@ -34,7 +37,7 @@ function steppedClock() {
     after: (delayMs, run) => add(delayMs, 0, run),
     soon: (run) => queueMicrotask(run),
   };
-  const pass = async (ms: number): Promise<void> => {
+  const advance = async (ms: number): Promise<void> => {
     for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += 100;
       for (const timer of timers) {
@@ -46,7 +49,7 @@ function steppedClock() {
       for (let turn = 0; turn < 8; turn += 1) await new Promise((resolve) => setImmediate(resolve));
     }
   };
-  return { clock, pass };
+  return { clock, pass: advance };
 }
 
 const logOf = (prefix: string, length: number): CommandLog =>
@@ -72,8 +75,9 @@ const newArchive = (): { store: ReturnType<typeof diskStore>; archive: Archive }
 };
 
 /**
- * Runs an archiver for `ms` on a node that leads these groups. Returns the last archived slot of
- * each group, the archiver's error, and the status changes that it reported.
+ * Runs an archiver for `ms` on a node that leads these groups, in the region whose history ID is
+ * `history`. Returns the last archived slot of each group (`through`), the archiver's error, and
+ * the status changes that it reported.
  */
 async function runArchiver(
   archive: Archive,
@@ -81,27 +85,28 @@ async function runArchiver(
   groups: Readonly<Record<number, ArchivedReplica>>,
   ms = 2 * segmentAgeMs,
 ) {
-  const { clock, pass } = steppedClock();
+  const { clock, pass: advance } = steppedClock();
   const replicas = new Map(
     Object.entries(groups).map(([group, replica]) => [Number(group), replica]),
   );
   const reports: string[] = [];
-  const failing = (error: Error | undefined): void => void reports.push(error?.message ?? 'works');
+  const onHealthChange = (error: Error | undefined): void =>
+    void reports.push(error?.message ?? 'works');
   const common = { archive: archive, clock, replicas };
   const owner = () => ({ region: 'shop', history });
-  const claim = new ArchiveOwnership({
+  const ownership = new ArchiveOwnership({
     ...common,
     location: '/archive',
     owner,
-    onForeign: failing,
+    onForeign: onHealthChange,
   });
-  const archiver = new Archiver({ ...common, wallMs: clock.nowMs, ownership: claim, failing });
-  for (const group of replicas.keys()) archiver.changed(group);
-  await pass(ms);
+  const archiver = new Archiver({ ...common, wallMs: clock.nowMs, ownership, onHealthChange });
+  for (const group of replicas.keys()) archiver.onGroupChanged(group);
+  await advance(ms);
   const through = [...replicas.keys()].map((group) => archiver.archivedOf(group));
   const failure = archiver.failing;
   const closed = archiver.close();
-  await pass(2_000);
+  await advance(2_000);
   await closed;
   return { through, failure, reports };
 }
@@ -169,7 +174,7 @@ describe('an archive without an owner record', () => {
     expect(await archive.owner()).toEqual({ region: 'shop', history: 'two' });
   });
 
-  it('is claimed by its idempotency tokens if the logs have truncated all archived slots', async () => {
+  it('is claimed by a region with matching idempotency tokens if its logs have truncated all archived slots', async () => {
     for (const [token, isOurs] of [
       ['a19', true],
       ['b19', false],

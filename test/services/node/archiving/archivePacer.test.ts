@@ -10,7 +10,7 @@ const chunkBytes = 64 << 10;
 
 /**
  * Creates a pacer on a virtual clock, which jumps to the next timer and stands still during other
- * work.
+ * work. Every timer fires `lateMs` after it is due.
  */
 function setUpPacer(waitingBytes: number, { isUrgent = false, lateMs = 0 } = {}) {
   let [nowMs, soonCalls, yields] = [0, 0, 0];
@@ -41,7 +41,7 @@ function setUpPacer(waitingBytes: number, { isUrgent = false, lateMs = 0 } = {})
     waitingBytes: () => waitingBytes,
     isUrgent: () => isUrgent,
   });
-  return { pace: pacer, nowMs: () => nowMs, soonCalls: () => soonCalls, yields: () => yields };
+  return { pacer, nowMs: () => nowMs, soonCalls: () => soonCalls, yields: () => yields };
 }
 
 /** Simulates archiving, which handles every byte three times. */
@@ -55,39 +55,39 @@ async function archive(pacer: ArchivePacer, bytes: number): Promise<void> {
 describe('the pace of the archiver', () => {
   it('spreads a backlog of any size over the same time', async () => {
     for (const bytes of [8 << 20, 64 << 20, 512 << 20]) {
-      const { pace: pacer, nowMs } = setUpPacer(bytes);
+      const { pacer, nowMs } = setUpPacer(bytes);
       await archive(pacer, bytes);
       expect(nowMs() / backlogClearMs).toBeCloseTo(1, 2);
     }
   });
 
   it('catches up after the process was delayed, but still in small steps', async () => {
-    const { pace: pacer, nowMs, yields } = setUpPacer(16 << 20, { lateMs: 100 });
+    const { pacer, nowMs, yields } = setUpPacer(16 << 20, { lateMs: 100 });
     await archive(pacer, 16 << 20);
     expect(nowMs() / backlogClearMs).toBeCloseTo(1, 1);
     expect(yields()).toBeGreaterThanOrEqual((3 * 16) << 2);
   });
 
   it('limits the pause after each chunk if the backlog is small', async () => {
-    const { pace: pacer, nowMs } = setUpPacer(2 * chunkBytes);
+    const { pacer, nowMs } = setUpPacer(2 * chunkBytes);
     await archive(pacer, 2 * chunkBytes);
     expect(nowMs()).toBe(6 * 50);
   });
 
   it('is shared by all groups that are archived concurrently', async () => {
-    const { pace: pacer, nowMs } = setUpPacer(8 << 20);
+    const { pacer, nowMs } = setUpPacer(8 << 20);
     await Promise.all(Array.from({ length: 8 }, () => archive(pacer, 1 << 20)));
     expect(nowMs()).toBeGreaterThanOrEqual(backlogClearMs - 50);
   });
 
   it('yields without pausing while a caller is waiting', async () => {
-    const { pace: pacer, nowMs, soonCalls } = setUpPacer(1 << 20, { isUrgent: true });
+    const { pacer, nowMs, soonCalls } = setUpPacer(1 << 20, { isUrgent: true });
     await archive(pacer, 1 << 20);
     expect([nowMs(), soonCalls()]).toEqual([0, 3 * 4]);
   });
 
   it('continues after an empty chunk, with no other backlog', async () => {
-    const { pace: pacer, nowMs } = setUpPacer(0);
+    const { pacer, nowMs } = setUpPacer(0);
     await pacer.pauseAfter(0);
     await archive(pacer, chunkBytes);
     expect(nowMs()).toBeGreaterThanOrEqual(0);

@@ -72,9 +72,10 @@ function setUpArchiver(replicas: ReadonlyMap<number, ArchivedReplica>, store: Ob
   const { clock, advance } = steppedClock();
   const archive = new Archive(store);
   const reports: string[] = [];
-  const failing = (error: Error | undefined): void => void reports.push(error?.message ?? 'works');
-  const archiver = new Archiver({ archive, clock, wallMs: clock.nowMs, replicas, failing });
-  for (const group of replicas.keys()) archiver.changed(group);
+  const onHealthChange = (error: Error | undefined): void =>
+    void reports.push(error?.message ?? 'works');
+  const archiver = new Archiver({ archive, clock, wallMs: clock.nowMs, replicas, onHealthChange });
+  for (const group of replicas.keys()) archiver.onGroupChanged(group);
   /** Advances the clock, and waits until the archiver is idle. */
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 500) advance(500);
@@ -91,17 +92,17 @@ function setUpArchiver(replicas: ReadonlyMap<number, ArchivedReplica>, store: Ob
 /** Wraps a store so that each put takes `putMs`, and tracks the peak number of concurrent puts. */
 function withSlowPuts(inner: ObjectStore, putMs: number) {
   let [inFlight, peak] = [0, 0];
-  const slow = { clock: steppedClock().clock, peak: () => peak };
+  const slowPuts = { clock: steppedClock().clock, peak: () => peak };
   const store: ObjectStore = {
     ...inner,
     async put(name, bytes) {
       peak = Math.max(peak, (inFlight += 1));
-      await new Promise<void>((resolve) => slow.clock.after(putMs, resolve));
+      await new Promise<void>((resolve) => slowPuts.clock.after(putMs, resolve));
       await inner.put(name, bytes);
       inFlight -= 1;
     },
   };
-  return { store, slow };
+  return { store, slowPuts };
 }
 
 async function commandsOf(archive: Archive, group: number, last: number): Promise<Command[]> {
@@ -134,15 +135,15 @@ describe('the archiver', () => {
     await pass(2 * segmentAgeMs);
     expect([await disk.list(), archiver.lag]).toEqual([[], 0]);
     replica.state = { phase: 'leader', commit: 3, log: replica.state.log.append(write(3)) };
-    archiver.changed(1);
+    archiver.onGroupChanged(1);
     await pass(2 * segmentAgeMs);
     expect(archiver.archivedOf(1)).toBe(3);
     replica.state = { phase: 'leader', commit: 4, log: replica.state.log.append(noop) };
-    archiver.changed(1);
+    archiver.onGroupChanged(1);
     await pass(2 * segmentAgeMs);
     expect([archiver.archivedOf(1), await archiver.archiveNow(1)]).toEqual([3, 4]);
     replica.state = { phase: 'leader', commit: 5, log: replica.state.log.append(noop) };
-    archiver.changed(1);
+    archiver.onGroupChanged(1);
     await pass(noopAgeMs + segmentAgeMs);
     expect(archiver.archivedOf(1)).toBe(5);
   });
@@ -232,24 +233,24 @@ describe('the archiver', () => {
     await pass(10 * segmentAgeMs);
     expect([archiver.archivedOf(1), stateReads]).toEqual([10, before]);
     replica.state.commit = 20;
-    archiver.changed(1);
+    archiver.onGroupChanged(1);
     await pass(2 * segmentAgeMs);
     expect(archiver.archivedOf(1)).toBe(20);
     replica.state = { ...replica.state, phase: 'follower' };
-    archiver.changed(1);
+    archiver.onGroupChanged(1);
     await pass(1_000);
     expect(archiver.archivedOf(1)).toBe(0);
   });
 
   it('backs off from a failing store, reports the failure once, and catches up when it recovers', async () => {
     const inner = diskStore(memoryDisk());
-    let broken = true;
+    let isBroken = true;
     let puts = 0;
     const store: ObjectStore = {
       ...inner,
       put: (name, bytes) => {
         puts += 1;
-        return broken ? Promise.reject(new Error('no such host')) : inner.put(name, bytes);
+        return isBroken ? Promise.reject(new Error('no such host')) : inner.put(name, bytes);
       },
     };
     const replicas = new Map([[1, leaderWith(logOf(5))]]);
@@ -260,18 +261,18 @@ describe('the archiver', () => {
     expect(puts).toBeLessThan(20);
     expect(reports).toEqual(['no such host']);
     expect([archiver.failing?.message, archiver.failures]).toEqual(['no such host', puts]);
-    expect(archiver.sinceWorkedMs).toBe(600_000);
+    expect(archiver.msSinceLastSuccess).toBe(600_000);
     // Once another node leads the group, that node reports its failures.
     replicas.clear();
     await pass(1_000);
     expect(archiver.failing).toBe(undefined);
     replicas.set(1, leaderWith(logOf(5)));
-    archiver.changed(1);
-    broken = false;
+    archiver.onGroupChanged(1);
+    isBroken = false;
     await pass(60_000);
     expect([archiver.archivedOf(1), reports]).toEqual([5, ['no such host', 'works']]);
     expect(archiver.failing).toBe(undefined);
-    expect(archiver.sinceWorkedMs).toBeLessThan(60_000);
+    expect(archiver.msSinceLastSuccess).toBeLessThan(60_000);
   });
 
   it('stops reporting a failure of a group that another node now leads', async () => {
@@ -283,7 +284,7 @@ describe('the archiver', () => {
     // Some groups are being archived, and the others are queued.
     for (const [group, replica] of replicas) {
       replica.state = { ...replica.state, phase: 'follower' };
-      archiver.changed(group);
+      archiver.onGroupChanged(group);
     }
     await Promise.all([advancing, pass(1_000)]);
     expect(archiver.failures).toBe(6);
@@ -305,27 +306,27 @@ describe('the archiver', () => {
   });
 
   it('writes a bounded number of segments at once, and eventually archives all groups', async () => {
-    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 100);
+    const { store, slowPuts } = withSlowPuts(diskStore(memoryDisk()), 100);
     const groups = Array.from({ length: 100 }, (_, i) => [i + 1, leaderWith(logOf(3))] as const);
     const { archiver, clock, pass } = setUpArchiver(new Map(groups), store);
-    slow.clock = clock;
+    slowPuts.clock = clock;
     await pass(2 * segmentAgeMs);
     expect(groups.every(([group]) => archiver.archivedOf(group) === 3)).toBe(true);
-    expect(slow.peak()).toBe(4);
+    expect(slowPuts.peak()).toBe(4);
   });
 
   it('writes large segments one at a time, and pauses between their chunks', async () => {
-    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 100);
+    const { store, slowPuts } = withSlowPuts(diskStore(memoryDisk()), 100);
     const large = (): TestReplica => leaderWith(logOf(600, 1_024));
     const groups = [1, 2, 3].map((group) => [group, large()] as const);
     const { archiver, clock, pass } = setUpArchiver(new Map(groups), store);
-    slow.clock = clock;
+    slowPuts.clock = clock;
     await pass(segmentAgeMs);
     const dueMs = clock.nowMs();
     expect(archiver.slots).toBe(0);
     await pass(500);
     expect(archiver.slots).toBe(3 * 600);
-    expect(slow.peak()).toBe(1);
+    expect(slowPuts.peak()).toBe(1);
     // The backlog is spread over this time, and the store's latency adds to it.
     expect(clock.nowMs() - dueMs).toBeGreaterThan(0.75 * backlogClearMs);
   });
@@ -342,12 +343,12 @@ describe('the archiver', () => {
   });
 
   it('skips its pauses while a caller waits for a group to be archived', async () => {
-    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 1);
+    const { store, slowPuts } = withSlowPuts(diskStore(memoryDisk()), 1);
     const { archiver, clock, pass } = setUpArchiver(
       new Map([[1, leaderWith(logOf(900, 1_024))]]),
       store,
     );
-    slow.clock = clock;
+    slowPuts.clock = clock;
     const requested = archiver.archiveNow(1);
     await pass(1);
     expect(await requested).toBe(900);

@@ -1,6 +1,9 @@
 /**
  * Tests handshakes between nodes: which node assigns the region's history ID, which nodes adopt it,
- * and which nodes are rejected.
+ * and which nodes are rejected. The history ID tells apart two regions with the same name.
+ *
+ * Handshakes also negotiate the data format. A node "pins" a format by recording it on disk, after
+ * which no version that cannot read that format may run on the node.
  */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -19,27 +22,27 @@ async function startNode(node: string, fresh: boolean, overrides = {}, disk = me
   const common = { region: { ...region, ...overrides }, node, fresh, clock: realClock };
   const identity = await NodeIdentity.read({ ...common, disk });
   await identity.recordStart(emptyLog);
-  const [refused, announced]: [string[], string[]] = [[], []];
+  const [refused, announcedHistoryIds]: [string[], string[]] = [[], []];
   /** The nodes whose links have closed. */
   const disconnected = new Set<string>();
-  const introductions = new Handshakes({
+  const handshakes = new Handshakes({
     isConnectedFrom: (other) => !disconnected.has(other),
     ...{
       ...common,
       own: identity,
-      onChanged: () => void announced.push(introductions.terms.history),
+      onChanged: () => void announcedHistoryIds.push(handshakes.terms.history),
     },
-    refused: (reason) => void refused.push(reason),
+    onPeerRejected: (reason) => void refused.push(reason),
   });
-  introductions.start();
-  return { disk, introductions, refused, announced, gone: disconnected };
+  handshakes.start();
+  return { disk, handshakes, refused, announced: announcedHistoryIds, disconnected };
 }
 type Node = Awaited<ReturnType<typeof startNode>>;
 
 /** Delivers the handshake of `from` to `to`, in the way that a node's inbound connection does. */
 async function deliverHandshake(
-  { introductions: to }: Node,
-  { introductions: from }: Node,
+  { handshakes: to }: Node,
+  { handshakes: from }: Node,
 ): Promise<void> {
   const { terms } = from;
   const deliver = (): void => void to.receiveHandshake(terms.node, terms);
@@ -49,7 +52,7 @@ async function deliverHandshake(
   for (let turn = 0; turn < 20; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
-const historyOf = ({ introductions }: Node): string => introductions.terms.history;
+const historyOf = ({ handshakes }: Node): string => handshakes.terms.history;
 
 describe('nodes that exchange handshakes', () => {
   const pair = fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 2 }));
@@ -63,9 +66,9 @@ describe('nodes that exchange handshakes', () => {
       }
       expect(new Set(nodes.map(historyOf)).size).toBe(1);
       expect(historyOf(nodes[0]!)).not.toBe('');
-      expect(
-        nodes.flatMap(({ refused, introductions: { refusals } }) => [refused, refusals]),
-      ).toEqual(ids.flatMap(() => [[], []]));
+      expect(nodes.flatMap(({ refused, handshakes: { refusals } }) => [refused, refusals])).toEqual(
+        ids.flatMap(() => [[], []]),
+      );
       for (const node of nodes) {
         expect((await readIdentity(node.disk))?.history).toBe(historyOf(node));
       }
@@ -79,12 +82,12 @@ describe('nodes that exchange handshakes', () => {
       await startNode('n3', false),
     ];
     const [n1, n2, n3] = nodes as [Node, Node, Node];
-    const reason = () => n1.introductions.formats.whyNotWritable('transactions');
+    const reason = () => n1.handshakes.formats.whyNotWritable('transactions');
     const pinnedFormats = () =>
       Promise.all(nodes.map(async ({ disk }) => (await readIdentity(disk))?.formats?.pinned));
     await deliverHandshake(n1, n2);
     expect(reason()).toContain('once every node has pinned it: start n3');
-    n1.introductions.receiveHandshake('n3', undefined);
+    n1.handshakes.receiveHandshake('n3', undefined);
     expect(reason()).toBe(
       'n3 cannot read the format that transactions need: upgrade to this version',
     );
@@ -99,8 +102,8 @@ describe('nodes that exchange handshakes', () => {
     }
     expect([reason(), await pinnedFormats()]).toEqual([undefined, [4, 4, 4]]);
     const restarted = await startNode('n1', false, {}, n1.disk);
-    expect(restarted.introductions.formats.whyNotWritable('transactions')).toBeUndefined();
-    expect(restarted.introductions.formats.whyNotWritable('streams')).toBeDefined();
+    expect(restarted.handshakes.formats.whyNotWritable('transactions')).toBeUndefined();
+    expect(restarted.handshakes.formats.whyNotWritable('streams')).toBeDefined();
   });
 
   it.each([
@@ -116,7 +119,7 @@ describe('nodes that exchange handshakes', () => {
         await startNode('n1', false, leaving),
         await startNode('n2', false, leaving),
       ];
-      const reason = () => n1.introductions.formats.whyNotWritable('transactions');
+      const reason = () => n1.handshakes.formats.whyNotWritable('transactions');
       const exchange = async (): Promise<void> => {
         reason();
         for (const [to, from] of [
@@ -126,12 +129,12 @@ describe('nodes that exchange handshakes', () => {
         ] as const)
           await deliverHandshake(to, from);
       };
-      for (const { introductions } of [n1, n2])
-        introductions.formats.hear('n3', { reads, pinned: 0, inUse: 0 });
+      for (const { handshakes } of [n1, n2])
+        handshakes.formats.receiveAnnouncement('n3', { reads, pinned: 0, inUse: 0 });
       await deliverHandshake(n1, n2);
       await exchange();
       expect(reason()).toContain(expectedReason);
-      n1.gone.add('n3');
+      n1.disconnected.add('n3');
       await exchange();
       expect(reason()).toBeUndefined();
     },
@@ -139,20 +142,20 @@ describe('nodes that exchange handshakes', () => {
 
   it('reject a version that cannot read the format in use', async () => {
     const [n1, n2] = [await startNode('n1', true), await startNode('n2', false)];
-    const outdated = { ...n2.introductions.terms, formats: { reads: 3, pinned: 0, inUse: 0 } };
-    expect(n1.introductions.receiveHandshake('n2', outdated)).toContain(
+    const outdated = { ...n2.handshakes.terms, formats: { reads: 3, pinned: 0, inUse: 0 } };
+    expect(n1.handshakes.receiveHandshake('n2', outdated)).toContain(
       'is in use, but n2 only reads up to format 3',
     );
-    expect(n1.introductions.receiveHandshake('n3', undefined)).toContain(
+    expect(n1.handshakes.receiveHandshake('n3', undefined)).toContain(
       'n3 only reads up to format 0',
     );
   });
 
   it('keep using every format that earlier versions among them may have written', async () => {
     const [n1, n2] = [await startNode('n1', false), await startNode('n2', false)];
-    const { formats: _, ...earlier } = n2.introductions.terms;
-    for (const node of ['n2', 'n3']) n1.introductions.receiveHandshake(node, { ...earlier, node });
-    await expect.poll(() => n1.introductions.formats.whyNotWritable('streams')).toBeUndefined();
+    const { formats: _, ...earlier } = n2.handshakes.terms;
+    for (const node of ['n2', 'n3']) n1.handshakes.receiveHandshake(node, { ...earlier, node });
+    await expect.poll(() => n1.handshakes.formats.whyNotWritable('streams')).toBeUndefined();
   });
 
   it('announce only one history ID, however many handshakes arrive while it is being written', async () => {
@@ -161,8 +164,8 @@ describe('nodes that exchange handshakes', () => {
       await startNode('n2', false),
       await startNode('n3', false),
     ];
-    for (const { introductions } of [n2, n3, n2, n3]) {
-      n1.introductions.receiveHandshake(introductions.terms.node, introductions.terms);
+    for (const { handshakes } of [n2, n3, n2, n3]) {
+      n1.handshakes.receiveHandshake(handshakes.terms.node, handshakes.terms);
     }
     await deliverHandshake(n1, n2);
     expect(new Set(n1.announced)).toEqual(new Set([historyOf(n1)]));
@@ -170,12 +173,12 @@ describe('nodes that exchange handshakes', () => {
 
   it('do not adopt the history ID of an older region, even if its node connects first', async () => {
     const [n1, n2] = [await startNode('n1', true), await startNode('n2', true)];
-    const old = await startNode('n3', false);
-    const founder = { ...n1.introductions.terms, history: newHistoryId() };
-    old.introductions.receiveHandshake('n1', founder);
-    await deliverHandshake(old, old);
-    await deliverHandshake(n2, old);
-    expect([historyOf(n2), n2.introductions.refusals]).toEqual([
+    const olderRegionNode = await startNode('n3', false);
+    const founder = { ...n1.handshakes.terms, history: newHistoryId() };
+    olderRegionNode.handshakes.receiveHandshake('n1', founder);
+    await deliverHandshake(olderRegionNode, olderRegionNode);
+    await deliverHandshake(n2, olderRegionNode);
+    expect([historyOf(n2), n2.handshakes.refusals]).toEqual([
       '',
       [expect.stringContaining("waiting for the region's identity from n1. Start n1.")],
     ]);
@@ -184,7 +187,7 @@ describe('nodes that exchange handshakes', () => {
     expect(n2.refused).toEqual([
       expect.stringContaining('has data from another region with the same name'),
     ]);
-    expect(n2.introductions.refusals).toEqual(n2.refused);
+    expect(n2.handshakes.refusals).toEqual(n2.refused);
   });
 
   it('reject a node with different groups, and report that once', async () => {

@@ -10,7 +10,7 @@ const cutMs = 60_000;
 const isolated = 'n1';
 const nodeIds = ['n1', 'n2', 'n3'];
 
-describe('a node that was cut off', () => {
+describe('a node that was cut off by a network partition', () => {
   let region: SteppedRegion;
   beforeEach(async () => {
     region = await SteppedRegion.start(3, leaseMs);

@@ -43,7 +43,7 @@ function read(reader: LeaseReader, frame: Uint8Array): GroupLease[] {
   const leases: GroupLease[] = [];
   const from = new ByteReader(frame);
   expect(readFrameKind(from)).toBe('leases');
-  reader.read(from).each((group, message) => leases.push({ group, message }));
+  reader.read(from).forEach((group, message) => leases.push({ group, message }));
   return leases;
 }
 

@@ -11,7 +11,7 @@ function beatsUntilClosed(heartbeat: Heartbeat): number {
   for (let beat = 1; ; beat += 1) if (!heartbeat.tick()) return beat;
 }
 
-it('closes a link that never answered, and waits longer for the next one', () => {
+it('the heartbeat closes a link that never answered, and waits longer for the next link', () => {
   const heartbeat = new Heartbeat();
   const timeouts = [1, 2, 3, 4, 5, 6].map(() => beatsUntilClosed(heartbeat));
   expect(timeouts).toEqual([5, 9, 17, 33, 61, 61]);
@@ -19,7 +19,7 @@ it('closes a link that never answered, and waits longer for the next one', () =>
   expect(beatsUntilClosed(heartbeat)).toBe(5);
 });
 
-it('considers a peer silent if it has answered on this link and then misses a second of heartbeats', () => {
+it('the heartbeat considers a peer silent if it has answered on this link and then misses a second of heartbeats', () => {
   const heartbeat = new Heartbeat();
   const silences = (): boolean[] =>
     [1, 2, 3].map(() => heartbeat.tick() && heartbeat.hasFallenSilent);

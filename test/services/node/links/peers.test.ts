@@ -23,7 +23,7 @@ const accepted = (length: number): GroupMessage => ({
 
 /**
  * Connects n1 to n2. `frames` collects what n2 receives after the handshake, `turn` runs one event
- * loop turn, and `connections` counts the calls of the `connected` callback.
+ * loop turn, and `connections` counts the calls of the `onConnected` callback.
  */
 async function connectPeers(isAccepting = () => true): Promise<{
   peers: Peers;
@@ -42,7 +42,7 @@ async function connectPeers(isAccepting = () => true): Promise<{
     soon: (run) => void due.push(run),
   };
   const wire: Wire = {
-    listen: () => Promise.reject(new Error('nobody listens here')),
+    listen: () => Promise.reject(new Error('this fake network cannot listen')),
     connect: () =>
       Promise.resolve({
         send: (content) => isAccepting() && frames.push(content) > 0,
@@ -59,9 +59,9 @@ async function connectPeers(isAccepting = () => true): Promise<{
       wire,
       clock,
       nodes: [{ id: 'n2', address }],
-      terms: () => buildHandshakeInfo(threeNodes({ leaseMs: 100, driftMs: 0 }), 'n1', ''),
+      handshake: () => buildHandshakeInfo(threeNodes({ leaseMs: 100, driftMs: 0 }), 'n1', ''),
       flushSoon: () => clock.soon(() => instance.flush()),
-      connected: () => {
+      onConnected: () => {
         connections += 1;
         resolve(instance);
       },

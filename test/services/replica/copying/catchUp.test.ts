@@ -6,30 +6,31 @@ import { Items } from '../../../../src/services/replica/items.ts';
 import { chunkChecksum } from '../../../../src/services/replica/copying/snapshotSender.ts';
 import type { GroupMessage, ItemsMessage } from '../../../../src/services/replica/messageCodec.ts';
 import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
-import { memoryEngine } from '../../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 
-const from = { epoch: 1, members: ['a-1', 'b-1'], storage: ['a-1', 'b-1'], opened: 0 };
+const epochStart = { epoch: 1, members: ['a-1', 'b-1'], storage: ['a-1', 'b-1'], opened: 0 };
 const write = (slot: number) => {
   return { kind: 'write', call: `c${slot}`, key: 'k', value: `v${slot}` } as const;
 };
 
 /**
- * Creates a replica that has copied slots 1 and 2 from node a. If `isTruncated`, node a has truncated
- * the rest of its log and directs the replica to copy a snapshot.
+ * Creates a replica that has copied slots 1 and 2 from node a. If `isTruncated`, node a has
+ * truncated the rest of its log and directs the replica to copy a snapshot. The result records the
+ * requests that the replica sends, and the slots at which it resumes its log after a snapshot.
  */
 async function createNewReplica(isTruncated = true) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   const items = new Items(store, 1, () => 0);
   const requests: [string, GroupMessage['type']][] = [];
-  const takenUp: number[] = [];
+  const resumedSlots: number[] = [];
   let nowMs = 0;
   const catchUp = new CatchUp({
     state: () => init({ id: 'c-1', leaseMs: 0, driftMs: 0 }),
     nowMs: () => nowMs,
     sendTo: (node, { type }) => requests.push([node, type]),
     persistEntries: () => undefined,
-    takeUp: (slot) => takenUp.push(slot),
+    restartLogAfter: (slot) => resumedSlots.push(slot),
     copied: [],
     items,
     semaphore: new CopySemaphore(1),
@@ -37,15 +38,15 @@ async function createNewReplica(isTruncated = true) {
   catchUp.suggestSource('a');
   catchUp.tick();
   catchUp.receive({ type: 'copy', start: 0, entries: [write(1), write(2)] }, 'a');
-  if (isTruncated) catchUp.receive({ type: 'takeUp', slot: 7, from }, 'a');
-  const piece = (
+  if (isTruncated) catchUp.receive({ type: 'logTruncated', slot: 7, from: epochStart }, 'a');
+  const chunk = (
     key: string,
     after: string | null,
     overrides: Partial<ItemsMessage>,
   ): ItemsMessage => {
     const chunkItems = [{ key, value: 'v9' }];
     const sum = chunkChecksum(chunkItems);
-    const rest = { copy: 5, slot: 9, base: 7, from, last: false, tokens: [] };
+    const rest = { copy: 5, slot: 9, base: 7, from: epochStart, last: false, tokens: [] };
     return { type: 'items', ...rest, after, items: chunkItems, sum, ...overrides };
   };
   const waitUntil = async (condition: () => boolean): Promise<void> => {
@@ -55,32 +56,38 @@ async function createNewReplica(isTruncated = true) {
     nowMs += ms;
     catchUp.tick();
   };
-  return { store, items, requests, takenUp, catchUp, piece, waitUntil, advance };
+  return { store, items, requests, resumedSlots, catchUp, chunk, waitUntil, advance };
 }
 
 describe('a replica that copies a snapshot', () => {
   it('accepts no log entries and no epoch until the snapshot is complete', async () => {
-    const { store, items, takenUp, catchUp, piece, waitUntil } = await createNewReplica();
-    catchUp.receive(piece('k', null, {}), 'a');
+    const { store, items, resumedSlots, catchUp, chunk, waitUntil } = await createNewReplica();
+    catchUp.receive(chunk('k', null, {}), 'a');
     // A late response from another node.
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
     expect([catchUp.chosenThrough, catchUp.copied, catchUp.pieces]).toEqual([2, 0, 1]);
-    const epoch = { ...from, type: 'epoch', epoch: 2, start: 2, entries: [write(3)] } as const;
+    const epoch = {
+      ...epochStart,
+      type: 'epoch',
+      epoch: 2,
+      start: 2,
+      entries: [write(3)],
+    } as const;
     expect(catchUp.completeMessage(epoch)).toBe(undefined);
-    catchUp.receive(piece('l', 'k', { last: true }), 'a');
+    catchUp.receive(chunk('l', 'k', { last: true }), 'a');
     await waitUntil(() => {
-      catchUp.receive(piece('l', 'k', { last: true }), 'a');
-      return takenUp.length > 0;
+      catchUp.receive(chunk('l', 'k', { last: true }), 'a');
+      return resumedSlots.length > 0;
     });
     await store.commit();
-    expect([items.get('k'), items.applied, takenUp]).toEqual(['v9', 9, [7]]);
+    expect([items.get('k'), items.applied, resumedSlots]).toEqual(['v9', 9, [7]]);
     await store.close();
   });
 
   it('copies the snapshot from another node if the transfer is aborted', async () => {
-    const { store, items, requests, catchUp, piece, waitUntil, advance } = await createNewReplica();
-    catchUp.receive(piece('k', null, {}), 'a');
-    catchUp.receive(piece('k', null, { copy: 6 }), 'a');
+    const { store, items, requests, catchUp, chunk, waitUntil, advance } = await createNewReplica();
+    catchUp.receive(chunk('k', null, {}), 'a');
+    catchUp.receive(chunk('k', null, { copy: 6 }), 'a');
     await waitUntil(() => items.applied === 0);
     await store.commit();
     advance(100);
@@ -89,10 +96,10 @@ describe('a replica that copies a snapshot', () => {
       catchUp.suggestSource('b');
       return requests.at(-1)?.[0] === 'b';
     });
-    expect(requests.at(-1)).toEqual(['b', 'itemsAsk']);
+    expect(requests.at(-1)).toEqual(['b', 'itemsRequest']);
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
     expect([items.applied, catchUp.copied]).toEqual([0, 0]);
-    catchUp.receive(piece('k', null, { last: true }), 'b');
+    catchUp.receive(chunk('k', null, { last: true }), 'b');
     await waitUntil(() => items.applied === 9);
     expect(items.get('k')).toBe('v9');
     await store.close();
@@ -111,7 +118,7 @@ describe('a replica whose source has stopped responding', () => {
       advance(100);
       catchUp.onPeerAhead('b');
     }
-    expect(requests).toContainEqual(['b', 'copyAsk']);
+    expect(requests).toContainEqual(['b', 'copyRequest']);
     await store.close();
   });
 
@@ -121,7 +128,7 @@ describe('a replica whose source has stopped responding', () => {
       advance(100);
       catchUp.suggestSource('b');
     }
-    expect(requests).toContainEqual(['b', 'copyAsk']);
+    expect(requests).toContainEqual(['b', 'copyRequest']);
     await store.close();
   });
 

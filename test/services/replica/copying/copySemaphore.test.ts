@@ -6,58 +6,58 @@ import type { ReceivedSnapshot } from '../../../../src/services/replica/copying/
 import { SnapshotSender } from '../../../../src/services/replica/copying/snapshotSender.ts';
 import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
 import { ItemsDamaged, itemKey } from '../../../../src/storage/items/itemCodec.ts';
-import { memoryEngine } from '../../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import type { ItemSnapshot } from '../../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../../src/storage/items/itemStore.ts';
 
 describe('the copy semaphore', () => {
   it('grants permits in the order of the requests, up to its limit', () => {
-    const turns = new CopySemaphore(2);
+    const semaphore = new CopySemaphore(2);
     const started: number[] = [];
-    const all = [0, 1, 2, 3, 4].map((i) => {
-      const turn = turns.createPermit();
-      turn.acquire(() => started.push(i));
-      return turn;
+    const permits = [0, 1, 2, 3, 4].map((i) => {
+      const permit = semaphore.createPermit();
+      permit.acquire(() => started.push(i));
+      return permit;
     });
-    expect([started, turns.running, turns.waiting]).toEqual([[0, 1], 2, 3]);
-    all[2]!.release();
-    all[1]!.release();
-    // Releasing a permit twice frees only one place.
-    all[1]!.release();
-    expect([started, turns.running, turns.waiting]).toEqual([[0, 1, 3], 2, 1]);
-    all[0]!.release();
-    expect([started, turns.running, turns.waiting]).toEqual([[0, 1, 3, 4], 2, 0]);
+    expect([started, semaphore.running, semaphore.waiting]).toEqual([[0, 1], 2, 3]);
+    permits[2]!.release();
+    permits[1]!.release();
+    // Releasing a permit twice has the same effect as releasing it once.
+    permits[1]!.release();
+    expect([started, semaphore.running, semaphore.waiting]).toEqual([[0, 1, 3], 2, 1]);
+    permits[0]!.release();
+    expect([started, semaphore.running, semaphore.waiting]).toEqual([[0, 1, 3, 4], 2, 0]);
   });
 
   it('reclaims idle permits, oldest first, when other requests are waiting', () => {
-    const turns = new CopySemaphore(2);
+    const semaphore = new CopySemaphore(2);
     const events: string[] = [];
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => {
-      const turn = turns.createPermit();
-      const begin = (): void => turn.acquire(() => events.push(`${name} begins`));
-      const offer = (): void =>
-        turn.allowPreemption(() => {
+      const permit = semaphore.createPermit();
+      const acquire = (): void => permit.acquire(() => events.push(`${name} begins`));
+      const allowPreemption = (): void =>
+        permit.allowPreemption(() => {
           events.push(`${name} ends`);
-          turn.release();
+          permit.release();
         });
-      return { begin, offer, leave: turn.release };
+      return { acquire, allowPreemption, release: permit.release };
     });
-    a!.begin();
-    b!.begin();
-    b!.offer();
+    a!.acquire();
+    b!.acquire();
+    b!.allowPreemption();
     expect(events).toEqual(['a begins', 'b begins']);
-    c!.begin();
-    d!.begin();
+    c!.acquire();
+    d!.acquire();
     expect(events.slice(2)).toEqual(['b ends', 'c begins']);
-    a!.offer();
+    a!.allowPreemption();
     expect(events.slice(4)).toEqual(['a ends', 'd begins']);
-    for (const each of [c, d]) each!.leave();
-    expect([turns.running, turns.waiting]).toEqual([0, 0]);
+    for (const each of [c, d]) each!.release();
+    expect([semaphore.running, semaphore.waiting]).toEqual([0, 0]);
   });
 });
 
-const from = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
+const epochStart = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 const value = 'v'.repeat(400_000);
 const groups = 12;
 const sendersMax = 2;
@@ -77,15 +77,15 @@ async function openStorage(): Promise<NodeStorage> {
 class TransferPair {
   readonly #source: NodeStorage;
   readonly #target: NodeStorage;
-  readonly #turns = {
-    served: new CopySemaphore(sendersMax),
-    made: new CopySemaphore(receiversMax),
+  readonly #semaphores = {
+    sending: new CopySemaphore(sendersMax),
+    receiving: new CopySemaphore(receiversMax),
   };
-  readonly #sources: SnapshotSender[] = [];
-  readonly #copies: SnapshotReceiver[] = [];
+  readonly #senders: SnapshotSender[] = [];
+  readonly #receivers: SnapshotReceiver[] = [];
   readonly #requesting = new Set<number>();
   #nowMs = 0;
-  #open = 0;
+  #openSnapshots = 0;
   peakOpenSnapshots = 0;
   peakRequestingGroups = 0;
   readonly done = new Map<number, ReceivedSnapshot | undefined>();
@@ -99,11 +99,11 @@ class TransferPair {
   /** Takes a snapshot, and counts it as open until it is closed. */
   #snapshot(group: number): ItemSnapshot {
     const snapshot = this.#source.store.snapshot(group);
-    this.#open += 1;
-    this.peakOpenSnapshots = Math.max(this.peakOpenSnapshots, this.#open);
+    this.#openSnapshots += 1;
+    this.peakOpenSnapshots = Math.max(this.peakOpenSnapshots, this.#openSnapshots);
     const close = snapshot.close.bind(snapshot);
     snapshot.close = () => {
-      this.#open -= 1;
+      this.#openSnapshots -= 1;
       return close();
     };
     return snapshot;
@@ -115,17 +115,17 @@ class TransferPair {
     const source = new SnapshotSender({
       nowMs,
       snapshot: () => this.#snapshot(group),
-      metadata: () => ({ from, base: 1, tokens: [] }),
-      semaphore: this.#turns.served,
+      metadata: () => ({ from: epochStart, base: 1, tokens: [] }),
+      semaphore: this.#semaphores.sending,
       onReadError: (error) => this.failures.push(error),
       sendTo: (_, message) => deliverLater(() => copy.receive(message, 'source')),
     });
     const items = new Items(this.#target.store, group, () => 0);
     const copy: SnapshotReceiver = new SnapshotReceiver({
       node: 'source',
-      permit: this.#turns.made.createPermit(),
+      permit: this.#semaphores.receiving.createPermit(),
       nowMs,
-      install: (slot, all) => items.install(slot, all),
+      install: (slot, permits) => items.install(slot, permits),
       onDone: (copied) => {
         this.#requesting.delete(group);
         this.done.set(group, copied);
@@ -136,18 +136,18 @@ class TransferPair {
         deliverLater(() => source.answer(ask, 'target'));
       },
     });
-    this.#sources.push(source);
-    this.#copies.push(copy);
+    this.#senders.push(source);
+    this.#receivers.push(copy);
   }
 
   async step(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
     this.#nowMs += 50;
-    for (const each of [...this.#copies, ...this.#sources]) each.tick();
+    for (const each of [...this.#receivers, ...this.#senders]) each.tick();
   }
 
   close(): void {
-    for (const source of this.#sources) source.close();
+    for (const source of this.#senders) source.close();
   }
 }
 

@@ -12,11 +12,11 @@ import {
 } from '../../../../src/services/replica/copying/snapshotSender.ts';
 import { Items } from '../../../../src/services/replica/items.ts';
 import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
-import { memoryEngine } from '../../../../src/storage/items/itemEngine.ts';
+import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const from = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
+const epochStart = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 const tokens = [{ token: 't', slot: 3 }];
 const value = 'v'.repeat(300_000);
 
@@ -49,12 +49,12 @@ async function transferWithLosses(
   const isLost = (): boolean => losses[(sent += 1) % losses.length] === true && sent < 60;
   let sender: SnapshotSender;
   let result: ReceivedSnapshot | undefined;
-  let ended = false;
+  let isDone = false;
   const createSender = (): SnapshotSender =>
     new SnapshotSender({
       nowMs: () => nowMs,
       snapshot: () => source.items.snapshot(),
-      metadata: () => ({ from, base: 4, tokens }),
+      metadata: () => ({ from: epochStart, base: 4, tokens }),
       ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
       sendTo: (_, message) => {
         if (!isLost()) receiver.receive(message, 'source');
@@ -73,11 +73,11 @@ async function transferWithLosses(
     },
     install: (slot, items) => target.items.install(slot, items),
     onDone: (outcome) => {
-      ended = true;
+      isDone = true;
       result = outcome;
     },
   });
-  while (!ended) {
+  while (!isDone) {
     await new Promise((resolve) => setImmediate(resolve));
     nowMs += 200;
     receiver.tick();
@@ -92,15 +92,18 @@ async function transferWithLosses(
   return result;
 }
 
-/** Transfers a snapshot over a reliable network that delays every message. */
+/**
+ * Transfers a snapshot over a reliable network that delays every message. Also returns how many
+ * snapshots the sender took, and how many chunks it sent.
+ */
 async function transferWithDelay(
   delayMs: number,
-): Promise<{ result: ReceivedSnapshot | undefined; copies: number; pieces: number }> {
+): Promise<{ result: ReceivedSnapshot | undefined; snapshotCount: number; chunkCount: number }> {
   const [source, target] = [await openItems(), await openItems()];
   const writes = Array.from({ length: 12 }, (_, i) => write(`k${i}`));
   source.items.apply(1, writes);
   let nowMs = 0;
-  let [copies, pieces, ended] = [0, 0, false];
+  let [snapshotCount, chunkCount, isDone] = [0, 0, false];
   let result: ReceivedSnapshot | undefined;
   const inFlight: { readonly dueMs: number; readonly deliver: () => void }[] = [];
   const deliverLater = (deliver: () => void): void =>
@@ -108,13 +111,13 @@ async function transferWithDelay(
   const sender = new SnapshotSender({
     nowMs: () => nowMs,
     snapshot: () => {
-      copies += 1;
+      snapshotCount += 1;
       return source.items.snapshot();
     },
-    metadata: () => ({ from, base: 4, tokens }),
+    metadata: () => ({ from: epochStart, base: 4, tokens }),
     ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
     sendTo: (_, message) => {
-      pieces += 1;
+      chunkCount += 1;
       deliverLater(() => receiver.receive(message, 'source'));
     },
   });
@@ -125,11 +128,11 @@ async function transferWithDelay(
     sendTo: (_, request) => deliverLater(() => sender.answer(request, 'target')),
     install: (slot, items) => target.items.install(slot, items),
     onDone: (outcome) => {
-      ended = true;
+      isDone = true;
       result = outcome;
     },
   });
-  while (!ended) {
+  while (!isDone) {
     await new Promise((resolve) => setImmediate(resolve));
     nowMs += 100;
     while ((inFlight[0]?.dueMs ?? Infinity) <= nowMs) inFlight.shift()!.deliver();
@@ -137,7 +140,7 @@ async function transferWithDelay(
   }
   sender.close();
   await Promise.all([source.store.close(), target.store.close()]);
-  return { result, copies, pieces };
+  return { result, snapshotCount, chunkCount };
 }
 
 describe('a snapshot transfer', () => {
@@ -146,12 +149,12 @@ describe('a snapshot transfer', () => {
     async (losses) => {
       fc.pre(losses.includes(false));
       const result = await transferWithLosses(losses, -1);
-      if (result !== undefined) expect(result).toEqual({ base: 4, from, tokens });
+      if (result !== undefined) expect(result).toEqual({ base: 4, from: epochStart, tokens });
     },
   );
 
   it('includes the position at which the log continues and the idempotency tokens before it', async () => {
-    expect(await transferWithLosses([false], -1)).toEqual({ base: 4, from, tokens });
+    expect(await transferWithLosses([false], -1)).toEqual({ base: 4, from: epochStart, tokens });
   });
 
   it('aborts and leaves no items behind if the sender restarts', async () => {
@@ -160,7 +163,7 @@ describe('a snapshot transfer', () => {
 
   it('aborts as soon as the sender sends a chunk of another snapshot, whether older or newer', async () => {
     for (const number of [3, 9]) {
-      let ended = false;
+      let isDone = false;
       const receiver = new SnapshotReceiver({
         ...{
           node: 'source',
@@ -171,25 +174,32 @@ describe('a snapshot transfer', () => {
         install: async (_, items) => {
           for await (const { key } of items) expect(String(key)).toBe('k');
         },
-        onDone: () => (ended = true),
+        onDone: () => (isDone = true),
       });
       const items = [{ key: 'k', value }];
-      const header = { type: 'items', slot: 1, base: 0, from, after: null, items } as const;
-      const piece = { ...header, sum: chunkChecksum(items), last: false, tokens: [] };
-      receiver.receive({ ...piece, copy: 7 }, 'source');
-      receiver.receive({ ...piece, copy: number }, 'source');
+      const header = {
+        type: 'items',
+        slot: 1,
+        base: 0,
+        from: epochStart,
+        after: null,
+        items,
+      } as const;
+      const chunk = { ...header, sum: chunkChecksum(items), last: false, tokens: [] };
+      receiver.receive({ ...chunk, copy: 7 }, 'source');
+      receiver.receive({ ...chunk, copy: number }, 'source');
       await new Promise((resolve) => setImmediate(resolve));
-      expect(ended, `copy ${number}`).toBe(true);
+      expect(isDone, `copy ${number}`).toBe(true);
     }
   });
 
   it('continues when every response arrives after its request was retried', async () => {
-    const { result, copies, pieces } = await transferWithDelay(1_100);
-    expect(result).toEqual({ base: 4, from, tokens });
-    expect(copies).toBe(1);
+    const { result, snapshotCount, chunkCount } = await transferWithDelay(1_100);
+    expect(result).toEqual({ base: 4, from: epochStart, tokens });
+    expect(snapshotCount).toBe(1);
     // There are three chunks of four items and an empty one. A duplicate request does not delay
     // later chunks.
-    expect(pieces).toBeLessThanOrEqual(3 * 4);
+    expect(chunkCount).toBeLessThanOrEqual(3 * 4);
   });
 
   it('aborts if the sender does not respond', async () => {
@@ -205,7 +215,7 @@ describe('a snapshot transfer', () => {
       ...{
         nowMs: () => 0,
         snapshot: () => items.snapshot(),
-        metadata: () => ({ from, base, tokens }),
+        metadata: () => ({ from: epochStart, base, tokens }),
       },
       ...{
         semaphore: new CopySemaphore(1),
@@ -214,7 +224,7 @@ describe('a snapshot transfer', () => {
       },
     });
     const request = async (): Promise<void> => {
-      sender.answer({ type: 'itemsAsk', copy: 0, after: null }, 'target');
+      sender.answer({ type: 'itemsRequest', copy: 0, after: null }, 'target');
       for (let turns = 0; turns < 20; turns += 1) await new Promise((next) => setImmediate(next));
     };
     await request();

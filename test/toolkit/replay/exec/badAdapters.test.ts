@@ -1,6 +1,10 @@
 /**
- * Tests adapters that crash, hang or violate the protocol. The error must say where and why the
+ * Tests adapters that crash, hang or violate the protocol. An adapter is the child process through
+ * which `bisim replay --exec` drives code in any language. The error must say where and why the
  * adapter failed, and no process may be left running.
+ * The arguments of `adapter()` switch on faults in mail.mjs. Among them, `child` spawns a child
+ * process, `impatient` shortens the step timeout, `greets` lets the handshake through despite
+ * `no-flush`, and `future` announces protocol version 2.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +17,9 @@ import { adapter, MailProject } from './mailProject.ts';
 const mail = new MailProject();
 const toursMode = ['--mode', 'tours'];
 const waitOptions = { timeout: 120_000, interval: 50 };
-afterEach(() => vi.waitFor(() => expect(mail.survivors()).toEqual([]), { timeout: 20_000 }));
+afterEach(() =>
+  vi.waitFor(() => expect(mail.runningProcessIds()).toEqual([]), { timeout: 20_000 }),
+);
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
@@ -96,7 +102,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
       const result = waitForExit(bisim);
       const hanging = join(mail.toy.root, 'hanging');
       await vi.waitFor(() => expect(existsSync(hanging)).toBe(true), waitOptions);
-      expect(mail.survivors()).toHaveLength(2);
+      expect(mail.runningProcessIds()).toHaveLength(2);
       bisim.kill(signal);
       expect((await result).exitCode).toBe(exitCode);
     },
@@ -106,10 +112,10 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
 describe('an adapter that does not complete the handshake', () => {
   it('is not waited for after an interruption', async () => {
     const pool = new AdapterPool({ words: ['./nothing'], cwd: mail.toy.root }, 'Mail');
-    const askSpy = vi.spyOn(AdapterProcess.prototype, 'sendRequest');
-    onTestFinished(() => askSpy.mockRestore());
+    const sendRequestSpy = vi.spyOn(AdapterProcess.prototype, 'sendRequest');
+    onTestFinished(() => sendRequestSpy.mockRestore());
     await expect(pool.open(AbortSignal.abort())).rejects.toThrow('interrupted');
-    expect(askSpy).not.toHaveBeenCalled();
+    expect(sendRequestSpy).not.toHaveBeenCalled();
   });
 
   it.each([

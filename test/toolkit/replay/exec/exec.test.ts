@@ -1,6 +1,7 @@
 /**
  * Tests `bisim replay --exec` with adapters that follow the protocol, on correct and on faulty
- * code.
+ * code. An adapter is the child process that drives the code. The arguments of `adapter()` switch
+ * on options and seeded bugs in mail.mjs.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +13,7 @@ import { adapter, MailProject } from './mailProject.ts';
 
 const mail = new MailProject();
 const toursMode = ['--mode', 'tours'];
-afterEach(() => expect(mail.survivors()).toEqual([]));
+afterEach(() => expect(mail.runningProcessIds()).toEqual([]));
 afterAll(() => mail.toy.remove());
 
 describe.skipIf(!hasJava)('replay through an adapter', () => {
@@ -27,7 +28,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(count('{"steps"')).toBeLessThanOrEqual(count('{"start"') + 10);
   });
 
-  it('passes the values that actions pick from the state', async () => {
+  it('sends the adapter the values that an action picks from the state, such as the message to receive', async () => {
     await mail.replay(adapter(), ...toursMode);
     const steps = mail
       .readLines('requests')
@@ -65,6 +66,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     const { failure } = await mail.replay(adapter('lax'), '--save', 'failures');
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Receive', steps: 3 });
     expect(failure!.falseGuards).toEqual(['inbox[m.to] = <<>>']);
+    // `repeat` is the command line that reproduces the failure.
     const repeated = await mail.run(commandWords(failure!.repeat).slice(1));
     expect(repeated.stdout).toContain('forbidden: ');
     expect(repeated.exitCode).toBe(1);
@@ -131,7 +133,7 @@ Next == Win \/ Lose
     mail.toy.write({ 'bisim.config.ts': `export default ${JSON.stringify(config)};` });
     const passed = await mail.run(['verify']);
     expect(passed.exitCode, passed.stdout + passed.stderr).toBe(0);
-    expect(mail.survivors()).toEqual([]);
+    expect(mail.runningProcessIds()).toEqual([]);
     const source = readFileSync(join(mail.toy.root, 'mail.mjs'), 'utf8');
     mail.toy.write({ 'mail.mjs': source.replace("has('strict')", 'true') });
     const failed = await mail.run(['verify']);

@@ -55,7 +55,7 @@ export class MailProject {
   }
 
   /** Returns the IDs of the last run's processes that are still alive. */
-  survivors(): string[] {
+  runningProcessIds(): string[] {
     return this.readLines('pids').filter((pid) => isAlive(Number(pid)));
   }
 }

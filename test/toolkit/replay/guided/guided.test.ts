@@ -1,4 +1,8 @@
-/** Tests guided walks of a model that has infinitely many states, on pure and on running code. */
+/**
+ * Tests guided walks on pure and on running code. A guided walk is a random walk that computes the
+ * model's states on demand and prefers unexplored steps, so it also works on this model, which has
+ * infinitely many states.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -19,17 +23,17 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { type Bug, type Mail, mailFiles, pureMail, runningMail } from './mail.ts';
 
-const mail = JSON.stringify(join(import.meta.dirname, 'mail.ts'));
+const mailModulePath = JSON.stringify(join(import.meta.dirname, 'mail.ts'));
 const bindingFile = (call: string): string =>
-  `import { pureMail, runningMail } from ${mail};\nexport const binding = ${call};\n`;
-const row = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 300 } };
+  `import { pureMail, runningMail } from ${mailModulePath};\nexport const binding = ${call};\n`;
+const modelRow = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 300 } };
 
 let toy: ToyProject;
 beforeAll(async () => {
   toy = new ToyProject({
     ...mailFiles,
     'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
-    'specs/models.json': { models: [row] },
+    'specs/models.json': { models: [modelRow] },
     'test/mail.ts': bindingFile('pureMail()'),
     'test/empty.ts': '',
   });
@@ -51,6 +55,7 @@ async function walk(
     from: toy.root,
   };
   const bound = await boundModel(binding as AnyBinding | AnyRunningBinding, bindingOptions);
+  // `here: true` replays in the current thread instead of a worker.
   const defaults = { mode: 'guided', steps: 250, from: toy.root, here: true } as const;
   return replayReportSchema.parse((await replayBinding(bound, { ...defaults, ...options })).report);
 }
@@ -76,7 +81,9 @@ describe.skipIf(!hasJava).each([
     expect(text).not.toContain('conforms');
   });
 
-  // Six messages take six sends, and three or four drops to make room for them.
+  // Each case has a seeded bug, the kind of failure and the length of the shrunk path. The bugs
+  // need six sent messages, and only three fit in flight, so the path has six sends and three or
+  // four drops.
   it.each<[Bug, string, number]>([
     ['overflows', 'forbidden', 9],
     ['stalls', 'missing', 10],
@@ -196,7 +203,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(passed.stdout).toMatch(/Guided walks +Mail: 300 steps, not exhaustive/);
     expect(passed.exitCode).toBe(0);
     toy.write({ 'test/mail.ts': bindingFile("runningMail('stalls')") });
-    toy.write({ 'specs/models.json': { models: [{ ...row, guided: { steps: 20_000 } }] } });
+    toy.write({ 'specs/models.json': { models: [{ ...modelRow, guided: { steps: 20_000 } }] } });
     const failed = await runInProcess(toy, ['verify', '--json']);
     const { models, problems } = verifyReportSchema.parse(JSON.parse(failed.stdout));
     expect(models).toMatchObject([{ verdict: 'violation', modelChecked: false }]);
@@ -207,7 +214,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     [{ mode: 'check' }, 'requires "mode": "guided"'],
     [{ expect: { distinct: 5 } }, 'not available in guided mode'],
   ])('reject a models.json row with %j', async (change, message) => {
-    toy.write({ 'specs/models.json': { models: [{ ...row, ...change }] } });
+    toy.write({ 'specs/models.json': { models: [{ ...modelRow, ...change }] } });
     const { exitCode, stdout, stderr } = await runInProcess(toy, ['verify']);
     expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining(message)]);
   });

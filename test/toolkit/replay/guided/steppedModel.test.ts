@@ -54,15 +54,15 @@ async function compare(model: Model, libraryPaths: readonly string[]): Promise<v
   const queue = stepped.initialStates();
   const graph = new GrowingGraph(stepped, queue.slice(0, 1));
   for (const visit of queue) {
-    const { steps, isBound } = stepped.successors(visit);
+    const { steps, isAtModelBound } = stepped.successors(visit);
     graph.reset();
     graph.enterInitial(0, [visit]);
-    const node = graph.enter([0], isBound ? [] : steps);
+    const node = graph.enter([0], isAtModelBound ? [] : steps);
     const text = stateText(graph, node);
     if (!unseen.has(text)) continue;
     expect(edgeTexts(graph, node), model.name).toEqual(edgeTexts(tlcGraph, unseen.get(text)!));
     unseen.delete(text);
-    if (!isBound) queue.push(...steps);
+    if (!isAtModelBound) queue.push(...steps);
   }
   expect(unseen.size, model.name).toBe(0);
 }
