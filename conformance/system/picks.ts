@@ -341,8 +341,8 @@ function routesOf(
     ...leafRoute(reader.syntax, { ...leaf, path }, params),
     buildTerm: () => rewriter.candidates(term, names, { isGuarded, report }, new Map()),
   });
-  const instead = (filters: readonly Parameter[]): Term =>
+  const buildTerm = (filters: readonly Parameter[]): Term =>
     rewriter.restrictPicks(term, names, new Map(filters.map((filter) => [filter.name, filter])));
-  const steps = { ...leafRoute(reader.syntax, leaf, params), instead };
+  const steps: ActionRoute = { ...leafRoute(reader.syntax, leaf, params), buildTerm };
   return { candidates: candidateRoute(false), guardedCandidates: candidateRoute(true), steps };
 }

@@ -17,7 +17,7 @@ export type TlaType =
   | FunctionType
   | { readonly kind: 'union'; readonly parts: readonly TlaType[] }
   /** A type that could not be inferred. */
-  | { readonly kind: 'unknown'; readonly reason: string };
+  | { readonly kind: 'unknown'; readonly why: string };
 
 export interface SetType {
   readonly kind: 'set';
@@ -55,7 +55,7 @@ export const modelType: TlaType = { kind: 'model' };
 export const noType: TlaType = { kind: 'none' };
 
 export function unknownType(reason: string): TlaType {
-  return { kind: 'unknown', reason };
+  return { kind: 'unknown', why: reason };
 }
 
 export function setOf(of: TlaType): SetType {
@@ -66,7 +66,7 @@ export function setOf(of: TlaType): SetType {
 export function whyUnknown(type: TlaType): string | undefined {
   switch (type.kind) {
     case 'unknown':
-      return type.reason;
+      return type.why;
     case 'set':
     case 'sequence':
       return whyUnknown(type.of);
