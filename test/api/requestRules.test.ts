@@ -78,11 +78,16 @@ function requestsUsingValue(value: object, id: string): readonly Step[] {
 }
 
 it.each([
-  ['Nesting Levels', nestedLists(31), nestedLists(32)],
-  ['Number overflow', N('0e125'), N('0e126')],
-  ['Number underflow', { NS: ['-0E-130', '1E-130'] }, { NS: ['1E-131'] }],
-  ['Number underflow', N('0e-130'), N('0e-131')],
-])('reports "%s" at the same limit in every operation', async (message, valid, invalid) => {
+  ['lists that are nested too deeply', 'Nesting Levels', nestedLists(31), nestedLists(32)],
+  ['too large an exponent', 'Number overflow', N('0e125'), N('0e126')],
+  [
+    'too small a number in a set',
+    'Number underflow',
+    { NS: ['-0E-130', '1E-130'] },
+    { NS: ['1E-131'] },
+  ],
+  ['too small an exponent', 'Number underflow', N('0e-130'), N('0e-131')],
+])('rejects %s at the same limit in every operation', async (_title, message, valid, invalid) => {
   for (const step of requestsUsingValue(valid, JSON.stringify(valid).slice(0, 20)))
     expect(await verdict(step), step[0]).toBe('ok');
   for (const step of requestsUsingValue(invalid, message)) {
@@ -168,50 +173,99 @@ const StreamArn = 'arn:aws:dynamodb:local:000000000000:table/rules/stream/label'
 const limitExceededMessage = (limit: number): string =>
   `${validationErrorPrefix}Value '${limit + 1}' at 'limit' failed to satisfy constraint: Member must have value less than or equal to ${limit}`;
 
-it.each<readonly [string, Step]>([
-  [validationErrorPrefix + emptyExpressionMessage, ['PutItem', { ...conditional(''), Item: Key }]],
-  [validationErrorPrefix + emptyExpressionMessage, ['UpdateItem', conditional('')]],
-  [validationErrorPrefix + emptyExpressionMessage, ['DeleteItem', conditional('')]],
-  [emptyExpressionMessage, transact({ Delete: conditional('') })],
-  [validationErrorPrefix + needsIndexMessage, query({ Select: 'ALL_PROJECTED_ATTRIBUTES' })],
-  [needsIndexMessage, ['Scan', { TableName, Select: 'ALL_PROJECTED_ATTRIBUTES' }]],
+it.each<readonly [string, string, Step]>([
   [
+    'rejects an empty condition in PutItem',
+    validationErrorPrefix + emptyExpressionMessage,
+    ['PutItem', { ...conditional(''), Item: Key }],
+  ],
+  [
+    'rejects an empty condition in UpdateItem',
+    validationErrorPrefix + emptyExpressionMessage,
+    ['UpdateItem', conditional('')],
+  ],
+  [
+    'rejects an empty condition in DeleteItem',
+    validationErrorPrefix + emptyExpressionMessage,
+    ['DeleteItem', conditional('')],
+  ],
+  [
+    'rejects an empty condition in a transaction',
+    emptyExpressionMessage,
+    transact({ Delete: conditional('') }),
+  ],
+  [
+    'rejects a Query for projected attributes without an index',
+    validationErrorPrefix + needsIndexMessage,
+    query({ Select: 'ALL_PROJECTED_ATTRIBUTES' }),
+  ],
+  [
+    'rejects a Scan for projected attributes without an index',
+    needsIndexMessage,
+    ['Scan', { TableName, Select: 'ALL_PROJECTED_ATTRIBUTES' }],
+  ],
+  [
+    'rejects a PutItem of an oversized item',
     'Item size has exceeded the maximum allowed size',
     ['PutItem', { TableName, Item: { ...Key, a: overHalfItemLimit, b: overHalfItemLimit } }],
   ],
   [
+    'rejects an attribute value without a type',
     'Supplied AttributeValue is empty, must contain exactly one of the supported datatypes',
     ['PutItem', { TableName, Item: { a: {} } }],
   ],
-  ['ok', ['UpdateItem', conditional(nestedCondition(298))]],
-  ['ok', sql(`UPDATE rules SET n = 1 ${byKey} AND ${nestedCondition(294)}`)],
   [
+    'accepts a deeply nested condition within the operator limit',
+    'ok',
+    ['UpdateItem', conditional(nestedCondition(298))],
+  ],
+  [
+    'accepts a deeply nested PartiQL condition within the operator limit',
+    'ok',
+    sql(`UPDATE rules SET n = 1 ${byKey} AND ${nestedCondition(294)}`),
+  ],
+  [
+    'rejects a condition with too many operators',
     `${validationErrorPrefix}Invalid ConditionExpression: ${tooManyOperatorsMessage}`,
     ['UpdateItem', conditional(nestedCondition(600))],
   ],
-  [tooManyOperatorsMessage, sql(`SELECT * FROM rules WHERE ${nestedCondition(300)}`)],
   [
+    'rejects a PartiQL condition with too many operators',
+    tooManyOperatorsMessage,
+    sql(`SELECT * FROM rules WHERE ${nestedCondition(300)}`),
+  ],
+  [
+    'rejects a nested list_append in an update expression',
     `${validationErrorPrefix}Invalid UpdateExpression: ${misusedFunctionMessage}`,
     update('SET a = list_append(:v, list_append(:v, :v))', nestedLists(1)),
   ],
   [
+    'rejects a nested list_append in PartiQL',
     misusedFunctionMessage,
     sql(`UPDATE rules SET a = list_append(list_append(a, [1]), [2]) ${byKey}`),
   ],
   [
+    'rejects an update that makes the item too large',
     itemTooLargeMessage,
     update('SET n = if_not_exists(n, :v), m = if_not_exists(m, :v)', overHalfItemLimit),
   ],
   [
+    'rejects a PartiQL update that makes the item too large',
     itemTooLargeMessage,
     sql(`UPDATE rules SET a = ?, b = ? ${byKey} AND n = 0`, [overHalfItemLimit, overHalfItemLimit]),
   ],
-  ['ok', update('SET m.a = :v', nestedLists(30))],
   [
+    'accepts an update that nests a value up to the depth limit',
+    'ok',
+    update('SET m.a = :v', nestedLists(30)),
+  ],
+  [
+    'rejects an update that nests a value beyond the depth limit',
     'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit',
     update('SET m.a = :v', nestedLists(31)),
   ],
   [
+    'accepts KeyConditions on three key attributes of an index',
     'ok',
     query({
       IndexName: 'wide',
@@ -219,21 +273,37 @@ it.each<readonly [string, Step]>([
     }),
   ],
   [
+    'rejects a start key of the wrong type',
     'The provided key element does not match the schema',
     query({ ExclusiveStartKey: { ...Key, s: one } }),
   ],
   [
+    'rejects a Query with a Limit of 0',
     `${validationErrorPrefix}Value at 'Limit' failed to satisfy constraint: Member must have value greater than or equal to 1`,
     query({ Limit: 0 }),
   ],
-  [limitExceededMessage(100), ['ListStreams', { Limit: 101 }]],
-  [limitExceededMessage(100), ['DescribeStream', { StreamArn, Limit: 101 }]],
-  [limitExceededMessage(1_000), ['GetRecords', { ShardIterator: 'x', Limit: 1_001 }]],
   [
+    'rejects a ListStreams Limit above 100',
+    limitExceededMessage(100),
+    ['ListStreams', { Limit: 101 }],
+  ],
+  [
+    'rejects a DescribeStream Limit above 100',
+    limitExceededMessage(100),
+    ['DescribeStream', { StreamArn, Limit: 101 }],
+  ],
+  [
+    'rejects a GetRecords Limit above 1,000',
+    limitExceededMessage(1_000),
+    ['GetRecords', { ShardIterator: 'x', Limit: 1_001 }],
+  ],
+  [
+    'rejects a shard filter without a shard id',
     `${validationErrorPrefix}Value null at 'shardFilter.shardId' failed to satisfy constraint: Member must not be null`,
     ['DescribeStream', { StreamArn, ShardFilter: { Type: 'CHILD_SHARDS' } }],
   ],
   [
+    'rejects a vector index that projects an attribute twice',
     'One or more parameter values were invalid: Duplicate element in NonKeyAttributes: a',
     vectors.createTable('twice', [
       vectors.index('index', {
@@ -242,13 +312,14 @@ it.each<readonly [string, Step]>([
     ]),
   ],
   [
+    'rejects an EXISTS without a condition beyond the key',
     'EXISTS() must contain a single item read with additional condition',
     [
       'ExecuteTransaction',
       { TransactStatements: [{ Statement: `EXISTS(SELECT * FROM rules ${byKey})` }] },
     ],
   ],
-])('responds with: %s (%#)', async (expected, step) => {
+])('%s', async (_title, expected, step) => {
   expect(await verdict(step)).toBe(expected);
 });
 

@@ -62,12 +62,12 @@ describe('Init', () => {
   });
 
   it.each([
-    ['rate', { rate: 0 }],
-    ['chunk', { chunk: 3 }],
-    ['times', { lifetime: 1.5 }],
-    ['askInterval', { askInterval: 10 }],
-    ['budget', { restartBudget: -1 }],
-  ])('rejects inconsistent limits: %s', (message, overrides) => {
+    ['a rate of zero', 'rate', { rate: 0 }],
+    ['a chunk below the low-water mark', 'chunk', { chunk: 3 }],
+    ['a fractional lifetime', 'times', { lifetime: 1.5 }],
+    ['a request interval longer than the lifetime', 'askInterval', { askInterval: 10 }],
+    ['a negative restart budget', 'budget', { restartBudget: -1 }],
+  ])('rejects limits with %s', (_title, message, overrides) => {
     expect(() => init('server', { ...setup, ...overrides })).toThrow(message);
   });
 });

@@ -98,6 +98,7 @@ const memberHandlers: Omit<Handlers<MemberCalls, ReplicaPair>, 'greet'> = {
 export async function inspectTable(context: Context, name: string): Promise<TableCalls['look'][1]> {
   const table = await context.tables.find(name);
   if (table === undefined) return null;
+  // A table without partitions of its own (`parts`) is from an earlier version, and cannot join.
   if (table.status !== 'ACTIVE' || table.parts === undefined) return { table, isEmpty: false };
   const { records } = await readRecordPage(context, { ...allKeys, id: table.id }, () => ({
     end: '',
@@ -121,6 +122,7 @@ const callSchema = z.object({
   asked: z.record(z.unknown()),
 });
 
+/** Whether the call is addressed to this replica, whose member id is `own`. */
 const isCallTarget = (table: Table | undefined, { to }: Call): table is Replica =>
   hasReplication(table) && table.status !== 'DELETING' && table.replication.own === to;
 

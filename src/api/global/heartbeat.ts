@@ -80,8 +80,8 @@ export async function handleHeartbeat(
  * replica if the request had succeeded.
  */
 function wasCreationAborted({ table, to }: ReplicaPair, response: Gossip): boolean {
-  const { own, sponsor = to.id } = table.replication;
-  if (findMember(response, own) !== undefined) return false;
+  const { own: localMemberId, sponsor = to.id } = table.replication;
+  if (findMember(response, localMemberId) !== undefined) return false;
   return to.id === sponsor || findMember(response, sponsor)?.state === 'gone';
 }
 
@@ -101,6 +101,7 @@ export async function sendHeartbeat(
   // Evaluated before the call, because the response may be processed much later than it was sent.
   const isOverdue = isCreationOverdue(context, to);
   try {
+    // A null entry in `filling` means that this replica has finished its backfill to that member.
     const request = { ...gossipOf(table), hasFilled: table.replication.filling[to.id] === null };
     const response = await context.regions.callMember({ table, to }, 'greet', request);
     const after = await applyGossip(context, table, response);
@@ -108,6 +109,7 @@ export async function sendHeartbeat(
       ? await updateReplica(context, after, abandonIfBackfilling)
       : after;
   } catch (error) {
+    // A state version (`nth`) of 0 means that the member is planned, but not known to exist.
     const mayStillBeCreated = to.nth === 0 && !isOverdue;
     if (!(error instanceof MemberAbsent) || mayStillBeCreated) throw error;
     return updateReplica(context, table, (latest) =>

@@ -48,6 +48,7 @@ async function checkNodeSupport({ items }: Context): Promise<void> {
 
 export async function checkJoinable(context: Context, table: Table): Promise<void> {
   requireActive(table);
+  // `parts` lists the table's own partitions. An older table has none: it uses shared groups.
   if (table.parts === undefined)
     throw validation(
       `Table ${table.name} was created by an earlier version and cannot have ` +
@@ -78,19 +79,19 @@ export function initialReplication(
 ): Replication {
   const self = newPlannedMember(context, context.regions.localRegion, 'active');
   const settings = { time: 0, region: self.region, values: settingValuesOf(table), overrides: {} };
-  const { id: own } = self;
   return {
     kind,
     createdMs: context.nowMs(),
-    own,
+    own: self.id, // The member id of this replica.
     members: [self],
-    since: 0,
-    fenced: 0,
-    filling: {},
+    since: 0, // The table version at which the membership last changed.
+    fenced: 0, // The latest table version that all groups enforce.
+    filling: {}, // The progress of the backfill to each member that joins later.
     settings,
   };
 }
 
+/** Raises the member's state version, `nth`, above 0, which means that it is only planned. */
 export const markCreated = (member: Member): Member => ({
   ...member,
   nth: Math.max(1, member.nth),
@@ -109,10 +110,10 @@ export function localizeReplication(received: Replication, nowMs: number): Repli
     ...received,
     members,
     createdMs: nowMs,
-    since: 0,
-    fenced: 0,
-    filling: {},
-    mayPart: false,
+    since: 0, // The table version at which the membership last changed.
+    fenced: 0, // The latest table version that all groups enforce.
+    filling: {}, // The progress of the backfill to each member that joins later.
+    mayPart: false, // Whether this replica may become a standalone table.
   };
 }
 
@@ -135,7 +136,8 @@ export async function handleCreate(
     replication: localizeReplication(replication, nowMs()),
   };
   const { version: _, global, ...table } = withAgreedSettings(baseTable, context);
-  // The indexes are created together with the empty table, so they need no backfill.
+  // The indexes are created together with the empty table, so they need no backfill. They lose
+  // `since` (the table version that added the index) and `work` (the build in progress).
   const readyIndexes = global?.map(({ since: __, work: ___, ...index }) => index);
   if (!(await context.tables.create({ ...table, ...(readyIndexes && { global: readyIndexes }) })))
     throw resourceInUse(`Table already exists: ${name}`);
@@ -153,6 +155,7 @@ export async function handleWithdraw(
 ): Promise<null> {
   await context.tables.update(name, (latest) => {
     if (latest.status !== 'ACTIVE') return latest;
+    // `own` is the member id of the local replica.
     if (hasReplication(latest) && latest.replication.own === member.id)
       return withMemberState(latest, 'gone');
     if (latest.id !== id) return latest;

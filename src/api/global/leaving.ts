@@ -42,6 +42,7 @@ function startLeaving(before: Replica, heir: Member): Replica {
   const table = withMemberState(before, 'leaving', heir.id);
   const { members, filling } = table.replication;
   if (members.length === 2 || isStrong(table)) return table;
+  // `filling` holds the key at which each member's backfill resumes, and '' means the beginning.
   return withReplication(table, { filling: { ...filling, [heir.id]: '' } });
 }
 
@@ -104,6 +105,7 @@ async function leave(context: Context, before: Replica, signal: AbortSignal): Pr
       ? before
       : await sendHeartbeat(context, { table: before, to: knownHeir });
   const [self, heir] = [localMember(table), heirOf(table)];
+  // `nth` is the version of a member's state, and every change increments it.
   const isStateUnchanged = (latest: Replica): boolean =>
     localMember(latest).nth === localMember(before).nth;
   if (heir === undefined || (heir.state === 'leaving' && self.region < heir.region)) {

@@ -119,6 +119,7 @@ export async function handleJoin(
   if (before?.id !== call.id) throw tableNotFoundException(name);
   await checkJoinable(context, before);
   const { members, ...received } = localizeReplication(call.replication, context.nowMs());
+  // `own` is the member id that the request assigns to the table in this region.
   const replication = { ...received, members: members.filter(({ id }) => id === received.own) };
   const table = await context.tables.update(name, (latest) => {
     if (latest.id !== call.id || isMember(latest) || isGlobal(latest))
@@ -148,7 +149,7 @@ async function joinRegions(
   const createMember = ({ id, region }: Member): Promise<null> => {
     const replication = {
       ...baseReplication,
-      own: id,
+      own: id, // The record is for the new member, so it has that member's id.
       members: [...baseReplication.members, ...members],
     };
     return context.regions.callRegion({ region, table: name }, 'join', {

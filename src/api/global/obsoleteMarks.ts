@@ -15,8 +15,8 @@ import type { Replica } from '../table/replication.ts';
 
 /** Returns the ids of former members for which marks may remain. */
 export function unsweptMemberIds(table: Replica): readonly string[] {
-  const { members, own, swept = [] } = table.replication;
-  const excluded = [own, ...swept, ...remoteMembers(table).map(({ id }) => id)];
+  const { members, own: localMemberId, swept = [] } = table.replication;
+  const excluded = [localMemberId, ...swept, ...remoteMembers(table).map(({ id }) => id)];
   return members.flatMap(({ id }) => (excluded.includes(id) ? [] : id));
 }
 

@@ -21,6 +21,7 @@ import type { Replica } from '../table/replication.ts';
 const isSameReplica = (latest: Table | undefined, before: Replica): latest is Replica =>
   hasReplication(latest) &&
   latest.status === 'ACTIVE' &&
+  // `own` is the member id of the local replica.
   latest.replication.own === before.replication.own;
 
 /**
@@ -58,11 +59,13 @@ export async function updateReplica(
  */
 export async function fenceReplica(context: Context, table: Replica): Promise<Replica> {
   if (isFenced(table)) return table;
-  const { since } = table.replication;
-  await raiseFence(context.items, table.id, since);
+  const { since: membershipVersion } = table.replication;
+  await raiseFence(context.items, table.id, membershipVersion);
   if (isStrong(table) || localMember(table).state === 'leaving')
     await context.transactions.sweep.finishAllOnTable(table.id);
   return updateReplica(context, table, (latest) =>
-    latest.replication.fenced < since ? withReplication(latest, { fenced: since }) : latest,
+    latest.replication.fenced < membershipVersion
+      ? withReplication(latest, { fenced: membershipVersion })
+      : latest,
   );
 }

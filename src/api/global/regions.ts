@@ -80,7 +80,7 @@ export class Regions {
     const call = {
       is: method,
       table: name,
-      from: table.replication.own,
+      from: table.replication.own, // The member id of the local replica.
       to: to.id,
       asked: request,
     };

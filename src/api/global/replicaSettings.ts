@@ -64,9 +64,9 @@ const scalingDescription = (prefix: string): Json => ({
 });
 
 const indexesDescription = (table: Table, hasUnits: boolean): readonly Json[] =>
-  liveGlobalIndexes(table).map(({ name, work, throughput }) => ({
+  liveGlobalIndexes(table).map(({ name, work: buildInProgress, throughput }) => ({
     IndexName: name,
-    IndexStatus: work === undefined ? 'ACTIVE' : 'CREATING',
+    IndexStatus: buildInProgress === undefined ? 'ACTIVE' : 'CREATING',
     ...(hasUnits && unitsDescription('', throughput)),
     ...scalingDescription(''),
   }));

@@ -218,11 +218,13 @@ async function createReplicas(
   await checkJoinable(context, table);
   for (const action of actions) await checkRegionHasNoTable(context, table, action);
   const members = actions.map(({ region, isWitness }): Member => {
+    // A new member is in the state `filling` until it has received its initial copy.
     return { ...newPlannedMember(context, region, 'filling'), ...(isWitness && { isWitness }) };
   });
   const createMember = (member: Member): Promise<null> => {
     const replication = {
       ...baseReplication,
+      // `own` is the id of the member that stores the record: there the new member, here this one.
       own: member.id,
       sponsor: baseReplication.own,
       members: [...baseReplication.members, ...members],
@@ -236,6 +238,7 @@ async function createReplicas(
   };
   const addMembers = (latest: Table): Replica => {
     requireActive(latest);
+    // The local replica's member id, `own`, changes if the table leaves and becomes global again.
     const isSameGlobalTable = isGlobal(latest)
       ? latest.replication.own === baseReplication.own
       : !isGlobal(table);
@@ -314,6 +317,7 @@ function disassociate(
     throw validation(
       'Only the local replica of an eventually consistent global table can be disassociated',
     );
+  // `mayPart` is true once the client has disabled disassociation protection.
   if (table.replication.mayPart !== true)
     throw validation(
       'The replica is protected against disassociation. Set DisassociationProtectionEnabled to false first.',
@@ -339,6 +343,7 @@ function applyUpdates(context: Context, table: Table, updates: ReplicaUpdates): 
   if (kind === 'Protect' || kind === 'Unprotect') {
     if (isStrong(table)) throw unsupportedOnStrongTable('Disassociation is');
     return updateReplica(context, table, (latest) =>
+      // `mayPart` allows this replica to become a standalone table.
       withReplication(latest, { mayPart: kind === 'Unprotect' }),
     );
   }

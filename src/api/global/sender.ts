@@ -165,6 +165,7 @@ async function readBackfillPage(
 /** Returns the key at which the next page starts, or null after the last page. */
 function nextBackfillKey(table: Replica, key: string, until: string): string | null {
   if (until !== allKeys.until) return storageKey(tableOfKey(key), until);
+  // The items are followed by their stamps, stored under the local replica's member id (`own`).
   return tableOfKey(key) === table.id
     ? storageKey(companionTableIds(table.replication.own).stamps, '')
     : null;
@@ -184,6 +185,7 @@ export async function backfillMember(
   // If the replica's state changes meanwhile, as when it starts to leave, the backfill restarts
   // from the first item.
   const hasStateChanged = (latest: Replica): boolean => localMember(latest).nth !== stateVersion;
+  // `filling` holds the key at which the backfill resumes: '' at first, and null once complete.
   const checkpoint = table.replication.filling[to.id];
   let checkpointedAtMs = context.clock.nowMs();
   for (
@@ -198,9 +200,9 @@ export async function backfillMember(
     if (next !== null && context.clock.nowMs() - checkpointedAtMs < checkpointIntervalMs) continue;
     checkpointedAtMs = context.clock.nowMs();
     table = await updateReplica(context, table, (latest) => {
-      const { filling } = latest.replication;
-      if (filling[to.id] === null || hasStateChanged(latest)) return latest;
-      return withReplication(latest, { filling: { ...filling, [to.id]: next } });
+      const { filling: checkpoints } = latest.replication;
+      if (checkpoints[to.id] === null || hasStateChanged(latest)) return latest;
+      return withReplication(latest, { filling: { ...checkpoints, [to.id]: next } });
     });
     if (hasStateChanged(table)) return;
   }

@@ -102,7 +102,7 @@ function valuesForIndex({ name, vector }: Index, values: SettingValues): Setting
  * src/api/indexes/indexWork.ts.
  */
 function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Generators): Table {
-  const since = (table.version ?? 0) + 1;
+  const nextVersion = (table.version ?? 0) + 1;
   const existing = liveGlobalIndexes(table).map(definitionOf);
   const created = Object.entries(values)
     .filter(
@@ -111,9 +111,11 @@ function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Gene
     )
     .map(([, definition]): Index => {
       const index = JSON.parse(String(definition)) as Index;
-      return { ...index, id: newId(), since, work: newIndexWork('made', nowMs()) };
+      // `since` is the table version that adds the index, and `work` tracks its build.
+      return { ...index, id: newId(), since: nextVersion, work: newIndexWork('made', nowMs()) };
     });
   const global = [...created, ...(table.global ?? [])].map((index): Index => {
+    // `work` is the build or deletion in progress. In the phase `gone`, it is a deletion.
     if (index.work?.phase === 'gone') return index;
     const isStillDefined = values[indexDefinitionPrefix + index.name] === definitionOf(index);
     if (isStillDefined)
@@ -121,7 +123,7 @@ function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Gene
     return { ...index, work: newIndexWork('gone', nowMs()) };
   });
   if (global.length === 0) return table;
-  return { ...table, global, ...(created.length > 0 && { version: since }) };
+  return { ...table, global, ...(created.length > 0 && { version: nextVersion }) };
 }
 
 /** Returns the table with the agreed settings of its replication record applied. */

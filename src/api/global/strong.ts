@@ -43,6 +43,7 @@ function proposerOf(context: Context, table: Replica, keySuffix: string): Propos
     region: localMember(table).region,
     clock,
     nowMs,
+    // `own` asks the local replica for its vote, and `others` ask the remote members.
     own: (request) => vote(context, table, { ...request, end: keySuffix }),
     others: remoteMembers(table).map(
       (to) => (request) =>
@@ -61,7 +62,7 @@ function proposerOf(context: Context, table: Replica, keySuffix: string): Propos
  * Runs this endpoint's writes to one item one at a time. Concurrent proposers would only preempt
  * each other's ballots.
  */
-function enqueueWrite<T>(context: Context, key: string, work: () => Promise<T>): Promise<T> {
+function enqueueWrite<T>(context: Context, key: string, write: () => Promise<T>): Promise<T> {
   const { writeQueues } = context.regions;
   const { last = Promise.resolve(), count = 0 } = writeQueues.get(key) ?? {};
   if (count >= queuedWritesMax)
@@ -71,7 +72,7 @@ function enqueueWrite<T>(context: Context, key: string, work: () => Promise<T>):
     // The client may have timed out and written something else since.
     if (ageMs() > regionCallTimeoutMs)
       throw new Unavailable(`a write was queued for its item for over ${regionCallTimeoutMs} ms`);
-    return work();
+    return write();
   };
   const result = last.then(runUnlessExpired).finally(() => {
     const queue = writeQueues.get(key)!;
@@ -138,6 +139,7 @@ export async function handleListUnsettled(
   { table, to }: ReplicaPair,
   { from, until }: SuffixRange,
 ): Promise<MemberCalls['open'][1]> {
+  // Accepted proposals are stored under the local replica's member id (`own`).
   const id = companionTableIds(table.replication.own).accepted;
   const accepted = await readMetadataPage(context, { from, until, id });
   const marked = await readMetadataPage(context, { from, until: accepted.until, id: to.id });
@@ -153,6 +155,7 @@ export async function learnSuffixRange(
   table: Replica,
   range: SuffixRange,
 ): Promise<void> {
+  // Accepted proposals are stored under the local replica's member id (`own`).
   const id = companionTableIds(table.replication.own).accepted;
   for (let { from } = range; from !== range.until;) {
     const local = await readMetadataPage(context, { from, until: range.until, id });

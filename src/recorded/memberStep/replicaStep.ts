@@ -14,6 +14,7 @@ interface StepArgs {
   readonly call?: string;
   readonly writes?: number;
   readonly start?: number;
+  /** The last slot that a `Truncate` drops from the log. */
   readonly through?: number;
   readonly entries?: readonly Command[];
   readonly from?: EpochStart;
@@ -99,7 +100,12 @@ export function ballotsOf({ args, before, after }: ReplicaStep): Ballot[] {
       state.logBallot,
       state.ballot,
       ...[...state.grants, ...state.waits].map((grant) => grant.ballot),
-      ...state.unsynced.slice(0, 1).flatMap(({ was }) => [was.promised, was.logBallot]),
+      ...state.unsynced
+        .slice(0, 1)
+        .flatMap(({ was: stateBeforeWrite }) => [
+          stateBeforeWrite.promised,
+          stateBeforeWrite.logBallot,
+        ]),
     ]),
   ];
 }

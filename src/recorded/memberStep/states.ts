@@ -25,14 +25,16 @@ const emptySet: TlaValue = new Set();
  * The value of the spec's `made` (the commands proposed so far) after a `Put`: the one write that
  * the leader logged.
  */
-const madeByPut: TlaValue = new Set([new Set(['call'])]);
+const proposedAfterPut: TlaValue = new Set([new Set(['call'])]);
 const allAlive: TlaValue = { [me]: true, a: true };
 const othersAlive: TlaValue = { [me]: false, a: true };
 
 const variables: readonly VariableView[] = [
   ['epoch', ['epoch'], (values, { epoch }) => values.names.epoch(epoch)],
   ['members', ['group'], (values, { group }) => values.names.members(group.members)],
+  // `opened` is the slot of the membership change that began the replica's epoch.
   ['opened', ['opened'], (values, { opened }) => values.names.slot(opened)],
+  // `first` is the number of leading slots that the replica has dropped from its log.
   ['first', ['log'], (values, { log }) => values.names.slot(log.base)],
   ...sharedVariableViews,
 ];
@@ -66,11 +68,19 @@ class StepTranslator {
     this.#values = new MemberValues(step, names);
   }
 
-  #write({ was }: UnsyncedWrite, number: number, send: readonly SendOutput[]): TlaValue {
+  /**
+   * A disk write that awaits an fsync. `was` is the state to which a crash reverts, `send` holds the
+   * messages that wait for the fsync, and `number` is the write's position in the queue.
+   */
+  #write(
+    { was: stateBeforeWrite }: UnsyncedWrite,
+    number: number,
+    send: readonly SendOutput[],
+  ): TlaValue {
     return {
       type: 'write',
       of: me,
-      was: this.#values.image(was),
+      was: this.#values.diskState(stateBeforeWrite),
       send: new Set(this.#values.sentMessages(send)),
       number,
     };
@@ -99,25 +109,36 @@ class StepTranslator {
         new Set([...outgoing, ...remaining]),
       ];
     }
-    const first = this.#write(oldest, 1, []);
+    const oldestWrite = this.#write(oldest, 1, []);
     const written =
       after.unsynced.length > before.unsynced.length ? after.unsynced.at(-1) : undefined;
     const write = written === undefined ? [] : [this.#write(written, 2, written.send)];
-    return [new Set([...incoming, first]), new Set([...incoming, ...outgoing, first, ...write])];
+    return [
+      new Set([...incoming, oldestWrite]),
+      new Set([...incoming, ...outgoing, oldestWrite, ...write]),
+    ];
   }
 
   /**
    * The spec's `kept`, the durable commit index. It equals `commit` after a copy or a change of
    * epoch.
    */
-  #kept({ commit, epoch }: State): TlaValue {
+  #durableCommits({ commit, epoch }: State): TlaValue {
     const { before, action, args } = this.#step;
     const isCommitDurable = epoch !== before.epoch || action === 'Copy';
-    const ownKept = this.#values.names.slot(isCommitDurable ? commit : before.commit);
-    // The other members are assumed to have persisted as much as this replica was told. Only a
-    // check that sees their disks can verify that.
-    const othersKept = this.#values.names.slot(args.through ?? before.commit);
-    return { a: othersKept, b: othersKept, c: othersKept, d: othersKept, [me]: ownKept };
+    const localDurableCommit = this.#values.names.slot(isCommitDurable ? commit : before.commit);
+    // `through` is the last slot that a `Truncate` drops. The leader has reported to this replica
+    // that every member has persisted at least that many committed slots: see `TruncationFloor`.
+    // The translation trusts that report, and in other actions uses this replica's commit index.
+    // Only a check that sees the other members' disks can verify the report.
+    const othersDurableCommit = this.#values.names.slot(args.through ?? before.commit);
+    return {
+      a: othersDurableCommit,
+      b: othersDurableCommit,
+      c: othersDurableCommit,
+      d: othersDurableCommit,
+      [me]: localDurableCommit,
+    };
   }
 
   #views(): readonly [Record<string, TlaValue>, Record<string, TlaValue>] {
@@ -125,12 +146,18 @@ class StepTranslator {
     const [now, next] = buildStateViews(this.#values, this.#step, variables);
     const alive = action === 'Restart' ? othersAlive : allAlive;
     return [
-      Object.assign(now, { alive, crashes: 0, kept: this.#kept(before) }),
-      Object.assign(next, { alive: allAlive, crashes: 0, kept: this.#kept(after) }),
+      // `kept` is each member's durable commit index.
+      Object.assign(now, { alive, crashes: 0, kept: this.#durableCommits(before) }),
+      Object.assign(next, { alive: allAlive, crashes: 0, kept: this.#durableCommits(after) }),
     ];
   }
 
-  #claim(): TlaValue {
+  /**
+   * The spec's `claim`: the action that the code claims to have taken, and its arguments. `start` is
+   * the slot argument of an `Announce`, `bal` is the ballot, and `plan` is the membership change
+   * that a `Reconfigure` appended. An argument that the action does not use has a placeholder.
+   */
+  #claimedAction(): TlaValue {
     const { action, args } = this.#step;
     const { ballot, message, start = 0 } = args;
     const messageBallot =
@@ -156,7 +183,9 @@ class StepTranslator {
     const source: StateView = {
       epoch: names.epoch(from.epoch),
       members: names.members(from.members),
+      // The slot of the membership change that began the source's epoch.
       opened: names.slot(from.opened),
+      // The number of leading slots that the copied log omits.
       first: names.slot(start),
       log: this.#values.log(log),
       commit: names.slot(log.length),
@@ -168,11 +197,13 @@ class StepTranslator {
 
   states(): readonly [StateView, StateView] {
     const { action, after } = this.#step;
-    const claim = this.#claim();
+    const claim = this.#claimedAction();
     const [msgsBefore, msgsAfter] = this.#msgs();
     const [now, next] = this.#views();
     if (action === 'Copy') for (const view of [now, next]) this.#addCopySource(view);
-    const made = action === 'Put' ? madeByPut : emptySet;
+    // `made` is the set of calls that a leader has appended.
+    const made = action === 'Put' ? proposedAfterPut : emptySet;
+    // `lin` is the linearization: the committed commands, in order. Only a `Commit` extends it.
     const lin = action === 'Commit' ? committedCommands(this.#values.names, after) : [];
     return [
       Object.assign(now, { msgs: msgsBefore, made: emptySet, lin: [], claim }),

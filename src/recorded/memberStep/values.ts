@@ -133,7 +133,8 @@ export class StepValues {
     );
   }
 
-  image({ promised, logBallot, log }: Image): TlaValue {
+  /** The part of a replica's state that is written to disk: its ballots and its log. */
+  diskState({ promised, logBallot, log }: Image): TlaValue {
     const names = this.names;
     return {
       promised: names.ballot(promised),

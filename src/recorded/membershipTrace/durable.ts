@@ -1,46 +1,46 @@
 /**
- * Tracks the images (ballots and log) that a replica's writes produce. After a crash, its disk must
+ * Tracks the disk states (ballots and log) that a replica's writes produce. After a crash, its disk must
  * hold one of them.
  */
-export interface Image {
+export interface DiskState {
   readonly promised: number;
   readonly logBallot: number;
   readonly log: readonly string[];
 }
 
-const emptyImage: Image = { promised: 0, logBallot: 0, log: [] };
+const emptyDiskState: DiskState = { promised: 0, logBallot: 0, log: [] };
 
-export function isSameImage(a: Image, b: Image): boolean {
+export function isSameDiskState(a: DiskState, b: DiskState): boolean {
   if (a.promised !== b.promised || a.logBallot !== b.logBallot) return false;
   return a.log.length === b.log.length && a.log.every((name, i) => name === b.log[i]);
 }
 
-export class ImageHistory {
-  /** The durable image, followed by the image after each write that may not be durable yet. */
-  #images: Image[] = [emptyImage];
+export class DiskStateHistory {
+  /** The durable state, followed by the state after each write that may not be durable yet. */
+  #states: DiskState[] = [emptyDiskState];
 
-  get image(): Image {
-    return this.#images.at(-1)!;
+  get latest(): DiskState {
+    return this.#states.at(-1)!;
   }
 
-  write(image: Image): void {
-    this.#images.push(image);
+  write(state: DiskState): void {
+    this.#states.push(state);
   }
 
   persisted(count: number): void {
-    this.#images.splice(0, count);
+    this.#states.splice(0, count);
   }
 
   /**
-   * The number of unsynced writes that survived a crash, given the recovered image. Undefined if
-   * the replica never wrote that image.
+   * The number of unsynced writes that survived a crash, given the recovered state. Undefined if
+   * the replica never wrote that state.
    */
-  survivingWrites(recovered: Image): number | undefined {
-    const at = this.#images.findLastIndex((image) => isSameImage(image, recovered));
+  survivingWrites(recovered: DiskState): number | undefined {
+    const at = this.#states.findLastIndex((state) => isSameDiskState(state, recovered));
     return at < 0 ? undefined : at;
   }
 
-  restart(recovered: Image): void {
-    this.#images = [recovered];
+  restart(recovered: DiskState): void {
+    this.#states = [recovered];
   }
 }

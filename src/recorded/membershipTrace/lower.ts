@@ -17,8 +17,8 @@ import { change } from 'bisim/recorder';
 import type { Change, RecordedChanges, RecordedValues, TlaValue } from 'bisim/recorder';
 import { ClientSteps } from './clientSteps.ts';
 import type { ClientCounts } from './clientSteps.ts';
-import { isSameImage, ImageHistory } from './durable.ts';
-import type { Image } from './durable.ts';
+import { isSameDiskState, DiskStateHistory } from './durable.ts';
+import type { DiskState } from './durable.ts';
 import { LogEntries, pairsOf, valueOf } from './logEntries.ts';
 import type { Entry, Origin } from './logEntries.ts';
 import { ballotOf, Ballots, Plans } from './names.ts';
@@ -47,7 +47,7 @@ export interface LoweredRun {
 
 /** A replica's state, as far as the recording has revealed it. */
 class TrackedReplica {
-  readonly writes = new ImageHistory();
+  readonly writes = new DiskStateHistory();
   /** The whole log, including truncated slots. */
   log: readonly string[] = [];
   /** The number of truncated slots. */
@@ -69,9 +69,9 @@ const plainVariables = new Set([
   'barrier',
   'commit',
   'epoch',
-  'opened',
+  'opened', // The slot of the membership change that began the replica's epoch.
   'members',
-  'first',
+  'first', // The number of leading slots that the replica has dropped from its log.
 ]);
 /** Actions whose only parameter is the replica. */
 const plainActions = new Set([
@@ -143,9 +143,13 @@ class GroupTranslator {
     this.#plans = new Plans(steps);
     this.#ticks = longestTicks(Number(leaseMs), Number(driftMs));
     this.#clock = new TickClock(this.#ticks, first.atMs);
-    const own = first.args as Readonly<Record<'members' | 'storage', readonly string[]>>;
+    const startConfiguration = first.args as Readonly<
+      Record<'members' | 'storage', readonly string[]>
+    >;
     this.#initialConfiguration =
-      origin === undefined ? own : { members: origin.members, storage: origin.members };
+      origin === undefined
+        ? startConfiguration
+        : { members: origin.members, storage: origin.members };
     this.#inherited = origin === undefined ? [] : this.#entries.inherit(origin);
     this.#lastSlot = this.#inherited.length;
     this.#recordedReplicas = new Set(steps.map(({ r }) => r));
@@ -315,6 +319,7 @@ class GroupTranslator {
       case 'Persisted':
         return this.#persisted(r, Number(args['writes']));
       case 'Keep':
+        // In the spec's `Told`, the replica reports its durable commit index, `kept`.
         return this.#emitDurableCommit('Told', r, Number(args['kept']));
       case 'Announce':
         return this.#announce(r, Number(args['start']));
@@ -359,7 +364,7 @@ class GroupTranslator {
       changed['log'] = isAppend ? change().append(added, [r]) : change().put([r], replica.log);
     }
     if (part ?? parts.get('promised') ?? parts.get('logBallot')) {
-      const { promised, logBallot } = replica.writes.image;
+      const { promised, logBallot } = replica.writes.latest;
       replica.writes.write({
         promised: numberOf('promised', promised),
         logBallot: numberOf('logBallot', logBallot),
@@ -449,15 +454,16 @@ class GroupTranslator {
   #start(step: RawStep, replica: TrackedReplica, index: number): void {
     const { r, args, changed } = step;
     replica.recordsAllKeys = Number(args['version'] ?? 1) >= 2;
+    // `first` is the number of leading slots that the replica has dropped from its log.
     const base = Number(changed.get('first')?.value ?? 0);
     const found = this.#commandNames(changed.get('log')?.value ?? [], base, replica);
-    const image = {
+    const diskState = {
       promised: this.#ballots.number(changed.get('promised')!.value),
       logBallot: this.#ballots.number(changed.get('logBallot')!.value),
       // Truncated slots were chosen, so they are in every log that the replica has had since.
       log: [...replica.log.slice(0, base), ...found],
     };
-    const isInitial = isSameImage(image, replica.writes.image) && base === replica.base;
+    const isInitial = isSameDiskState(diskState, replica.writes.latest) && base === replica.base;
     const isForked = this.#inherited.length > 0 && replica.epoch > 0;
     if (!replica.isStarted && !isInitial && !isForked) {
       const cause =
@@ -469,7 +475,7 @@ class GroupTranslator {
     const isRestart =
       replica.isStarted || !isInitial || (isForked && this.#hasLostLeadership(r, index));
     replica.isStarted = true;
-    if (isRestart) this.#restart(step, replica, image, base);
+    if (isRestart) this.#restart(step, replica, diskState, base);
   }
 
   /**
@@ -484,30 +490,32 @@ class GroupTranslator {
   #restart(
     { r, args, changed }: RawStep,
     replica: TrackedReplica,
-    image: Image,
+    diskState: DiskState,
     base: number,
   ): void {
-    const survived = replica.writes.survivingWrites(image) ?? 0;
+    const survived = replica.writes.survivingWrites(diskState) ?? 0;
     const commit = Number(changed.get('commit')!.value);
     if (survived > 0) this.#persisted(r, survived);
+    // The spec's `Kept` sets the durable commit index to the value that the restart found.
     this.#emitDurableCommit('Kept', r, commit);
+    // The recovered log starts later, so the spec's `first` (the slots dropped) must catch up.
     if (base > replica.base) this.#emit('Truncate', { r }, { first: change().put([r], base) });
     this.#durableCommitSlots.add(base);
     this.#crashes += 1;
     this.#emit('Crash', { r }, {}, true);
-    const found = Object.entries({ ...image, commit, first: base, epoch: args['epoch']! });
+    const found = Object.entries({ ...diskState, commit, first: base, epoch: args['epoch']! });
     const recovered = found.map(([name, value]) => [name, change().put([r], value)] as const);
     this.#emit('Lose', { r, n: base }, Object.fromEntries(recovered), true);
     this.#emit('Restart', { r });
-    Object.assign(replica, { log: image.log, base, commit, epoch: Number(args['epoch']) });
+    Object.assign(replica, { log: diskState.log, base, commit, epoch: Number(args['epoch']) });
     replica.relinquished = undefined;
-    replica.writes.restart(image);
+    replica.writes.restart(diskState);
     replica.renewed.clear();
   }
 
   #renew({ r, args }: RawStep, replica: TrackedReplica): void {
     const { now } = this.#clock;
-    this.#renewalTicks.set(`${replica.writes.image.logBallot} ${String(args['nowMs'])}`, now);
+    this.#renewalTicks.set(`${replica.writes.latest.logBallot} ${String(args['nowMs'])}`, now);
     if (replica.renewed.get(r) !== now) this.#emit('Renew', { r });
     replica.renewed.set(r, now);
   }

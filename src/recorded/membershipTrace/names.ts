@@ -72,6 +72,7 @@ export class Plans {
   constructor(steps: readonly RawStep[]) {
     for (const { action, args } of steps) {
       if (action !== 'Reconfigure') continue;
+      // A plan is a proposed membership change: its epoch, members and storage replicas.
       const plan = planOf(args);
       const name = `change${this.#all.size + 1}`;
       const key = JSON.stringify(plan);

@@ -126,8 +126,15 @@ class StepTranslator {
     return slot === undefined ? none : 'k0';
   }
 
-  #write({ was }: UnsyncedWrite, send: readonly SendOutput[]): TlaValue {
-    return { was: this.#values.image(was), send: new Set(this.#values.sentMessages(send)) };
+  /**
+   * A disk write that awaits an fsync. `was` is the state to which a crash reverts, and `send` holds
+   * the messages that wait for the fsync.
+   */
+  #write({ was: stateBeforeWrite }: UnsyncedWrite, send: readonly SendOutput[]): TlaValue {
+    return {
+      was: this.#values.diskState(stateBeforeWrite),
+      send: new Set(this.#values.sentMessages(send)),
+    };
   }
 
   /**
@@ -142,8 +149,8 @@ class StepTranslator {
     const written = added === undefined ? [] : [this.#write(added, added.send)];
     if (oldest === undefined) return [[], written];
     if (action !== 'Persisted') {
-      const first = this.#write(oldest, []);
-      return [[first], [first, ...written]];
+      const oldestWrite = this.#write(oldest, []);
+      return [[oldestWrite], [oldestWrite, ...written]];
     }
     const sent = before.unsynced.slice(0, args.writes).flatMap(({ send }) => send);
     const remaining = after.unsynced.slice(0, 1).map((each) => this.#write(each, []));
@@ -199,6 +206,7 @@ class StepTranslator {
       missed: { [me]: 0 },
       crashes: 0,
       members: this.#names.members(before.group.members),
+      // The action that the code claims to have taken, with its ballot and its call.
       claim: { action, bal: ballotNumber, call: this.#call },
     };
     const variablesAt = (i: 0 | 1, state: State): StateView => ({
@@ -206,6 +214,7 @@ class StepTranslator {
       unsynced: { [me]: unsynced[i] },
       waiting: { [me]: this.#waiting(state) },
     });
+    // `lin` is the linearization: the committed commands, in order. Only a `Commit` extends it.
     const lin = action === 'Commit' ? committedCommands(this.#names, after) : [];
     const msgs = new Set([...incoming, ...this.#values.sentMessages(outputs)]);
     return [

@@ -61,7 +61,7 @@ async function commandsAfterRecovery(
   return adopted ?? value;
 }
 
-it('recovery uses the archived commands that follow a child’s first slot, since that slot changes no item', async () => {
+it('recovers a child group whose archive starts one slot after the replica’s log, filling that slot from the log or with a no-op', async () => {
   const [firstWrite, next] = [write('begins'), write('next')];
   expect(await commandsAfterRecovery(base + 1, [next])).toMatchObject({
     after: base,
@@ -73,7 +73,7 @@ it('recovery uses the archived commands that follow a child’s first slot, sinc
   expect(await commandsAfterRecovery(base + 1, [])).toEqual({ after: base, commands: [noop] });
 });
 
-it('suggests a restore if only a snapshot has what the replica lacks', async () => {
+it('refuses to recover, and suggests a restore, if the archive starts two slots after the replica’s committed log', async () => {
   for (const archivedCommands of [[], [write('next')]])
     expect(await commandsAfterRecovery(base + 2, archivedCommands)).toContain('triad restore --to');
 });

@@ -58,10 +58,22 @@ describe('the audit', () => {
   });
 
   it.each([
-    ['is torn', [account('a', -5, [1]), account('b', 0, [])]],
-    ['applied twice', [account('a', -10, [1, 1]), account('b', 10, [1, 1])]],
-    ['not conserved', [account('a', -5, [1]), account('b', 6, [1])]],
-  ])('reports the problem "%s"', (problem, accounts) => {
+    [
+      'a transfer that reached only one account',
+      'is torn',
+      [account('a', -5, [1]), account('b', 0, [])],
+    ],
+    [
+      'a transfer that was applied twice',
+      'applied twice',
+      [account('a', -10, [1, 1]), account('b', 10, [1, 1])],
+    ],
+    [
+      'balances whose total has changed',
+      'not conserved',
+      [account('a', -5, [1]), account('b', 6, [1])],
+    ],
+  ])('reports %s', (_title, problem, accounts) => {
     expect(ledgerWith('info').audit(new Map(accounts))).toContain(problem);
   });
 

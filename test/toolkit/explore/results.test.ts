@@ -111,19 +111,47 @@ describe('opening a result', () => {
     expect((await open(unlisted, 'unlisted.ts')).target.path).toBe(join(cwd, 'unlisted.ts'));
   });
 
-  it.each<[string, string | object]>([
-    ['not a JSON object', '{"schema":'],
-    ['not a bisim result', {}],
-    ['invalid at "schema"', { ...file, schema: 'bisim.scenario.2' }],
-    ['invalid at "steps"', { ...file, steps: [] }],
-    ['loops back to step 2 of 1', { ...file, lasso: 2 }],
-    ['contains no failure', { schema: 'bisim.check.1', verdict: 'ok' }],
-    ['needs a spec or binding', { vars: [], states: [] }],
-    ['not a .tla file', withModel({ spec: 'unlisted.ts' })],
-    ['invalid value for N', withModel({ constants: { N: '1 INIT Other' } })],
-    ['refers to another project', withModel({ spec: 'other/Register.tla' })],
-    ['would run', withModel({ binding: 'test/register.ts', cfg: 'other/Register.cfg' })],
-  ])('rejects bad input: %s', async (message, content) => {
+  it.each<[string, string, string | object]>([
+    ['truncated JSON', 'not a JSON object', '{"schema":'],
+    ['an object that is not a result', 'not a bisim result', {}],
+    [
+      'a scenario with an unknown schema version',
+      'invalid at "schema"',
+      { ...file, schema: 'bisim.scenario.2' },
+    ],
+    ['a scenario without steps', 'invalid at "steps"', { ...file, steps: [] }],
+    [
+      'a scenario that loops back to a step that it does not have',
+      'loops back to step 2 of 1',
+      { ...file, lasso: 2 },
+    ],
+    [
+      'a result without a failure',
+      'contains no failure',
+      { schema: 'bisim.check.1', verdict: 'ok' },
+    ],
+    ['a trace without a spec or binding', 'needs a spec or binding', { vars: [], states: [] }],
+    [
+      'a scenario whose spec is not a .tla file',
+      'not a .tla file',
+      withModel({ spec: 'unlisted.ts' }),
+    ],
+    [
+      'a constant whose value contains cfg keywords',
+      'invalid value for N',
+      withModel({ constants: { N: '1 INIT Other' } }),
+    ],
+    [
+      'a spec from another project',
+      'refers to another project',
+      withModel({ spec: 'other/Register.tla' }),
+    ],
+    [
+      'a scenario that would run a binding with the cfg of another project',
+      'would run',
+      withModel({ binding: 'test/register.ts', cfg: 'other/Register.cfg' }),
+    ],
+  ])('rejects %s', async (_title, message, content) => {
     await expect(open(content)).rejects.toThrow(message);
   });
 

@@ -75,10 +75,10 @@ it('checks Knossos’s transactions, whose values repeat, from an initial value'
 });
 
 it.each([
-  ['read-atomic', ': ok'],
-  ['strong-session-read-atomic', ': ok'],
-  ['causal', 'causality-violation'],
-])('at %s, an effect seen without its cause gives "%s"', async (consistency, expected) => {
+  ['is allowed by read atomic', 'read-atomic', ': ok'],
+  ['is allowed by strong-session read atomic', 'strong-session-read-atomic', ': ok'],
+  ['violates causal consistency', 'causal', 'causality-violation'],
+])('an effect seen without its cause %s', async (_title, consistency, expected) => {
   const steps = ['[:w :x 1]', '[:r :x 1] [:w :y 1]', '[:r :y 1] [:r :x nil]'];
   expect(
     await report(

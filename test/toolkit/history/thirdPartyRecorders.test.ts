@@ -278,12 +278,23 @@ describe('histories from third-party recorders', () => {
   );
 
   it.each([
-    ['the end time: name it "return"', { ...one, ...put, return: undefined, value: 1 }],
-    ['the value written by put: name it "value"', { ...one, ...put, content: 1 }],
-    ['the result of get: name it "result"', { ...one, ...get, content: 1 }],
-  ])('rejects a history in which no field contains %s', async (message, record) => {
-    await expect(check('untold', JSON.stringify([record]))).rejects.toThrow(message);
-  });
+    [
+      'an end time',
+      'the end time: name it "return"',
+      { ...one, ...put, return: undefined, value: 1 },
+    ],
+    [
+      'the value that a put wrote',
+      'the value written by put: name it "value"',
+      { ...one, ...put, content: 1 },
+    ],
+    ['the result of a get', 'the result of get: name it "result"', { ...one, ...get, content: 1 }],
+  ])(
+    'rejects a history without %s, and suggests a name for the field',
+    async (_title, message, record) => {
+      await expect(check('untold', JSON.stringify([record]))).rejects.toThrow(message);
+    },
+  );
 
   it('reads a history whose only value is an integer beyond 2^53', async () => {
     const text = '[{"kind":"read","value":9007199254740993,"call":1,"return":2}]';

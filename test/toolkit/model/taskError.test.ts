@@ -18,11 +18,19 @@ const permissionError = (path: string): Error =>
   Object.assign(new Error(`EACCES: permission denied, mkdir '${path}'`), { code: 'EACCES', path });
 
 it.each([
-  ['home/.cache', 'Point BISIM_CACHE'],
-  ['home/.cache/bisim/results/a', 'Point BISIM_CACHE'],
-  ['home/.cache/bisimilar', 'Make that file'],
-  ['specs', 'Make that file'],
-])('if %s cannot be written, the advice is: %s', (path, next) => {
+  ['moving the cache if its parent folder cannot be written', 'home/.cache', 'Point BISIM_CACHE'],
+  [
+    'moving the cache if a file in it cannot be written',
+    'home/.cache/bisim/results/a',
+    'Point BISIM_CACHE',
+  ],
+  [
+    'fixing the permissions of a folder whose name only resembles that of the cache',
+    'home/.cache/bisimilar',
+    'Make that file',
+  ],
+  ['fixing the permissions of a project folder that cannot be written', 'specs', 'Make that file'],
+])('advises %s', (_title, path, next) => {
   const reported = taskError(
     'check',
     new Error('no', { cause: permissionError(join(folder, path)) }),

@@ -126,9 +126,9 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
   });
 
   it.each([
-    [{ action: 'Divide' }, { before: { x: 0, y: 5 } }, 6],
-    [{ goal: 'Inv!3' }, { before: { x: 0, y: -1 } }, 1],
-  ])('confirms an undefined expression in %j', async (task, model, dividend) => {
+    ['an action', { action: 'Divide' }, { before: { x: 0, y: 5 } }, 6],
+    ['a lemma', { goal: 'Inv!3' }, { before: { x: 0, y: -1 } }, 1],
+  ])('confirms a division by zero in %s', async (_title, task, model, dividend) => {
     expect(await confirm({ kind: 'definedness', ...task }, model)).toMatchObject({
       confirmed: true,
       culprit: { undefinedReason: String.raw`${dividend} \div 0` },
@@ -136,17 +136,57 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
   });
 
   const before = { x: 3, y: 0 };
-  it.each<[string, Task, Partial<Model>]>([
-    ['the assumption at', copy, { before, constants: { Max: -1 } }],
-    ['the hypothesis Avoids is false', copy, { before: { x: 3, y: 3 } }],
-    ['Avoids holds', { ...copy, action: 'Add' }, { before, after: { x: 3, y: 3 } }],
-    ['Inv!1 holds', { ...copy, goal: 'Inv!1' }, { before }],
-    ['32 bits', copy, { before, constants: { Max: 2n ** 70n } }],
-    ['state has no finite', copy, {}],
-    ['constants have no finite', copy, { before, constants: undefined }],
-    ['has a value', { kind: 'definedness', action: 'Copy' }, { before }],
-    ['32 bits', { kind: 'definedness', goal: 'Inv!3' }, { before: { x: 0, y: 2 ** 31 - 1 } }],
-  ])('does not confirm a model if: %s', async (reason, task, model) => {
+  it.each<[string, string, Task, Partial<Model>]>([
+    [
+      'its constants violate an ASSUME',
+      'the assumption at',
+      copy,
+      { before, constants: { Max: -1 } },
+    ],
+    [
+      'its first state violates the induction hypothesis',
+      'the hypothesis Avoids is false',
+      copy,
+      { before: { x: 3, y: 3 } },
+    ],
+    [
+      'the goal holds after the given step',
+      'Avoids holds',
+      { ...copy, action: 'Add' },
+      { before, after: { x: 3, y: 3 } },
+    ],
+    [
+      'the goal holds after every step of the action',
+      'Inv!1 holds',
+      { ...copy, goal: 'Inv!1' },
+      { before },
+    ],
+    [
+      "a constant exceeds TLC's 32-bit integers",
+      '32 bits',
+      copy,
+      { before, constants: { Max: 2n ** 70n } },
+    ],
+    ['its state has no finite value', 'state has no finite', copy, {}],
+    [
+      'its constants have no finite values',
+      'constants have no finite',
+      copy,
+      { before, constants: undefined },
+    ],
+    [
+      'the supposedly undefined expression has a value',
+      'has a value',
+      { kind: 'definedness', action: 'Copy' },
+      { before },
+    ],
+    [
+      "an expression only overflows TLC's 32-bit integers",
+      '32 bits',
+      { kind: 'definedness', goal: 'Inv!3' },
+      { before: { x: 0, y: 2 ** 31 - 1 } },
+    ],
+  ])('does not confirm a model if %s', async (_title, reason, task, model) => {
     const found = await confirm(task, model);
     expect(found.confirmed).toBe(false);
     expect(found.unconfirmedReason).toContain(reason);

@@ -10,24 +10,67 @@ const lexical = (char: string): string => {
 
 describe('the next step after an error', () => {
   it.each([
-    ['parse', lexical('≜'), 'TLC 1.8'],
-    ['parse', lexical('ℕ'), 'TLC 1.8'],
-    ['parse', "Unknown operator: `SetToSeq'.", '--community'],
-    ['parse', 'Error occurred during initialization of VM', 'bisim doctor'],
-    ['crash', 'TLC ended with 1 and no verdict.', 'bisim doctor'],
-    ['evaluation', tautology, 'fewer WF and SF'],
-    ['evaluation', 'exceeds the maximum supported size in disjunctive normal form', 'fewer WF'],
-    ['evaluation', 'TLCGet(config) was undefined.', 'TLC 1.8'],
-    ['evaluation', 'Overflow when computing 2147483647+1', '32 bits'],
-    ['evaluation', 'TLC attempted to evaluate an unbounded CHOOSE.', 'finite sets'],
-    ['evaluation', 'The exception was a java.lang.NullPointerException', 'internal error'],
-    ['config', 'TLC cannot handle this conjunct of the spec', 'subset of TLA+'],
-  ])('does not blame a valid spec: %s, %s', (kind, message, advice) => {
+    ['TLC cannot read a Unicode definition sign', 'parse', lexical('≜'), 'TLC 1.8'],
+    ['TLC cannot read a Unicode set name', 'parse', lexical('ℕ'), 'TLC 1.8'],
+    [
+      'an operator is from the community modules',
+      'parse',
+      "Unknown operator: `SetToSeq'.",
+      '--community',
+    ],
+    [
+      'the JVM fails to start',
+      'parse',
+      'Error occurred during initialization of VM',
+      'bisim doctor',
+    ],
+    ['TLC exits without a verdict', 'crash', 'TLC ended with 1 and no verdict.', 'bisim doctor'],
+    [
+      'TLC claims that a temporal formula is a tautology',
+      'evaluation',
+      tautology,
+      'fewer WF and SF',
+    ],
+    [
+      'a temporal formula is too large for TLC',
+      'evaluation',
+      'exceeds the maximum supported size in disjunctive normal form',
+      'fewer WF',
+    ],
+    ['TLC lacks TLCGet("config")', 'evaluation', 'TLCGet(config) was undefined.', 'TLC 1.8'],
+    [
+      'an integer overflows 32 bits',
+      'evaluation',
+      'Overflow when computing 2147483647+1',
+      '32 bits',
+    ],
+    [
+      'TLC cannot evaluate an unbounded CHOOSE',
+      'evaluation',
+      'TLC attempted to evaluate an unbounded CHOOSE.',
+      'finite sets',
+    ],
+    [
+      'TLC throws an internal exception',
+      'evaluation',
+      'The exception was a java.lang.NullPointerException',
+      'internal error',
+    ],
+    [
+      'TLC cannot handle a conjunct',
+      'config',
+      'TLC cannot handle this conjunct of the spec',
+      'subset of TLA+',
+    ],
+  ])('does not blame a valid spec if %s', (_title, kind, message, advice) => {
     expect(nextStep(kind, message)).toContain(advice);
     expect(nextStep(kind, message)).not.toContain('Correct');
   });
 
-  it.each([lexical('“'), "Unknown operator: `y'."])('blames an invalid spec: %s', (message) => {
+  it.each([
+    ['a typographic quotation mark', lexical('“')],
+    ['an undefined name', "Unknown operator: `y'."],
+  ])('blames a spec that contains %s', (_title, message) => {
     expect(nextStep('parse', message)).toContain('Correct the spec');
   });
 });

@@ -153,10 +153,14 @@ describe.skipIf(!hasJava)('following a log', () => {
   });
 
   it.each([
-    [':3: not one JSON value', `${lines(header, ask)}oops\n`],
-    ['compressed', gzipSync(lines(header, ask))],
-    ['a trace of states', '{"vars":[],"states":[]}'],
-  ])('refuses bad input with "%s"', async (message, content) => {
+    [
+      'a line that is not JSON, and gives its number',
+      ':3: not one JSON value',
+      `${lines(header, ask)}oops\n`,
+    ],
+    ['compressed input', 'compressed', gzipSync(lines(header, ask))],
+    ['a trace of states instead of events', 'a trace of states', '{"vars":[],"states":[]}'],
+  ])('refuses %s', async (_title, message, content) => {
     await expect(followPipe(content)).rejects.toThrow(message);
   });
 

@@ -75,7 +75,7 @@ export function availabilitySection(status: AvailabilityStatus): Markup {
   const clearedAlarms =
     ended.length > 0 &&
     markup`<details data-key="ended"><summary>Cleared alarms (${ended.length})</summary>
-<ul class="told quiet">${ended.map((alarm) => alarmItem(alarm, nowMs))}</ul></details>`;
+<ul class="notices quiet">${ended.map((alarm) => alarmItem(alarm, nowMs))}</ul></details>`;
   return markup`<section id="availability">
 <header><h2>Availability</h2><p>${length / windowsPerHour} hours in 5-minute windows, UTC</p>
 <p class="legend"><span><i class="good"></i>no failures</span><span><i class="warn"></i>some failures</span><span><i class="bad"></i>below ${formatPercent(availabilityMin)}</span></p></header>

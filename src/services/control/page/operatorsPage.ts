@@ -46,7 +46,7 @@ export function operatorsPage(overview: Overview): Page {
 <style>${new Markup(pageStyle)}</style><script>${new Markup(pageScript)}</script></head>
 <body><nav><div><svg viewBox="0 0 24 24" aria-hidden="true">${logo}</svg><b>triad</b><span class="region">${region}</span>
 <span class="clock"><i class="dot good"></i>${time}</span></div>
-<p class="lost" role="alert">The control plane is unreachable. Last updated at ${time}.</p></nav>
+<p class="connection-lost" role="alert">The control plane is unreachable. Last updated at ${time}.</p></nav>
 <main>${summarySection(overview)}${availabilitySection(availability)}${zonesSection(overview)}${tablesSection(overview)}</main>
 <footer>Availability is the share of requests that did not fail; throttling and client errors do not count as failures.
 Also available as <a href="overview">JSON</a>.</footer></body></html>`;

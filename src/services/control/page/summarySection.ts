@@ -52,7 +52,7 @@ export function verdictOf(overview: Overview): { readonly tone: Tone; readonly t
 function noticeList(tone: Tone, items: readonly Markup[]): Markup {
   const hiddenCount = items.length - shownMax;
   const overflowItem = hiddenCount > 0 && markup`<li>… and ${formatNumber(hiddenCount)} more</li>`;
-  return markup`<ul class="told ${tone}">${items.slice(0, shownMax)}${overflowItem}</ul>`;
+  return markup`<ul class="notices ${tone}">${items.slice(0, shownMax)}${overflowItem}</ul>`;
 }
 
 export function alarmItem({ rule, text, sinceMs, untilMs }: Alarm, nowMs: number): Markup {
@@ -119,7 +119,7 @@ export function summarySection(overview: Overview): Markup {
   const alarms = availability.alarms.map((alarm) => alarmItem(alarm, availability.nowMs));
   const notices = noticesOf(overview).map((notice) => markup`<li><span>${notice}</span></li>`);
   return markup`<section id="summary">
-<h1><i class="dot ${tone}"></i>${text}</h1><p class="facts">${facts.join(' · ')}</p>
+<h1><i class="dot ${tone}"></i>${text}</h1><p class="region-summary">${facts.join(' · ')}</p>
 ${noticeList('bad', alarms)}${noticeList('warn', notices)}${tiles(overview)}
 </section>`;
 }

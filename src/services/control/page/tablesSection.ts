@@ -46,7 +46,7 @@ function heatMap({ partitions }: TableRow): Markup {
     const tooltip = `partition ${partition.group}: ${formatNumber(partition.read)} read and ${formatNumber(partition.write)} write units per second`;
     return markup`<rect class="${shadeOf(partition)}" x="${x}" width="${width}" height="1"><title>${tooltip}</title></rect>`;
   });
-  return markup`<svg class="map" viewBox="0 0 ${mapWidth} 1" preserveAspectRatio="none" role="img" aria-label="${formatCount(partitions.length, 'partition')}">${cells}</svg>`;
+  return markup`<svg class="heat-map" viewBox="0 0 ${mapWidth} 1" preserveAspectRatio="none" role="img" aria-label="${formatCount(partitions.length, 'partition')}">${cells}</svg>`;
 }
 
 const rateLabel = (number: number, tone = ''): Markup =>
@@ -90,14 +90,14 @@ const cell = (label: string, value: Markup): Markup =>
 
 function tableItem(row: TableRow, nowMs: number): Markup {
   const { table, served } = row;
-  return markup`<details class="table" data-key="table ${table}" data-name="${table}"><summary class="line">
+  return markup`<details class="table" data-key="table ${table}" data-name="${table}"><summary class="table-row">
 <span class="name"><b title="${table}">${table}</b>${badges(row)}</span>${heatMap(row)}
 ${cell('on disk', sizeLabel(row))}${cell('read units', rateLabel(row.read))}${cell('write units', rateLabel(row.write))}${cell('throttled', rateLabel(row.throttled, 'warn'))}
 ${cell('reads OK', availabilityLabel(served?.lately.read))}${cell('writes OK', availabilityLabel(served?.lately.write))}${historyChart(served, nowMs)}
-</summary><div class="inside">${partitionTable(row)}${clientsLine(row, nowMs)}</div></details>`;
+</summary><div class="table-details">${partitionTable(row)}${clientsLine(row, nowMs)}</div></details>`;
 }
 
-const headerRow = markup`<div class="line head" aria-hidden="true"><span>Table</span><span>Partitions by key range</span>
+const headerRow = markup`<div class="table-row column-headings" aria-hidden="true"><span>Table</span><span>Partitions by key range</span>
 <span class="cell" title="Approximate size of one copy">On disk</span><span class="cell">Read units</span><span class="cell">Write units</span><span class="cell">Throttled</span>
 <span class="cell">Reads OK</span><span class="cell">Writes OK</span><span>Last 2 hours</span></div>`;
 
@@ -120,6 +120,6 @@ export function tablesSection(overview: Overview): Markup {
       : 'consumed capacity and throttled requests per second';
   return markup`<section id="tables"><header><h2>Tables</h2><p>${note}</p>${legend}
 <input type="search" placeholder="Find a table" aria-label="Find a table"></header>
-<div class="card tables">${headerRow}${items}<p class="last" id="none" hidden>No matching tables.</p>
-${hiddenCount > 0 && markup`<p class="last">… and ${formatNumber(hiddenCount)} less busy tables: <code>triad status --json</code> lists all</p>`}</div></section>`;
+<div class="card tables">${headerRow}${items}<p class="list-footer" id="none" hidden>No matching tables.</p>
+${hiddenCount > 0 && markup`<p class="list-footer">… and ${formatNumber(hiddenCount)} less busy tables: <code>triad status --json</code> lists all</p>`}</div></section>`;
 }

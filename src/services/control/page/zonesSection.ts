@@ -20,7 +20,7 @@ function nodeRow(status: Node, replicasMax: number): Markup {
   const state = mode === 'up' ? '' : `${stateText[mode]}, `;
   const text = !up ? 'down' : state + (replicas === 0 ? 'no replicas' : load);
   return markup`<li><i class="dot ${tone}"></i><b>${node}</b><span class="${!up && 'bad'}">${text}</span>
-<svg viewBox="0 0 ${replicasMax} 1" preserveAspectRatio="none" aria-hidden="true"><rect class="held" width="${replicas}" height="1"/><rect class="led" width="${leads}" height="1"/></svg>
+<svg viewBox="0 0 ${replicasMax} 1" preserveAspectRatio="none" aria-hidden="true"><rect class="replica-count" width="${replicas}" height="1"/><rect class="leader-count" width="${leads}" height="1"/></svg>
 ${disk !== undefined && markup`<span class="disk">disk ${diskText(disk)}</span>`}</li>`;
 }
 
@@ -44,7 +44,7 @@ export function zonesSection({ nodes, metadata = [], availability }: Overview): 
       .filter((node) => node.zone === zone)
       .map((node) => nodeRow(node, replicasMax));
     return markup`<div class="card zone"><header><h3>${zone}</h3>${canaryBadge(canary)}</header><ul>${rows}</ul>
-${hasFailed && markup`<p class="why">Last canary failure: ${canary.why}</p>`}</div>`;
+${hasFailed && markup`<p class="canary-failure">Last canary failure: ${canary.why}</p>`}</div>`;
   });
   const up = metadata.filter((instance) => instance.up).length;
   const instances = `metadata service: ${up} of ${metadata.length} up`;

@@ -78,7 +78,7 @@ describe.skipIf(executablePath === undefined)(
       expect((await texts('.disk'))[0]).toBe('disk 27 % used, 362 GB free');
       expect((await texts('[data-label="on disk"]')).sort()).toEqual(['24 GB', '99 GB']);
       await open({ ...healthy, archive: { lagSeconds: 180 } });
-      expect(await texts('#summary .told.warn li')).toEqual([
+      expect(await texts('#summary .notices.warn li')).toEqual([
         'The archive is behind: not confirmed complete since the control plane started 3 min ago',
       ]);
     });
@@ -86,16 +86,16 @@ describe.skipIf(executablePath === undefined)(
     it('lists problems first among 100 tables, and fits every screen in light and dark mode', async () => {
       await open(overviewOf({ tables: 100, hasOutage: true }));
       expect(await page.title()).toBe('4 alarms · shop-eu · triad');
-      expect(await texts('#summary .told b')).toEqual(['service', 'table', 'clients', 'canary']);
-      expect(await texts('#summary .told.warn li')).toContain('n2 does not answer');
+      expect(await texts('#summary .notices b')).toEqual(['service', 'table', 'clients', 'canary']);
+      expect(await texts('#summary .notices.warn li')).toContain('n2 does not answer');
       const names = await texts('.table .name');
       expect([names.length, ...names.slice(0, 2)]).toEqual([
         100,
         'ordersalarm',
         'carts1 splitting',
       ]);
-      expect(await page.locator('.map .bad').getAttribute('x')).toBe('687.5');
-      expect(await page.locator('.map .warn').count()).toBe(1);
+      expect(await page.locator('.heat-map .bad').getAttribute('x')).toBe('687.5');
+      expect(await page.locator('.heat-map .warn').count()).toBe(1);
       await page.locator('.table summary').first().click();
       for (const width of [1_280, 800, 360]) {
         await page.setViewportSize({ width, height: 900 });
@@ -114,10 +114,10 @@ describe.skipIf(executablePath === undefined)(
       await page.getByText('orders', { exact: true }).click();
       await page.getByLabel('Find a table').fill('RS');
       currentOverview = undefined;
-      await page.locator('.lost').waitFor();
+      await page.locator('.connection-lost').waitFor();
       currentOverview = overviewOf({ tables: 7, hasOutage: true });
       await expect.poll(() => texts('h1'), waitOptions).toEqual(['4 alarms']);
-      expect(await page.locator('.lost').isVisible()).toBe(false);
+      expect(await page.locator('.connection-lost').isVisible()).toBe(false);
       expect(await texts('.table:visible .name b')).toEqual(['orders', 'customers']);
       expect(await texts('.table[open] .name b')).toEqual(['orders']);
       expect(await page.locator('input:focus').inputValue()).toBe('RS');
