@@ -68,13 +68,17 @@ interface OpenExecution {
   end(error?: unknown): Promise<void>;
 }
 
+function throwIfPresent(error: unknown): void {
+  if (error) throw error as Error;
+}
+
 /** Starts an instance at node 0, and keeps `execute` from returning until `end` is called. */
 function openExecution(driver: Driver): Promise<OpenExecution> {
   return new Promise((resolve, reject) => {
     const holdOpen = (calls: CodeCalls): Promise<void> =>
-      new Promise((finish, fail) =>
-        resolve({ calls, end: (error) => (error ? fail(error) : finish(), completion) }),
-      );
+      new Promise<unknown>((release) =>
+        resolve({ calls, end: (error) => (release(error), completion) }),
+      ).then(throwIfPresent);
     const completion: Promise<void> = driver.execute(0, holdOpen).then(({ failure }) => {
       if (failure === undefined) return;
       const { summary, error: { message = '' } = {} } = failure;

@@ -116,7 +116,7 @@ export class Comparison {
       if (actualAction === false) {
         if (modelState && this.#forbids(parent, call))
           return { code: { state, note: 'the code refuses this step too' }, modelState };
-        return { ...compared, code: { state, error: this.#diagnosis('refused', parent!, call) } };
+        return { ...compared, code: { state, error: this.#diagnosis('refused', parent, call) } };
       }
       const differs = actualAction !== undefined;
       if ((differs || modelState) && this.#forbids(parent, codeStep))
