@@ -57,20 +57,27 @@ Init ==
 Groups == DOMAIN logs
 Min(S) == CHOOSE x \in S : \A y \in S : x <= y
 Max(S) == CHOOSE x \in S : \A y \in S : x >= y
+\* Function f, extended or overridden so that it maps x to y.
 With(f, x, y) == [z \in DOMAIN f \cup {x} |-> IF z = x THEN y ELSE f[z]]
 
-\* The state of group g as of a slot. Item is an item's value, modelled as the
-\* number of writes to it. Until is the first key hash beyond the group's range,
-\* where the next group begins.
+\* The slots of g's log, up to `slot`, that hold entries of the given kind.
 Slots(g, slot, kind) == {i \in 1..slot : logs[g][i].kind = kind}
+\* The value of item p as of a slot, modelled as the number of writes to it.
 Item(g, slot, p) ==
   Cardinality({i \in Slots(g, slot, "write") : logs[g][i].place = p})
+\* The key hashes at which the log records a split, up to `slot`.
 Cuts(g, slot) == {logs[g][i].place : i \in Slots(g, slot, "split")}
+\* The first key hash beyond g's range as of a slot, where the next group
+\* begins.
 Until(g, slot) == Min({p \in Cuts(g, slot) : p > g} \cup {PlacesMax + 1})
 
+\* The group that currently owns key hash p.
 OwnerOf(p) == Max({g \in Groups : g <= p})
+\* The current value of every item.
 Table == [p \in Places |-> Item(OwnerOf(p), Len(logs[OwnerOf(p)]), p)]
+\* The total number of writes so far.
 Writes == Cardinality({w \in Places \X (1..WritesMax) : w[2] <= Table[w[1]]})
+\* The log of g with one more entry, stamped with the current time.
 Appended(g, kind, p) == Append(logs[g], [kind |-> kind, place |-> p, at |-> now])
 
 \* The last archived slot of g that was written at or before `time`.
@@ -98,17 +105,19 @@ Has(g, p) == g <= p /\ p < Until(g, SlotOf(g))
 \* The archive has caught up with all the slots that the restore waits for.
 Reaches == \A g \in point.groups : archived[g].last >= point.slots[g]
 \* The archive of g has started. A child's starts with its snapshot.
-IsBorn(g) == IF g = 1 THEN TRUE ELSE archived[g] # NotArchived
+HasArchive(g) == IF g = 1 THEN TRUE ELSE archived[g] # NotArchived
 \* The archive of g goes back far enough for the requested time.
-Tells(g) == point.time = Latest \/ archived[g].at <= point.time
+CoversTime(g) == point.time = Latest \/ archived[g].at <= point.time
 
 -----------------------------------------------------------------------------
+\* The clock ticks, and `past` records the table.
 Advance ==
   /\ now <= TimeMax
   /\ now' = now + 1
   /\ past' = Append(past, Table)
   /\ UNCHANGED <<logs, archived, point, acknowledged, restored>>
 
+\* The owner of p commits a write to that item.
 Write(p) ==
   /\ Writes < WritesMax
   /\ logs' = With(logs, OwnerOf(p), Appended(OwnerOf(p), "write", p))
@@ -128,9 +137,9 @@ Split(p) ==
 Archive(g) ==
   /\ g \in Groups /\ archived[g].last < Len(logs[g])
   /\ archived' = [archived EXCEPT ![g] =
-       [first |-> IF IsBorn(g) THEN @.first ELSE Len(logs[g]),
+       [first |-> IF HasArchive(g) THEN @.first ELSE Len(logs[g]),
         last |-> Len(logs[g]),
-        at |-> IF IsBorn(g) THEN @.at ELSE now]]
+        at |-> IF HasArchive(g) THEN @.at ELSE now]]
   /\ UNCHANGED <<now, logs, past, point, acknowledged, restored>>
 
 \* A client requests a restore to a second that has already ended, or to Latest.
@@ -152,8 +161,8 @@ Mark(g) ==
 Restore ==
   /\ point.status = "asked" /\ DOMAIN point.slots = point.groups
   /\ Reaches
-  /\ \A g \in Chain(1) : IsBorn(g)
-  /\ IF \A g \in Chain(1) : Tells(g)
+  /\ \A g \in Chain(1) : HasArchive(g)
+  /\ IF \A g \in Chain(1) : CoversTime(g)
      THEN /\ point' = [point EXCEPT !.status = "restored"]
           /\ restored' = [p \in Places |->
                {[group |-> g, item |-> ItemGiven(g, p)] :

@@ -38,10 +38,14 @@ CONSTANTS
 Script == IF Workload = "transfer" THEN << <<1, 2, 3, 4>>, <<1, 3>> >>
                                    ELSE << <<1, 3>>, <<2>> >>
 Groups == DOMAIN Script
+\* A step is a pair <<group, slot>>.
 Steps == {s \in Groups \X (1..4) : s[2] <= Len(Script[s[1]])}
 Phase(s) == Script[s[1]][s[2]]
+\* The cut includes step s. A cut gives the last included slot of each group.
 In(s, cut) == s[2] <= cut[s[1]]
+\* The empty cut.
 Zero == [g \in Groups |-> 0]
+\* The mark for the region's initial state.
 Origin == [slots |-> Zero, reach |-> Zero]
 
 VARIABLES
@@ -51,7 +55,7 @@ VARIABLES
   pass,      \* the slots that the current pass has read
   passes,    \* the completed passes
   marks,     \* the published marks; mark i consists of passes i and i + 1
-  result
+  result     \* the outcome of the restore; see Restored
 
 vars == <<chosen, archived, losses, pass, passes, marks, result>>
 
@@ -70,12 +74,16 @@ Init ==
 -----------------------------------------------------------------------------
 Min(a, b) == IF a < b THEN a ELSE b
 Max(a, b) == IF a > b THEN a ELSE b
+\* Mark i: a lower (`slots`) and an upper (`reach`) bound on a consistent cut.
 MarkOf(i) == [slots |-> passes[i], reach |-> passes[i + 1]]
 
+\* The groups whose archives do not extend as far as the mark claims.
 Missing(mark) == {g \in Groups : archived[g].last < mark.reach[g]}
 
+\* Mark `lower` ends no later than mark `upper` begins, in every group.
 Precedes(lower, upper) == \A g \in Groups : lower.reach[g] <= upper.slots[g]
 
+\* The cut that the clocks suggest, clamped to lie between the two marks.
 Bounded(byClock, lower, upper) ==
   [g \in Groups |-> Max(lower.reach[g], Min(byClock[g], upper.slots[g]))]
 
@@ -88,10 +96,10 @@ Window(lower, upper) ==
 \* steps of earlier phases.
 RECURSIVE Closed(_, _)
 Closed(cut, steps) ==
-  LET due == {s \in steps : /\ ~In(s, cut)
-                            /\ \E t \in steps : In(t, cut) /\ Phase(t) > Phase(s)}
-  IN IF due = {} THEN cut
-     ELSE LET s == CHOOSE s \in due : TRUE
+  LET required == {s \in steps : /\ ~In(s, cut)
+                                 /\ \E t \in steps : In(t, cut) /\ Phase(t) > Phase(s)}
+  IN IF required = {} THEN cut
+     ELSE LET s == CHOOSE s \in required : TRUE
           IN Closed([cut EXCEPT ![s[1]] = s[2]], steps)
 
 \* Step s calls for queueing the index update again, because the index may be
@@ -110,6 +118,10 @@ IsProved(lower, cut, upper) ==
   \/ IsSettled(cut, upper)
   \/ \A g \in Groups : archived[g].first <= lower.slots[g]
 
+\* The outcome of a restore between two marks. It is "refused" if the archive
+\* lacks needed data, "proved" if the cut is known to be consistent, and
+\* otherwise "warned". `cut` is what was restored, `promised` the cut it started
+\* from, and `requeued` whether the index update was queued again.
 Restored(byClock, lower, upper) ==
   LET start == Bounded(byClock, lower, upper)
       steps == IF IsSettled(start, upper) THEN {} ELSE Window(lower, upper)
@@ -123,7 +135,7 @@ Restored(byClock, lower, upper) ==
            promised |-> start]
 
 -----------------------------------------------------------------------------
-\* Group g commits its next step of the workload.
+\* Commit. Group g commits its next step of the workload.
 Take(g) ==
   LET s == <<g, chosen[g] + 1>> IN
   /\ result = NoResult /\ s \in Steps
@@ -132,6 +144,7 @@ Take(g) ==
   /\ archived' = IF Lags THEN archived ELSE [archived EXCEPT ![g].last = @ + 1]
   /\ UNCHANGED <<losses, pass, passes, marks, result>>
 
+\* Group g uploads all its committed steps to the archive.
 Archive(g) ==
   /\ result = NoResult /\ archived[g].last < chosen[g]
   /\ archived' = [archived EXCEPT ![g].last = chosen[g]]
@@ -144,8 +157,8 @@ Lose(g) ==
   /\ losses' = losses + 1
   /\ UNCHANGED <<chosen, pass, passes, marks, result>>
 
-\* The leader's log no longer goes back far enough to refill the archive, so the
-\* leader uploads a snapshot of its items.
+\* Snapshot upload. The leader's log no longer goes back far enough to refill
+\* the archive, so the leader uploads a snapshot of its items.
 Seed(g) ==
   /\ result = NoResult /\ losses > 0
   /\ archived[g] = NotArchived /\ chosen[g] > 0
@@ -160,6 +173,8 @@ Observe(g) ==
                                 ELSE pass' = read /\ UNCHANGED passes
   /\ UNCHANGED <<chosen, archived, losses, marks, result>>
 
+\* The control plane publishes mark i, once the archive holds all that it
+\* claims.
 Publish(i) ==
   /\ result = NoResult /\ i < Len(passes) /\ i \notin marks
   /\ Missing(MarkOf(i)) = {}

@@ -25,6 +25,7 @@ EXTENDS Naturals
 
 CONSTANTS Nodes, FormatMax
 
+\* The versions of the data format, oldest first.
 Formats == 0..FormatMax
 
 VARIABLES
@@ -78,13 +79,13 @@ Start(n, f) ==
 \* changes.
 Hear(n, m) ==
   /\ n # m /\ {n, m} \subseteq up
-  /\ LET told == [heard[n] EXCEPT ![m] = [reads |-> reads[m], pinned |-> pinned[m]]]
-         followed == IF pinned[m] <= reads[n] THEN pinned[m] ELSE inUse[m]
-         own == Max({pinned[n], followed})
-         common == Min({own} \cup {told[o].pinned : o \in Others(n)})
-     IN /\ heard' = [heard EXCEPT ![n] = told]
-        /\ pinned' = [pinned EXCEPT ![n] = own]
-        /\ inUse' = [inUse EXCEPT ![n] = Max({@, inUse[m], common})]
+  /\ LET reports == [heard[n] EXCEPT ![m] = [reads |-> reads[m], pinned |-> pinned[m]]]
+         adopted == IF pinned[m] <= reads[n] THEN pinned[m] ELSE inUse[m]
+         newPin == Max({pinned[n], adopted})
+         pinnedByAll == Min({newPin} \cup {reports[o].pinned : o \in Others(n)})
+     IN /\ heard' = [heard EXCEPT ![n] = reports]
+        /\ pinned' = [pinned EXCEPT ![n] = newPin]
+        /\ inUse' = [inUse EXCEPT ![n] = Max({@, inUse[m], pinnedByAll})]
   /\ UNCHANGED <<up, reads, written, ran>>
 
 \* A client request needs format f, so node n pins it. The request waits until

@@ -54,6 +54,8 @@ VARIABLES
 vars ==
   <<alive, due, left, heard, phase, question, silent, messages, cut, steady>>
 
+\* The messages. A Question asks a peer whether it still hears the leader, as in
+\* a pre-vote, and an Answer replies to the question with the same number.
 Heartbeats == [type: {"Heartbeat"}, to: Followers]
 Questions == [type: {"Question"}, from: Followers, to: Followers,
               number: 1..QuestionMax]
@@ -89,6 +91,7 @@ Init ==
 \* The messages of `set` that enter the network, because their link is not cut.
 Sent(from, set) == {m \in set : <<from, m.to>> \notin cut}
 
+\* Follower r has received a heartbeat within the timeout.
 Hears(r) == heard[r] > 0
 
 \* The leader sends a heartbeat to every follower.
@@ -190,6 +193,7 @@ CutLink(l) ==
        <<IF m.type = "Heartbeat" THEN Leader ELSE m.from, m.to>> # l}
   /\ UNCHANGED <<alive, due, left, heard, phase, question, silent, steady>>
 
+\* A cut link is restored.
 Heal(l) ==
   /\ l \in cut
   /\ cut' = cut \ {l}

@@ -47,6 +47,7 @@ Init ==
 \* room between two regions for the stamp of an expiry.
 Rank(r) == 2 * r
 
+\* Copy a has a later timestamp than copy b. Ties are broken by region.
 IsLater(a, b) == a.time > b.time \/ (a.time = b.time /\ a.region > b.region)
 
 -----------------------------------------------------------------------------
@@ -74,14 +75,16 @@ Expire(r) ==
   /\ writes' = writes + 1
   /\ UNCHANGED <<sent, taken>>
 
-\* A worker finds a mark, reads the item and sends it.
+\* Replicate. A worker finds a mark (a pending-replication flag) for region
+\* `to`, reads the item and sends it there.
 Send(r, to) ==
   /\ to \in marks[r]
   /\ sent' = sent \cup {[from |-> r, to |-> to, copy |-> copy[r]]}
   /\ UNCHANGED <<copy, marks, taken, writes>>
 
-\* Region r receives a copy and keeps it if its stamp is later. It acknowledges
-\* the copy in either case.
+\* Last writer wins. Region r receives a copy and keeps it if its stamp is
+\* later. It acknowledges the copy in either case, by adding the message to
+\* `taken`.
 Merge(r, from) ==
   \E m \in sent :
     /\ m.to = r /\ m.from = from
@@ -89,8 +92,8 @@ Merge(r, from) ==
     /\ taken' = taken \cup {m}
     /\ UNCHANGED <<marks, sent, writes>>
 
-\* The acknowledgement arrives and the mark is removed, unless the item has
-\* changed since the copy was sent.
+\* An acknowledgement (in `taken`) arrives and the pending-replication mark is
+\* removed, unless the item has changed since the copy was sent.
 Unmark(r, to) ==
   \E m \in taken :
     /\ m.from = r /\ m.to = to /\ to \in marks[r]
@@ -114,6 +117,7 @@ FairSpec ==
        WF_vars(Send(r, o)) /\ WF_vars(Merge(r, o)) /\ WF_vars(Unmark(r, o))
 
 -----------------------------------------------------------------------------
+\* Quiescence: no region has anything left to replicate.
 IsAtRest == \A r \in Regions : marks[r] = {}
 
 \* When no marks remain, all regions hold the same copy.

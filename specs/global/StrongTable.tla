@@ -25,6 +25,7 @@ EXTENDS Naturals, FiniteSets
 CONSTANTS Regions, Ballots
 ASSUME Ballots \subseteq Nat \ {0}
 
+\* The minimal majorities.
 Quorums == {Q \in SUBSET Regions : Cardinality(Q) = Cardinality(Regions) \div 2 + 1}
 
 \* A vote consists of a version, the write that creates it, and the ballot in
@@ -59,6 +60,7 @@ Latest(votes) ==
   LET top == CHOOSE a \in votes : \A b \in votes : ~IsAbove(b, a)
   IN IF votes = {top} THEN [top EXCEPT !.ballot = Learned] ELSE top
 
+\* The proposals that a quorum has accepted.
 Chosen ==
   {p \in proposals :
      \E Q \in Quorums : \A r \in Q : [from |-> r, ballot |-> p.ballot] \in accepts}
@@ -66,28 +68,30 @@ Chosen ==
 IsProposed(b) == \E p \in proposals : p.ballot = b
 
 -----------------------------------------------------------------------------
-\* A region promises each ballot only once, so two proposers cannot both get a
-\* quorum for it.
+\* Phase 1b. A region promises each ballot only once, so two proposers cannot
+\* both get a quorum for it.
 Promise(r, b) ==
   /\ b > promised[r] /\ ~IsProposed(b)
   /\ promised' = [promised EXCEPT ![r] = b]
   /\ promises' = promises \cup {[from |-> r, ballot |-> b, vote |-> vote[r]]}
   /\ UNCHANGED <<vote, proposals, accepts>>
 
-\* With promises from a quorum, the proposer of b proposes the next version if
-\* the latest is chosen, and otherwise proposes the latest again.
+\* Phase 2a. With promises from a quorum, the proposer of b proposes the next
+\* version if the latest is chosen, and otherwise proposes the latest again.
 Propose(b) ==
   \E Q \in Quorums :
-    LET own == {m \in promises : m.ballot = b}
-        top == Latest({m.vote : m \in {m \in own : m.from \in Q}})
-    IN /\ Q \subseteq {m.from : m \in own}
+    LET received == {m \in promises : m.ballot = b}
+        top == Latest({m.vote : m \in {m \in received : m.from \in Q}})
+    IN /\ Q \subseteq {m.from : m \in received}
        /\ proposals' = proposals \cup
             {IF top.ballot = Learned
              THEN [version |-> top.version + 1, write |-> b, ballot |-> b]
              ELSE [top EXCEPT !.ballot = b]}
-       /\ promises' = promises \ own
+       /\ promises' = promises \ received
        /\ UNCHANGED <<promised, vote, accepts>>
 
+\* Phase 2b. Region r accepts the proposal of ballot b, unless it has promised a
+\* higher ballot or its vote is at least as recent.
 Accept(r, b) ==
   \E p \in proposals :
     /\ p.ballot = b /\ b >= promised[r]

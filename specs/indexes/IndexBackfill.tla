@@ -41,11 +41,13 @@ WriteUnmarked(k) ==
   /\ item' = [key |-> k, write |-> item.write + 1]
   /\ UNCHANGED <<marks, index, count, feeder, sent, crashes, fenced, life>>
 
+\* After the fence, a write leaves a mark as usual.
 WriteMarked(k) ==
   /\ fenced
   /\ Write(k)
   /\ UNCHANGED <<fenced, life>>
 
+\* The group logs the fence.
 Fence ==
   /\ ~fenced
   /\ fenced' = TRUE
@@ -66,6 +68,7 @@ Find(f) ==
        [Idle EXCEPT !.phase = IF Found.keys = {} THEN "applied" ELSE "taken", !.marks = {Found}]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes, fenced, life>>
 
+\* The ordinary steps of feeder f, up to sending its write, or a crash.
 Feed(f) == (Take(f) \/ Locate(f) \/ Read(f) \/ Crash(f)) /\ UNCHANGED <<fenced, life>>
 
 \* Feeder f finishes its work. If that was the scan, the index is now filled and
@@ -78,6 +81,7 @@ End(f) ==
 \* The index's groups still accept new entries.
 IsTaken == life \in {"made", "filled"}
 
+\* An index that has not been dropped applies write w.
 TakeEntries(w) == IsTaken /\ Apply(w) /\ UNCHANGED <<fenced, life>>
 
 \* A dropped index applies only the deletions in a write, but still reports
@@ -100,12 +104,15 @@ Retry(w) ==
   /\ feeder' = [feeder EXCEPT ![w.by] = [Idle EXCEPT !.phase = "taken", !.marks = w.marks]]
   /\ UNCHANGED <<item, marks, index, count, crashes>>
 
+\* The index rejects write w, whose counter is stale.
 RefuseEntries(w) ==
   /\ IF Waits(w) /\ Fills(w.by) THEN Retry(w) ELSE Refuse(w)
   /\ UNCHANGED <<fenced, life>>
 
+\* Some index write arrives.
 DeliverEntries == \E w \in sent : TakeEntries(w) \/ PassOver(w) \/ RefuseEntries(w)
 
+\* The index is dropped, and stops accepting new entries.
 Drop ==
   /\ IsTaken
   /\ life' = "gone"
@@ -118,6 +125,7 @@ Empty ==
   /\ index' = [k \in Keys |-> 0]
   /\ UNCHANGED <<item, marks, count, feeder, sent, crashes, fenced>>
 
+\* Any background step that builds or maintains the index.
 Work ==
   \/ Fence
   \/ \E f \in Feeders : Find(f) \/ Feed(f) \/ End(f)

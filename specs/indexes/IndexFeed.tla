@@ -38,6 +38,7 @@ VARIABLES
 
 vars == <<item, marks, index, count, feeder, sent, crashes>>
 
+\* The state of a feeder that has no work.
 Idle == [phase |-> "idle", marks |-> {}, count |-> 0, item |-> [key |-> None, write |-> 0]]
 
 Init ==
@@ -64,18 +65,19 @@ Write(k) ==
 \* index group is unavailable.
 Take(f) ==
   /\ feeder[f].phase = "idle"
-  /\ \E some \in (SUBSET marks) \ {{}} :
-       feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = some]]
+  /\ \E picked \in (SUBSET marks) \ {{}} :
+       feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = picked]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes>>
 
-\* In Locate, feeder f reads the index's counter. In Read, it then reads the
-\* item and sends the conditional write. This order ensures that it cannot
-\* overwrite a newer entry.
+\* Feeder f reads the index's counter. It does so before it reads the item, so
+\* that it cannot overwrite a newer entry.
 Locate(f) ==
   /\ feeder[f].phase = "taken"
   /\ feeder' = [feeder EXCEPT ![f].phase = "located", ![f].count = count]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes>>
 
+\* Feeder f reads the item, and sends a write that is conditional on the
+\* counter.
 Read(f) ==
   /\ feeder[f].phase = "located"
   /\ feeder' = [feeder EXCEPT ![f].phase = "sent", ![f].item = item]
@@ -84,25 +86,27 @@ Read(f) ==
   /\ UNCHANGED <<item, marks, index, count, crashes>>
 
 (***************************************************************************)
-(* The index applies a write w only if w's counter is current, and         *)
-(* otherwise refuses it. Tell passes the result to w's feeder, provided    *)
-(* that the feeder is still waiting for this write (Waits).                *)
+(* The entry that index write w gives key k, or 0 to delete it.            *)
 (***************************************************************************)
 Entry(w, k) == IF w.item.key = k THEN w.item.write ELSE 0
 
+\* The index keys whose entries w sets or deletes.
 Touched(w) == UNION {m.keys : m \in w.marks}
 
+\* The feeder that sent w is still waiting for the reply to it.
 Waits(w) ==
   /\ feeder[w.by].phase = "sent"
   /\ feeder[w.by].count = w.count
   /\ feeder[w.by].item = w.item
   /\ feeder[w.by].marks = w.marks
 
+\* Reply. Moves w's feeder to the given phase, if it is still waiting for w.
 Tell(w, phase) ==
   feeder' = IF ~Waits(w) THEN feeder
             ELSE IF phase = "idle" THEN [feeder EXCEPT ![w.by] = Idle]
             ELSE [feeder EXCEPT ![w.by].phase = phase]
 
+\* The compare-and-set succeeds: w's counter is current, so the index applies w.
 Apply(w) ==
   /\ w \in sent
   /\ w.count = count
@@ -112,6 +116,7 @@ Apply(w) ==
   /\ Tell(w, "applied")
   /\ UNCHANGED <<item, marks, crashes>>
 
+\* The compare-and-set fails: w's counter is stale, so its feeder starts over.
 Refuse(w) ==
   /\ w \in sent
   /\ w.count # count
@@ -119,6 +124,7 @@ Refuse(w) ==
   /\ Tell(w, "idle")
   /\ UNCHANGED <<item, marks, index, count, crashes>>
 
+\* Some index write arrives.
 Deliver == \E w \in sent : Apply(w) \/ Refuse(w)
 
 \* Feeder f deletes the marks that it picked up. Later marks remain.

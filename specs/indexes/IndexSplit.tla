@@ -30,21 +30,26 @@ SplitInit == Init /\ cut = WritesMax /\ apart = 0 /\ writers = <<>>
 \* The marks stored in the group that feeder f works for.
 Mine(f) == {m \in marks : (m.write > cut) = (f \in Late)}
 
+\* Feeder f picks up all the marks of its own group.
 TakeMine(f) ==
   /\ feeder[f].phase = "idle"
   /\ Mine(f) # {}
   /\ feeder' = [feeder EXCEPT ![f] = [Idle EXCEPT !.phase = "taken", !.marks = Mine(f)]]
   /\ UNCHANGED <<item, marks, index, count, sent, crashes, cut, apart, writers>>
 
+\* The remaining steps of feeder f, which splits do not change.
 Follow(f) == (Locate(f) \/ Read(f) \/ Clear(f) \/ Crash(f)) /\ UNCHANGED <<cut, apart, writers>>
 
 WriteItem(k) == Write(k) /\ UNCHANGED <<cut, apart, writers>>
 
+\* The index applies write w, and `writers` records whether it came from a
+\* feeder of the child (one in Late).
 TakeWrite(w) ==
   /\ Apply(w)
   /\ writers' = Append(writers, w.by \in Late)
   /\ UNCHANGED <<cut, apart>>
 
+\* The index rejects write w, whose counter is stale.
 RefuseWrite(w) == Refuse(w) /\ UNCHANGED <<cut, apart, writers>>
 
 DeliverWrite == \E w \in sent : TakeWrite(w) \/ RefuseWrite(w)

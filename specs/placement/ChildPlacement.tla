@@ -140,12 +140,15 @@ Fork(d) ==
   /\ children' = children \cup {d}
   /\ UNCHANGED <<table, child, asking, split, parents, dropped>>
 
+\* A client deletes the table. A confirmed child ("born") goes back to being
+\* merely reserved ("listed").
 Delete ==
   /\ table = "active"
   /\ table' = "deleting"
   /\ child' = IF child = "born" THEN "listed" ELSE child
   /\ UNCHANGED <<asking, split, parents, children, dropped>>
 
+\* Disk d deletes its replica of the parent, once the table is being deleted.
 DropParent(d) ==
   /\ table # "active"
   /\ d \in parents
@@ -162,6 +165,7 @@ DropChild(d) ==
   /\ dropped' = dropped \cup {d}
   /\ UNCHANGED <<table, child, asking, split, parents>>
 
+\* The parent has lost its majority, so it can commit nothing more.
 ParentEnded == ~IsQuorum(parents, Disks)
 
 \* A majority of disks have dropped the child permanently.

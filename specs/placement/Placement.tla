@@ -25,6 +25,7 @@ CONSTANTS
   NumbersMax,  \* the highest group number
   LossMax      \* the maximum number of lost disks
 
+\* The group numbers that may be allocated.
 Numbers == 1..NumbersMax
 
 VARIABLES

@@ -25,8 +25,8 @@
 (* is never automatic.                                                     *)
 (*                                                                         *)
 (* Omitted, and why that is safe:                                          *)
-(* - Logs. They are inherited and joined whole (Replication), so here a    *)
-(*   ballot has a single value.                                            *)
+(* - Logs. A new leader takes over one voter's entire log, and followers   *)
+(*   adopt it in one step (Replication), so here a log is a single value.  *)
 (* - Leases. Every crash erases them, with or without a hole.              *)
 (* - Crashes without a hole, which do no more harm than a member that is   *)
 (*   arbitrarily slow.                                                     *)
@@ -44,6 +44,7 @@ CONSTANTS
 
 Ballots == 1..BallotMax
 
+\* The only member that may campaign for ballot b.
 Owner(b) == IF b % 2 = 1 THEN Odd ELSE Even
 
 ASSUME MembersAssumption ==
@@ -56,21 +57,22 @@ VARIABLES
   accepted,  \* per member: the ballot whose value it holds, or 0
   told,      \* records [of, by, promised]: member `by` has reported its promise
              \* to member `of` during that member's current doubt
-  joining,   \* per member: the ballots promised during its current doubt
+  joining,   \* per member: the ballots promised during its current doubt,
+             \* which are the only ones that it may accept (see Join)
   asking,    \* the ballots whose owners are still collecting promises
   promises,  \* the promises sent; `sure` means the sender was not in doubt
   value,     \* per ballot: its value, or 0 if it has none yet. A value is named
              \* after the ballot that first proposed it.
-  joined,    \* per ballot: the members that have acknowledged its value
+  joined,    \* per ballot: the members that have accepted its value (phase 2b)
   lost,      \* the members that an operator has declared permanently lost
   holes      \* history variable: the number of crashes that left a hole
 
-own == <<doubt, promised, accepted, told, joining>>
-ballots == <<asking, promises, value, joined>>
-vars == <<own, ballots, lost, holes>>
+memberVars == <<doubt, promised, accepted, told, joining>>
+ballotVars == <<asking, promises, value, joined>>
+vars == <<memberVars, ballotVars, lost, holes>>
 
-\* The remaining members.
-Left == Replicas \ lost
+\* The members that have not been declared lost.
+Remaining == Replicas \ lost
 
 TypeOK ==
   /\ doubt \subseteq Replicas
@@ -101,16 +103,19 @@ Init ==
 
 -----------------------------------------------------------------------------
 \* Member r, which is in doubt, knows that member `by` had not yet promised
-\* ballot b when r's doubt began.
+\* ballot b when r's doubt began. The evidence is a report in `told` of a lower
+\* promise.
 IsNew(r, b, by) ==
   \E t \in told : t.of = r /\ t.by = by /\ t.promised < b
 
 (***************************************************************************)
-(* Member r records and sends a promise for ballot b. The promise says     *)
-(* whether r is in doubt.                                                  *)
+(* Promise (Paxos phase 1b), the step shared by Stand and Answer. Member r *)
+(* records and sends a promise for ballot b, with `sure` set unless r is   *)
+(* in doubt. If it is, it notes in `joining` that it made this promise     *)
+(* after its crash.                                                        *)
 (***************************************************************************)
 Vow(r, b) ==
-  /\ r \in Left /\ promised[r] < b
+  /\ r \in Remaining /\ promised[r] < b
   /\ promised' = [promised EXCEPT ![r] = b]
   /\ promises' = {p \in promises : p.ballot # b \/ p.from # r}
        \cup {[ballot |-> b, from |-> r, accepted |-> accepted[r],
@@ -120,18 +125,19 @@ Vow(r, b) ==
   /\ UNCHANGED <<doubt, accepted, told, value, joined, lost, holes>>
 
 (***************************************************************************)
-(* Member r campaigns for ballot b. A member in doubt does not know which  *)
-(* ballots it has used, so b must exceed the reported promises of all      *)
-(* others.                                                                 *)
+(* Campaign (phase 1a). Member r promises its own ballot b, which serves   *)
+(* as the prepare request, and starts collecting promises (`asking`). A    *)
+(* member in doubt does not know which ballots it has used, so b must      *)
+(* exceed the reported promises of all others.                             *)
 (***************************************************************************)
 Stand(r, b) ==
   /\ r = Owner(b) /\ b \notin asking
-  /\ r \in doubt => \A q \in Left \ {r} : IsNew(r, b, q)
+  /\ r \in doubt => \A q \in Remaining \ {r} : IsNew(r, b, q)
   /\ Vow(r, b)
   /\ asking' = asking \cup {b}
 
-\* Member r promises another member's ballot. If r is in doubt, the ballot must
-\* have begun after its doubt did.
+\* Reply to a prepare request (phase 1b). Member r promises another member's
+\* ballot. If r is in doubt, the ballot must have begun after its doubt did.
 Answer(r, b) ==
   /\ r # Owner(b)
   /\ \E p \in promises : p.ballot = b /\ p.from = Owner(b)
@@ -141,39 +147,41 @@ Answer(r, b) ==
 
 \* Every remaining member has promised ballot b.
 IsPromisedByAll(b) ==
-  \A r \in Left : \E p \in promises : p.ballot = b /\ p.from = r
+  \A r \in Remaining : \E p \in promises : p.ballot = b /\ p.from = r
 
-\* The value of the highest ballot accepted in the promises `some`, or b's own
-\* new value if there is none.
-Best(some, b) ==
-  LET best == CHOOSE p \in some : \A q \in some : p.accepted >= q.accepted
+\* The value of the highest ballot accepted in the promises `received`, or b's
+\* own new value if there is none.
+ValueToPropose(received, b) ==
+  LET best == CHOOSE p \in received : \A q \in received : p.accepted >= q.accepted
   IN IF best.accepted = 0 THEN b ELSE value[best.accepted]
 
 (***************************************************************************)
-(* The owner of b becomes leader with promises from the members `some`.    *)
-(* These must be either all remaining members, or a majority that includes *)
-(* the owner and has no member in doubt.                                   *)
+(* Win the election and propose (phase 2a). The owner of b becomes leader  *)
+(* with promises from the set of voters `some`. These must be either all   *)
+(* remaining members, or a majority that includes the owner and has no     *)
+(* member in doubt (every promise is `sure`).                              *)
 (***************************************************************************)
 Lead(b, some) ==
-  LET heard == {p \in promises : p.ballot = b /\ p.from \in some}
+  LET received == {p \in promises : p.ballot = b /\ p.from \in some}
   IN /\ b \in asking /\ promised[Owner(b)] = b
-     /\ {p.from : p \in heard} = some
-     /\ \/ Left \subseteq some
-        \/ /\ \A p \in heard : p.sure
+     /\ {p.from : p \in received} = some
+     /\ \/ Remaining \subseteq some
+        \/ /\ \A p \in received : p.sure
            /\ Owner(b) \in some
            /\ IsQuorum(some, Replicas)
-     /\ value' = [value EXCEPT ![b] = Best(heard, b)]
+     /\ value' = [value EXCEPT ![b] = ValueToPropose(received, b)]
      /\ asking' = asking \ {b}
-     /\ UNCHANGED <<own, promises, joined, lost, holes>>
+     /\ UNCHANGED <<memberVars, promises, joined, lost, holes>>
 
 (***************************************************************************)
-(* Member r adopts the value of the ballot that it promised. A member in   *)
-(* doubt may do so only once all members have promised, and this ends its  *)
-(* doubt.                                                                  *)
+(* Accept (phase 2b). Member r adopts the value of the ballot that it      *)
+(* promised, and its vote is recorded in `joined`. A member in doubt may   *)
+(* do so only if it promised b during this doubt (`joining`) and all       *)
+(* members have promised b too. This ends its doubt.                       *)
 (***************************************************************************)
 Join(r, b) ==
   /\ value[b] # 0
-  /\ r \in Left /\ promised[r] = b /\ accepted[r] < b
+  /\ r \in Remaining /\ promised[r] = b /\ accepted[r] < b
   /\ r \in doubt => b \in joining[r] /\ IsPromisedByAll(b)
   /\ accepted' = [accepted EXCEPT ![r] = b]
   /\ joined' = [joined EXCEPT ![b] = @ \cup {r}]
@@ -182,19 +190,21 @@ Join(r, b) ==
   /\ joining' = [joining EXCEPT ![r] = {}]
   /\ UNCHANGED <<promised, asking, promises, value, lost, holes>>
 
-\* Member q reports its current promise to member r, which is in doubt. One
-\* report from each member is enough.
+\* Recovery reply. Member q reports its current promise to member r, which is in
+\* doubt and records it in `told`. One report from each member is enough.
 Tell(q, r) ==
-  /\ r \in doubt /\ q # r /\ {q, r} \subseteq Left
+  /\ r \in doubt /\ q # r /\ {q, r} \subseteq Remaining
   /\ \A t \in told : t.of # r \/ t.by # q
   /\ told' = told \cup {[of |-> r, by |-> q, promised |-> promised[q]]}
-  /\ UNCHANGED <<doubt, promised, accepted, joining, ballots, lost, holes>>
+  /\ UNCHANGED <<doubt, promised, accepted, joining, ballotVars, lost, holes>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* Power fails during an fsync and leaves a hole in r's log. Normally the  *)
-(* missing data was never durable or acknowledged, but a Frail disk may    *)
-(* also lose promises and accepted values.                                 *)
+(* Crash with a torn write. Power fails during an fsync and leaves a hole  *)
+(* in the log of r, one of the members that may crash (Torn). Normally the *)
+(* missing data was never durable or acknowledged. But if r's disk may     *)
+(* lose durable data (Frail), its promise and accepted value may revert to *)
+(* earlier ones.                                                           *)
 (***************************************************************************)
 Tear(r) ==
   /\ r \in Torn \ lost
@@ -202,25 +212,27 @@ Tear(r) ==
   /\ holes' = holes + 1
   /\ \/ UNCHANGED <<promised, accepted>>
      \/ /\ r \in Frail
-        /\ \E held \in {0} \cup {b \in Ballots : r \in joined[b]} :
-           \E vow \in held..promised[r] :
-             /\ accepted' = [accepted EXCEPT ![r] = held]
-             /\ promised' = [promised EXCEPT ![r] = vow]
+        /\ \E lastAccepted \in {0} \cup {b \in Ballots : r \in joined[b]} :
+           \E lastPromised \in lastAccepted..promised[r] :
+             /\ accepted' = [accepted EXCEPT ![r] = lastAccepted]
+             /\ promised' = [promised EXCEPT ![r] = lastPromised]
   /\ doubt' = doubt \cup {r}
   /\ told' = {t \in told : t.of # r}
   /\ joining' = [joining EXCEPT ![r] = {}]
   /\ asking' = {b \in asking : Owner(b) # r}
   /\ UNCHANGED <<promises, value, joined, lost>>
 
-MayGiveUp(some) == IsQuorum(Replicas \ some, Replicas)
+\* A majority would remain without `lostMembers`.
+MayGiveUp(lostMembers) == IsQuorum(Replicas \ lostMembers, Replicas)
 
-\* An operator declares member r lost, provided that a majority remains.
+\* Permanent failure. An operator declares member r lost, provided that it is
+\* one of those that may fail for good (Mortal) and that a majority remains.
 GiveUp(r) ==
   /\ r \in Mortal \ lost
   /\ MayGiveUp(lost \cup {r})
   /\ lost' = lost \cup {r}
   /\ asking' = {b \in asking : Owner(b) # r}
-  /\ UNCHANGED <<own, promises, value, joined, holes>>
+  /\ UNCHANGED <<memberVars, promises, value, joined, holes>>
 
 -----------------------------------------------------------------------------
 Next ==

@@ -35,6 +35,8 @@ VARIABLES
 
 vars == <<stored, found, mode, damages>>
 
+\* A slot's contents: None if it is empty, Garbage if it fails its checksum, or
+\* else one of Values.
 None == "none"
 Garbage == "garbage"
 Values == {"chosen", "unchosen"}
@@ -43,6 +45,7 @@ Slots == 1..Records
 \* The value that member r originally wrote and acknowledged in slot s.
 Written(r, s) == IF r \in Deposed /\ s = Records THEN "unchosen" ELSE "chosen"
 
+\* A log in which every slot is empty.
 Nothing == [s \in Slots |-> None]
 
 TypeOK ==
@@ -58,6 +61,7 @@ Init ==
   /\ damages = 0
 
 -----------------------------------------------------------------------------
+\* The slots of r's log that fail their checksum.
 Damaged(r) == {s \in Slots : stored[r][s] = Garbage}
 
 \* Member r has found a copy of each of its damaged records.
@@ -91,6 +95,8 @@ Patch(r, s) ==
   /\ found' = [found EXCEPT ![r][s] = None]
   /\ UNCHANGED <<mode, damages>>
 
+\* A quarantined member restarts and forgets the copies that it has found. It
+\* serves again if no damage remains.
 Restart(r) ==
   /\ mode[r] = "quarantined"
   /\ found' = [found EXCEPT ![r] = Nothing]
@@ -115,6 +121,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
+\* Any step that advances a repair.
 Progress ==
   \E r \in Replicas :
     \/ \E s \in Slots : Patch(r, s) \/ \E p \in Replicas : Receive(r, s, p)
@@ -133,6 +140,7 @@ ExactInv ==
 \* A delayed repair never restores any data of a retired member.
 RetiredInv == \A r \in Replicas : mode[r] = "retired" => stored[r] = Nothing
 
+\* Each damaged record of r is intact on some member.
 Repairable(r) == \A s \in Damaged(r) : \E p \in Replicas : stored[p][s] = Written(r, s)
 
 \* No member stays in quarantine if each of its damaged records is intact on

@@ -46,10 +46,11 @@ Init ==
   /\ damages = 0 /\ mistakes = 0
 
 -----------------------------------------------------------------------------
-\* The replicas with no reported damage. They serve requests and rebuilds.
+\* The healthy replicas, as far as anyone knows: they hold a copy and have not
+\* reported damage (are not `accused`). They serve requests and rebuilds.
 Whole == holding \ accused
 
-\* A copy is damaged at rest.
+\* Silent corruption. A copy is damaged at rest.
 Damage(r) ==
   /\ r \in holding \ damaged
   /\ damages < DamageMax
@@ -57,13 +58,14 @@ Damage(r) ==
   /\ damages' = damages + 1
   /\ UNCHANGED <<holding, accused, mistakes>>
 
-\* A replica reads its copy, detects the damage and stops.
+\* Detection. A replica reads its copy, detects the damage, reports it (becomes
+\* `accused`) and stops.
 Find(r) ==
   /\ r \in Whole \cap damaged
   /\ accused' = accused \cup {r}
   /\ UNCHANGED <<holding, damaged, damages, mistakes>>
 
-\* Because of a bug, a replica reports damage in a correct copy.
+\* False positive. Because of a bug, a replica reports damage in a correct copy.
 Mistake(r) ==
   /\ r \in Whole \ damaged
   /\ mistakes < MistakeMax
@@ -72,9 +74,9 @@ Mistake(r) ==
   /\ UNCHANGED <<holding, damaged, damages>>
 
 (***************************************************************************)
-(* A copy with reported damage is discarded. An observer of the whole      *)
-(* group decides this, because the replica itself knows only its own       *)
-(* state.                                                                  *)
+(* Discard. A copy with reported damage is deleted, provided that the      *)
+(* healthy replicas (Whole) are a majority. An observer of the whole group *)
+(* decides this, because the replica itself knows only its own state.      *)
 (***************************************************************************)
 GiveUp(r) ==
   /\ r \in accused
@@ -84,8 +86,8 @@ GiveUp(r) ==
   /\ damaged' = damaged \ {r}
   /\ UNCHANGED <<damages, mistakes>>
 
-\* A missing copy is rebuilt. The source must be undamaged, because copying
-\* reads every item and so would detect any damage.
+\* Rebuild. A missing copy is restored from a peer. The source must be
+\* undamaged, because copying reads every item and so would detect any damage.
 Build(r) ==
   /\ r \notin holding
   /\ Whole \ damaged # {}

@@ -27,9 +27,11 @@ CONSTANTS
   Readers,    \* the routers that scan the whole key range
   CallsMax    \* the maximum number of writes per router
 
+\* The key hashes. End is one past the last.
 Places == 1..PlacesMax
 End == PlacesMax + 1
 Groups == 1..GroupsMax
+\* The versions of a range. Each split increments the version.
 Generations == 1..GroupsMax
 
 VARIABLES
@@ -51,9 +53,13 @@ VARIABLES
 
 vars == <<owners, siblings, news, memds, caches, calls, called, asked, asks, acked, reads>>
 
+\* A group with its range [from, until).
 Owner == [group : Groups, from : Places, until : 2..End, generation : Generations]
+\* A routing table's entry for one key hash.
 Route == [group : Groups \cup {0}, generation : Generations \cup {0}]
+\* No route, or a group that does not exist yet.
 Unknown == [group |-> 0, generation |-> 0]
+\* A router with no write in progress.
 Idle == [place |-> 0, group |-> 0]
 
 TypeOK ==
@@ -72,6 +78,7 @@ TypeOK ==
        /\ reads[r].group \in Groups \cup {0}
        /\ reads[r].seen \subseteq Places
 
+\* The initial group, which owns every key hash.
 First == [group |-> 1, from |-> 1, until |-> End, generation |-> 1]
 
 Init ==
@@ -88,7 +95,9 @@ Init ==
   /\ reads = [r \in Routers |-> [from |-> 1, group |-> 0, seen |-> {}]]
 
 -----------------------------------------------------------------------------
+\* Group g exists.
 IsThere(g) == owners[g] # Unknown
+\* The range of `owner` contains key hash p.
 Has(owner, p) == owner.from <= p /\ p < owner.until
 Owns(g, p) == IsThere(g) /\ Has(owners[g], p)
 
@@ -108,16 +117,18 @@ Learn(known, owner) ==
 (***************************************************************************)
 LearnTold(known, g) ==
   IF siblings[g] = Unknown THEN Learn(known, owners[g])
-  ELSE LET told == Learn(Learn(known, owners[g]), siblings[g])
+  ELSE LET merged == Learn(Learn(known, owners[g]), siblings[g])
        IN [p \in Places |->
-             IF told[p].group = g /\ told[p].generation < owners[g].generation
-             THEN [told[p] EXCEPT !.group = siblings[g].group]
-             ELSE told[p]]
+             IF merged[p].group = g /\ merged[p].generation < owners[g].generation
+             THEN [merged[p] EXCEPT !.group = siblings[g].group]
+             ELSE merged[p]]
 
 \* The contiguous range around p for which instance m has the same route.
 Around(m, p) ==
   {q \in Places : \A x \in Places :
      (p <= x /\ x <= q) \/ (q <= x /\ x <= p) => memds[m][x] = memds[m][p]}
+\* Merges `route` into the routing table `known` for the key hashes `places`.
+\* The higher generation wins.
 LearnRoute(known, places, route) ==
   [p \in Places |->
      IF p \in places /\ route.generation > known[p].generation THEN route ELSE known[p]]
@@ -210,6 +221,8 @@ PageOf(r) ==
   LET known == caches[r][reads[r].from].group
   IN IF reads[r].group # 0 THEN reads[r].group ELSE IF known # 0 THEN known ELSE First.group
 
+\* The group asked owns the scan's next key hash, and returns the rest of its
+\* range.
 ReadPage(r) ==
   /\ r \in Readers
   /\ reads[r].from # End
@@ -222,6 +235,8 @@ ReadPage(r) ==
               seen |-> @.seen \cup {p \in Places : p >= from /\ Owns(g, p)}]]
   /\ UNCHANGED <<owners, siblings, news, memds, caches, calls, called, asked, asks, acked>>
 
+\* The group asked does not own the scan's next key hash, and redirects the scan
+\* to its neighbour.
 RedirectPage(r) ==
   /\ r \in Readers
   /\ reads[r].from # End

@@ -39,9 +39,12 @@ VARIABLES
 vars == <<length, archived, applied, flipped, marker, reports, reference,
           alarm, flips>>
 
+\* The value of `marker` when no scrub is in progress.
 NoMark == -1
 NoReport == [at |-> NoMark, copy |-> "none"]
 
+\* The abstract checksums: a copy is correct, has a flipped bit, is affected by
+\* the bug, or both.
 Copy == {"right", "flipped", "bug", "both"}
 CopyReport == [at: 0..PositionMax, copy: Copy]
 
@@ -87,12 +90,14 @@ Choose ==
   /\ UNCHANGED <<archived, applied, flipped, marker, reports, reference,
                  alarm, flips>>
 
+\* The next committed entry is archived.
 Archive ==
   /\ archived < length
   /\ archived' = archived + 1
   /\ UNCHANGED <<length, applied, flipped, marker, reports, reference, alarm,
                  flips>>
 
+\* Replica r applies the next entry, unless it is paused at the marker.
 Apply(r) ==
   /\ applied[r] < length
   /\ ~Waits(r)
@@ -170,6 +175,7 @@ Fairness ==
 LiveSpec == Spec /\ Fairness
 
 -----------------------------------------------------------------------------
+\* The copy of r really is incorrect, whether or not that has been detected.
 Wrong(r) == flipped[r] \/ Buggy(applied[r])
 
 \* Only replicas with wrong copies are flagged.

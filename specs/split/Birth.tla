@@ -57,11 +57,14 @@ Begin(r) ==
   /\ leads' = IF WaitsForDisk(r) THEN "may" ELSE leads
   /\ UNCHANGED <<proposed, crashes>>
 
+\* The fsync of r's record completes.
 Persist(r) ==
   /\ begun[r] = "written"
   /\ begun' = [begun EXCEPT ![r] = "durable"]
   /\ UNCHANGED <<leads, proposed, crashes>>
 
+\* The leader's record is durable, so it starts leading under the initial
+\* ballot.
 Lead ==
   /\ leads = "may"
   /\ begun[Leader] = "durable"

@@ -3,25 +3,34 @@
 \* ones it needs.
 EXTENDS Split
 
+\* For Replicas, First and Telling. FiveDisks, for Replicas, adds two spare
+\* disks that may join the parent.
 ThreeDisks == {"a", "b", "c"}
 FiveDisks == {"a", "b", "c", "d", "e"}
+\* For Leaders: a leads throughout, or b takes over from a.
 OneLeader == <<"a">>
 TwoLeaders == <<"a", "b">>
 
+\* For Writes: the idempotency tokens of the clients' writes.
 NoWrites == {}
 OneWrite == {"u"}
 TwoWrites == {"u", "v"}
-\* A value for PlaceOf: every write is to key hash 2, which moves to the child.
-Upper == [w \in Writes |-> 2]
+\* For PlaceOf: every write is to key hash 2, which moves to the child.
+AllToHashTwo == [w \in Writes |-> 2]
 
+\* For Children: the groups that splits may create.
 OneChild == {"x"}
 TwoChildren == {"x", "y"}
 ThreeChildren == {"x", "y", "z"}
-\* Values for SplitAt and AskedFor. The splits for x and y compete in generation
-\* 1, at key hashes 2 and 3. The split for z follows in generation 2.
-Apart == [c \in Children |-> IF c = "y" THEN 3 ELSE 2]
-InTurn == [c \in Children |-> IF c = "z" THEN 2 ELSE 1]
+\* For SplitAt: the range of y would begin at key hash 3, and those of x and z
+\* at key hash 2.
+SplitPoints == [c \in Children |-> IF c = "y" THEN 3 ELSE 2]
+\* For AskedFor: the splits for x and y compete in generation 1, so at most one
+\* succeeds. The split for z follows in generation 2.
+SplitGenerations == [c \in Children |-> IF c = "z" THEN 2 ELSE 1]
 
-Nobody == {}
-OuterDisks == {"b", "c", "d", "e"}
+\* For Swaps or Telling: the members never change, or none reports its range.
+NoDisks == {}
+\* For Swaps: every disk except the first leader, a, may leave or join.
+AllButFirstLeader == {"b", "c", "d", "e"}
 ===============================================================================

@@ -34,8 +34,10 @@ CONSTANTS
   Telling,    \* the members that report the group's range to clients
   LengthMax   \* the maximum length of the log
 
+\* The key hashes.
 Places == 1 .. LastPlace
 Slots == 0 .. LengthMax
+\* The group id of the parent.
 Parent == "parent"
 
 VARIABLES
@@ -56,9 +58,9 @@ parentVars == <<log, commit, term, leased, limit, members, applied>>
 vars == <<parentVars, forked, child, known, shown>>
 
 -----------------------------------------------------------------------------
-\* A range record states which key hashes a group owns. Whole is the initial
-\* one.
-
+\* A range record states which key hashes a group owns, from `from` up to but
+\* excluding `until`. Whole is the initial one, in which the parent owns them
+\* all.
 Whole == [group |-> Parent, from |-> 1, until |-> LastPlace + 1, generation |-> 1,
           child |-> <<>>]
 
@@ -70,21 +72,23 @@ Owns(range, place) == range.from <= place /\ place < range.until
 (* request can be redirected from group to group until it reaches the      *)
 (* owner.                                                                  *)
 (***************************************************************************)
-Halves(range, c, some) ==
+Halves(range, c, childMembers) ==
   LET at == SplitAt[c]
       generation == range.generation + 1
-      own == [group |-> c, from |-> at, until |-> range.until, generation |-> generation,
-              members |-> some]
-  IN [parent |-> [range EXCEPT !.until = at, !.generation = generation, !.child = <<own>>],
+      childRef == [group |-> c, from |-> at, until |-> range.until, generation |-> generation,
+                   members |-> childMembers]
+  IN [parent |-> [range EXCEPT !.until = at, !.generation = generation, !.child = <<childRef>>],
       child |-> [group |-> c, from |-> at, until |-> range.until, generation |-> generation,
                  child |-> range.child]]
 
 IsSplit(entry) == entry.type = "split"
 
+\* The parent's range after the first n entries of its log.
 RangeAt(n) ==
   LET slots == {i \in 1 .. n : IsSplit(log[i])}
   IN IF slots = {} THEN Whole ELSE log[CHOOSE i \in slots : \A j \in slots : j <= i].range
 
+\* The group id, range and members of the child created by the split in slot n.
 ChildAt(n) == log[n].range.child[1]
 
 \* The committed slot of the split that created child c, or 0 if there is none.
@@ -98,13 +102,14 @@ Born(c) == Halves(RangeAt(SplitSlot(c) - 1), c, {}).child
 \* The ranges of all groups, according to the committed log.
 Ranges == {RangeAt(commit)} \cup {Born(c) : c \in {d \in Children : SplitSlot(d) > 0}}
 
+\* The route for a key hash in the routing table `owners`.
 OwnerOf(owners, place) == owners[place]
 
 \* Merges a reported range into the routing table `owners`. For each key hash,
 \* the higher generation wins.
 Learn(owners, range) ==
-  LET told == {range} \cup {range.child[i] : i \in DOMAIN range.child}
-      Newer(p) == {o \in told : Owns(o, p) /\ o.generation > OwnerOf(owners, p).generation}
+  LET reported == {range} \cup {range.child[i] : i \in DOMAIN range.child}
+      Newer(p) == {o \in reported : Owns(o, p) /\ o.generation > OwnerOf(owners, p).generation}
   IN [p \in Places |->
         IF Newer(p) = {} THEN owners[p]
         ELSE LET o == CHOOSE o \in Newer(p) : \A q \in Newer(p) : q.generation <= o.generation
@@ -119,9 +124,12 @@ Item(p, n) ==
         ELSE At[i - 1]
   IN At[n]
 
+\* The idempotency tokens of the writes in the first n slots.
 Tokens(n) == {log[i].write : i \in {j \in 1 .. n : log[j].type = "put"}}
 
+\* No item has been written.
 Nothing == [p \in Places |-> <<>>]
+\* The state of a child that has not started.
 Unborn == [serves |-> FALSE, slot |-> 0, tokens |-> {}, items |-> Nothing]
 
 Init ==
@@ -171,6 +179,7 @@ Commit ==
               ELSE LET p == PlaceOf[log[commit'].write] IN [shown EXCEPT ![p] = Item(p, commit')]
   /\ UNCHANGED <<log, term, leased, limit, members, applied, forked, child, known>>
 
+\* Member r is the previous leader, and its lease has not yet expired.
 IsDeposed(r) == leased /\ r = Leaders[term - 1]
 
 \* The commit index that r knows. A deposed leader learns nothing new.
@@ -197,6 +206,7 @@ Elect(n) ==
   /\ log' = SubSeq(log, 1, n)
   /\ UNCHANGED <<commit, members, applied, forked, child, known, shown>>
 
+\* The previous leader's lease expires.
 EndLease ==
   /\ leased
   /\ leased' = FALSE
@@ -269,7 +279,8 @@ ReadThere(c, p) ==
   /\ shown' = [shown EXCEPT ![p] = child[c].items[p]]
   /\ UNCHANGED <<parentVars, forked, child, known>>
 
-\* Member r reports the range that it has applied, which may be older than what
+\* Routing update. Member r reports the range that it has applied to a client,
+\* which merges it into its routing table (`known`). It may be older than what
 \* other members have reported.
 Tell(r) ==
   /\ r \in Telling
@@ -331,9 +342,9 @@ OneOwnerInv ==
 \* A majority of each child's members have forked it or still can.
 ForkInv ==
   \A c \in Children : SplitSlot(c) > 0 =>
-    LET mine == ChildAt(SplitSlot(c)).members
-        Will(r) == r \in members /\ applied[r] < SplitSlot(c)
-    IN IsQuorum({r \in mine : r \in forked[c] \/ Will(r)}, mine)
+    LET childMembers == ChildAt(SplitSlot(c)).members
+        WillFork(r) == r \in members /\ applied[r] < SplitSlot(c)
+    IN IsQuorum({r \in childMembers : r \in forked[c] \/ WillFork(r)}, childMembers)
 
 \* If a client's route has the owner's current generation, it names the owner.
 KnownInv ==

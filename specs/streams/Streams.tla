@@ -40,7 +40,9 @@ Init ==
   /\ seen = [p \in Places |-> <<>>]
 
 -----------------------------------------------------------------------------
+\* The group in S whose range begins highest.
 Nearest(S) == CHOOSE g \in S : \A h \in S : h.from <= g.from
+\* The group that currently owns key hash p.
 OwnerOf(p) == Nearest({g \in groups : g.from <= p})
 
 \* The parent of c is the nearest older group below it. Any group that lies
@@ -51,6 +53,8 @@ Cuts(g) == {c.base : c \in {c \in groups : c.base > 0 /\ ParentOf(c) = g}}
 
 \* A shard is identified by its group and the slot after which it begins.
 Shards == UNION {{<<g.from, after>> : after \in {g.base} \cup Cuts(g)} : g \in groups}
+\* The slots at which the group of shard s split after s began. The first of
+\* them ends s, and there are none while s is open.
 Ends(s) == {cut \in Cuts(OwnerOf(s[1])) : cut > s[2]}
 
 \* Shard s is the parent of shard `child`: s ends where `child` begins, in the
@@ -63,16 +67,20 @@ IsParent(s, child) ==
 \* Shard s may be read, because the reader has finished its parent.
 IsDue(s) == \A parent \in Shards : IsParent(parent, s) => parent \in closed
 
+\* The records of shard s beyond the reader's cursor.
 Unread(s) ==
   {r \in records :
      /\ r.group = s[1] /\ r.slot > s[2]
      /\ \A end \in Ends(s) : r.slot <= end
      /\ \A c \in cursors : c.shard = s => r.slot > c.slot}
 
+\* The number of writes to item p so far.
 Written(p) == Cardinality({r \in records : r.place = p})
+\* The set of groups after g has used one more slot.
 Advanced(g) == (groups \ {g}) \cup {[g EXCEPT !.slot = @ + 1]}
 
 -----------------------------------------------------------------------------
+\* The owner of p commits a write, and its stream record in the same slot.
 Write(p) ==
   /\ Cardinality(records) < WritesMax
   /\ LET g == OwnerOf(p)

@@ -35,6 +35,7 @@ Prepare(c, k) ==
      ELSE votes' = [votes EXCEPT ![c][k] = "no"] /\ UNCHANGED items
   /\ UNCHANGED state
 
+\* Coordinator c decides from its own votes, without consulting the other.
 Decide(c) ==
   /\ state[c] = "preparing" /\ \A k \in Keys : votes[c][k] # "none"
   /\ state' = [state EXCEPT ![c] =

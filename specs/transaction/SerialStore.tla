@@ -12,7 +12,7 @@ CONSTANTS
 
 Txs == DOMAIN Ops
 Absent == 0
-Single == 9  \* the value of a non-transactional write
+PlainValue == 9  \* the value of a non-transactional put; no transaction's id
 
 VARIABLES
   store,   \* the value of each key
@@ -24,6 +24,7 @@ Holds(t, k, value) ==
   /\ Ops[t][k] = "insert" => value = Absent
   /\ Ops[t][k] = "check" => value # Absent
 
+\* The value of key k after t, given its value before.
 Result(t, k, value) ==
   CASE Ops[t][k] \in {"put", "insert"} -> t
     [] Ops[t][k] = "delete" -> Absent
@@ -31,17 +32,19 @@ Result(t, k, value) ==
 
 Init == store = [k \in Keys |-> Absent] /\ applied = {}
 
+\* Transaction t takes effect atomically, if all its conditions hold.
 Transact(t) ==
   /\ t \notin applied
   /\ \A k \in Keys : Holds(t, k, store[k])
   /\ store' = [k \in Keys |-> Result(t, k, store[k])]
   /\ applied' = applied \cup {t}
 
+\* A non-transactional put or delete.
 Write(k, v) == store' = [store EXCEPT ![k] = v] /\ UNCHANGED applied
 
 Next ==
   \/ \E t \in Txs : Transact(t)
-  \/ \E k \in Keys, v \in {Absent, Single} : Write(k, v)
+  \/ \E k \in Keys, v \in {Absent, PlainValue} : Write(k, v)
 
 Spec == Init /\ [][Next]_<<store, applied>>
 =============================================================================

@@ -35,13 +35,19 @@ CONSTANTS
   Kept,       \* how long the ledger remembers an idempotency token
   TimeMax
 
+\* The transaction ids, 1, 2, and so on.
 Txs == DOMAIN Ops
+\* The keys that transaction t operates on.
 KeysOf(t) == {k \in Keys : Ops[t][k] # "none"}
+\* The parent group (1), and the child (2) that a split creates.
 Groups == {1, 2}
 Decisions == {"commit", "cancel"}
+\* An item's value is Absent, the id of the transaction that wrote it, or
+\* PlainValue if a non-transactional put did. 9 is just a number that is no
+\* transaction's id.
 Absent == 0
-Single == 9
-Values == Txs \cup {Absent, Single}
+PlainValue == 9
+Values == Txs \cup {Absent, PlainValue}
 
 \* A transaction's timestamp. It is unique, and so also identifies its locks.
 Stamp(t) == t
@@ -69,6 +75,7 @@ txVars == <<phase, votes, sent, released>>
 readVars == <<reads, moments>>
 vars == <<groupVars, ledgerVars, txVars, readVars, writes>>
 
+\* An absent, unlocked item. NoEntry is the ledger entry of an unused token.
 NoItem == [value |-> Absent, stamp |-> 0, lock |-> 0, staged |-> Absent]
 NoEntry == [stamp |-> 0, state |-> "none", at |-> 0]
 NoVotes == [k \in Keys |-> "none"]
@@ -103,6 +110,7 @@ Init ==
   /\ moments = {}
 
 -----------------------------------------------------------------------------
+\* The transactions whose commit the ledger has recorded.
 Committed == {c.tx : c \in commits}
 
 \* The abstract store, in which a committed transaction's staged values count as
@@ -114,12 +122,17 @@ StoreBar ==
 Serial == INSTANCE SerialStore WITH store <- StoreBar, applied <- Committed
 
 Max(a, b) == IF a > b THEN a ELSE b
+\* The timestamp of item k: its own, or else its group's floor.
 StampOf(k) == IF items[k].stamp = 0 THEN floors[owner[k]] ELSE items[k].stamp
+\* The ledger entry for t's idempotency token, which may belong to another
+\* transaction with the same token.
 EntryOf(t) == ledger[Tokens[t]]
-IsListed(t) == phase[t] # "new" /\ EntryOf(t).stamp = Stamp(t)
+\* Transaction t has begun, and the ledger entry for its token is its own.
+IsInLedger(t) == phase[t] # "new" /\ EntryOf(t).stamp = Stamp(t)
 
 \* Stores `item` under key k. An absent, unlocked item is not stored at all, and
-\* its timestamp is merged into the group's floor.
+\* its timestamp is merged into the group's floor. A change of value between the
+\* two rounds of the read is noted in `reads`.
 Keep(k, item) ==
   /\ IF item.value = Absent /\ item.lock = 0
      THEN /\ items' = [items EXCEPT ![k] = NoItem]
@@ -128,14 +141,18 @@ Keep(k, item) ==
   /\ reads' = IF reads[k].round = 1 /\ item.value # items[k].value
               THEN [reads EXCEPT ![k].isWritten = TRUE] ELSE reads
 
+\* The read-only transaction has read some key that it has not yet confirmed.
 IsReading == \E k \in ReadKeys : reads[k].round = 1
-NoteMoment == moments' = IF IsReading THEN moments \cup {StoreBar'} ELSE moments
+\* While the read is in progress, adds the next state of the abstract store to
+\* the history variable `moments`, for ReadInv.
+RecordStoreState == moments' = IF IsReading THEN moments \cup {StoreBar'} ELSE moments
 
-\* A coordinator proposes the decision `wish`. The first decision in the ledger
-\* is final, and a coordinator that proposes another adopts it instead.
-Propose(t, wish) ==
-  LET state == IF EntryOf(t).state = "open" THEN wish ELSE EntryOf(t).state
-  IN /\ IsListed(t) /\ EntryOf(t).state # "done"
+\* A coordinator proposes a decision, "commit" or "cancel". The first decision
+\* in the ledger is final, and a coordinator that proposes another adopts it
+\* instead.
+Propose(t, proposal) ==
+  LET state == IF EntryOf(t).state = "open" THEN proposal ELSE EntryOf(t).state
+  IN /\ IsInLedger(t) /\ EntryOf(t).state # "done"
      /\ ledger' = [ledger EXCEPT ![Tokens[t]].state = state]
      /\ sent' = [sent EXCEPT ![t] = @ \cup {state}]
      /\ commits' = IF state = "commit" /\ t \notin Committed
@@ -151,24 +168,26 @@ Begin(t) ==
   /\ phase' = [phase EXCEPT ![t] = "preparing"]
   /\ UNCHANGED <<groupVars, now, commits, votes, sent, released, readVars, writes>>
 
-\* Item k either locks itself for t, stages its new value and votes yes, or
-\* votes no. A repeated prepare that finds t's own lock votes yes again.
+\* Phase 1 of two-phase commit. Item k either locks itself for t, stages its new
+\* value and votes yes, or votes no. A repeated prepare that finds t's own lock
+\* votes yes again.
 Prepare(t, k) ==
   /\ phase[t] # "new" /\ k \in KeysOf(t)
   /\ LET item == items[k]
          isOwn == item.lock = Stamp(t)
-         takes == /\ item.lock = 0
-                  /\ Stamp(t) > StampOf(k)
-                  /\ Serial!Holds(t, k, item.value)
+         canLock == /\ item.lock = 0
+                    /\ Stamp(t) > StampOf(k)
+                    /\ Serial!Holds(t, k, item.value)
          locked == [item EXCEPT !.lock = Stamp(t), !.stamp = Stamp(t),
                                 !.staged = Serial!Result(t, k, item.value)]
-         vote == IF isOwn \/ takes THEN "yes" ELSE "no"
-     IN /\ items' = IF takes THEN [items EXCEPT ![k] = locked] ELSE items
+         vote == IF isOwn \/ canLock THEN "yes" ELSE "no"
+     IN /\ items' = IF canLock THEN [items EXCEPT ![k] = locked] ELSE items
         /\ votes' = IF phase[t] = "preparing"
                     THEN [votes EXCEPT ![t][k] = vote] ELSE votes
   /\ UNCHANGED <<owner, floors, ledgerVars, phase, sent, released, readVars, writes>>
 
-\* The coordinator has all the votes, and proposes a decision to the ledger.
+\* The commit point. The coordinator has all the votes, and proposes a decision
+\* to the ledger.
 Decide(t) ==
   /\ phase[t] = "preparing"
   /\ \A k \in KeysOf(t) : votes[t][k] # "none"
@@ -177,7 +196,7 @@ Decide(t) ==
   /\ phase' = [phase EXCEPT ![t] = "decided"]
   /\ votes' = [votes EXCEPT ![t] = NoVotes]
   /\ UNCHANGED <<groupVars, now, released, reads, writes>>
-  /\ NoteMoment
+  /\ RecordStoreState
 
 \* Another coordinator presumes, rightly or not, that the first has failed, and
 \* proposes to cancel.
@@ -187,30 +206,33 @@ Recover(t) ==
   /\ UNCHANGED <<groupVars, now, phase, votes, released, readVars, writes>>
 
 (***************************************************************************)
-(* Decision d for key k reaches group g. The item takes t's timestamp even *)
-(* if it was never locked, so that a delayed prepare cannot lock it. A     *)
-(* group that no longer owns the key does not acknowledge the decision.    *)
+(* Phase 2 of two-phase commit. Decision d for key k reaches group g,      *)
+(* which applies or discards the staged value and unlocks the item. The    *)
+(* item takes t's timestamp even if it was never locked, so that a delayed *)
+(* prepare cannot lock it. A group that no longer owns the key does not    *)
+(* acknowledge the decision.                                               *)
 (***************************************************************************)
 Release(t, k, d, g) ==
   /\ d \in sent[t] /\ k \in KeysOf(t)
   /\ LET item == [items[k] EXCEPT !.stamp = Max(StampOf(k), Stamp(t))]
-         free == [item EXCEPT !.lock = 0, !.staged = Absent,
-                              !.value = IF d = "commit" THEN item.staged ELSE @]
-     IN owner[k] = g /\ Keep(k, IF item.lock = Stamp(t) THEN free ELSE item)
+         unlocked == [item EXCEPT !.lock = 0, !.staged = Absent,
+                                  !.value = IF d = "commit" THEN item.staged ELSE @]
+     IN owner[k] = g /\ Keep(k, IF item.lock = Stamp(t) THEN unlocked ELSE item)
   /\ released' = [released EXCEPT ![t] = @ \cup {k}]
   /\ UNCHANGED <<owner, ledgerVars, phase, votes, sent, moments, writes>>
 
 \* All items have acknowledged the decision. The token of a cancelled
 \* transaction becomes free for reuse.
 Finish(t) ==
-  /\ IsListed(t) /\ EntryOf(t).state \in Decisions
+  /\ IsInLedger(t) /\ EntryOf(t).state \in Decisions
   /\ released[t] = KeysOf(t)
   /\ ledger' = [ledger EXCEPT ![Tokens[t]] =
        IF @.state = "commit" THEN [@ EXCEPT !.state = "done", !.at = now]
        ELSE NoEntry]
   /\ UNCHANGED <<groupVars, now, commits, txVars, readVars, writes>>
 
-\* The ledger forgets a token once its retention time has passed.
+\* Token expiry. The ledger forgets a token once its retention time, Kept, has
+\* passed.
 Forget(token) ==
   /\ ledger[token].state = "done"
   /\ now >= ledger[token].at + Kept
@@ -223,8 +245,9 @@ Write(k, v) ==
   /\ Keep(k, [items[k] EXCEPT !.value = v])
   /\ writes' = writes + 1
   /\ UNCHANGED <<owner, ledgerVars, txVars>>
-  /\ NoteMoment
+  /\ RecordStoreState
 
+\* Item k is unlocked.
 IsFree(k) == items[k].lock = 0
 
 \* The first round of a read-only transaction reads an unlocked item. It writes
@@ -244,8 +267,8 @@ Confirm(k) ==
   /\ reads' = [reads EXCEPT ![k].round = 2]
   /\ UNCHANGED <<groupVars, ledgerVars, txVars, moments, writes>>
 
-\* The group splits. Locks and timestamps move with their keys, and the child
-\* inherits the floor.
+\* The group splits, and the keys in Upper move to the child. Locks and
+\* timestamps move with their keys, and the child inherits the floor.
 Split ==
   /\ \E k \in Upper : owner[k] = 1
   /\ owner' = [k \in Keys |-> IF k \in Upper THEN 2 ELSE 1]
@@ -253,6 +276,7 @@ Split ==
   /\ UNCHANGED items
   /\ UNCHANGED <<ledgerVars, txVars, readVars, writes>>
 
+\* The ledger's clock ticks.
 Advance ==
   /\ now < TimeMax
   /\ now' = now + 1
@@ -266,7 +290,7 @@ Next ==
   \/ \E t \in Txs, k \in Keys, d \in Decisions, g \in Groups : Release(t, k, d, g)
   \/ \E t \in Txs : Finish(t)
   \/ \E token \in Txs : Forget(token)
-  \/ \E k \in Keys, v \in {Absent, Single} : Write(k, v)
+  \/ \E k \in Keys, v \in {Absent, PlainValue} : Write(k, v)
   \/ \E k \in Keys : Read(k)
   \/ \E k \in Keys : Confirm(k)
   \/ Split
@@ -299,8 +323,8 @@ ReleasedInv == \A t \in Txs : \A k \in released[t] : items[k].lock # Stamp(t)
 OwnLockInv ==
   \A t \in Txs, k \in Keys : items[k].lock = Stamp(t) => votes[t][k] # "no"
 
-\* The values that both rounds confirm existed together at some moment during
-\* the read.
+\* The values that both rounds confirm existed together in one of the states
+\* that the store had during the read (`moments`).
 ReadInv ==
   ReadKeys # {} /\ (\A k \in ReadKeys : reads[k].round = 2) =>
     \E moment \in moments : \A k \in ReadKeys : moment[k] = reads[k].value
@@ -317,5 +341,6 @@ EndsProp ==
   <>[](/\ \A token \in Txs : ledger[token].state \in {"none", "done"}
        /\ \A k \in Keys : items[k].lock = 0)
 
+\* Refinement: the system behaves as a serial store.
 SerialStoreSpec == Serial!Spec
 =============================================================================

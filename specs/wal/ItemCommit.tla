@@ -33,6 +33,7 @@ VARIABLES
 vars == <<phase, applied, visible, batch, logged, stored, items, snapshot>>
 
 disk == <<stored, items>>
+\* Slot 0 for every group: nothing applied, stored or being committed.
 None == [g \in Groups |-> 0]
 
 TypeOK ==
@@ -48,6 +49,7 @@ Init ==
   /\ visible = [g \in Groups |-> {}] /\ items = [g \in Groups |-> {}]
 
 -----------------------------------------------------------------------------
+\* Group g applies its next slot in memory, where reads see it at once.
 Apply(g) ==
   /\ phase # "stopped"
   /\ applied[g] < SlotMax
@@ -55,6 +57,7 @@ Apply(g) ==
   /\ visible' = [visible EXCEPT ![g] = @ \cup {applied[g] + 1}]
   /\ UNCHANGED <<phase, batch, logged, disk, snapshot>>
 
+\* A commit starts, and collects the slots applied since the last one.
 Begin ==
   /\ phase = "idle"
   /\ applied # stored
@@ -62,6 +65,7 @@ Begin ==
   /\ phase' = "log"
   /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
 
+\* The log confirms that the slots of the batch are durable.
 LogSynced ==
   /\ phase = "log"
   /\ logged' = [g \in Groups |-> IF batch[g] > logged[g] THEN batch[g] ELSE logged[g]]
@@ -75,6 +79,7 @@ LogFailed ==
   /\ phase' = "idle" /\ batch' = None
   /\ UNCHANGED <<applied, visible, logged, disk, snapshot>>
 
+\* The batch is written and synced atomically, and reported as the new snapshot.
 Write ==
   /\ phase = "disk"
   /\ stored' = [g \in Groups |-> IF batch[g] > 0 THEN batch[g] ELSE stored[g]]
@@ -83,6 +88,7 @@ Write ==
   /\ phase' = "idle" /\ batch' = None
   /\ UNCHANGED <<applied, visible, logged>>
 
+\* The write of the batch fails, and the store stops until it is restarted.
 WriteFailed ==
   /\ phase = "disk"
   /\ phase' = "stopped" /\ batch' = None
@@ -113,6 +119,7 @@ SnapshotInv == \A g \in Groups : 1..snapshot[g] \subseteq items[g]
 \* made that slot durable.
 StoredInv == \A g \in Groups : items[g] = 1..stored[g] /\ stored[g] <= logged[g]
 
+\* Reads see exactly the slots that have been applied.
 VisibleInv == \A g \in Groups : visible[g] = 1..applied[g]
 
 \* The reported snapshot never moves backwards, even across a crash.

@@ -37,6 +37,8 @@ CONSTANTS
 
 Segments == 1..(PositionMax \div SegmentSize)
 Positions == 1..PositionMax
+\* Abstract contents of a record's body, its checksum or a segment: as
+\* originally written, or corrupted.
 Flag == {"right", "wrong"}
 
 \* A record in the file. Its checksum `sum` matches if it equals `body`. `whole`
@@ -94,10 +96,14 @@ Init ==
   /\ crashes = 0 /\ flips = 0
 
 -----------------------------------------------------------------------------
+\* The position of the file's last record.
 Last == first + Len(file) - 1
+\* The record at position p.
 At(p) == file[p - first + 1]
+\* The positions that the file holds.
 Stored == first..Last
 
+\* Record r is complete and matches its checksum.
 Valid(r) == r.whole /\ r.body = r.sum
 
 (* The first and the last position of a segment. *)
@@ -181,6 +187,7 @@ Crash ==
   /\ UNCHANGED <<first, synced, acked, stored, flips>>
 
 -----------------------------------------------------------------------------
+\* The positions of the records that are incomplete or fail their checksum.
 Bad == {p \in Stored : ~Valid(At(p))}
 
 \* A later valid record shows that position p was durable.
@@ -219,15 +226,15 @@ Recover ==
 (***************************************************************************)
 Repair ==
   /\ mode = "quarantined"
-  /\ LET good == [body |-> "right", sum |-> "right", through |-> 0,
-                  whole |-> TRUE]
+  /\ LET intact == [body |-> "right", sum |-> "right", through |-> 0,
+                    whole |-> TRUE]
          torn == {p \in Bad : ~Certified(p)}
          kept == IF \E p \in Bad \ torn : p > acked THEN first - 1
                  ELSE IF torn = {} THEN Last
                  ELSE (CHOOSE p \in torn : \A q \in torn : p <= q) - 1
          end == IF acked > kept THEN acked ELSE kept
      IN /\ file' = [i \in 1..(end - first + 1) |->
-             IF first + i - 1 <= kept /\ Valid(file[i]) THEN file[i] ELSE good]
+             IF first + i - 1 <= kept /\ Valid(file[i]) THEN file[i] ELSE intact]
         /\ known' = end /\ durable' = end /\ synced' = end
   /\ mode' = "up" /\ reason' = "none"
   /\ UNCHANGED <<pending, first, acked, stored, crashes, flips>>
@@ -372,6 +379,7 @@ CorruptProp ==
 \* A replica resumes service only when all its records are valid.
 IntactProp == [][mode # "up" /\ mode' = "up" => Bad' = {}]_vars
 
+\* The replica is running, and not in quarantine.
 Healed == mode = "up"
 HealsProp == []<>Healed
 =============================================================================
