@@ -24,7 +24,7 @@ describe('runWithDump', () => {
       appendFileSync(path, backlog);
       return exited;
     });
-    expect(result).toEqual({ ended: exited });
+    expect(result).toEqual({ jvmRun: exited });
     expect(Buffer.concat(chunks).equals(Buffer.from(`head${backlog}`))).toBe(true);
   });
 
@@ -36,11 +36,11 @@ describe('runWithDump', () => {
     const read = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const chunk of stream) bytes += chunk.length;
     };
-    const { jvmRun: ended } = await runWithDump({ path, read, ...limits }, () => {
+    const { jvmRun } = await runWithDump({ path, read, ...limits }, () => {
       appendFileSync(path, backlog);
       return Promise.resolve(exited);
     });
-    expect(ended.end).toBe(end);
+    expect(jvmRun.end).toBe(end);
     expect(bytes).toBeLessThan(backlog.length);
   });
 });
