@@ -97,7 +97,7 @@ it('rejects a child that starts without the timestamp floor of its parent', asyn
     options,
   ) {
     // Keep only the first entry, which is the child's range.
-    return fork.call(this, group, { ...options, own: options.childWrites.slice(0, 1) });
+    return fork.call(this, group, { ...options, childWrites: options.childWrites.slice(0, 1) });
   });
   const afterDelete = async (fixture: RegionFixture): Promise<void> => {
     const TransactItems = ['a', 'b'].map((k) => ({ Delete: itemAt(k) }));
@@ -124,7 +124,7 @@ it('rejects a prepare that is accepted after its cancel', async () => {
     prepare({ ...item, stamp: '', floor: '' }, ...rest),
   );
   expect(await findViolatedGuard(sweepWhilePausedAt('prepare'))).toMatch(
-    /^Prepare: items' = IF takes/,
+    /^Prepare: items' = IF canLock/,
   );
 });
 
