@@ -402,7 +402,7 @@ describe('a group with a log replica', () => {
         planHealing(nodeStatuses, { regionConfig: regionWithSpareNode, nodesLowOnSpace: [node] });
       expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n2'))).toEqual(['build n4']);
       expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n4'))).toEqual(['build n2']);
-      expect(kinds(planWithLowSpace(statuses, 'n2'))).toEqual(['resume n2']);
+      expect(kinds(planWithLowSpace(statuses, 'n2'))).toEqual(['rebuildFromItems n2']);
     });
 
     it('does not resume from a replica that is damaged or in doubt', () => {
