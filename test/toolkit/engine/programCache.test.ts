@@ -73,7 +73,7 @@ describe.skipIf(!hasJava)('a program', () => {
   it('locates an evaluation error, also when it is read from the cache', async () => {
     for (const program of await compileAndReload(cfg(3, 'Bad')))
       expect(() => explore(program, { checkDeadlock: false })).toThrow(
-        /Head of the empty .*Lift\.tla:\d+/,
+        /^Lift\.tla:\d+:\d+: Head of the empty/,
       );
   });
 });
