@@ -19,6 +19,7 @@ const unitDirectories = [
   'toolkit/sources',
   'toolkit/system',
   'toolkit/value',
+  'toolkit/verdict',
 ];
 
 /** The unit tests of directories whose other files start regions, commands or TLC. */
@@ -53,7 +54,7 @@ const slowFiles = [
   'toolkit/graph/{dot,savedGraph,traceFiles}',
   'toolkit/history/{differential,explanations,guard,isolation,levels,lists,models,order,spec}',
   'toolkit/history/{page,timelineBrowser,transactions}',
-  'toolkit/model/{divergenceText,librarySettings}',
+  'toolkit/model/{divergenceText,projectSettings}',
 ];
 
 /** Expands `a/{b,c}` to the paths `test/a/b.test.ts` and `test/a/c.test.ts`. */

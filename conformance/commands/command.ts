@@ -9,10 +9,11 @@
  */
 import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
 import type { Outcome } from '../report/outcome.ts';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
+import { terminalText } from '../report/terminalText.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../sources/signals.ts';
@@ -191,7 +192,7 @@ async function reportFailure(
   const exitCode = aborted ? exitCodes.interrupted : exitCodes[failure.exit];
   const message = aborted ? 'interrupted' : failure.message;
   const text = aborted ? 'interrupted\n' : formatError(failure, options.debug);
-  process.stderr.write(text);
+  process.stderr.write(terminalText(text));
   const { next, diagnostic } = failure;
   const diagnosed = diagnostic && !aborted ? { diagnostics: [diagnostic] } : {};
   const verdict = aborted ? 'interrupted' : 'error';

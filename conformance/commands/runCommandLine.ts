@@ -12,7 +12,7 @@ import {
   type ApplicationText,
   type StricliProcess,
 } from '@stricli/core';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Startup } from './command.ts';
 import { subcommandsFor } from './subcommands.ts';
 

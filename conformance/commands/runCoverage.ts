@@ -5,7 +5,7 @@ import { cacheFolder } from '../sources/cacheFolder.ts';
 import { bindingFiles } from '../model/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../report/schemas/coverageReport.ts';
 import { formatColumns, formatInteger } from '../report/columns.ts';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
 import { UsageError } from '../sources/usageError.ts';

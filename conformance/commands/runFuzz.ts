@@ -1,6 +1,6 @@
 /** Implements `bisim fuzz`: converts the flags to options, and the report to an outcome. */
 import { fuzzCluster, type ClusterSource } from '../fuzz/fuzzCluster.ts';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import { fuzzOutcome } from '../report/fuzzOutcome.ts';
 import type { Outcome } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';

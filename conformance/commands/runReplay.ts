@@ -5,7 +5,7 @@
  */
 import { bindingFiles, type BoundModel } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';

@@ -10,7 +10,7 @@ import { Cache } from '../sources/cache.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { recordedBindingFiles } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
-import { exitCodes, type ExitCode } from '../report/exitCodes.ts';
+import { exitCodes, type ExitCode } from '../verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import type { ReportPage, BehaviourView } from '../report/reportPage.ts';

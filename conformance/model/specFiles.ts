@@ -2,19 +2,16 @@
  * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may
  * extend. An unsuitable path is rejected here, before any JVM starts.
  */
-import { existsSync, readdirSync, statSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import type { Config } from '../config.ts';
-import { Cache, cacheKey } from '../sources/cache.ts';
-import { cacheFolder } from '../sources/cacheFolder.ts';
-import { configNames } from '../sources/configNames.ts';
-import { isHashUnchanged } from '../sources/contentHash.ts';
+import { configIn, configNames } from '../sources/configNames.ts';
 import { readHead } from '../sources/readHead.ts';
 import { detectSpecialEncoding } from '../sources/textEncoding.ts';
-import { hashToolkitFile } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { communityModules } from '../tlc/communityModules.ts';
 import { specBytesMax } from '../tlc/stage.ts';
+import { readProjectSettings } from './projectSettings.ts';
 
 export interface SpecFiles {
   /** Absolute path of the root .tla. */
@@ -103,9 +100,9 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
 }
 
 async function librariesOf(root: string, community = false): Promise<string[]> {
-  const path = configNames.map((name) => join(root, name)).find((each) => existsSync(each));
+  const path = configIn(root);
   const settings =
-    path === undefined ? { libraries: [], community: false } : await readLibrarySettings(path);
+    path === undefined ? { libraries: [], community: false } : await readProjectSettings(path);
   return resolveLibraries(root, { ...settings, community: community || settings.community });
 }
 
@@ -115,7 +112,7 @@ async function librariesOf(root: string, community = false): Promise<string[]> {
  */
 export async function resolveLibraries(
   root: string,
-  { libraries, community }: LibrarySettings,
+  { libraries, community }: Pick<Config, 'libraries' | 'community'>,
 ): Promise<string[]> {
   const folders = libraries.map((path) => resolve(root, path)).filter((path) => existsSync(path));
   return community ? [...folders, await communityModules()] : folders;
@@ -205,47 +202,4 @@ function checkEncoding(
     const hint = 'Save it as UTF-8 in your editor.';
     throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, hint);
   }
-}
-
-export type LibrarySettings = Pick<Config, 'libraries' | 'community'>;
-
-/**
- * Reads the library settings of a config. Loading a config loads the whole toolkit, which takes a
- * third of a quick command's time, so the result is cached for configs that are plain data.
- */
-export async function readLibrarySettings(path: string): Promise<LibrarySettings> {
-  const text = readFileSync(path, 'utf8');
-  if (!isPlainData(text)) return loadLibrarySettings(path);
-  const cache = new Cache();
-  const key = cacheKey(['libraries', hashToolkitFile('config'), text]);
-  const cached = (await cache.getJson(key)) as LibrarySettings | undefined;
-  if (cached !== undefined) return cached;
-  const settings = await loadLibrarySettings(path);
-  if (isHashUnchanged(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, settings);
-  return settings;
-}
-
-async function loadLibrarySettings(path: string): Promise<LibrarySettings> {
-  const { loadConfig } = await import('../config.ts');
-  const { libraries, community } = (await loadConfig(path, cacheFolder('transpiled'))).config;
-  return { libraries, community };
-}
-
-const commentOrString =
-  /\/\/.*|\/\*[^]*?\*\/|'(?:[^'\\\n]|\\[^])*'|"(?:[^"\\\n]|\\[^])*"|`(?:[^`\\$]|\\[^])*`/g;
-const defineConfigFile =
-  /^\s*import\s*\{\s*defineConfig\s*\}\s*from\s*"bisim"\s*;?\s*export\s+default\s+defineConfig\(([^]*)\)\s*;?\s*$/;
-const literalToken = /""|\b\w+\s*:|\b(?:true|false|\d+)\b|[[\]{},:\s]/g;
-
-/**
- * Whether a config is only a `defineConfig` call with literals, so that it always evaluates to the
- * same value.
- */
-export function isPlainData(text: string): boolean {
-  const textWithoutStrings = text.replace(commentOrString, (token) => {
-    if (token.startsWith('/')) return ' ';
-    return token.slice(1, -1) === 'bisim' ? '"bisim"' : '""';
-  });
-  const data = defineConfigFile.exec(textWithoutStrings)?.[1];
-  return data !== undefined && data.replaceAll('"bisim"', '""').replace(literalToken, '') === '';
 }

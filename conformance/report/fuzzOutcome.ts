@@ -1,7 +1,7 @@
 /** Converts the report on a cluster to the cases and the page that the reporters consume. */
 import type { StepText } from '../value/stepText.ts';
 import { formatSeconds } from './columns.ts';
-import { exitCodes } from './exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import { fuzzFacts, fuzzSummary, fuzzText, fuzzWork, waiverText } from './fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage } from './reportPage.ts';

@@ -8,7 +8,16 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { detailLines, type Diagnostic, type Excerpt } from '../sources/diagnostic.ts';
+import { preventsPass } from '../verdict/conclude.ts';
+import {
+  establishedOf,
+  establishedTitle,
+  gapAdvice,
+  gapSentence,
+  type Concluded,
+} from './conclusionText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
+import { withoutControlCharacters } from './terminalText.ts';
 import type { Overview, ProtocolView } from './reportPage.ts';
 
 /** Returns one workflow command per line. GitHub shows a case without a file on the job itself. */
@@ -33,8 +42,25 @@ export function githubAnnotations(outcome: Outcome, workspace?: Workspace): stri
     commands.push(`::notice title=bisim::${escapeData(text)}`);
   }
   const warnings = cases.flatMap((reportCase) => warningAnnotations(reportCase, rebased));
+  commands.push(...gapAnnotations(outcome.report, rebased));
   commands.push(...warnings, ...cases.flatMap(diagnosticAnnotations));
   return commands.map((line) => `${line}\n`).join('');
+}
+
+/** Accepted gaps need no attention, so only the job summary lists them. */
+function gapAnnotations(
+  { gaps = [], strict = false }: Concluded,
+  rebased: (place: Excerpt) => Excerpt,
+): string[] {
+  return gaps
+    .filter(({ accepted }) => accepted === undefined)
+    .map((gap) => {
+      const { column, ...line } = gap.location ?? {};
+      const place = rebased({ ...line, ...(column !== undefined && { column }) });
+      const properties = annotationProperties({ group: 'gap', name: gap.id }, place);
+      const text = truncateAnnotation(`${gapSentence(gap)}\n${gapAdvice(gap)}`);
+      return `::${preventsPass(gap, strict) ? 'error' : 'warning'} ${properties}::${escapeData(text)}`;
+    });
 }
 
 /** The diagnostic that locates the failure of a case, and so needs no annotation of its own. */
@@ -76,6 +102,9 @@ const annotationLengthMax = 4_000;
 const failuresInSummaryMax = 20;
 /** The runner discards the whole summary if it exceeds 1 MiB. */
 const detailsLengthMax = 20_000;
+const bulletsMax = 100;
+const bulletLengthMax = 1_000;
+const namesInSummaryMax = 20;
 
 function isFailure({ verdict }: ReportCase): boolean {
   return verdict === 'failed' || verdict === 'error';
@@ -87,10 +116,11 @@ function errorAnnotation(reportCase: ReportCase): string {
   return `::error ${properties}::${escapeData(text || titleOf(reportCase))}`;
 }
 
-const titleOf = ({ group, name }: ReportCase): string =>
-  group === name ? name : `${group}: ${name}`;
+type Titled = Pick<ReportCase, 'group' | 'name' | 'file' | 'line'>;
 
-function annotationProperties(reportCase: ReportCase, place: Excerpt = reportCase): string {
+const titleOf = ({ group, name }: Titled): string => (group === name ? name : `${group}: ${name}`);
+
+function annotationProperties(reportCase: Titled, place: Excerpt = reportCase): string {
   const { file, line, column, endLine = line, endColumn } = place;
   const location = file === undefined ? [] : [`file=${escapeProperty(file)}`];
   if (file !== undefined && line !== undefined) {
@@ -118,7 +148,9 @@ function truncateAnnotation(text: string): string {
 }
 
 function escapeData(text: string): string {
-  return text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
+  return withoutControlCharacters(
+    text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A'),
+  );
 }
 
 function escapeProperty(text: string): string {
@@ -143,7 +175,26 @@ export function githubSummary({ report, cases, page }: Outcome): string {
   ];
   if (failed.length > failuresInSummaryMax)
     lines.push('', `… and ${failed.length - failuresInSummaryMax} more`);
-  return `${lines.join('\n')}\n`;
+  return `${[...lines, ...conclusionLines(report)].join('\n')}\n`;
+}
+
+function conclusionLines(report: Concluded): string[] {
+  const established = establishedOf(report, namesInSummaryMax).map(
+    (each) => `${establishedTitle(each)}: ${each.lines.join('; ')}`,
+  );
+  const gaps = (report.gaps ?? []).map(
+    (gap) => `${gap.id}: ${gapSentence(gap)} (${gapAdvice(gap)})`,
+  );
+  return [...bulletList('Established', established), ...bulletList('Gaps', gaps)];
+}
+
+function bulletList(title: string, items: readonly string[]): string[] {
+  if (items.length === 0) return [];
+  const listed = items
+    .slice(0, bulletsMax)
+    .map((text) => `- ${escapeMarkdown(text.slice(0, bulletLengthMax))}`);
+  const more = items.length > bulletsMax ? [`- … and ${items.length - bulletsMax} more`] : [];
+  return ['', `**${title}**`, '', ...listed, ...more];
 }
 
 const figureLabels: Readonly<Record<keyof ProtocolView['figures'], string>> = {

@@ -4,9 +4,18 @@
  * `failure` and `error` to be distinct, a reason for each skipped case, and no character that XML
  * forbids, whatever a spec or a history contains.
  */
+import { preventsPass } from '../verdict/conclude.ts';
+import {
+  establishedOf,
+  establishedTitle,
+  gapSentence,
+  gapText,
+  type Concluded,
+} from './conclusionText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 
-export function formatJunit({ cases }: Outcome): string {
+export function formatJunit(outcome: Outcome): string {
+  const cases = [...outcome.cases, ...conclusionCases(outcome.report)];
   const groups = new Map<string, ReportCase[]>();
   for (const reportCase of cases)
     groups.set(reportCase.group, [...(groups.get(reportCase.group) ?? []), reportCase]);
@@ -22,6 +31,27 @@ export function formatJunit({ cases }: Outcome): string {
     '</testsuites>',
     '',
   ].join('\n');
+}
+
+/** A gap is an error if it prevents a pass, and otherwise a skipped case. */
+function conclusionCases(report: Concluded): ReportCase[] {
+  const { gaps = [], strict = false } = report;
+  return [
+    ...establishedOf(report).map((each): ReportCase => ({
+      group: 'established',
+      name: establishedTitle(each),
+      verdict: 'passed',
+      details: each.lines.join('\n'),
+    })),
+    ...gaps.map((gap): ReportCase => ({
+      group: 'gaps',
+      name: [gap.id, ...new Set([gap.subject ?? [], gap.name ?? []].flat())].join(': '),
+      verdict: preventsPass(gap, strict) ? 'error' : 'skipped',
+      message: gapSentence(gap).split('\n', 1)[0]!,
+      details: gapText(gap),
+      ...(gap.location && { file: gap.location.file, line: gap.location.line }),
+    })),
+  ];
 }
 
 function totals(list: readonly ReportCase[]): Record<string, string> {

@@ -3,6 +3,7 @@
  * individual cases that JUnit and GitHub annotations list, and the sections of the HTML page.
  */
 import type { Diagnostic } from '../sources/diagnostic.ts';
+import type { Concluded } from './conclusionText.ts';
 import type { ReportPage } from './reportPage.ts';
 
 export type ReportVerdict = 'ok' | 'violation' | 'error' | 'unknown' | 'skipped' | 'interrupted';
@@ -32,8 +33,11 @@ export interface ReportCase {
 
 export interface Outcome {
   readonly exitCode: number;
-  /** The object that --json prints. `schema` is "bisim.<command>.<version>". */
-  readonly report: { readonly schema: string; readonly verdict: ReportVerdict };
+  /**
+   * The object that --json prints. `schema` is "bisim.<command>.<version>". JUnit, GitHub and HTML
+   * reports list its claims and gaps, so no case or page repeats them.
+   */
+  readonly report: { readonly schema: string; readonly verdict: ReportVerdict } & Concluded;
   /** The human-readable output, which ends with a newline. */
   readonly text: string;
   readonly cases: readonly ReportCase[];

@@ -5,6 +5,7 @@
  * NO_COLOR is unset.
  */
 import { formatInteger } from './columns.ts';
+import { terminalText } from './terminalText.ts';
 
 export interface ProgressSink {
   readonly isTTY?: boolean | undefined;
@@ -42,11 +43,11 @@ export function makeProgress({ sink, environment, total }: ProgressOptions): Pro
   const draw = (): void => {
     if (!isLiveLine) return;
     const tasks = [...running].map(([task, text]) => (text === '' ? task : `${task} ${text}`));
-    const line = `${count()} ${tasks.join(' · ')}`.slice(0, (sink.columns ?? 80) - 1);
+    const line = terminalText(`${count()} ${tasks.join(' · ')}`).slice(0, (sink.columns ?? 80) - 1);
     sink.write(`${clearLine}${usesColour ? `\u001b[2m${line}\u001b[22m` : line}`);
   };
   const print = (text: string): void => {
-    sink.write(isLiveLine ? `${clearLine}${text}\n` : `${text}\n`);
+    sink.write(`${isLiveLine ? clearLine : ''}${terminalText(text)}\n`);
     draw();
   };
   return {

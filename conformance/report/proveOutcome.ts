@@ -1,7 +1,7 @@
 /** Converts the result of `bisim prove` to the outcome that every reporter consumes. */
 import { basename } from 'node:path';
 import { formatSeconds } from './columns.ts';
-import { exitCodes } from './exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import {
   failedObligations,

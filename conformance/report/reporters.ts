@@ -10,8 +10,9 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../sources/usageError.ts';
 import type { EnvironmentError } from '../tlc/environmentError.ts';
-import { exitCodes } from './exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Outcome } from './outcome.ts';
+import { terminalText } from './terminalText.ts';
 
 const reporterKinds = ['text', 'json', 'junit', 'github', 'html'] as const;
 
@@ -131,7 +132,7 @@ async function render(
 ): Promise<string> {
   switch (kind) {
     case 'text':
-      return outcome.text;
+      return terminalText(outcome.text);
     case 'json':
       return `${JSON.stringify(outcome.report)}\n`;
     case 'junit':

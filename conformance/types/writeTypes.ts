@@ -9,7 +9,7 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { specFiles, type SpecFiles } from '../model/specFiles.ts';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Outcome } from '../report/outcome.ts';
 import type { TypesReport } from '../report/schemas/typesReport.ts';
 import { shellWord } from '../sources/shellWord.ts';

@@ -17,6 +17,19 @@ export function closestName(word: string, names: Iterable<string>): string | und
   return closest;
 }
 
+/** The `count` names that are most like `word`, however far they are from it. */
+export function nearNames(word: string, names: readonly string[], count = 3): string[] {
+  const text = word.slice(0, nameLengthMax).toLowerCase();
+  const parts = text.split(/\W+/).filter((part) => part.length > 2);
+  // A shared word outweighs any number of edits, so that reordered words are found.
+  const score = (name: string): number =>
+    editDistance(text, name.toLowerCase()) -
+    nameLengthMax * parts.filter((part) => name.toLowerCase().includes(part)).length;
+  const misspelt = closestName(word, names);
+  const ranked = names.toSorted((a, b) => score(a) - score(b));
+  return [...new Set(misspelt === undefined ? ranked : [misspelt, ...ranked])].slice(0, count);
+}
+
 /** The optimal string alignment distance, in which swapping two neighbours is one edit. */
 function editDistance(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, j) => j)];

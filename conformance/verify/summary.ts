@@ -3,7 +3,7 @@
  * verdict and the exit code.
  */
 import { basename } from 'node:path';
-import { exitCodes } from '../report/exitCodes.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
 import { fuzzProblems } from '../report/fuzzText.ts';
 import { failureParagraphs, proofWarnings, separationAdvice } from '../report/proofText.ts';
 import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';

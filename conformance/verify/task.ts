@@ -7,6 +7,7 @@ import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { DeclaredCluster, Model, Mutant } from '../model/project.ts';
+import type { Findings } from '../verdict/findings.ts';
 import type { TaskError } from '../model/runContext.ts';
 import type { MutantRow } from '../model/manifests.ts';
 import { taskError } from '../model/taskError.ts';
@@ -115,6 +116,8 @@ export function directoryOf(task: Task): string | undefined {
 }
 
 export interface TaskResult {
+  /** The claims and gaps of the checkers that the task ran. */
+  readonly findings?: Findings;
   readonly models: readonly ModelReport[];
   readonly combinations?: readonly CombinationsReport[];
   readonly harnesses?: readonly HarnessReport[];

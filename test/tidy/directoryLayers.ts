@@ -9,7 +9,7 @@ import { importsOf, isCode } from './fileSet.ts';
 const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> = {
   'conformance/': [
     ['value'],
-    ['sources', 'runtime'],
+    ['sources', 'runtime', 'verdict'],
     ['schedule', 'viewer'],
     ['history'],
     ['graph', 'binding', 'tlc'],

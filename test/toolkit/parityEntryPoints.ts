@@ -10,7 +10,7 @@ import { Session } from '../../conformance/explore/server/session.ts';
 import { replayBinding } from '../../conformance/index.ts';
 import { bindingFiles } from '../../conformance/model/bindingFiles.ts';
 import { taskError } from '../../conformance/model/taskError.ts';
-import { exitCodes } from '../../conformance/report/exitCodes.ts';
+import { exitCodes } from '../../conformance/verdict/exitCodes.ts';
 import { runInProcess } from './runInProcess.ts';
 import { waitForExit } from './toyProject.ts';
 

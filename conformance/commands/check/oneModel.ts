@@ -10,7 +10,7 @@ import {
   type ModelResult,
 } from '../../check/checkModel.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { ReportCase } from '../../report/outcome.ts';
 import type { BehaviourView } from '../../report/reportPage.ts';
 import { toBehaviourView } from '../../report/behaviourView.ts';

@@ -1,5 +1,5 @@
 /** Implements `bisim fetch`: obtains the TLC jar, verifies it and prints its path. */
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { FetchReport } from '../../report/schemas/fetchReport.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { featuresOf } from '../../tlc/features.ts';

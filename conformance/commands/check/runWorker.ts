@@ -1,6 +1,6 @@
 /** Implements `bisim worker HOST`, which joins a distributed search and works until it finishes. */
 import { availableParallelism } from 'node:os';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import type { WorkerReport } from '../../report/schemas/workerReport.ts';

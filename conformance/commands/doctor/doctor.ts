@@ -8,7 +8,7 @@ import { findConfig, loadConfig } from '../../config.ts';
 import { loadProject, type Project } from '../../model/project.ts';
 import { loadTypescriptParser } from '../../mutate/typescriptParser.ts';
 import { findSolver, pinnedZ3Version } from '../../prove/solver/findSolver.ts';
-import { exitCodes, type ExitCode } from '../../report/exitCodes.ts';
+import { exitCodes, type ExitCode } from '../../verdict/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { DoctorReport } from '../../report/schemas/doctorReport.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';

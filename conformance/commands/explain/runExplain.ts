@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { requireFile } from '../../model/specFiles.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { Outcome, ReportVerdict } from '../../report/outcome.ts';
 import {
   isReportingCommand,

@@ -1,6 +1,6 @@
 /** Implements `bisim schema`, which prints the JSON Schema of a subcommand's --json output. */
 import { z } from 'zod';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { isReportingCommand, reportingCommands, reportSchema } from '../../report/reportSchemas.ts';
 import { UsageError } from '../../sources/usageError.ts';

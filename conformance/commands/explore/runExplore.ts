@@ -6,7 +6,7 @@ import { openCluster, openTargets } from '../../explore/results/openTargets.ts';
 import { serveExplorer, type ExplorerServer } from '../../explore/server/httpServer.ts';
 import { openModel } from '../../explore/server/openModel.ts';
 import { haveSameModel, Session, type SessionOptions } from '../../explore/server/session.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import { makeProgress } from '../../report/progress.ts';
 import { writeReport } from '../../report/reportFile.ts';
 import type { ExploreReport } from '../../report/schemas/exploreReport.ts';

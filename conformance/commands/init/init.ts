@@ -20,7 +20,7 @@ import {
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Outcome } from '../../report/outcome.ts';
 import type { InitReport } from '../../report/schemas/initReport.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 import { asyncBindingPath, asyncFiles, asyncNotes } from './asyncExample.ts';

@@ -8,7 +8,7 @@
 import { availableParallelism } from 'node:os';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { formatColumns } from '../../report/columns.ts';
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { MutantRow, MutateReport } from '../../report/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import { makeProgress, type Progress, type ProgressSink } from '../../report/progress.ts';

@@ -2,7 +2,7 @@
  * Implements `bisim verify`. With --json it prints one object in the verify report's schema, even
  * if nothing could be run.
  */
-import { exitCodes } from '../../report/exitCodes.ts';
+import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import { formatError } from '../../report/formatError.ts';

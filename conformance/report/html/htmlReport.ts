@@ -20,6 +20,7 @@ import {
   historySection,
   proofSection,
 } from './articleSections.ts';
+import { establishedSections, gapSections } from './conclusionSections.ts';
 import { graphSection } from './graphSection.ts';
 import { Markup, markup, noMarkup } from './markup.ts';
 import { omissionSection, protocolId, protocolTable, sampleFigure } from './overview.ts';
@@ -45,9 +46,11 @@ const sectionBytesMin = 1_000;
 /** The order in which sections get space from the size budget, so the last is truncated first. */
 const budgetOrder = [
   'problems',
+  'gaps',
   'warnings',
   'omissions',
   'counterexamples',
+  'established',
   'models',
   'proofs',
   'coverage',
@@ -151,9 +154,11 @@ function navigation(sections: readonly Pick<Section, 'id' | 'title' | 'count'>[]
   return markup`<nav aria-label="Sections"><ul>${links}</ul></nav>`;
 }
 
-async function flatLayout(page: ReportPage, { cases }: Outcome): Promise<Layout> {
+async function flatLayout(page: ReportPage, { cases, report }: Outcome): Promise<Layout> {
   const sections = [
     ...failureSections(page),
+    ...establishedSections(report),
+    ...gapSections(report),
     ...warningSections(cases),
     ...(await resultSections(page)),
     ...optionalSection(cases, caseSection),
@@ -170,10 +175,11 @@ ${sections.map(render)}</main>`;
 async function overviewLayout(
   page: ReportPage,
   { scope, lead, protocols, notChecked, sample }: Overview,
-  { cases }: Outcome,
+  { cases, report }: Outcome,
 ): Promise<Layout> {
   const failures = failureSections(page);
   const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(cases)];
+  const conclusion = [...establishedSections(report), ...gapSections(report)];
   const details: Section[][] = [];
   for (const [index, { sections: parts }] of protocols.entries()) {
     const id = protocolId(index);
@@ -210,14 +216,17 @@ ${factList(facts)}${details[index]!.map(render)}</div></details>
     );
     return markup`<header class="brief"><div><div class="head"><h1>${page.title}</h1>${badge(page.verdict)}${scopeBadges}${factList(page.facts)}</div>
 <p class="lead">${lead}</p></div></header>
-${navigation([...failures, overviewLink])}
+${navigation([...failures, overviewLink, ...conclusion])}
 <main>
 ${failures.map(render)}<section id="overview" class="${density}" aria-label="Overview">${protocolTable(protocols)}
 <div class="beneath"><div class="notes">${notes.map(render)}</div>${picture}</div></section>
-<section id="details" aria-labelledby="details-title"><h2 id="details-title">Details</h2>
+${conclusion.map(render)}<section id="details" aria-labelledby="details-title"><h2 id="details-title">Details</h2>
 ${protocolDetails}${otherCases.map(render)}</section></main>`;
   };
-  return { sections: [...failures, ...notes, ...details.flat(), ...otherCases], body };
+  return {
+    sections: [...failures, ...notes, ...conclusion, ...details.flat(), ...otherCases],
+    body,
+  };
 }
 
 /** The Content Security Policy, which allows only what is inlined in the page. */

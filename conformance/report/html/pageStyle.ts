@@ -53,6 +53,7 @@ td.wide{width:34%;min-width:6rem;vertical-align:middle}
 .bar .whole{fill:var(--line)}.bar .share{fill:var(--accent)}
 .groups{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,26rem),1fr));gap:1.75rem 3rem}
 .path{display:block;color:var(--muted);font-size:.85em}.why{color:var(--muted)}
+.lines{white-space:pre-wrap}.conclusion td div+div{margin-top:.2rem}
 .mutants td:nth-child(3){min-width:14rem}.mutants td:nth-child(5){min-width:12rem}
 .proof{width:auto;border-collapse:separate;border-spacing:3px;margin-top:1rem}
 .proof th,.proof td{border:0;padding:.2rem;min-width:2.1rem;text-align:center;vertical-align:middle;white-space:nowrap;border-radius:4px}

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isPlainData, readLibrarySettings } from '../../../conformance/model/specFiles.ts';
+import { isPlainData, readProjectSettings } from '../../../conformance/model/projectSettings.ts';
 
 const importLine = "import { defineConfig } from 'bisim';\n";
 const plainConfig = `${importLine}
@@ -63,8 +63,8 @@ describe('the libraries of a config', () => {
         );
         const expected = { libraries, community: false };
         // Reads twice, because the second read may come from the cache.
-        expect(await readLibrarySettings(path)).toEqual(expected);
-        expect(await readLibrarySettings(path)).toEqual(expected);
+        expect(await readProjectSettings(path)).toEqual(expected);
+        expect(await readProjectSettings(path)).toEqual(expected);
       }
     }
   });
@@ -72,7 +72,7 @@ describe('the libraries of a config', () => {
   it('are not cached if the config is invalid', async () => {
     const path = join(folder, 'bisim.config.ts');
     writeFileSync(path, `${importLine}export default defineConfig({ rooms: [] });\n`);
-    await expect(readLibrarySettings(path)).rejects.toThrow('is not a valid config');
-    await expect(readLibrarySettings(path)).rejects.toThrow('is not a valid config');
+    await expect(readProjectSettings(path)).rejects.toThrow('is not a valid config');
+    await expect(readProjectSettings(path)).rejects.toThrow('is not a valid config');
   });
 });

@@ -1,0 +1,39 @@
+/** The fields that every report of a check has. `conformance/verdict/findings.ts` defines them. */
+import { z } from 'zod';
+import { claimKinds, scopes, type Claim, type Gap } from '../../verdict/findings.ts';
+import type { GapId } from '../../verdict/gapKinds.ts';
+
+const count = z.number().int().nonnegative();
+
+export const claimSchema: z.ZodType<Claim> = z.object({
+  kind: z.enum(claimKinds),
+  name: z.string(),
+  subject: z.string(),
+  evidence: z.number().nonnegative(),
+  scope: z.enum(scopes),
+  bounds: z.string().optional(),
+  violation: z.string().optional(),
+});
+
+export const gapSchema: z.ZodType<Gap> = z.object({
+  // Any string, so that the schema also accepts the ids of later versions.
+  id: z.string() as z.ZodType<GapId>,
+  subject: z.string().optional(),
+  name: z.string().optional(),
+  count,
+  text: z.string(),
+  next: z.string(),
+  isFatal: z.boolean(),
+  accepted: z.string().optional(),
+  location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
+});
+
+/** Optional, because reports that earlier versions saved must still be read. */
+export const conclusionFields = {
+  /** What was to be checked, each with its evidence. */
+  claims: z.array(claimSchema).optional(),
+  /** What was skipped, excused, narrowed or assumed. */
+  gaps: z.array(gapSchema).optional(),
+  /** Whether every gap that is not accepted makes the run inconclusive. */
+  strict: z.boolean().optional(),
+};

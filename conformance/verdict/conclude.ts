@@ -1,0 +1,127 @@
+/**
+ * The only place that turns findings into a verdict and an exit code. In order of precedence:
+ *
+ * 1. An interrupted run has no verdict, although it reports the violations that it had found.
+ * 2. A violation stands, whatever else failed.
+ * 3. A check that could not run is an error.
+ * 4. A fatal gap is inconclusive. Under a strict policy, so is every gap that is not accepted.
+ * 5. Otherwise the run passes. It then has evidence, and each claim without any is among its gaps.
+ */
+import { exitCodes, type ExitCode } from './exitCodes.ts';
+import { gap, type Claim, type ClaimKind, type Findings, type Gap } from './findings.ts';
+import type { GapId } from './gapKinds.ts';
+import { acceptanceKeys, type GapPolicy } from './gapPolicy.ts';
+
+export type Verdict = 'ok' | 'violation' | 'error' | 'unknown' | 'interrupted';
+
+export interface Conclusion {
+  readonly verdict: Verdict;
+  readonly exitCode: ExitCode;
+  readonly claims: Claim[];
+  /** Those that make the run inconclusive come first, and accepted ones last. */
+  readonly gaps: Gap[];
+  /** Whether every gap that is not accepted makes the run inconclusive. */
+  readonly strict: boolean;
+}
+
+export function conclude(findings: Findings, policy: GapPolicy = {}): Conclusion {
+  const strict = policy.strict === true;
+  const failure = failureOf(findings);
+  // A run that ended early leaves claims unchecked, and needs no second explanation for that.
+  const hasEndedEarly = failure !== undefined || findings.gaps.some(({ isFatal }) => isFatal);
+  const gaps = mergeRepeats([...findings.gaps, ...(hasEndedEarly ? [] : missingEvidence(findings))])
+    .map((each) => applyPolicy(each, policy))
+    .sort((a, b) => urgency(b) - urgency(a));
+  const isInconclusive = gaps.some((each) => preventsPass(each, strict));
+  const ending = failure ?? (isInconclusive ? endings.inconclusive : endings.ok);
+  return { ...ending, claims: [...findings.claims], gaps, strict };
+}
+
+export function preventsPass({ isFatal, accepted }: Gap, strict: boolean): boolean {
+  return isFatal || (strict && accepted === undefined);
+}
+
+/** The keys of `policy.accept` that match none of these gaps. */
+export function unusedAcceptances(gaps: readonly Gap[], { accept = {} }: GapPolicy): string[] {
+  const used = new Set(gaps.flatMap(acceptanceKeys));
+  return Object.keys(accept).filter((key) => !used.has(key));
+}
+
+const endings = {
+  ok: { verdict: 'ok', exitCode: exitCodes.ok },
+  violation: { verdict: 'violation', exitCode: exitCodes.violation },
+  evaluation: { verdict: 'error', exitCode: exitCodes.violation },
+  usage: { verdict: 'error', exitCode: exitCodes.usage },
+  environment: { verdict: 'error', exitCode: exitCodes.environment },
+  inconclusive: { verdict: 'unknown', exitCode: exitCodes.inconclusive },
+  interrupted: { verdict: 'interrupted', exitCode: exitCodes.interrupted },
+} as const;
+
+function failureOf({
+  claims,
+  errors = [],
+  isInterrupted,
+}: Findings): Pick<Conclusion, 'verdict' | 'exitCode'> | undefined {
+  if (isInterrupted === true) return endings.interrupted;
+  if (claims.some(({ violation }) => violation !== undefined)) return endings.violation;
+  // The environment can cause a usage error: a full disk truncates a spec.
+  const error = (['evaluation', 'environment', 'usage'] as const).find((each) =>
+    errors.includes(each),
+  );
+  return error && endings[error];
+}
+
+const uncheckedIds: Readonly<Record<ClaimKind, GapId>> = {
+  property: 'unchecked-property',
+  action: 'unchecked-action',
+  binding: 'unchecked-binding',
+  rule: 'unchecked-rule',
+  operation: 'unchecked-operation',
+  history: 'unchecked-history',
+  trace: 'unchecked-trace',
+  goal: 'unreached-goal',
+  mutant: 'unchecked-mutant',
+  control: 'unchecked-control',
+};
+
+export function hasEvidence({ evidence }: Claim): boolean {
+  return evidence > 0;
+}
+
+/** A gap for each claim that has no evidence, unless the checker has explained why. */
+function missingEvidence({ claims, gaps }: Findings): Gap[] {
+  const explained = new Set(gaps.map(({ subject, name }) => JSON.stringify([subject, name])));
+  const isExplained = ({ subject, name }: Claim): boolean =>
+    [subject, undefined].some((each) => explained.has(JSON.stringify([each, name])));
+  const missing = claims
+    .filter((claim) => !hasEvidence(claim) && !isExplained(claim))
+    .map(({ kind, name, subject }) => {
+      const text = `the ${kind} ${name} was never ${kind === 'goal' ? 'reached' : 'checked'}`;
+      return gap(uncheckedIds[kind], text, { subject, name });
+    });
+  const isVacuous = !claims.some(hasEvidence) && !missing.some(({ isFatal }) => isFatal);
+  return isVacuous ? [gap('nothing-checked', 'nothing was compared'), ...missing] : missing;
+}
+
+/** Adds up the counts of gaps that differ in nothing else, such as those of several threads. */
+function mergeRepeats(gaps: readonly Gap[]): Gap[] {
+  const merged = new Map<string, Gap>();
+  for (const each of gaps) {
+    const key = JSON.stringify([each.id, each.subject, each.name, each.text, each.accepted]);
+    merged.set(key, { ...each, count: each.count + (merged.get(key)?.count ?? 0) });
+  }
+  return [...merged.values()];
+}
+
+function applyPolicy(found: Gap, { accept = {} }: GapPolicy): Gap {
+  const { accepted, ...open } = found;
+  if (found.isFatal) return open;
+  const key = acceptanceKeys(found).find((each) => Object.hasOwn(accept, each));
+  const reason = accepted ?? (key === undefined ? undefined : accept[key]);
+  return reason === undefined ? open : { ...open, accepted: reason };
+}
+
+function urgency({ isFatal, accepted }: Gap): number {
+  if (isFatal) return 2;
+  return accepted === undefined ? 1 : 0;
+}

@@ -1,0 +1,115 @@
+/**
+ * What a checker returns instead of a verdict: the claims that it was asked to check, the evidence
+ * that it gathered for each, and the gaps in that evidence. Only `conclude` makes a verdict of them.
+ *
+ * A checker lists its claims from the user's input, before it runs. If it then forgets one, that
+ * claim has no evidence, and the result is a gap instead of a pass.
+ *
+ * Findings are plain data, so that they can cross threads and be cached. They never depend on a
+ * project's `GapPolicy`.
+ */
+import { gapKinds, type GapId, type GapKind } from './gapKinds.ts';
+
+export const claimKinds = [
+  'property',
+  'action',
+  'binding',
+  'rule',
+  'operation',
+  'history',
+  'trace',
+  'goal',
+  'mutant',
+  'control',
+] as const;
+
+/**
+ * How far evidence reaches, strongest first:
+ * - `proved`: all behaviours, by induction.
+ * - `exhaustive`: every state, step or order of the given model or recording.
+ * - `bounded`: every case up to a stated bound, such as a number of preemptions.
+ * - `sampled`: some cases.
+ */
+export const scopes = ['proved', 'exhaustive', 'bounded', 'sampled'] as const;
+
+export type ClaimKind = (typeof claimKinds)[number];
+export type Scope = (typeof scopes)[number];
+
+/** Something that the user asked to have checked. */
+export interface Claim {
+  readonly kind: ClaimKind;
+  /** The user's name for it, such as an invariant's. */
+  readonly name: string;
+  /** The model, proof, cluster or file that it is about. */
+  readonly subject: string;
+  /** The number of comparisons that could have failed. Zero means that the claim is unchecked. */
+  readonly evidence: number;
+  readonly scope: Scope;
+  /** The constants or limits within which it was checked, such as `Nodes = {a, b}, Max = 2`. */
+  readonly bounds?: string | undefined;
+  /** One line that says how the claim failed. */
+  readonly violation?: string | undefined;
+}
+
+/** Something that a run skipped, excused, narrowed or assumed. */
+export interface Gap {
+  /** Stable across releases, because projects accept gaps by id. */
+  readonly id: GapId;
+  /** As for a claim. Absent if the gap concerns the whole run. */
+  readonly subject?: string | undefined;
+  /** The action, rule, field or other item that it concerns. It explains an unchecked claim of that name. */
+  readonly name?: string | undefined;
+  /** How often it occurred. */
+  readonly count: number;
+  readonly text: string;
+  /** What the user can do to close it. */
+  readonly next: string;
+  /** A fatal gap leaves nothing that a pass could stand on, so no project can accept it. */
+  readonly isFatal: boolean;
+  /** The user's reason for accepting it: from the config, a waiver, or the flag that asked for it. */
+  readonly accepted?: string | undefined;
+  /** `file` is relative to the working directory. */
+  readonly location?:
+    | { readonly file: string; readonly line: number; readonly column?: number | undefined }
+    | undefined;
+}
+
+/**
+ * Why a check could not run: invalid input, a missing prerequisite, or a spec that fails to
+ * evaluate in a state that it reaches.
+ */
+export type RunError = 'usage' | 'environment' | 'evaluation';
+
+export interface Findings {
+  readonly claims: readonly Claim[];
+  readonly gaps: readonly Gap[];
+  readonly errors?: readonly RunError[] | undefined;
+  readonly isInterrupted?: boolean | undefined;
+}
+
+export type GapDetails = Partial<Omit<Gap, 'id' | 'text' | 'isFatal'>>;
+
+/** Creates a gap that occurred once and has its kind's next step, unless `details` says otherwise. */
+export function gap(id: GapId, text: string, details: GapDetails = {}): Gap {
+  const kind: GapKind = gapKinds[id];
+  const { count = 1, next = kind.next, ...rest } = details;
+  return { id, ...rest, count, text, next, isFatal: kind.isFatal === true };
+}
+
+export function mergeFindings(parts: readonly Findings[]): Findings {
+  return {
+    claims: parts.flatMap(({ claims }) => claims),
+    gaps: parts.flatMap(({ gaps }) => gaps),
+    errors: parts.flatMap(({ errors = [] }) => errors),
+    isInterrupted: parts.some(({ isInterrupted }) => isInterrupted === true),
+  };
+}
+
+/** Attributes all claims and gaps to one subject. */
+export function withSubject(findings: Findings, subject: string): Findings {
+  return {
+    ...findings,
+    claims: findings.claims.map((claim) => ({ ...claim, subject })),
+    gaps: findings.gaps.map((each) => ({ ...each, subject })),
+  };
+}
