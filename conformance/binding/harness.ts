@@ -40,6 +40,8 @@ export interface HarnessRun {
   readonly deviation?: Deviation | undefined;
   /** What the run covered, such as `{ restarts: 3 }`. Reports show the sums. */
   readonly counts: Readonly<Record<string, number>>;
+  /** What the run left unchecked, such as `{ 'steps of a removed node': 2 }`. Each is a gap. */
+  readonly skipped?: Readonly<Record<string, number>> | undefined;
   /**
    * The clients' operations on a key-value store that was empty at first. The run fails unless they
    * are linearizable, and the HTML report draws them.
@@ -72,11 +74,14 @@ export interface Harness {
    */
   readonly controls: Readonly<Record<string, () => Promise<HarnessRun>>>;
   /**
-   * Keys of `counts` whose sum over all runs must be positive, to show that the runs exercised
-   * them.
+   * The goals: keys of `counts` whose sum over all runs must be positive. If the runs miss one, the
+   * result is inconclusive.
    */
   readonly required?: readonly string[];
-  /** The fraction of tours that the system must follow to their end. Default: 1. */
+  /**
+   * The fraction of tours that the system must follow to their end, or the result is inconclusive.
+   * Default: 1.
+   */
   readonly followedMin?: number;
   /**
    * The part of `fast` that `bisim verify --tier first` runs if the spec directory has a model in

@@ -8,18 +8,14 @@
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.
  */
-import type { HarnessRun, ModelBehaviour } from '../binding/harness.ts';
+import type { HarnessRun } from '../binding/harness.ts';
 import { explore } from '../check/modelGraph.ts';
 import type { DeclaredHarness, Model, Mutant } from '../model/project.ts';
 import { includesTier, type Tier, type TierSelection } from '../runtime/tiers.ts';
 import { ThreadEnded, WorkerPool, resolveWorkerPath } from '../model/workerPool.ts';
 import { counterexamplesOf, type SeededRun } from '../mutate/seeded.ts';
-import type { NegativeControl } from '../replay/negativeControls.ts';
-import { deviationText } from '../report/harnessText.ts';
-import { sampleHistory, violationView } from '../report/historyView.ts';
-import type { HistorySample, HistoryView } from '../report/reportPage.ts';
-import type { HarnessReport } from '../report/schemas/harnessReport.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { RunTally, type HarnessResult, type PlannedRun } from './runTally.ts';
 import { behaviourAlong, chooseTours } from './tours.ts';
 import type { CheckedRun, HarnessDescription, HarnessJob, HarnessSetup } from './worker.ts';
 
@@ -37,15 +33,6 @@ export interface HarnessRequest {
   readonly mutants: readonly Mutant[];
 }
 
-export interface HarnessResult {
-  /** Absent if all runs of the harness belong to another tier. */
-  readonly report?: HarnessReport;
-  readonly controls: readonly NegativeControl[];
-  /** The timelines of the histories that are not linearizable. */
-  readonly histories: readonly HistoryView[];
-  readonly sample: HistorySample | undefined;
-}
-
 /** A run before its behaviour is computed. It has the same seed in `fast` as in `first` or `rest`. */
 export type RunSlot = { readonly tier: Tier; readonly seed: number } & (
   | { readonly kind: 'seeds'; readonly index: number }
@@ -53,15 +40,15 @@ export type RunSlot = { readonly tier: Tier; readonly seed: number } & (
   | { readonly kind: 'tours'; readonly model: Model; readonly index: number }
 );
 
-interface PlannedRun {
-  readonly kind: RunSlot['kind'];
-  readonly title: string;
-  readonly seed: number;
-  readonly behaviour?: ModelBehaviour<string>;
-}
-
 /** The harness stops after this many failures, because further ones usually have the same cause. */
 const failuresMax = 3;
+
+const noRuns: HarnessResult = {
+  findings: { claims: [], gaps: [] },
+  controls: [],
+  histories: [],
+  sample: undefined,
+};
 
 /** Thrown when the harness's thread exits or does not respond within the time limit. */
 class NoResponseError extends Error {}
@@ -94,42 +81,39 @@ export async function runHarness(
       throw new NoResponseError(`${title} ${reason}`);
     }
   };
-  const tally = new RunTally(request);
-  const controls: NegativeControl[] = [];
+  const tally = new RunTally(request.harness, request.tier);
   try {
     const description = await runJob<HarnessDescription>('loading', { kind: 'describe' });
     const allSlots = runSlots(request, description, context.seed);
     const slots = allSlots.filter(({ tier }) => includesTier(request.tier, tier));
-    if (slots.length === 0 && allSlots.length > 0)
-      return { controls, histories: [], sample: undefined };
+    if (slots.length === 0 && allSlots.length > 0) return noRuns;
     const { tours } = description[request.tier === 'long' ? 'long' : 'fast'];
-    for await (const plannedRun of plannedRuns(slots, tours, runContext, tally.incompleteRuns)) {
+    if (tours > 0 && request.models.length === 0)
+      tally.addGap(
+        'no-tours',
+        `no model of ${request.harness.room} is replayed, so no tour was run`,
+      );
+    for await (const plannedRun of plannedRuns(slots, tours, runContext, tally)) {
       const { behaviour, title, seed } = plannedRun;
       const job: HarnessJob = behaviour
         ? { kind: 'follow', behaviour, seed }
         : { kind: 'run', seed };
-      const run = await runJob<CheckedRun>(`${title} (seed ${seed})`, job);
-      tally.add(plannedRun, run);
-      await tally.addHistory(`${title} (seed ${seed})`, run);
-      if (tally.problems.length >= failuresMax) break;
+      await tally.addRun(plannedRun, await runJob<CheckedRun>(`${title} (seed ${seed})`, job));
+      if (tally.failures.length >= failuresMax) break;
     }
-    if (tally.problems.length > 0) return tally.result(controls);
-    for (const name of description.controls) {
-      const { failure } = await runJob<HarnessRun>(name, { kind: 'control', name });
-      controls.push({
-        check: 'harness',
-        what: `${request.harness.name} with ${name}`,
-        rejected: failure !== undefined,
-      });
-    }
+    if (tally.failures.length > 0) return tally.result();
+    for (const name of description.controls)
+      tally.addControl(name, await runJob<HarnessRun>(name, { kind: 'control', name }));
+    const firstGoals = request.tier === 'first' ? (description.first.required ?? []) : [];
     const isPartOfFast = request.tier === 'first' && slots.length < allSlots.length;
-    const required = isPartOfFast ? (description.first.required ?? []) : description.required;
-    tally.checkCoverage({ ...description, required });
-    return tally.result(controls);
+    const goals = new Set([...firstGoals, ...(isPartOfFast ? [] : description.required)]);
+    tally.checkGoals([...goals], description.followedMin);
+    return tally.result();
   } catch (error) {
-    if (!(error instanceof NoResponseError)) throw error;
-    tally.incompleteRuns.push(error.message);
-    return tally.result(controls);
+    // A run that has failed is reported, whatever happened to a later one.
+    if (!(error instanceof NoResponseError) && tally.failures.length === 0) throw error;
+    tally.addGap('unfinished', error instanceof Error ? error.message : String(error));
+    return tally.result();
   } finally {
     await pool.close();
   }
@@ -167,14 +151,14 @@ export function runSlots(
 }
 
 /**
- * Computes the behaviour of each slot, and appends to `incompleteRuns` the reason for each run that
- * cannot be planned. `tours` is the number of tours per model in the whole budget.
+ * Computes the behaviour of each slot, and records a gap for each run that cannot be planned.
+ * `tours` is the number of tours per model in the whole budget.
  */
 async function* plannedRuns(
   slots: readonly RunSlot[],
   tours: number,
   runContext: SeededRun,
-  incompleteRuns: string[],
+  tally: RunTally,
 ): AsyncGenerator<PlannedRun> {
   for (const { kind, index, seed } of slots.filter((slot) => slot.kind === 'seeds'))
     yield { kind, title: `run ${index + 1}`, seed };
@@ -185,7 +169,8 @@ async function* plannedRuns(
     // A mutant's `row` is its entry in mutants.json.
     const { id } = mutant.row;
     const behaviour = await counterexampleOf(mutant);
-    if (behaviour === undefined) incompleteRuns.push(`mutant ${id} has no counterexample`);
+    if (behaviour === undefined)
+      tally.addGap('missing-behaviour', `mutant ${id} has no counterexample`);
     else yield { kind, title: `counterexample of ${id}`, behaviour, seed };
   }
   const tourSlots = slots.filter((slot) => slot.kind === 'tours');
@@ -193,7 +178,10 @@ async function* plannedRuns(
     const { facts: checkResult, graph: readGraph } = await explore({ ...runContext, model });
     const graph = await readGraph();
     if (checkResult?.verdict !== 'ok' || graph === undefined) {
-      incompleteRuns.push(`${model.name} has no tours, because the model does not pass`);
+      tally.addGap(
+        'missing-behaviour',
+        `${model.name} has no tours, because the model does not pass`,
+      );
       continue;
     }
     const paths = chooseTours(graph, tours, runContext.context.seed);
@@ -203,107 +191,5 @@ async function* plannedRuns(
       const behaviour = behaviourAlong(graph, path, checkResult.constants);
       yield { kind, title: `tour ${index + 1} of ${model.name}`, behaviour, seed };
     }
-  }
-}
-
-class RunTally {
-  readonly problems: string[] = [];
-  /**
-   * Describes each run that could not be started or did not finish. Any entry makes the verdict
-   * inconclusive.
-   */
-  readonly incompleteRuns: string[] = [];
-  readonly #request: HarnessRequest;
-  readonly #startedMs = performance.now();
-  readonly #runs = {
-    tours: { run: 0, followed: 0 },
-    counterexamples: { run: 0, followed: 0 },
-    seeds: { run: 0, followed: 0 },
-  };
-  readonly #deviations: HarnessReport['deviations'] = [];
-  readonly #counts = new Map<string, number>();
-  readonly #timelines: HistoryView[] = [];
-  #historyCount = 0;
-  #sample: HistorySample | undefined;
-
-  constructor(request: HarnessRequest) {
-    this.#request = request;
-  }
-
-  add(
-    { kind, title, behaviour, seed }: PlannedRun,
-    { failure, deviation, counts }: HarnessRun,
-  ): void {
-    const steps = (behaviour?.steps ?? []).map(({ action, args }) =>
-      args.length === 0 ? action : `${action}(${args.join(', ')})`,
-    );
-    this.#runs[kind].run += 1;
-    if (deviation === undefined) this.#runs[kind].followed += 1;
-    else
-      this.#deviations.push({
-        behaviour: title,
-        action: steps[deviation.step - 1] ?? 'Init',
-        ...deviation,
-      });
-    for (const [counterName, count] of Object.entries(counts))
-      this.#counts.set(counterName, (this.#counts.get(counterName) ?? 0) + count);
-    if (failure === undefined) return;
-    const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
-    this.problems.push(`${title} (seed ${seed}): ${failure}${path}`);
-  }
-
-  async addHistory(title: string, { history = [], historyResult }: CheckedRun): Promise<void> {
-    if (historyResult === undefined) return;
-    this.#historyCount += 1;
-    const { verdict, reason = '' } = historyResult;
-    const source = `${this.#request.harness.name}, ${title}`;
-    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source);
-    else if (verdict === 'violation')
-      this.#timelines.push(await violationView(source, history, historyResult));
-    else this.incompleteRuns.push(`${title}: its history could not be decided: ${reason}`);
-  }
-
-  /**
-   * Fails the harness unless every counter that it requires was incremented by some run, and the
-   * system followed at least the fraction `followedMin` of the tours.
-   */
-  checkCoverage({ required, followedMin }: HarnessDescription): void {
-    const { tours, counterexamples, seeds } = this.#runs;
-    if (tours.run + counterexamples.run + seeds.run === 0) this.problems.push('no run was made');
-    for (const counterName of required) {
-      if (!((this.#counts.get(counterName) ?? 0) > 0))
-        this.problems.push(`no run covered ${counterName}, which is required`);
-    }
-    if (tours.followed >= followedMin * tours.run) return;
-    const tourDeviations = this.#deviations
-      .filter(({ behaviour }) => behaviour.startsWith('tour '))
-      .slice(0, failuresMax);
-    const summary = `the system followed ${tours.followed} of ${tours.run} tours, and followedMin is ${followedMin}`;
-    this.problems.push([summary, ...tourDeviations.map(deviationText)].join('\n'));
-  }
-
-  result(controls: readonly NegativeControl[]): HarnessResult {
-    return { report: this.#report(), controls, histories: this.#timelines, sample: this.#sample };
-  }
-
-  #report(): HarnessReport {
-    const { problems, incompleteRuns } = this;
-    const { harness, tier } = this.#request;
-    const { tours, counterexamples, seeds } = this.#runs;
-    return {
-      name: harness.name,
-      // `room` is the report's name for the spec directory.
-      room: harness.room,
-      tier,
-      verdict: problems.length > 0 ? 'violation' : incompleteRuns.length > 0 ? 'unknown' : 'ok',
-      tours,
-      counterexamples,
-      seeds: seeds.run,
-      ...(this.#historyCount > 0 && { histories: this.#historyCount }),
-      deviations: this.#deviations,
-      counts: Object.fromEntries(this.#counts),
-      problems: [...problems, ...incompleteRuns],
-      seconds: (performance.now() - this.#startedMs) / 1_000,
-    };
   }
 }

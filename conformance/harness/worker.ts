@@ -87,6 +87,7 @@ const runSchema = z.strictObject({
   failure: z.string().optional(),
   deviation: z.strictObject({ step: count, reason: z.string() }).optional(),
   counts: z.record(z.string(), z.number()),
+  skipped: z.record(z.string(), count).optional(),
   history: z
     .array(
       z.looseObject({

@@ -2,6 +2,7 @@
 import { checkGaps } from './gaps/check.ts';
 import { fuzzGaps } from './gaps/fuzz.ts';
 import { generalGaps } from './gaps/general.ts';
+import { harnessGaps } from './gaps/harness.ts';
 import { historyGaps } from './gaps/history.ts';
 import { mutateGaps } from './gaps/mutate.ts';
 import { proveGaps } from './gaps/prove.ts';
@@ -20,6 +21,7 @@ export const gapKinds = {
   ...validateGaps,
   ...historyGaps,
   ...fuzzGaps,
+  ...harnessGaps,
   ...verifyGaps,
 } as const;
 

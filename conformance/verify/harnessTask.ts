@@ -11,12 +11,16 @@ export async function runHarnessTask(
   tools: TaskTools,
 ): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  const { report, controls, ...drawn } = await runHarness(task, { context, tools, cache });
+  const { report, findings, controls, ...drawn } = await runHarness(task, {
+    context,
+    tools,
+    cache,
+  });
   if (report === undefined) {
     const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
     return { ...emptyResult, skipped: [{ what: task.name, reason }], line: `skipped: ${reason}` };
   }
   const line = `${report.verdict}: ${runsSummary(report)}`;
   const pictures = { ...noAttachments, ...drawn };
-  return { ...emptyResult, harnesses: [report], knownBad: controls, pictures, line };
+  return { ...emptyResult, findings, harnesses: [report], knownBad: controls, pictures, line };
 }

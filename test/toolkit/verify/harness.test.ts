@@ -143,15 +143,34 @@ describe.skipIf(!hasJava)('a harness', () => {
       'controls: { nothing: async () => ({ counts: {} }) },',
       /did not reject .* whole with nothing/,
     ],
+    [
+      'a run fails and a later one throws',
+      "run: async (seed) => seed % 2 === 1 ? { failure: 'a stale read', counts: {} } : null.counts,",
+      /run 1 \(seed \d+\): a stale read/,
+    ],
+  ])('fails verify if %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(1);
+    expect(report.problems.join('\n')).toMatch(problem);
+  });
+
+  it.each([
     ['a required count is zero', "required: ['copies'],", /no run covered copies/],
     [
       'too few tours are followed',
       "follow: async () => ({ deviation: { step: 1, reason: 'stuck' }, counts: { steps: 1 } }),",
       /followed 0 of 1 tours.*\n.*step 2 \(Invoke\(.*\): stuck/,
     ],
-  ])('fails verify if %s', async (_, changes, problem) => {
+    [
+      'no operation of its histories completes',
+      `run: async () => ({ counts: {}, history: [
+        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: null, status: 'info' },
+      ] }),`,
+      /history/,
+    ],
+  ])('is inconclusive if %s', async (_, changes, problem) => {
     const { report } = await verify(changes, ['--only', 'whole']);
-    expect(report.exitCode).toBe(1);
+    expect(report.exitCode).toBe(4);
     expect(report.problems.join('\n')).toMatch(problem);
   });
 
