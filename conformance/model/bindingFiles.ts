@@ -14,8 +14,9 @@ import {
   type AnyRunningBinding,
 } from '../binding/loadBinding.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
-import { codeClosure, type CodeClosure } from '../sources/codeClosure.ts';
-import { hashFiles, isHashUnchanged } from '../sources/contentHash.ts';
+import { codeClosure, hashClosure, type CodeClosure } from '../sources/codeClosure.ts';
+import { isHashUnchanged } from '../sources/contentHash.ts';
+import { filesLoadedFor } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
@@ -29,7 +30,7 @@ export interface BoundModel<B = CodeBinding> {
   readonly path: string;
   readonly files: SpecFiles;
   readonly closure: CodeClosure;
-  /** The hash of all files in `closure`. */
+  /** The hash of all files and packages in `closure`. */
   readonly hash: string;
 }
 
@@ -88,7 +89,7 @@ export async function boundModel<B extends CodeBinding | RecordedSpec>(
     ? resolvedFiles
     : { ...resolvedFiles, bound: actionNamesOf(binding) };
   const closure = closureOf(binding, path);
-  return { binding, path, files, closure, hash: hashFiles(root, closure.files) };
+  return { binding, path, files, closure, hash: hashClosure(root, closure) };
 }
 
 /** Resolves the spec, cfg and libraries that a binding names, relative to its project root. */
@@ -122,7 +123,7 @@ export function isUnchanged(
   root: string,
   { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
 ): boolean {
-  return isHashUnchanged(hash, () => hashFiles(root, closure.files));
+  return isHashUnchanged(hash, () => hashClosure(root, closure));
 }
 
 /**
@@ -130,7 +131,8 @@ export function isUnchanged(
  * than those files, the closure's `opaque` field gives the reason, and the results are not cached.
  */
 export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
-  return isRunning(binding) ? markOpaqueIfExternal(codeClosure(path)) : codeClosure(path);
+  const closure = codeClosure(path, filesLoadedFor(binding));
+  return isRunning(binding) ? markOpaqueIfExternal(closure) : closure;
 }
 
 /**

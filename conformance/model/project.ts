@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../config.ts';
-import type { CodeClosure } from '../sources/codeClosure.ts';
+import { hashClosure, type CodeClosure } from '../sources/codeClosure.ts';
 import { hashFiles, hashParts } from '../sources/contentHash.ts';
 import type { SpecClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
@@ -27,7 +27,7 @@ interface BindingFile {
   /** The absolute path of the spec that it binds. */
   readonly spec: string;
   readonly closure: CodeClosure;
-  /** The hash of all files in `closure`. */
+  /** The hash of all files and packages in `closure`. */
   readonly hash: string;
   /** The action names that the binding uses. */
   readonly names: readonly string[];
@@ -192,7 +192,7 @@ async function readBinding(
       'Correct spec.',
     );
   }
-  const hash = hashFiles(root, closure.files);
+  const hash = hashClosure(root, closure);
   return {
     path,
     spec: absoluteSpec,

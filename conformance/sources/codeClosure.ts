@@ -7,8 +7,10 @@
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, join, resolve, sep } from 'node:path';
+import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hashFiles, hashParts } from './contentHash.ts';
+import { findPackage, hashPackages, ioModules, isLinked } from './installedPackages.ts';
 
 export interface CodeClosure {
   readonly entry: string;
@@ -16,12 +18,17 @@ export interface CodeClosure {
   readonly files: readonly string[];
   /** Sorted names of the imported packages, including `node:` modules. */
   readonly packages: readonly string[];
+  /** The hash of the installed packages, with their dependencies. Absent if the code is opaque. */
+  readonly packagesHash?: string;
   /** Set if the code may depend on more than these files and packages. It says why. */
   readonly opaque?: string;
 }
 
-const literalImport =
-  /(?<!['"`])\bfrom\s*(?:'([^'\n]+)'|"([^"\n]+)")|\bimport\s*\(?\s*(?:'([^'\n]+)'|"([^"\n]+)")/g;
+const blanks = String.raw`(?:\s|/\*(?:[^*]|\*(?!/))*\*/|//[^\n]*\n)*`;
+const literalImport = new RegExp(
+  String.raw`(?<!['"\`])\b(?:from|import(?:${blanks}\()?)${blanks}(?:'([^'\n]+)'|"([^"\n]+)")`,
+  'g',
+);
 /** Type-only imports, which are erased before the code runs. */
 const typeImport = /^import type (?:\{[\w\s,$]*\}|(?:\* as )?[\w$]+) from\b/gm;
 /** An import whose specifier is not a single string literal, and so may be computed at run time. */
@@ -38,51 +45,99 @@ const environmentPattern =
 /** Randomness and clocks. */
 const nondeterminismPattern =
   /\bMath\s*\.\s*random\b|\bDate\s*\.\s*now\b|\bnew\s+Date\s*(\(\s*\)|[^\s(])|\bperformance\s*\.|\brandom(UUID|Bytes|Int)\b|\bgetRandomValues\b/;
-/** Built-in modules through which code can read inputs that are not imports. */
-const ioModulePattern =
-  /^(node:)?(fs|fs\/promises|child_process|cluster|worker_threads|net|tls|dgram|dns|http|https|http2|module|vm|sqlite|os|process)$/;
+const ioModulePattern = new RegExp(`^${ioModules}$`);
 const toolkitRoots = ['../../..', '../..'].map((relativePath) =>
   fileURLToPath(new URL(relativePath, import.meta.url)).replace(/[\\/]$/, ''),
 );
 
 /**
- * Follows every relative import from the entry. A match inside a comment only enlarges the closure.
+ * Starts from the files that the loader evaluated, and adds what their text imports: the loader does
+ * not see imports that run later, nor those of the modules that it leaves to Node. A match inside a
+ * comment only enlarges the closure.
  */
-export function codeClosure(entry: string): CodeClosure {
-  const files = new Set<string>();
-  const packages = new Set<string>();
-  let uncacheableReason: string | undefined;
-  const pending = [resolve(entry)];
-  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-    if (files.has(path)) continue;
-    files.add(path);
-    if (!/\.[cm]?[jt]sx?$/.test(path)) continue;
-    const text = readFileSync(path, 'utf8');
-    uncacheableReason ??= findUncacheableReason(path, text);
-    for (const [, ...quoted] of text.replace(typeImport, '').matchAll(literalImport)) {
-      const name = quoted.find((each) => each !== undefined) ?? '';
-      if (!name.startsWith('.')) {
-        packages.add(name);
-        if (!isPinnedByLockfile(path, name))
-          uncacheableReason ??= `${path} imports ${name}, which is not in a lockfile`;
-      } else {
-        const found = candidatesOf(path, name);
-        if (found.length === 0)
-          uncacheableReason ??= `${path} imports ${name}, which does not exist`;
-        if (existsSync(resolve(dirname(path), name, 'package.json')))
-          uncacheableReason ??= `${path} imports ${name}, whose package.json may name any file`;
-        pending.push(...found);
-      }
-      if (ioModulePattern.test(name) && !isToolkit(path))
-        uncacheableReason ??= `${path} imports ${name}`;
-    }
+export function codeClosure(entry: string, loadedFiles: readonly string[] = []): CodeClosure {
+  const walk: Walk = {
+    files: new Set(),
+    realFiles: new Set(),
+    packages: new Set(),
+    packageFolders: new Set(),
+    reasons: [],
+  };
+  visit(resolve(entry), walk);
+  for (const path of loadedFiles) {
+    if (!walk.realFiles.has(path) && isLinked(path) && !isToolkit(path)) visit(path, walk);
   }
+  const [opaque] = walk.reasons;
+  const installed = opaque === undefined ? hashPackages(walk.packageFolders) : { opaque };
   return {
     entry: resolve(entry),
-    files: [...files].sort(),
-    packages: [...packages].sort(),
-    ...(uncacheableReason === undefined ? {} : { opaque: uncacheableReason }),
+    files: [...walk.files].sort(),
+    packages: [...walk.packages].sort(),
+    ...('hash' in installed ? { packagesHash: installed.hash } : installed),
   };
+}
+
+/** The hash of the closure's packages, and of its files as they are now. */
+export function hashClosure(root: string, { files, packagesHash = '' }: CodeClosure): string {
+  return hashParts([hashFiles(root, files), packagesHash]);
+}
+
+interface Walk {
+  readonly files: Set<string>;
+  /** The same files, with symbolic links resolved as the loader resolves them. */
+  readonly realFiles: Set<string>;
+  readonly packages: Set<string>;
+  readonly packageFolders: Set<string>;
+  /** Why results must not be cached. */
+  readonly reasons: string[];
+}
+
+function visit(start: string, walk: Walk): void {
+  const pending = [start];
+  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
+    if (walk.files.has(path)) continue;
+    const realPath = realpathSync.native(path);
+    walk.files.add(path);
+    walk.realFiles.add(realPath);
+    if (!/\.[cm]?[jt]sx?$/.test(path)) continue;
+    const text = readFileSync(path, 'utf8');
+    const reason = findUncacheableReason(path, text);
+    if (reason !== undefined) walk.reasons.push(reason);
+    for (const [, ...quoted] of text.replace(typeImport, '').matchAll(literalImport)) {
+      const name = quoted.find((each) => each !== undefined) ?? '';
+      if (name.startsWith('.')) pending.push(...importedFiles(path, realPath, name, walk));
+      else addPackage(realPath, name, walk);
+    }
+  }
+}
+
+function importedFiles(path: string, realPath: string, name: string, walk: Walk): string[] {
+  const found = candidatesOf(path, name);
+  if (realPath !== path) {
+    // The loader resolves an import from the target of a symbolic link.
+    const covered = found.map((each) => realpathSync.native(each));
+    found.push(
+      ...candidatesOf(realPath, name).filter(
+        (each) => !covered.includes(realpathSync.native(each)),
+      ),
+    );
+  }
+  if (found.length === 0) walk.reasons.push(`${path} imports ${name}, which does not exist`);
+  if (existsSync(resolve(dirname(realPath), name, 'package.json')))
+    walk.reasons.push(`${path} imports ${name}, whose package.json may name any file`);
+  return found;
+}
+
+function addPackage(importer: string, name: string, walk: Walk): void {
+  walk.packages.add(name);
+  if (isToolkit(importer)) return;
+  if (ioModulePattern.test(name)) walk.reasons.push(`${importer} imports ${name}`);
+  if (isBuiltin(name)) return;
+  const folder = isAbsolute(name) ? undefined : findPackage(dirname(importer), name);
+  if (folder !== undefined && toolkitRoots.includes(folder)) return;
+  if (folder === undefined || isLinked(folder))
+    walk.reasons.push(`${importer} imports ${name}, which is not in a lockfile`);
+  else walk.packageFolders.add(folder);
 }
 
 /**
@@ -100,23 +155,6 @@ function findUncacheableReason(path: string, text: string): string | undefined {
     return `${path} depends on other programs or the environment`;
   if (nondeterminismPattern.test(text)) return `${path} depends on randomness or the clock`;
   return undefined;
-}
-
-/**
- * Whether a lockfile pins the package's content. A linked package, such as a workspace member, or
- * the target of an alias can change while the lockfile does not.
- */
-function isPinnedByLockfile(importer: string, name: string): boolean {
-  if (isBuiltin(name)) return true;
-  const [packageName = ''] = /^(@[^/]+\/)?[^/]+/.exec(name) ?? [];
-  for (let folder = dirname(importer); ; folder = dirname(folder)) {
-    const packagePath = join(folder, 'node_modules', packageName);
-    if (existsSync(packagePath)) {
-      const real = realpathSync(packagePath);
-      return /[\\/]node_modules[\\/]/.test(real) || toolkitRoots.includes(real);
-    }
-    if (folder === dirname(folder)) return false;
-  }
 }
 
 /** The file extensions that jiti and Node try when they resolve an import. */

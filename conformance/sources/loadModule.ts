@@ -5,11 +5,12 @@
  * Invariant: each load evaluates every module once, however many modules import it, and shares no
  * module with another load. A patched copy at a reused path therefore never runs the old code.
  */
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import type { ModuleCache } from 'jiti';
 import { withDefaultSignals } from './signals.ts';
 import { TimeLimitError, withWatchdog } from './watchdog.ts';
 import { isBundled, preferBundle } from './bundle.ts';
@@ -28,6 +29,13 @@ export interface LoadOptions {
 const loadMsDefault = 120_000;
 /** A short time limit is meant for the run itself, so loading always gets at least this long. */
 const loadMsMin = 10_000;
+
+const modulesByExport = new WeakMap<object, ModuleCache>();
+
+/** The real paths of the modules that the loader has evaluated for the module that exports `value`. */
+export function filesLoadedFor(value: object): string[] {
+  return Object.keys(modulesByExport.get(value) ?? {}).map((path) => resolve(path));
+}
 
 /**
  * Returns all exports of a module. Throws a UsageError on a syntax error or if top-level code
@@ -49,14 +57,16 @@ export async function loadModule(
     nativeModules: ['bisim'],
     ...(isBundled && { alias: bundleAliases(path) }),
   });
+  const modules: ModuleCache = {};
   const load = async (): Promise<unknown> =>
-    options.alwaysTranspile === true
-      ? jiti.evalModule(readFileSync(path, 'utf8'), {
-          filename: path,
+    path.endsWith('.json')
+      ? jiti.import(path)
+      : jiti.evalModule(readFileSync(path, 'utf8'), {
+          filename: realpathSync(path),
           async: true,
-          forceTranspile: true,
-        })
-      : jiti.import(path);
+          cache: modules,
+          ...(options.alwaysTranspile === true && { forceTranspile: true }),
+        });
   const timeoutMs = Math.max(loadMsMin, options.timeoutMs ?? loadMsDefault);
   const watchOptions = { timeoutMs, activities: [`while ${path} was loaded`] };
   try {
@@ -64,7 +74,11 @@ export async function loadModule(
     const loading = isMainThread
       ? withDefaultSignals(() => withWatchdog(load, watchOptions))
       : load();
-    return (await loading) as Record<string, unknown>;
+    const exports = (await loading) as Record<string, unknown>;
+    for (const value of Object.values(exports ?? {})) {
+      if (typeof value === 'object' && value !== null) modulesByExport.set(value, modules);
+    }
+    return exports;
   } catch (cause) {
     if (cause instanceof TimeLimitError)
       throw new TimeLimitError(

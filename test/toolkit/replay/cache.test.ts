@@ -206,6 +206,63 @@ describe('the detection of code whose inputs can change without the cache notici
     expect(hashes.size).toBe(7);
   });
 
+  describe('after an edit behind an import', () => {
+    const manifest = (name: string, more = {}) =>
+      JSON.stringify({ name, type: 'module', main: 'index.js', ...more });
+    const link = (target: string, path: string) =>
+      symlinkSync(join(project.root, target), join(project.root, path));
+
+    // The entry `forms/NAME.ts` reaches `edited`.
+    it.each<[name: string, entry: string, edited: string, others?: Record<string, string>]>([
+      ['comment', "export * from /* the code */ './comment/code.ts';", 'forms/comment/code.ts'],
+      ['lazy', "export const load = () => import('./lazy/code.ts');", 'forms/lazy/code.ts'],
+      ['escape', String.raw`export * from './escap\x65/code.ts';`, 'forms/escape/code.ts'],
+      [
+        'native',
+        "export * from './native/outer.mjs';",
+        'forms/native/code.mjs',
+        { 'forms/native/outer.mjs': "export * from // the code\n './code.mjs';" },
+      ],
+      [
+        'symlink',
+        "export * from './outer.mjs';",
+        'elsewhere/code.mjs',
+        { 'elsewhere/outer.mjs': "export * from './code.mjs';", 'forms/code.mjs': '' },
+      ],
+      [
+        'nested',
+        "export * from './nested/outer.ts';",
+        'forms/nested/node_modules/inner/index.js',
+        {
+          'forms/nested/outer.ts': "export * from 'outer';",
+          'forms/nested/node_modules/outer/index.js': "export * from 'inner';",
+          'forms/nested/node_modules/outer/package.json': manifest('outer', {
+            dependencies: { inner: '1' },
+          }),
+          'forms/nested/node_modules/inner/package.json': manifest('inner'),
+        },
+      ],
+    ])('the hash changes: %s', async (name, entry, edited, others = {}) => {
+      const path = `forms/${name}.ts`;
+      project.write({
+        ...others,
+        [path]: `${entry}\nexport const b = { name: 'b', spec: 'specs/Register.tla',
+          model: 'specs/MCRegister.cfg', init: () => 0, view: () => ({}), actions: {} };`,
+        [edited]: 'export const limit = 1;',
+      });
+      if (name === 'symlink') link('elsewhere/outer.mjs', 'forms/outer.mjs');
+      const before = await bindingFiles({ path, from: project.root });
+      project.write({ [edited]: 'export const limit = 20;' });
+      const after = await bindingFiles({ path, from: project.root });
+      expect(after.hash).not.toBe(before.hash);
+    });
+  });
+
+  it('flags a package that can read files', () => {
+    project.write({ 'node_modules/reader/index.js': "module.exports = require('fs');" });
+    expect(opaqueReason("import reader from 'reader';")).toContain('can read files');
+  });
+
   it('flags a linked package, but not one that is in the lockfile', () => {
     const packages = join(project.root, 'node_modules');
     mkdirSync(join(packages, '@held/fast'), { recursive: true });
