@@ -9,7 +9,7 @@
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
- * 6. Add the warnings (warnings.ts).
+ * 6. Add the warnings (warnings.ts), and list the claims and gaps (modelFindings.ts).
  *
  * Invariants:
  * - Only the verdicts of finished searches are cached.
@@ -35,11 +35,21 @@ import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelMetadata } from '../spec/graphOf.ts';
 import type { GoalSpec } from '../system/goals.ts';
 import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
-import type { TlcKind, TlcProgress, TlcResult, TlcTraceStep, TlcVerdict } from '../tlc/result.ts';
+import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
+import type { Findings, Gap } from '../verdict/findings.ts';
 import type { PresentedLints } from './lint/presentLints.ts';
+import { modelFindings, subjectOf } from './modelFindings.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
-import { lintText, modelNotes, symmetryNotes, type Lint } from './warnings.ts';
+import { gapOfOneModel, neverTakenActions, type SharedGap } from './sharedGaps.ts';
+import {
+  caveatText,
+  gapsAmong,
+  lintText,
+  modelNotes,
+  symmetryNotes,
+  type Lint,
+} from './warnings.ts';
 
 /** Which model checkers run: Bisim's own engine, TLC, or the engine and then TLC. */
 export type Checker = 'engine' | 'tlc' | 'both';
@@ -62,7 +72,7 @@ export interface CheckOptions {
   readonly continueAfter?: boolean;
   /** Overrides CHECK_DEADLOCK of the cfg. */
   readonly deadlock?: boolean;
-  /** When to check temporal properties. `skipCrossCheck` skips the cfg's PROPERTIES. */
+  /** When to check temporal properties. `off` skips the cfg's PROPERTIES. */
   readonly liveness?: 'default' | 'final' | 'off';
   /** State predicates and actions that the model must reach. Otherwise a pass is inconclusive. */
   readonly reach?: readonly string[] | undefined;
@@ -129,6 +139,10 @@ export interface SearchOutcome extends Partial<ModelMetadata> {
   /** Set if the result may depend on data files, which the cache key does not cover. */
   readonly mayReadFiles?: boolean;
   readonly notes?: readonly string[];
+  /** The gaps that the search itself found. */
+  readonly gaps?: readonly Gap[];
+  /** The engine's counts of actions, which it has even if the options ask for no coverage. */
+  readonly actionCounts?: readonly TlcCoverage[];
   /** How far the cfg's SYMMETRY was tested. Set after a pass, or if it was found to be false. */
   readonly symmetry?: SymmetryResult;
   readonly lints?: readonly Lint[];
@@ -140,7 +154,7 @@ export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action
 
 export interface ModelResult
   extends
-    Omit<SearchOutcome, 'graph' | 'lints'>,
+    Omit<SearchOutcome, 'graph' | 'lints' | 'gaps'>,
     Pick<TlcResult, 'verdict' | 'distinct' | 'generated' | 'depth' | 'seconds'> {
   readonly kind: TlcKind | null;
   readonly property: string | null;
@@ -155,7 +169,14 @@ export interface ModelResult
   readonly traces: readonly Trace[];
   /** Caveats about what the verdict does not cover. */
   readonly notes: readonly string[];
-  /** TLC's warnings followed by the notes. Every entry point must show these. */
+  /** What was checked, and what was not. Only `conclude` turns these into a pass. */
+  readonly findings: Findings;
+  /** The gaps that another model of models.json may close. `findings` has them as accepted. */
+  readonly sharedGaps: readonly SharedGap[];
+  /**
+   * TLC's warnings followed by the notes. Every entry point must show these. One that is also a gap
+   * has exactly the gap's text, and is shown only as a gap.
+   */
   readonly warnings: readonly string[];
   /** The warnings about a place in the spec. `warnings` and `tlc.warnings` have them as text. */
   readonly lints: readonly Diagnostic[];
@@ -219,15 +240,12 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     depth,
     seconds,
   } = finalResult;
-  const {
-    lints,
-    falsePremises,
-    notes: lintNotes,
-  }: PresentedLints = searchOutcome.lints
-    ? (await import('./lint/presentLints.ts')).presentLints(searchOutcome.lints, context)
-    : { lints: [], falsePremises: [], notes: [] };
-  const warnings = [...original.warnings, ...finalResult.warnings, ...lints.map(lintText)];
-  const notes = [...(searchOutcome.notes ?? []), ...modelNotes(finalResult, decidedBy, context)];
+  const { gaps, tlcWarnings, ...caveats } = await collectCaveats(
+    searchOutcome,
+    finalResult,
+    context,
+  );
+  const next = finalResult.diagnostic?.fix ?? searchOutcome.next;
   return {
     ...searchOutcome,
     verdict,
@@ -238,23 +256,67 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     depth,
     seconds,
     decidedBy,
-    notes: [...notes, ...symmetryNotes(searchOutcome.symmetry), ...lintNotes],
-    lints,
-    falsePremises,
-    tlc: { ...finalResult, warnings },
+    ...caveats,
+    findings: modelFindings({ tlc: finalResult, goals, gaps, next }, context),
+    tlc: { ...finalResult, warnings: tlcWarnings },
     trace: counterexampleSteps(finalResult),
     parameterNames: searchOutcome.parameterNames ?? {},
     graph: verdict === 'ok' ? graph : noGraph,
     traces: verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
-    warnings: [...warnings, ...notes, ...symmetryText(searchOutcome.symmetry)],
     ...(goals && { goals }),
-    ...(finalResult.diagnostic?.fix !== undefined && { next: finalResult.diagnostic.fix }),
+    ...(next !== undefined && { next }),
     model: original,
     jar,
     cached: cached !== undefined,
     // An unrepeatable search gets a unique key, because another run may produce a different graph
     // and different derived results.
     key: resultCache.isReusable(searchOutcome) ? resultCache.key : randomUUID(),
+  };
+}
+
+type Caveats = Pick<
+  ModelResult,
+  'notes' | 'warnings' | 'lints' | 'falsePremises' | 'sharedGaps'
+> & {
+  readonly gaps: readonly Gap[];
+  /** The warnings without the notes. */
+  readonly tlcWarnings: readonly string[];
+};
+
+async function collectCaveats(
+  outcome: SearchOutcome,
+  tlc: TlcResult,
+  context: CheckContext,
+): Promise<Caveats> {
+  const { original, options } = context;
+  const { decidedBy = 'tlc', symmetry, actionCounts = [] } = outcome;
+  const { lints, falsePremises, ...linted }: PresentedLints = outcome.lints
+    ? (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
+    : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
+  const tlcWarnings = [...original.gaps.map(caveatText), ...tlc.warnings, ...lints.map(lintText)];
+  const notes = [...(outcome.notes ?? []), ...modelNotes(tlc, decidedBy, context)];
+  // Replay reports the actions of a graph, which are split as in the binding.
+  const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;
+  const coverage = tlc.coverage.length > 0 ? tlc.coverage : actionCounts;
+  const subject = subjectOf(options.files);
+  const shared = [...linted.sharedGaps, ...neverTakenActions(hasAllSteps ? coverage : [], context)];
+  const allNotes = [...notes, ...symmetryNotes(symmetry)];
+  return {
+    notes: allNotes.map(caveatText),
+    warnings: [...tlcWarnings, ...notes.map(caveatText), ...symmetryText(symmetry)],
+    tlcWarnings,
+    lints,
+    falsePremises,
+    sharedGaps: shared
+      .filter(({ models }) => models > 1)
+      .map((each) => ({ ...each, gap: { ...each.gap, subject } })),
+    gaps: [
+      ...original.gaps,
+      ...(outcome.gaps ?? []),
+      ...linted.gaps,
+      ...gapsAmong(allNotes),
+      ...shared.map(gapOfOneModel),
+    ],
   };
 }
 
@@ -274,20 +336,6 @@ export async function isCached(files: ModelFiles, options: CheckOptions): Promis
   return (await new ResultCache(await createContext(files, options)).getSearch()) !== undefined;
 }
 
-/**
- * Maps a verdict to an exit category. A spec that cannot be evaluated is a usage error, and
- * reaching a limit is inconclusive.
- */
-export function exitCategory(
-  verdict: TlcVerdict,
-  kind: string | null | undefined,
-): 'ok' | 'violation' | 'interrupted' | 'environment' | 'usage' | 'inconclusive' {
-  if (verdict === 'ok' || verdict === 'violation') return verdict;
-  if (kind === 'interrupted') return kind;
-  if (kind === 'disk' || kind === 'crash') return 'environment';
-  return verdict === 'error' ? 'usage' : 'inconclusive';
-}
-
 export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
   trace.map(({ action, args, state }, index) => ({
     action: action ?? (index === 0 ? 'Init' : 'Next'),
@@ -299,7 +347,15 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   // Copy only these fields, because others in the caller's object, such as `root`, must not become
   // options of TLC. `bound` lists the action names of a binding.
   const { module, cfg, libraryPaths, modules, bound } = modelFiles;
-  const files = { module, cfg, libraryPaths, ...(modules && { modules }), ...(bound && { bound }) };
+  const name = subjectOf(modelFiles);
+  const files = {
+    name,
+    module,
+    cfg,
+    libraryPaths,
+    ...(modules && { modules }),
+    ...(bound && { bound }),
+  };
   const { checker = 'both', secondOpinion = true } = options;
   rejectUnfitChecker(options);
   const original = readModelInput(files);
@@ -509,19 +565,4 @@ class ResultCache {
       distributed: options.run !== undefined,
     });
   }
-}
-
-/**
- * Returns the verdict of a search that was run to produce a graph. A graph without edges fails,
- * because it cannot test anything.
- */
-export function graphVerdict(
-  tlc: TlcResult,
-  graph: StateGraph | undefined,
-): { verdict: TlcVerdict; kind: TlcKind | 'empty' | null; message: string | null } {
-  if (graph?.edgeCount === 0) {
-    const message = 'The graph has no edge: nothing ever happens.';
-    return { verdict: 'violation', kind: 'empty', message };
-  }
-  return { verdict: tlc.verdict, kind: tlc.kind ?? null, message: tlc.message ?? null };
 }

@@ -13,8 +13,10 @@ import { loadProgram } from '../engine/loadProgram.ts';
 import { sameGraph } from '../graph/sameGraph.ts';
 import { formatInteger } from '../report/columns.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
+import { secondOpinionText } from '../report/secondOpinionText.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import { isStopped, type TlcResult } from '../tlc/result.ts';
+import { gap } from '../verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
 import { followTrace } from './counterexample.ts';
 import { describeDivergence, type TlcFinding } from './divergence.ts';
@@ -244,7 +246,11 @@ class CrossCheck {
       const message = `${disagreement.tlc.message}\nGiven this trace, TLC confirms the violation that its search missed.`;
       return { ...disagreement, ...confirmation, tlc: { ...confirmation.tlc, message } };
     }
-    if (run.error) return { ...outcome, secondOpinion: opinionAfter(run.error, run.counts) };
+    if (run.error) {
+      const secondOpinion = opinionAfter(run.error, run.counts);
+      const text = `the model was checked by ${secondOpinionText(secondOpinion)}`;
+      return { ...outcome, secondOpinion, gaps: [gap('tlc-only', text)] };
+    }
     const { graph, tlc } = run.outcome;
     const secondOpinion: SecondOpinion = {
       status: 'agreed',

@@ -16,8 +16,10 @@ import { sectionList } from '../tlc/cfgSections.ts';
 import { compositionProperty } from '../tlc/features.ts';
 import { resultWithoutTlc, type TlcResult } from '../tlc/result.ts';
 import { hasIoCode } from '../tlc/sideEffects.ts';
+import { gap } from '../verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkModel.ts';
 import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
+import { engineAloneNote } from './warnings.ts';
 
 /**
  * Simulation is used for models that are too large to search, so the engine gets only a short
@@ -92,7 +94,12 @@ async function searchWithFallback(context: CheckContext): Promise<SearchOutcome>
   if (simulated) return simulated;
   const engineOutcome = await searchWithHost(context, reason);
   const isDecided = engineOutcome.tlc.verdict === 'ok' || engineOutcome.tlc.verdict === 'violation';
-  if (isDecided) return addTlcOutput(engineOutcome, context);
+  if (isDecided) {
+    // That TLC lacks an operator is no doubt about the spec, unlike an error in evaluating it.
+    const doubts = isTlcLacking ? [] : [gap('engine-only', engineAloneNote(reason))];
+    const gaps = [...(engineOutcome.gaps ?? []), ...doubts];
+    return addTlcOutput({ ...engineOutcome, gaps }, context);
+  }
   // Neither reached a verdict. Report the one that got further, or the engine if TLC lacks an
   // operator.
   const didEngineGetFurther =

@@ -172,7 +172,11 @@ async function search(
     });
     const outcome =
       tlc.verdict === 'ok'
-        ? { ...(distinct > 0 && graph?.()), tlc }
+        ? {
+            ...(distinct > 0 && graph?.()),
+            ...(!graph && { actionCounts: toCoverage(result.actions) }),
+            tlc,
+          }
         : { tlc: { ...tlc, trace: await nameSteps(trace, program, modelSource(context)) } };
     return { outcome: { ...outcome, decidedBy: 'engine' }, trace };
   } catch (error) {

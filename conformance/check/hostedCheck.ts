@@ -24,6 +24,7 @@ import type { SimulateMode } from '../tlc/flags.ts';
 import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../tlc/result.ts';
 import { shorten } from '../value/shorten.ts';
 import { ValueError } from '../value/valueError.ts';
+import { gap } from '../verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
@@ -125,7 +126,7 @@ async function search(
   if (!simulation && options.explain !== false) {
     const canReject = program.postconditions.length + program.behaviour.temporal.length > 0;
     const warning = describeUnmatchedEvents(model, hostedSearch, canReject);
-    if (warning !== undefined) model.host.warnings.push(warning);
+    if (warning !== undefined) model.host.gaps.push(gap('log-not-matched', warning));
   }
   return { verdict: 'ok' };
 }
@@ -226,12 +227,16 @@ export async function hostedCheck(
   const { host } = model;
   const { diameter: depth, ...counts } = host.stats;
   const { next, ...unchecked } = (outcome.verdict === 'ok' && findUncheckedLog(host.logs)) || {};
-  const warnings = [...host.files.texts]
+  const unread = [...host.files.texts]
     .filter(([, text]) => outcome.verdict === 'ok' && !next && !text?.trim())
-    .map(
-      ([path, text]) =>
+    .map(([path, text]) =>
+      gap(
+        'log-not-matched',
         `the spec read nothing from ${path}, which ${text === undefined ? 'does not exist' : 'is empty'}`,
+      ),
     );
+  const gaps = [...unread, ...host.gaps];
+  const warnings = gaps.map(({ text }) => text);
   const { firstTruncatedUse } = host.logs;
   if (outcome.verdict !== 'ok' && firstTruncatedUse)
     warnings.push(truncationText(firstTruncatedUse));
@@ -242,7 +247,7 @@ export async function hostedCheck(
     depth,
     seconds,
     coverage: options.coverage === false ? [] : toCoverage(host.actions),
-    warnings: [...warnings, ...host.warnings],
+    warnings,
     prints: host.prints,
   });
   const notes = [engineAloneNote(reason), ...hostNotes(host, options)];
@@ -253,6 +258,8 @@ export async function hostedCheck(
     tlc: rejectEmptySearch(explained, input),
     ...(hasOutput && (await model.traces(behaviours))),
     notes,
+    gaps,
+    actionCounts: toCoverage(host.actions),
     ...(next && { next }),
     ...origin,
   };

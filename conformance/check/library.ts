@@ -5,10 +5,20 @@
 import { assertSpecExists } from '../spec/contentKey.ts';
 import type { GraphOptions, GraphResult, SimulationResult } from '../spec/graphOf.ts';
 import type { SimulateMode } from '../tlc/flags.ts';
+import { conclude, type Conclusion } from '../verdict/conclude.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { checkModel, type CheckOptions } from './checkModel.ts';
 
+interface GapOptions {
+  /** Which gaps make the `verdict` unknown. Default: only those that no project can accept. */
+  readonly gaps?: GapPolicy;
+}
+
+/** Whereas `tlc.verdict` is that of the search, `verdict` also takes the gaps into account. */
+type Concluded = Pick<Conclusion, 'verdict' | 'claims' | 'gaps'>;
+
 async function checkForLibrary(
-  options: GraphOptions,
+  { gaps: policy, ...options }: GraphOptions & GapOptions,
   outputOptions: Pick<CheckOptions, 'output' | 'mode'>,
 ) {
   // `bound` lists the action names of a binding.
@@ -37,13 +47,15 @@ async function checkForLibrary(
       constants,
       boundedLeaves: boundedLeaves ?? false,
     };
-  return { result, publicResult: { ...modelDescription, tlc: { ...result.tlc, warnings } } };
+  const { verdict, claims, gaps } = conclude(result.findings, policy);
+  const tlc = { ...result.tlc, warnings };
+  return { result, publicResult: { ...modelDescription, tlc, verdict, claims, gaps } };
 }
 
 /** Model-checks a spec and builds its state graph, with actions and arguments on the edges. */
 export async function stateGraph(
-  options: GraphOptions & Pick<CheckOptions, 'checker'>,
-): Promise<GraphResult> {
+  options: GraphOptions & GapOptions & Pick<CheckOptions, 'checker'>,
+): Promise<GraphResult & Concluded> {
   const { result, publicResult } = await checkForLibrary(options, { output: 'graph' });
   const graph = result.graph();
   return { ...publicResult, ...(graph && { graph }) };
@@ -51,8 +63,8 @@ export async function stateGraph(
 
 /** Generates random behaviours with TLC, including the action and arguments of each step. */
 export async function simulate(
-  options: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
-): Promise<SimulationResult> {
+  options: GraphOptions & GapOptions & Omit<SimulateMode['simulate'], 'traces'>,
+): Promise<SimulationResult & Concluded> {
   const { num, depth, seed } = options;
   const mode = { simulate: { num, depth, seed } };
   const { result, publicResult } = await checkForLibrary(options, { output: 'traces', mode });

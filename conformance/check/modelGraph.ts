@@ -36,13 +36,9 @@ import type { SimulateMode } from '../tlc/flags.ts';
 import { jarFor } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import {
-  checkModel,
-  exitCategory,
-  isCached,
-  type CheckOptions,
-  type ModelResult,
-} from './checkModel.ts';
+import { gap, withSubject, type Findings } from '../verdict/findings.ts';
+import { checkModel, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
+import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {
   readRecording,
@@ -50,7 +46,8 @@ import {
   recordingPath,
   writeRecording,
 } from './recordedGraph.ts';
-import { cfgWarnings } from './warnings.ts';
+import type { SharedGap } from './sharedGaps.ts';
+import { caveatText, cfgWarnings, gapsAmong } from './warnings.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -91,6 +88,9 @@ export interface Exploration {
   readonly key: string;
   /** The model's verdict and statistics. Absent if the model was not checked. */
   readonly facts?: ModelCheckResult;
+  /** The model's claims and gaps. Empty if the model was not checked. */
+  readonly findings: Findings;
+  readonly sharedGaps?: readonly SharedGap[];
   readonly decidedBy?: ModelResult['decidedBy'];
   readonly secondOpinion?: SecondOpinion | undefined;
   readonly goals?: ModelResult['goals'];
@@ -124,7 +124,10 @@ export interface GraphSettings extends Pick<CheckOptions, 'checker' | 'engineTim
   readonly onWarning?: (text: string) => void;
 }
 
-export interface ModelGraph extends Pick<Exploration, 'key' | 'cached' | 'secondOpinion'> {
+export interface ModelGraph extends Pick<
+  Exploration,
+  'key' | 'cached' | 'secondOpinion' | 'findings'
+> {
   readonly graph: StateGraph;
   readonly facts: ModelFacts;
   readonly source: 'tlc' | 'recording';
@@ -285,14 +288,14 @@ function caveatsOf(opinion: SecondOpinion): string[] {
 /** Like `exploreFiles`, but throws unless the model passes. */
 export async function modelGraph(files: SpecFiles, options: GraphSettings): Promise<ModelGraph> {
   const exploration = await exploreFiles(files, options);
-  const { facts, missing, source, key, cached, secondOpinion } = exploration;
+  const { facts, missing, source, key, cached, secondOpinion, findings } = exploration;
   if (facts === undefined || source === 'none') {
     const advice =
       'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
     throw new EnvironmentError('no-java', `${files.name}: ${missing}`, advice);
   }
   const graph = await exploration.graph();
-  if (graph !== undefined) return { graph, facts, key, source, cached, secondOpinion };
+  if (graph !== undefined) return { graph, facts, key, source, cached, secondOpinion, findings };
   const advice =
     'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulate. Or raise --timeout or --memory, or take a smaller model.';
   const checker = options.checker === 'engine' ? 'the engine' : 'TLC';
@@ -307,13 +310,19 @@ export async function modelBehaviours(
 ): Promise<{
   readonly traces: readonly Trace[];
   readonly facts: ModelCheckResult;
+  readonly findings: Findings;
   readonly key: string;
 }> {
   const outputOptions = { mode: { simulate }, output: 'traces', forReplay: true } as const;
   const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
   const checkResult = summarizeResult(result);
   if (result.verdict === 'ok')
-    return { traces: result.traces, facts: checkResult, key: result.key };
+    return {
+      traces: result.traces,
+      facts: checkResult,
+      findings: result.findings,
+      key: result.key,
+    };
   throw modelFailureError(files, checkResult, [
     'its simulation',
     'Raise --timeout, or generate fewer behaviours: --num 100.',
@@ -331,7 +340,7 @@ function modelFailureError(
   checker = 'TLC',
 ): Error {
   const problem = message ?? kind ?? verdict;
-  const exit = exitCategory(verdict, kind);
+  const exit = endingOf(verdict, kind);
   if (exit === 'interrupted') return new ModelUndecided('interrupted');
   if (exit === 'environment')
     return new EnvironmentError(
@@ -366,7 +375,7 @@ function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
   const { verdict, kind, cached, key, decidedBy, secondOpinion, goals } = result;
   const checkResult = summarizeResult(result);
   const { message = '' } = checkResult;
-  const exit = exitCategory(verdict, kind);
+  const exit = endingOf(verdict, kind);
   const next = result.next ?? nextStep(kind ?? '', message);
   const error =
     exit === 'ok' || exit === 'violation'
@@ -387,6 +396,8 @@ function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
     decidedBy,
     secondOpinion,
     goals,
+    findings: result.findings,
+    sharedGaps: result.sharedGaps,
     falsePremises: result.falsePremises,
     error,
     graph,
@@ -421,6 +432,7 @@ const notExplored = (notCheckedReason: string): Exploration => ({
   source: 'none',
   cached: false,
   key: '',
+  findings: { claims: [], gaps: [] },
   missing: notCheckedReason,
   graph: () => Promise.resolve(undefined),
 });
@@ -436,13 +448,20 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
     return { ...notExplored(notCheckedReason), isStale: true };
   }
   const input = readModelInput(files);
+  const caveats = cfgWarnings(input);
   const warnings = [
-    ...new Set([...input.warnings, ...(facts.warnings ?? []), ...cfgWarnings(input)]),
+    ...new Set([...input.gaps, ...(facts.warnings ?? []), ...caveats].map(caveatText)),
   ];
+  const recorded = gap('recorded-graph', 'there is no Java, so the model was not checked again');
+  const findings = {
+    claims: passedClaims(files.name, input.cfg, facts.distinct),
+    gaps: [recorded, ...input.gaps, ...gapsAmong(caveats)],
+  };
   return {
     source: 'recording',
     cached: false,
     key: hashParts(['recording', bytes]),
+    findings: withSubject(findings, files.name),
     facts: { ...facts, ...(warnings.length > 0 && { warnings }) },
     graph: () => Promise.resolve(decodeGraph(graph)),
   };

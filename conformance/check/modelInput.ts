@@ -11,11 +11,14 @@ import { SpecError } from '../spec/specError.ts';
 import { cfgName, cfgText as cfgTextOf } from '../tlc/cfgText.ts';
 import type { Jar } from '../tlc/jar.ts';
 import { specBytesMax, type GeneratedModule } from '../tlc/stage.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 
 /** The largest integer TLC can hold. */
 const integerMax = 2n ** 31n - 1n;
 
 export interface ModelFiles {
+  /** The subject of the model's claims. Default: the name of the module. */
+  readonly name?: string;
   /** Path of the root .tla. */
   readonly module: string;
   /** Path of a .cfg, or its text. */
@@ -40,8 +43,8 @@ export interface ModelInput {
    * a different verdict. Undefined if there is none.
    */
   readonly unrepeatableOperator: string | undefined;
-  /** Warnings about parts of the cfg that TLC silently ignores. */
-  readonly warnings: readonly string[];
+  /** The parts of the cfg that TLC silently ignores. */
+  readonly gaps: readonly Gap[];
 }
 
 export function readModelInput(files: ModelFiles): ModelInput {
@@ -56,10 +59,10 @@ export function readModelInput(files: ModelFiles): ModelInput {
   try {
     const cfg = parseCfg(cfgText, cfgName(files.cfg));
     rejectLargeIntegers(cfg, cfgName(files.cfg));
-    return { ...commonFields, cfg, warnings: unknownConstantWarnings(cfg, files, closure) };
+    return { ...commonFields, cfg, gaps: unknownConstantGaps(cfg, files, closure) };
   } catch (cfgError) {
     if (!(cfgError instanceof SpecError)) throw cfgError;
-    return { ...commonFields, cfg: parseCfg(''), cfgError, warnings: [] };
+    return { ...commonFields, cfg: parseCfg(''), cfgError, gaps: [] };
   }
 }
 
@@ -81,14 +84,10 @@ function rejectLargeIntegers(cfg: Cfg, path: string): void {
 }
 
 /**
- * Warns of constants that the cfg sets but the spec never mentions, which suggests a typo or the
+ * Finds constants that the cfg sets but the spec never mentions, which suggests a typo or the
  * cfg of another spec. TLC was observed to accept them silently.
  */
-function unknownConstantWarnings(
-  cfg: Cfg,
-  files: ModelFiles,
-  closure: readonly string[],
-): string[] {
+function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly string[]): Gap[] {
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => readFileSync(path, 'utf8'));
@@ -109,7 +108,7 @@ function unknownConstantWarnings(
   if (suspicious.length === 0) return [];
   const names = suspicious.map(({ name }) => name).join(', ');
   const problem = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
-  return [`${problem}: TLC ignores that`];
+  return [gap('ignored-constant', `${problem}: TLC ignores that`)];
 }
 
 const readNamesAndContents = (closure: readonly string[]): (string | Buffer)[] =>
@@ -126,7 +125,7 @@ export function checkKey(
 ): string {
   return cacheKey([
     'check',
-    hashToolkitSources('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check'),
+    hashToolkitSources('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check', 'verdict'),
     jar.sha256,
     basename(files.module),
     // The cfg's file name is included because it appears in messages.

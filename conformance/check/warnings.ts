@@ -1,8 +1,8 @@
 /**
- * Warnings about what a model check's verdict does not cover, although it may seem to. Add a new
- * warning to `cfgWarnings` if it follows from the spec and cfg, and to `modelNotes` if it depends
- * on the run. Both are issued only if the source text makes them certain. A warning about a place
- * in the spec is a `Lint`, and belongs in lint/. Every entry point shows all three.
+ * The caveats of a model check's verdict. Add a new one to `cfgWarnings` if it follows from the spec
+ * and cfg, and to `modelNotes` if it depends on the run. Both are issued only if the source text
+ * makes them certain. A caveat about a place in the spec is a `Lint`, and belongs in lint/. Every
+ * entry point shows all three.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';
@@ -21,8 +21,22 @@ import { namesIn, type Cfg } from '../spec/cfg.ts';
 import type { Span } from '../spec/syntax.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { sectionList } from '../tlc/cfgSections.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
+import type { GapId } from '../verdict/gapKinds.ts';
 import type { CheckContext } from './checkModel.ts';
 import type { ModelInput } from './modelInput.ts';
+
+/** A gap if a pass covers less than the user asked for, and otherwise a remark. */
+export type Caveat = Gap | string;
+
+export const caveatText = (caveat: Caveat): string =>
+  typeof caveat === 'string' ? caveat : caveat.text;
+
+export const gapsAmong = (caveats: readonly Caveat[]): Gap[] =>
+  caveats.filter((caveat) => typeof caveat !== 'string');
+
+export const isRandom = ({ unrepeatableOperator = '' }: ModelInput): boolean =>
+  unrepeatableOperator.includes('Random');
 
 type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
@@ -34,18 +48,21 @@ export function modelNotes(
   tlc: TlcResult,
   decidedBy: 'tlc' | 'engine',
   { options, original, model: { cfg }, jar }: CheckContext,
-): string[] {
+): Caveat[] {
   if (tlc.verdict === 'error') return [];
   const isTlc = decidedBy === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
   const notes = cfgWarnings(original);
-  const addNoteIf = (applies: boolean | undefined, text: string): void =>
-    void (applies && notes.push(text));
+  const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
+    void (applies && notes.push(caveat));
   for (const path of options.allowOverrides ? [] : original.closure) {
     const classFile = path.replace(/\.tla$/, '.class');
     addNoteIf(
       existsSync(classFile),
-      `${basename(classFile)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+      gap(
+        'override-not-loaded',
+        `${basename(classFile)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+      ),
     );
   }
   // Note the cfg sections that were skipped. Some need a rolling build of TLC 1.8.
@@ -56,7 +73,7 @@ export function modelNotes(
       : !namesIn(cfg, field).length;
     addNoteIf(
       name !== undefined && isSkipped && field !== 'properties',
-      `${keywords[0]} ${name} was not evaluated`,
+      gap('ignored-cfg-section', `${keywords[0]} ${name} was not evaluated`, { name }),
     );
   }
   addNoteIf(
@@ -68,10 +85,13 @@ export function modelNotes(
     notes.push(
       `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
     );
-  // TLC reports success after TLCSet("exit", TRUE). The engine has a note of its own.
+  // TLC reports success after TLCSet("exit", TRUE).
   addNoteIf(
-    isTlc && tlc.verdict === 'ok' && typeof options.mode !== 'object' && tlc.queue > 0,
-    'not every state was searched: the spec ended the search with states left on the queue',
+    tlc.verdict === 'ok' && typeof options.mode !== 'object' && tlc.queue > 0,
+    gap(
+      'search-ended-by-spec',
+      'not every state was searched: the spec ended the search with states left on the queue',
+    ),
   );
   if (hasNoBehaviour(cfg))
     addNoteIf(
@@ -80,7 +100,7 @@ export function modelNotes(
     );
   else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
     const checked = (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'evaluation errors alone';
-    notes.push(`the cfg names no property: ${checker} looked for ${checked}`);
+    notes.push(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`));
   }
   addNoteIf(
     isTlc && tlc.workers === 1 && (options.workers ?? 1) !== 1,
@@ -95,21 +115,22 @@ export function modelNotes(
     options.liveness === 'off' && properties.length > 0,
     `left out by --liveness off: ${properties.join(', ')}`,
   );
+  const unrepeatable = `another run may reach a different verdict: the spec has ${original.unrepeatableOperator}`;
   addNoteIf(
     isTlc && original.unrepeatableOperator !== undefined,
-    `another run may reach a different verdict: the spec has ${original.unrepeatableOperator}`,
+    isRandom(original) ? gap('random-choice', unrepeatable) : unrepeatable,
   );
   return notes;
 }
 
-export function cfgWarnings({ cfg, closure }: CfgAndModules): string[] {
+export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
   const texts = closure.map((path) => ({ path, text: readFileSync(path, 'utf8') }));
   const bodies = parseDefinitions(texts.map(({ text }) => withoutComments(text)));
   return [
     ...duplicateConstantWarnings(cfg),
     ...statePredicateWarnings(cfg, bodies),
     ...viewWarnings(cfg),
-    ...constraintWarnings(cfg),
+    ...constraintWarnings(cfg, bodies),
     ...texts
       .filter(({ text }) => hasAlgorithm(text) && !isUntranslated(text) && !hasChecksum(text))
       .map(
@@ -137,7 +158,7 @@ function duplicateConstantWarnings({ constants }: Cfg): string[] {
 type DefinitionBodies = ReadonlyMap<string, string>;
 
 /** Warns of a PROPERTY that is a state predicate, which is checked only in the initial states. */
-function statePredicateWarnings(cfg: Cfg, bodies: DefinitionBodies): string[] {
+function statePredicateWarnings(cfg: Cfg, bodies: DefinitionBodies): Gap[] {
   const substitutions = cfg.constants.filter(({ kind }) => kind === '<-');
   const effectiveBodies = new Map([
     ...bodies,
@@ -145,23 +166,35 @@ function statePredicateWarnings(cfg: Cfg, bodies: DefinitionBodies): string[] {
   ]);
   return cfg.properties
     .filter((name) => !cfg.invariants.includes(name) && isStatePredicate(name, effectiveBodies))
-    .map(
-      (name) =>
+    .map((name) =>
+      gap(
+        'initial-states-only',
         `${name} is a state predicate: as a PROPERTY it was checked only in the initial states; as an INVARIANT it is checked in all states`,
+        { name },
+      ),
     );
 }
 
 /** TLC trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
-function viewWarnings({ view }: Cfg): string[] {
+function viewWarnings({ view }: Cfg): Gap[] {
   if (view === undefined) return [];
   return [
-    `of the states that VIEW ${view} merges, TLC explored only the first: violations that depend on more than ${view} may be missed`,
+    gap(
+      'view-assumed',
+      `of the states that VIEW ${view} merges, TLC explored only the first: violations that depend on more than ${view} may be missed`,
+      { name: view },
+    ),
   ];
 }
 
 /** A SYMMETRY is a caveat of the verdict unless it passed every test. */
-export const symmetryNotes = (symmetry: SymmetryResult | undefined): string[] =>
-  symmetry?.status === 'holds' ? [] : symmetryText(symmetry);
+export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
+  if (symmetry === undefined || symmetry.status === 'holds') return [];
+  const { name, status } = symmetry;
+  return symmetryText(symmetry).map((text) =>
+    status === 'false' ? text : gap('symmetry-assumed', text, { name }),
+  );
+}
 
 /** A probable mistake in the spec. It names a module and not a path, so that it can be cached. */
 export interface Lint extends Pick<Diagnostic, 'message' | 'values' | 'notes'> {
@@ -169,11 +202,13 @@ export interface Lint extends Pick<Diagnostic, 'message' | 'values' | 'notes'> {
   readonly fix: string;
   /** Set if the lint says that this model leaves a part of this property untested. */
   readonly property?: string;
+  /** Set if the mistake weakens a pass. */
+  readonly gap?: GapId;
 }
 
 /** Adds the file and the source line to a lint. */
 export function lintDiagnostic(
-  { span, property: _property, ...rest }: Lint,
+  { span, property: _property, gap: _gap, ...rest }: Lint,
   { options, original: { closure, files } }: CheckContext,
 ): Diagnostic {
   const { cwd = process.cwd(), originalFiles = files } = options;
@@ -194,10 +229,13 @@ export const lintText = (lint: Diagnostic): string =>
   ].join('\n');
 
 /**
- * Warns of constraints. A behaviour that violates one is discarded, so it cannot violate a temporal
- * property either.
+ * Warns of constraints. For safety they are bounds like the constants. But a behaviour that violates
+ * one is discarded, so it cannot violate a liveness property either.
  */
-function constraintWarnings({ constraints, actionConstraints, properties }: Cfg): string[] {
+function constraintWarnings(
+  { constraints, actionConstraints, properties }: Cfg,
+  bodies: DefinitionBodies,
+): Caveat[] {
   const constraintNames = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
     ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
@@ -207,11 +245,14 @@ function constraintWarnings({ constraints, actionConstraints, properties }: Cfg)
     properties.length === 0
       ? ''
       : ', and behaviours that lead there were not checked against any PROPERTY';
-  return [
-    `wherever ${constraintNames.join(' or ')} is false, nothing beyond was checked${livenessCaveat}`,
-  ];
+  const text = `wherever ${constraintNames.join(' or ')} is false, nothing beyond was checked${livenessCaveat}`;
+  const hasLiveness = properties
+    .flatMap((name) => [...reachableWords(name, bodies)])
+    .some((name) => livenessSyntax.test(bodies.get(name) ?? ''));
+  return [hasLiveness ? gap('constrained-liveness', text) : text];
 }
 
+const livenessSyntax = /(?<!<)<>|~>|\b[WS]F_/;
 const definitionHead = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
 /**
  * Matches temporal and action operators, and references to instances, whose formulas are defined
@@ -255,7 +296,7 @@ export const emptyInitMessage = 'Init is true in no state: nothing was checked.'
  * Given a cfg without Init and Next, TLC treats the module as having no variables, and only
  * evaluates its ASSUMEs.
  */
-const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
+export const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
   (specification ?? init) === undefined;
 
 const hasAssumption = ({ closure }: CfgAndModules): boolean =>

@@ -24,6 +24,7 @@ import { formatCfg, parseCfg } from '../spec/cfg.ts';
 import { contentKey, isContentUnchanged } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
+import type { Findings } from '../verdict/findings.ts';
 import {
   invalidEntryError,
   buildCombinationCfg,
@@ -31,6 +32,7 @@ import {
   readVariation,
   type Variation,
 } from './alternatives.ts';
+import { combinationsFindings } from './combinationsFindings.ts';
 import {
   coverageOf,
   coveringModels,
@@ -55,6 +57,7 @@ export interface CombinationsRequest {
 
 export interface CombinationsResult {
   readonly report: CombinationsReport;
+  readonly findings: Findings;
   readonly counterexample?: BehaviourView;
 }
 
@@ -99,7 +102,7 @@ class CachedSpec {
     const { signal } = this.#tools;
     signal.throwIfAborted();
     const content = (this.#contentKey ??= await contentKey(source));
-    const toolkitHash = hashToolkitSources('combinations', 'check', 'engine', 'report');
+    const toolkitHash = hashToolkitSources('combinations', 'check', 'engine', 'report', 'verdict');
     const key = cacheKey([content, toolkitHash, JSON.stringify(inputs)]);
     const cachedResult = (await this.#cache?.getJson(key)) as T | undefined;
     if (cachedResult !== undefined) return cachedResult;
@@ -171,7 +174,12 @@ export async function checkCombinations(
     cached: spec.isAllCached,
     seconds: (performance.now() - startedAt) / 1_000,
   };
-  return { report, ...(failure?.counterexample && { counterexample: failure.counterexample }) };
+  const findings = combinationsFindings(report, variation.base);
+  return {
+    report,
+    findings,
+    ...(failure?.counterexample && { counterexample: failure.counterexample }),
+  };
 }
 
 interface Plan {

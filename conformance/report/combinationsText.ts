@@ -4,6 +4,7 @@
  * of the models listed in models.json, and how far the models generated to cover them were
  * searched. The "narrowest" model uses the first alternative of each constant.
  */
+import { gap, type Gap } from '../verdict/findings.ts';
 import { formatColumns, formatInteger } from './columns.ts';
 import type {
   CombinationsReport,
@@ -53,21 +54,30 @@ export function tupleSummary({ total, uncovered, complete, partial }: TupleCover
 export const modelLabel = ({ alternatives }: GeneratedModel): string =>
   alternatives.join('; ') || '(narrowest)';
 
-export const combinationsWarnings = ({ unchecked, generated }: CombinationsReport): string[] => [
-  ...(unchecked.length === 0
-    ? []
-    : [`generated models do not check the liveness of ${unchecked.join(', ')}`]),
-  ...symmetryWarnings(generated),
-];
+/** What the generated models leave unchecked, as gaps, and the other remarks on them. */
+export function combinationsCaveats({
+  unchecked,
+  generated,
+}: CombinationsReport): (Gap | string)[] {
+  const liveness = `generated models do not check the liveness of ${unchecked.join(', ')}`;
+  return [
+    ...(unchecked.length === 0 ? [] : [gap('combination-liveness', liveness)]),
+    ...symmetryCaveats(generated),
+  ];
+}
 
-/** One warning for each result but `holds`, with the first model that has it. */
-function symmetryWarnings(generated: readonly GeneratedModel[]): string[] {
-  return (['false', 'untested', 'partial'] as const).flatMap((status) => {
+export const combinationsWarnings = (report: CombinationsReport): string[] =>
+  combinationsCaveats(report).map((each) => (typeof each === 'string' ? each : each.text));
+
+/** One caveat for each result but `holds`, with the first model that has it. */
+function symmetryCaveats(generated: readonly GeneratedModel[]): (Gap | string)[] {
+  return (['false', 'untested', 'partial'] as const).flatMap((status): (Gap | string)[] => {
     const models = generated.filter(({ symmetry }) => symmetry?.status === status);
     const [first] = models;
     if (first === undefined) return [];
     const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
-    return `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
+    const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
+    return [status === 'false' ? text : gap('symmetry-assumed', text)];
   });
 }
 

@@ -1,4 +1,5 @@
 /** Formats the output of a TLC run other than its result, in the same way for every command. */
+import type { Gap } from '../verdict/findings.ts';
 import { formatInteger } from './columns.ts';
 
 const linesMax = 40;
@@ -16,7 +17,13 @@ export function printedText(prints: readonly string[] = []): string {
   return ['printed by the spec:', ...lines.map((line) => `  ${line}`), ''].join('\n');
 }
 
-/** The warnings of TLC and SANY. */
-export function warningText(warnings: readonly string[] = []): string {
-  return warnings.map((text) => `warning: ${text.replaceAll('\n', '\n  ')}\n`).join('');
+/** Omits the warnings that are gaps too, which reports list as gaps. */
+export const otherThanGaps = (warnings: readonly string[], gaps: readonly Gap[] = []): string[] =>
+  warnings.filter((warning) => !gaps.some(({ text }) => text === warning));
+
+/** The warnings of TLC and SANY, other than these gaps. */
+export function warningText(warnings: readonly string[] = [], gaps?: readonly Gap[]): string {
+  return otherThanGaps(warnings, gaps)
+    .map((text) => `warning: ${text.replaceAll('\n', '\n  ')}\n`)
+    .join('');
 }

@@ -10,12 +10,13 @@ export async function runCombinations(
   context: RunContext,
   tools: TaskTools,
 ): Promise<TaskResult> {
-  const { report, counterexample } = await checkCombinations(task, context, tools);
+  const { report, findings, counterexample } = await checkCombinations(task, context, tools);
   const counterexamples = counterexample
     ? [{ ...counterexample, title: `${task.name}: ${counterexample.title}` }]
     : [];
   return {
     ...emptyResult,
+    findings,
     combinations: [report],
     pictures: { ...noAttachments, counterexamples },
     line: `${report.verdict}: ${combinationsSummary([report])}`,

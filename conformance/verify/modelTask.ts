@@ -42,6 +42,13 @@ import { guidedSummary } from '../report/guidedText.ts';
 import { hasLockfile } from '../model/environmentHash.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
+import {
+  mergeFindings,
+  withSubject,
+  type Claim,
+  type Findings,
+  type Gap,
+} from '../verdict/findings.ts';
 
 interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
@@ -116,6 +123,14 @@ async function checkExhaustively(
   });
   return {
     ...emptyResult,
+    findings: withSubject(
+      mergeFindings([
+        expectationFindings(task.model, exploration, mismatchProblems),
+        ...codeFindings(codeRun?.result),
+      ]),
+      task.model.name,
+    ),
+    sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, ...(secondOpinion && { secondOpinion }) }],
     knownBad: negativeControlsOf(codeRun?.result),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
@@ -200,6 +215,40 @@ function expectationMismatches(
   }
   return found;
 }
+
+/**
+ * Judges a model's findings by what models.json expects of it. A violation that it expects is an
+ * established claim, and a difference from the expectation is a violation.
+ */
+function expectationFindings(
+  { name: subject, row: { expect } }: Model,
+  { findings, facts, sharedGaps = [] }: Exploration,
+  [mismatch]: readonly string[],
+): Findings {
+  const violated = findings.claims.find(({ violation }) => violation !== undefined);
+  if (violated && expect.verdict === 'violation' && mismatch === undefined) {
+    const { violation: _violation, name, ...claim } = violated;
+    return { claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }], gaps: [] };
+  }
+  const isShared = ({ id, name }: Gap): boolean =>
+    sharedGaps.some(({ gap }) => gap.id === id && gap.name === name);
+  const gaps = findings.gaps.filter((each) => !isShared(each));
+  const isDecided = facts?.verdict === 'ok' || facts?.verdict === 'violation';
+  if (mismatch === undefined || !isDecided || (violated && expect.verdict === 'ok'))
+    return { ...findings, gaps };
+  const expectation: Claim = {
+    kind: 'property',
+    name: 'the expectation in models.json',
+    subject,
+    evidence: 1,
+    scope: 'exhaustive',
+    violation: mismatch.split('\n')[0]!.replace(/:$/, ''),
+  };
+  return { ...findings, claims: [expectation, ...findings.claims], gaps };
+}
+
+const codeFindings = ({ replayed, histories }: CodeResults = {}): Findings[] =>
+  [replayed, histories].flatMap((each) => each?.findings ?? []);
 
 async function runOnCode(
   taskContext: ModelTaskContext,
@@ -423,6 +472,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
   const line = isGuided ? guidedParts.join(', ') : progressLine(report);
   return {
     ...emptyResult,
+    findings: withSubject(mergeFindings(codeFindings(result)), model.name),
     models: [report],
     knownBad: negativeControls,
     pictures: attachments,

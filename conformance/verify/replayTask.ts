@@ -21,6 +21,7 @@ import type { BehaviourView, HistorySample, HistoryView } from '../report/report
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { verifyOnlyCommand } from '../report/verifyOnly.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { Findings } from '../verdict/findings.ts';
 
 export interface ReplayTaskContext {
   readonly model: Model;
@@ -35,6 +36,7 @@ export interface ModelReplayResult extends Pick<
   'edges' | 'replayed' | 'reusedSteps' | 'actions' | 'histories' | 'guided' | 'schedules' | 'goals'
 > {
   readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly findings?: Findings;
   readonly paths: number;
   readonly seconds: number;
   readonly problems: readonly string[];

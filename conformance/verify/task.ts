@@ -3,6 +3,7 @@
  * they cross thread boundaries. A model's `room` is its spec directory, and its `row` is its entry
  * in models.json.
  */
+import type { SharedGap } from '../check/sharedGaps.ts';
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
 import type { DeclaredProof } from '../model/declaredProof.ts';
@@ -118,6 +119,11 @@ export function directoryOf(task: Task): string | undefined {
 export interface TaskResult {
   /** The claims and gaps of the checkers that the task ran. */
   readonly findings?: Findings;
+  /**
+   * The gaps of a model that another model may close, which `findings` omits. `gapsOfAllModels`
+   * selects those that remain.
+   */
+  readonly sharedGaps?: readonly SharedGap[];
   readonly models: readonly ModelReport[];
   readonly combinations?: readonly CombinationsReport[];
   readonly harnesses?: readonly HarnessReport[];

@@ -92,6 +92,8 @@ async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefine
   }
 }
 
+const asSuspect = (lint: Lint): Lint => ({ ...lint, gap: 'suspect-formula' });
+
 async function findLints({ context, outcome: { tlc }, visited }: Search): Promise<Lint[]> {
   const { explain, files, signal } = context.options;
   // The files on disk are not the text of a mutant or a generated module.
@@ -101,9 +103,9 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   if (model === undefined) return [];
   const program = (): Promise<Program> => programOf(context);
   const lints: (() => Lint[] | Promise<Lint[]>)[] = [
-    () => misalignedBullets(model),
-    () => changedAndUnchanged(model),
-    () => stringsForModelValues(model),
+    () => misalignedBullets(model).map(asSuspect),
+    () => changedAndUnchanged(model).map(asSuspect),
+    () => stringsForModelValues(model).map(asSuspect),
   ];
   // A VIEW hides states in which a premise may hold.
   if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)

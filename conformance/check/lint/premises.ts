@@ -75,6 +75,7 @@ export async function falsePremises(
     .map(({ property, occurrences, holdsOnStep }) => ({
       span: occurrences[0]!.span,
       property,
+      gap: 'false-premise',
       message: `this premise in ${property} holds in ${holdsOnStep ? 'no step from' : 'none of'} the ${formatInteger(states.size)} states, so its conclusion was never tested`,
       fix: 'Correct the premise or the actions that should lead to it, or raise the constants of the cfg.',
     }));

@@ -9,14 +9,16 @@ import {
 import type { SpecFiles } from '../../model/specFiles.ts';
 import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
+import type { GapPolicy } from '../../verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';
-import { exitCodeOf } from './oneModel.ts';
+import { concludeModel } from './oneModel.ts';
 
 export interface RunSettings {
   readonly cwd: string;
   readonly mode: CheckRun['mode'];
   /** Whether the report includes per-expression coverage, which is large. */
   readonly expressions: boolean;
+  readonly policy?: GapPolicy;
 }
 
 export function toCheckRun(
@@ -24,13 +26,12 @@ export function toCheckRun(
   options: CheckOptions,
   settings: RunSettings,
 ): CheckRun {
-  const { tlc, jar, verdict, kind } = result;
+  const { tlc, jar, verdict } = result;
   const { originalFiles = result.model.files } = options;
   // Omit the entry for the initial predicate, which is not an action.
   const actionCoverage = tlc.coverage.filter(({ initial }) => initial === undefined);
   return {
-    verdict,
-    kind,
+    ...concludeModel(result, settings.policy),
     property: result.property,
     message: tlc.message ?? null,
     location: tlc.location ?? null,
@@ -81,7 +82,6 @@ export function toCheckRun(
     ...(result.foundBy && { foundBy: result.foundBy }),
     cached: result.cached,
     seconds: result.seconds,
-    exitCode: exitCodeOf(verdict, kind),
   };
 }
 

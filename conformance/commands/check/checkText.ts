@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { behaviourText } from '../../report/behaviourText.ts';
+import { conclusionText } from '../../report/conclusionText.ts';
 import { reachedGoalsLines } from '../../report/goalText.ts';
 import { nextStep } from '../../report/nextStep.ts';
-import { printedText } from '../../report/tlcOutputText.ts';
+import { otherThanGaps, printedText } from '../../report/tlcOutputText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../report/columns.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../report/secondOpinionText.ts';
@@ -30,7 +31,10 @@ export function checkText(run: CheckRun, result: ModelResult): string {
   const { tlc, parameterNames } = result;
   const lines = [headline(run), `  ${formatCounts(run)}`];
   lines.push(...countsOriginLines(run));
-  if (run.secondOpinion) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
+  // A search that did not pass says why, and what to do next, instead of listing gaps.
+  const listedGaps = tlc.verdict === 'ok' ? (run.gaps ?? []) : [];
+  const isTlcOnly = listedGaps.some(({ id }) => id === 'tlc-only');
+  if (run.secondOpinion && !isTlcOnly) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
   else if (run.foundBy) lines.push('  found by the engine; TLC confirms its trace');
   // Any other result of the test is among the notes.
   if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
@@ -57,11 +61,12 @@ export function checkText(run: CheckRun, result: ModelResult): string {
     );
   if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
     lines.push('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
-  for (const warning of run.warnings) lines.push(`warning: ${warning}`);
+  for (const warning of otherThanGaps(run.warnings, listedGaps)) lines.push(`warning: ${warning}`);
   if (run.warnings.some((warning) => /PlusCal algorithm .*has changed/.test(warning)))
     lines.push('note: --translate checks the algorithm as it is now');
-  for (const note of run.notes) lines.push(`note: ${note}`);
-  return `${lines.join('\n')}\n`;
+  for (const note of otherThanGaps(run.notes, listedGaps)) lines.push(`note: ${note}`);
+  const conclusion = tlc.verdict === 'ok' ? conclusionText(run) : '';
+  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
 }
 
 /**
@@ -130,7 +135,7 @@ function countsOriginLines({ profile, countsAgeSeconds, decidedBy, mode }: Check
 function coverageLines(run: CheckRun): string[] {
   const { verdict, kind, actions, neverTaken, mode } = run;
   if (actions.length === 0) {
-    const hasSteps = verdict === 'ok' && run.generated > run.initial;
+    const hasSteps = (verdict === 'ok' || kind === 'gap') && run.generated > run.initial;
     return hasSteps ? ['  actions were not counted, so some may never have been taken'] : [];
   }
   // Only a breadth-first search knows which states are new.
@@ -144,8 +149,10 @@ function coverageLines(run: CheckRun): string[] {
   // in TLC's total.
   const header = ['action', 'generated', ...(countsNewStates ? ['new states'] : [])];
   const table = formatColumns([header, ...rows], { rightAligned: [1, 2] });
-  const heading = verdict === 'ok' || kind === 'goal' ? 'never taken' : 'not taken before that';
-  const neverTakenLines = neverTaken.length === 0 ? [] : [`${heading}: ${neverTaken.join(', ')}`];
+  const heading = kind === 'goal' ? 'never taken' : 'not taken before that';
+  // After a pass, these actions are among the gaps.
+  const isListed = neverTaken.length > 0 && verdict !== 'ok' && kind !== 'gap';
+  const neverTakenLines = isListed ? [`${heading}: ${neverTaken.join(', ')}`] : [];
   return ['', ...table, ...neverTakenLines];
 }
 

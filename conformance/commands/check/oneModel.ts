@@ -3,14 +3,12 @@
  * report cases.
  */
 import { totalmem } from 'node:os';
-import {
-  checkModel,
-  exitCategory,
-  type CheckOptions,
-  type ModelResult,
-} from '../../check/checkModel.ts';
+import { checkModel, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
-import { exitCodes } from '../../verdict/exitCodes.ts';
+import { otherThanGaps } from '../../report/tlcOutputText.ts';
+import { conclude, type Conclusion } from '../../verdict/conclude.ts';
+import type { Gap } from '../../verdict/findings.ts';
+import type { GapPolicy } from '../../verdict/gapPolicy.ts';
 import type { ReportCase } from '../../report/outcome.ts';
 import type { BehaviourView } from '../../report/reportPage.ts';
 import { toBehaviourView } from '../../report/behaviourView.ts';
@@ -26,8 +24,21 @@ const megabyte = 2 ** 20;
 /** Divides a quarter of the machine's memory among concurrent runs. */
 export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
 
-export const exitCodeOf = (verdict: TlcVerdict, kind: TlcKind | null): number =>
-  exitCodes[exitCategory(verdict, kind)];
+type ModelConclusion = Omit<Conclusion, 'verdict'> & {
+  readonly verdict: TlcVerdict;
+  readonly kind: TlcKind | 'gap' | null;
+};
+
+/** The fields that say how a check ended. A failed search keeps the verdict that TLC gave it. */
+export function concludeModel(
+  { verdict, kind, findings }: Pick<ModelResult, 'verdict' | 'kind' | 'findings'>,
+  policy?: GapPolicy,
+): ModelConclusion {
+  const conclusion = conclude(findings, policy);
+  return verdict === 'ok' && conclusion.verdict !== 'ok'
+    ? { ...conclusion, verdict: 'unknown', kind: 'gap' }
+    : { ...conclusion, verdict, kind };
+}
 
 export function resolveModelFiles(
   spec: string,
@@ -63,6 +74,8 @@ interface ReportSummary {
   readonly spec: string;
   readonly cfg: string;
   readonly verdict: TlcVerdict;
+  readonly kind: string | null;
+  readonly gaps?: readonly Gap[] | undefined;
   readonly message: string | null;
   readonly seconds: number;
   readonly warnings?: readonly string[] | undefined;
@@ -70,7 +83,10 @@ interface ReportSummary {
 }
 
 export function reportCase(report: ReportSummary, details: string): ReportCase {
-  const { spec, cfg, verdict, seconds, warnings = [], diagnostics = [] } = report;
+  const { spec, cfg, seconds, diagnostics = [] } = report;
+  // Reporters list the gaps as cases of their own.
+  const verdict = report.kind === 'gap' ? 'ok' : report.verdict;
+  const warnings = otherThanGaps(report.warnings ?? [], report.gaps);
   const message = (verdict === 'error' && diagnostics[0]?.message) || report.message;
   return {
     group: spec,

@@ -2,12 +2,13 @@
  * Implements `bisim check`: converts the flags to options, runs the checks and builds the outcome.
  */
 import { availableParallelism } from 'node:os';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { CheckOptions, ModelResult, SearchOutcome } from '../../check/checkModel.ts';
 import { distributedSearch } from '../../check/distributedSearch.ts';
 import { ensureOutputFolder } from '../../check/outFolder.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
+import { readGapPolicy } from '../../model/readGapPolicy.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { translatePlusCal } from '../../model/translatePlusCal.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
@@ -28,6 +29,8 @@ import { writeAtomically } from '../../sources/writeAtomically.ts';
 import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
+import { conclude } from '../../verdict/conclude.ts';
+import { mergeFindings } from '../../verdict/findings.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
@@ -58,6 +61,7 @@ export async function runCheck(
   const files = await Promise.all(
     cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context.cwd)),
   );
+  const policy = await readGapPolicy(dirname(files[0]!.module), context.cwd);
   const workers = workerCount(flags.workers);
   const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
   const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
@@ -75,7 +79,7 @@ export async function runCheck(
     total: options.length,
   });
   try {
-    const settings = { cwd: context.cwd, mode, expressions };
+    const settings = { cwd: context.cwd, mode, expressions, policy };
     const checks = await runChecks(options, settings, { concurrency, progress, onEngineResult });
     const { save } = flags;
     return buildCheckOutcome(
@@ -215,13 +219,19 @@ export function buildCheckOutcome(
   files: readonly SpecFiles[] = [],
 ): Outcome {
   const { run } = mostSevereCheck(checks);
+  // The gaps of each run already have the project's reasons for accepting them.
+  const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
+  const { exitCode, claims, gaps } = conclude(mergeFindings(findings), { strict: run.strict });
   const report: CheckReport = {
     schema: 'bisim.check.1',
     ...run,
+    exitCode,
+    claims,
+    gaps,
     ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
   };
   return {
-    exitCode: run.exitCode,
+    exitCode,
     report,
     text: checks.map((each) => checkText(each.run, each.result)).join('\n'),
     cases: checks.map((each) => toReportCase(spec, each)),
@@ -232,7 +242,7 @@ export function buildCheckOutcome(
 function toReportCase(spec: string, { run, result }: CompletedCheck): ReportCase {
   const fix = `\n${fixLine(result.tlc.diagnostic)}`.trimEnd();
   const warnings = [...run.warnings, ...symmetryText(run.symmetry)];
-  const details = run.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result)) + fix;
+  const details = result.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result)) + fix;
   return {
     ...reportCase({ ...run, spec, warnings }, details),
     ...errorLocation(run.spec, result),
@@ -257,7 +267,7 @@ function buildPage(
     seconds: run.seconds,
   }));
   const counterexamples = checks.flatMap(({ run, result }, i) => {
-    if (run.verdict === 'ok' || run.kind === 'goal') return [];
+    if (result.verdict === 'ok' || run.kind === 'goal') return [];
     const origin = files[i] && originOf(files[i]);
     return [counterexampleOf(result), ...furtherCounterexamples(result)].map((each) => ({
       ...each,

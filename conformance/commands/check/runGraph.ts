@@ -1,13 +1,16 @@
 /**
  * Implements `bisim graph SPEC`, which computes, caches, summarizes and exports the state graph.
  */
-import { relative, resolve } from 'node:path';
-import { graphVerdict, type ModelResult } from '../../check/checkModel.ts';
+import { dirname, relative, resolve } from 'node:path';
+import type { ModelResult } from '../../check/checkModel.ts';
+import { failureFindings } from '../../check/modelFindings.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../graph/graphSummary.ts';
+import { readGapPolicy } from '../../model/readGapPolicy.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../report/columns.ts';
+import { conclusionText } from '../../report/conclusionText.ts';
 import { fixLine } from '../../report/formatError.ts';
 import { toGraphView } from '../../report/graphView.ts';
 import type { Outcome } from '../../report/outcome.ts';
@@ -15,13 +18,14 @@ import { secondOpinionText } from '../../report/secondOpinionText.ts';
 import { printedText, warningText } from '../../report/tlcOutputText.ts';
 import type { GraphReport } from '../../report/schemas/graphReport.ts';
 import { Cache } from '../../sources/cache.ts';
+import type { GapPolicy } from '../../verdict/gapPolicy.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
 import { createChecksProgress } from './checkProgress.ts';
 import {
   checkWithFlags,
+  concludeModel,
   counterexampleOf,
-  exitCodeOf,
   resolveModelFiles,
   reportCase,
 } from './oneModel.ts';
@@ -35,6 +39,7 @@ export async function runGraph(
   const { cwd, environment } = context;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
   const files = await resolveModelFiles(spec, flags.config, flags, cwd);
+  const policy = await readGapPolicy(dirname(files.module), cwd);
   const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
   let result: ModelResult | undefined;
@@ -51,25 +56,38 @@ export async function runGraph(
   const graph = result.graph();
   const out = flags.out === undefined ? null : resolve(cwd, flags.out);
   if (out !== null && graph) await writeGraphFile(out, graph, result.key);
-  return buildOutcome(result, graph, files, { cwd, out });
+  return buildOutcome(graph?.edgeCount === 0 ? withoutEdges(result) : result, graph, files, {
+    cwd,
+    out,
+    policy,
+  });
+}
+
+/** A graph without edges fails, because it cannot test anything. */
+function withoutEdges(result: ModelResult): ModelResult {
+  const message = 'The graph has no edge: nothing ever happens.';
+  const failure = { verdict: 'violation', kind: 'empty' } as const;
+  const tlc = { ...result.tlc, ...failure, message };
+  const findings = failureFindings(tlc, result.findings.claims, result.model.cfg);
+  return { ...result, ...failure, tlc, findings };
 }
 
 function buildOutcome(
   result: ModelResult,
   graph: StateGraph | undefined,
   files: SpecFiles,
-  { cwd, out }: { cwd: string; out: string | null },
+  { cwd, out, policy }: { cwd: string; out: string | null; policy: GapPolicy },
 ): Outcome {
   const { tlc, warnings } = result;
   const boundedLeaves = Boolean(result.boundedLeaves);
   const summary = graph ? graphSummary(graph) : undefined;
-  const { verdict, kind, message } = graphVerdict(tlc, graph);
+  const { exitCode, ...conclusion } = concludeModel(result, policy);
+  const { verdict } = conclusion;
   const report: GraphReport = {
     schema: 'bisim.graph.1',
-    verdict,
-    kind,
+    ...conclusion,
     property: tlc.property ?? null,
-    message,
+    message: tlc.message ?? null,
     spec: relative(cwd, files.module),
     cfg: relative(cwd, files.cfg),
     summary: summary ? { ...summary, actions: [...summary.actions], boundedLeaves } : null,
@@ -84,9 +102,9 @@ function buildOutcome(
     ? summaryText(report, summary)
     : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(result))}\n${fixLine(tlc.diagnostic)}`;
   const opinion = result.secondOpinion ? `${secondOpinionText(result.secondOpinion)}\n` : '';
-  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings)}`;
+  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings, report.gaps)}${result.verdict === 'ok' ? conclusionText(report) : ''}`;
   return {
-    exitCode: exitCodeOf(verdict, result.kind),
+    exitCode,
     report,
     text,
     cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, text)],

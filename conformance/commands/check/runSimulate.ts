@@ -2,15 +2,17 @@
  * Implements `bisim simulate SPEC`, which writes random behaviours as trace files. The same seed
  * gives the same behaviours. A run that produces no behaviour does not pass.
  */
-import { join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../check/checkModel.ts';
 import { ensureOutputFolder } from '../../check/outFolder.ts';
 import { stateText } from '../../graph/graph.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
+import { readGapPolicy } from '../../model/readGapPolicy.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
+import { conclusionText, gapsText } from '../../report/conclusionText.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import { fixLine } from '../../report/formatError.ts';
 import type { Outcome } from '../../report/outcome.ts';
@@ -19,13 +21,14 @@ import type { ReportPage } from '../../report/reportPage.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import { Cache } from '../../sources/cache.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
+import type { GapPolicy } from '../../verdict/gapPolicy.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { SimulateFlags } from '../simulate.ts';
 import {
   checkWithFlags,
+  concludeModel,
   counterexampleOf,
   errorLocation,
-  exitCodeOf,
   resolveModelFiles,
   reportCase,
 } from './oneModel.ts';
@@ -38,15 +41,21 @@ export async function runSimulate(
   const { cwd, progress } = context;
   const { config, num, depth, seed } = flags;
   const files = await resolveModelFiles(spec, config, flags, cwd);
+  const policy = await readGapPolicy(dirname(files.module), cwd);
   const result = await checkWithFlags(files, flags, context, {
     output: 'traces',
     mode: { simulate: { num, depth, seed } },
     cache: new Cache({ warn: () => undefined }),
   });
   const written = await writeTraceFiles(result, files, flags, cwd);
+  const outcome = buildOutcome(result, files, flags, { cwd, written, policy });
+  const { report } = outcome;
+  const gaps = result.verdict === 'ok' && flags.out === undefined ? gapsText(report) : '';
   // Write to stderr, because the behaviours themselves may be on stdout.
-  progress.write(`${printedText(result.tlc.prints)}${warningText(result.warnings)}`);
-  return buildOutcome(result, files, flags, { cwd, written });
+  progress.write(
+    `${printedText(result.tlc.prints)}${warningText(result.warnings, report.gaps)}${gaps}`,
+  );
+  return outcome;
 }
 
 async function writeTraceFiles(
@@ -81,13 +90,13 @@ function buildOutcome(
   result: ModelResult,
   files: SpecFiles,
   flags: SimulateFlags,
-  { cwd, written }: { cwd: string; written: readonly string[] },
+  { cwd, written, policy }: { cwd: string; written: readonly string[]; policy: GapPolicy },
 ): Outcome {
-  const { tlc, traces, verdict, kind, property } = result;
+  const { tlc, traces, property } = result;
+  const { exitCode, ...conclusion } = concludeModel(result, policy);
   const report: SimulateReport = {
     schema: 'bisim.simulate.1',
-    verdict,
-    kind,
+    ...conclusion,
     property,
     message: tlc.message ?? null,
     ...(tlc.diagnostic && { diagnostics: [tlc.diagnostic] }),
@@ -110,7 +119,7 @@ function buildOutcome(
     );
   const text = formatResult(result, report, flags);
   return {
-    exitCode: exitCodeOf(verdict, kind),
+    exitCode,
     report,
     text,
     ...(tlc.trace && { page: counterexamplePage(result, files, report) }),
@@ -137,7 +146,7 @@ function counterexamplePage(
 }
 
 function formatResult(result: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
-  if (report.verdict !== 'ok') {
+  if (result.verdict !== 'ok') {
     const failureText =
       report.kind === 'empty' ? (report.message ?? '') : behaviourText(counterexampleOf(result));
     return `${report.cfg}: ${report.verdict}\n${failureText}\n${fixLine(result.tlc.diagnostic)}`;
@@ -148,7 +157,7 @@ function formatResult(result: ModelResult, report: SimulateReport, { out }: Simu
       .join('');
   }
   const { behaviours, states, seed } = report;
-  return `${behaviours} behaviours of ${states} states (seed ${seed}) in ${out}\n`;
+  return `${behaviours} behaviours of ${states} states (seed ${seed}) in ${out}\n${conclusionText(report)}`;
 }
 
 function toReportSteps(trace: Trace): SimulateReport['traces'][number] {

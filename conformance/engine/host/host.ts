@@ -2,6 +2,7 @@
 // TLC: environment variables, files, registers (the global slots of TLCGet and TLCSet), and the
 // progress of the search. A spec can never start a program.
 
+import type { Gap } from '../../verdict/findings.ts';
 import { compositionProperty } from '../../tlc/features.ts';
 import { EvaluationError, UnsupportedError } from '../errors.ts';
 import type { NextAction, State } from '../program.ts';
@@ -64,7 +65,7 @@ export class Host {
   readonly environment: Fcn;
   /** The most recent lines that the spec has printed. */
   readonly prints: string[] = [];
-  readonly warnings: string[] = [];
+  readonly gaps: Gap[] = [];
   readonly registers = new Map<Value, Value>();
   readonly stats = { distinct: 0, generated: 0, initial: 0, diameter: 0, queue: 0 };
   /** The steps and the new states of each action of Next. */

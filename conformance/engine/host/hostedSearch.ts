@@ -7,6 +7,7 @@ import { Random } from '../../runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { SimulateMode } from '../../tlc/flags.ts';
 import type { TlcKind } from '../../tlc/result.ts';
+import { gap } from '../../verdict/findings.ts';
 import { createCanonicalImage, createClassFilter } from '../equivalenceClasses.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
 import {
@@ -436,14 +437,20 @@ export class HostedSearch {
     const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
     const found = yield* this.#temporalCheck.violation(this.#program, initial);
     if (found === undefined) {
-      const { stats, warnings } = this.#host;
+      const { stats, gaps } = this.#host;
       if (stats.queue > 0)
-        warnings.push(
-          'the spec ended the search early, so temporal properties were checked only in part',
+        gaps.push(
+          gap(
+            'search-ended-by-spec',
+            'the spec ended the search early, so temporal properties were checked only in part',
+          ),
         );
       else if (yield* this.#temporalCheck.isVacuous(this.#program, initial))
-        warnings.push(
-          'liveness holds vacuously: no behaviour within the search satisfies the fairness conditions',
+        gaps.push(
+          gap(
+            'vacuous-liveness',
+            'liveness holds vacuously: no behaviour within the search satisfies the fairness conditions',
+          ),
         );
       return;
     }

@@ -1,10 +1,11 @@
 /**
  * The schema of the output of `bisim check --json`. With several cfgs, the top-level fields are
- * those of the worst run, and `runs` lists all runs.
+ * those of the worst run, except that `claims` and `gaps` cover all runs, and `runs` lists them.
  *
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { logRejectionSchema, quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 import { goalSchema } from './goal.ts';
@@ -29,7 +30,7 @@ const checkRun = z.object({
   verdict: z.enum(['ok', 'violation', 'error', 'unknown']),
   /**
    * Why the verdict is not ok: invariant, action-property, liveness, deadlock, assume, assert,
-   * empty, …
+   * empty, … It is `gap` if the model passed, but has a gap that the project does not accept.
    */
   kind: z.string().nullable(),
   property: z.string().nullable(),
@@ -127,6 +128,7 @@ const checkRun = z.object({
   decidedBy: z.enum(['tlc', 'engine']).optional(),
   /** Set if the engine found the violation, and TLC confirmed it along its trace. */
   foundBy: z.literal('engine').optional(),
+  ...conclusionFields,
   cached: z.boolean(),
   seconds: z.number(),
   exitCode: z.number().int(),

@@ -1,5 +1,6 @@
 /** The schema of the output of `bisim graph --json`. */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 
 const count = z.number().int().nonnegative();
 const degrees = z.object({ min: count, mean: z.number(), max: count });
@@ -36,6 +37,7 @@ export const graphReportSchema = z.object({
   prints: z.array(z.string()).optional(),
   /** The warnings of TLC and SANY, including those of a cached run. */
   warnings: z.array(z.string()).optional(),
+  ...conclusionFields,
   jar: z.string(),
   cached: z.boolean(),
   seconds: z.number(),

@@ -1,5 +1,6 @@
 /** The schema of the output of `bisim simulate --json`. */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 import { exploreField } from './scenario.ts';
@@ -37,6 +38,7 @@ export const simulateReportSchema = z.object({
   prints: z.array(z.string()).optional(),
   /** The warnings of TLC and SANY. */
   warnings: z.array(z.string()).optional(),
+  ...conclusionFields,
   jar: z.string(),
   seconds: z.number(),
 });

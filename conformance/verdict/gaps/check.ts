@@ -1,4 +1,104 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of model checking. */
-export const checkGaps = {} as const satisfies GapKindTable;
+export const checkGaps = {
+  'no-property': {
+    meaning: 'The cfg names no invariant, property or postcondition.',
+    next: 'Name what must hold in the cfg, after INVARIANT or PROPERTY.',
+  },
+  'skipped-temporal-check': {
+    meaning: 'A flag switched off the properties or the deadlock check of the cfg.',
+    next: 'Run the check without that flag.',
+  },
+  'initial-states-only': {
+    meaning: 'A PROPERTY is a state predicate, so it was checked only in the initial states.',
+    next: 'List it under INVARIANT instead.',
+  },
+  'constant-property': {
+    meaning: 'An invariant or a property reads no variable, so no behaviour can violate it.',
+    next: 'Make it refer to the variables, or turn it into an ASSUME.',
+  },
+  'false-premise': {
+    meaning: 'A premise of a property never held, or a set that it ranges over was always empty.',
+    next: 'Check a model in which that part of the property applies.',
+  },
+  'suspect-formula': {
+    meaning: 'A formula of the spec probably says less than it seems to.',
+    next: 'Apply the fix, or accept the gap if the formula is as intended.',
+  },
+  'action-never-taken': {
+    meaning: 'No reachable state of a model enables one of its actions.',
+    next: 'Correct its guard, or choose constants with which it is enabled.',
+  },
+  'ignored-conjunct': {
+    meaning: 'The search ignored a safety conjunct of the specification, such as []P.',
+    next: 'Move it into Init and Next, or list it as an INVARIANT or a PROPERTY to have it checked.',
+  },
+  'ignored-constant': {
+    meaning: 'The cfg sets a name that the spec does not have.',
+    next: 'Correct the name in the cfg, or remove it.',
+  },
+  'ignored-cfg-section': {
+    meaning: 'A section of the cfg was not evaluated.',
+    next: 'Run bisim check with a checker that evaluates the section, or remove it.',
+  },
+  'override-not-loaded': {
+    meaning: 'A Java override lies next to a module, but the TLA+ definitions were evaluated.',
+    next: 'Run bisim check with --allow-overrides, or remove the class file.',
+  },
+  'constrained-liveness': {
+    meaning: 'A constraint discards behaviours, which then cannot violate a liveness property.',
+    next: 'Bound the model with guards in its actions instead of a constraint.',
+  },
+  'vacuous-liveness': {
+    meaning: 'No behaviour satisfies the fairness conditions, so every liveness property holds.',
+    next: 'Weaken the fairness conditions, or remove the constraints that cut off fair behaviours.',
+  },
+  'view-assumed': {
+    meaning: 'Of the states that the VIEW merges, only one was explored.',
+    next: 'Check a small model without the VIEW, or accept the gap if only history variables are omitted.',
+  },
+  'symmetry-assumed': {
+    meaning:
+      'A pass relies on a SYMMETRY that was not tested completely, or is used with liveness.',
+    next: 'Check the model without the SYMMETRY.',
+  },
+  'random-choice': {
+    meaning: 'The spec picks values at random, so a search sees only some of its behaviours.',
+    next: 'Replace the random choice with \\E or \\in.',
+  },
+  'search-ended-by-spec': {
+    meaning: 'The spec ended the search while states were left to explore.',
+    next: 'Remove TLCSet("exit", TRUE) from the spec.',
+  },
+  'log-not-matched': {
+    meaning: 'A trace spec passed without reading or matching a whole log.',
+    next: 'Check the path of the log, and add a POSTCONDITION that requires its end.',
+  },
+  'tlc-only': {
+    meaning:
+      'The engine did not confirm a pass of TLC, because of a limit or an unsupported expression.',
+    next: 'If the engine reached a limit, raise --engine-timeout or --memory.',
+  },
+  'engine-only': {
+    meaning: 'TLC failed to evaluate the model, so only the engine checked it.',
+    next: 'Rewrite the expression that TLC reports.',
+  },
+  'unconfirmed-liveness': {
+    meaning:
+      'Only TLC checked the liveness properties, and it has bugs that hide their violations.',
+    next: 'Give the engine more time with --engine-timeout, or check a smaller model without VIEW and SYMMETRY.',
+  },
+  'recorded-graph': {
+    meaning: 'Without Java, the verdict on a model was taken from its recorded graph.',
+    next: 'Install Java 11 or newer.',
+  },
+  'unchecked-combination': {
+    meaning: 'The budget of states ended before some generated models were searched at all.',
+    next: 'Raise `states` in the combinations entry of models.json.',
+  },
+  'combination-liveness': {
+    meaning: 'Generated models do not check the liveness properties of their cfg.',
+    next: 'Give the combinations entry a cfg without them, and check them in a listed model.',
+  },
+} as const satisfies GapKindTable;

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { checkModel, type ModelCheck } from '../../../conformance/check/checkModel.ts';
 import { toCheckRun } from '../../../conformance/commands/check/checkRun.ts';
-import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 import { openCheckpoints } from '../../../conformance/check/checkpoints.ts';
 import type { SpecFiles } from '../../../conformance/model/specFiles.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
@@ -88,7 +88,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const nothing = 'VARIABLE x\nInit == x \\in {}\nNext == UNCHANGED x';
     const result = await check(writeSpec('Nothing', nothing, 'INIT Init\nNEXT Next\n'));
     expect([result.verdict, result.kind]).toEqual(['violation', 'empty']);
-    expect(exitCodeOf(result.verdict, result.kind)).toBe(1);
+    expect(conclude(result.findings).exitCode).toBe(1);
   });
 
   it('names the steps of a counterexample with their arguments, and the actions never taken', async () => {
@@ -165,7 +165,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     for (const _time of [1, 2]) {
       const result = await check(files, { cache, timeoutMs: 1_500 });
       expect([result.verdict, result.kind, result.cached]).toEqual(['unknown', 'timeout', false]);
-      expect(exitCodeOf(result.verdict, result.kind)).toBe(4);
+      expect(conclude(result.findings).exitCode).toBe(4);
     }
   });
 

@@ -15,7 +15,9 @@ import {
   progressText,
   type Sample,
 } from '../../../conformance/commands/check/checkProgress.ts';
-import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
+import { failureFindings, passedClaims } from '../../../conformance/check/modelFindings.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 import { requireHost } from '../../../conformance/commands/check/runWorker.ts';
 import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';
@@ -84,7 +86,6 @@ describe('flags', () => {
 
 describe('exit codes', () => {
   it.each([
-    ['ok', null, 0],
     ['violation', 'invariant', 1],
     ['violation', 'empty', 1],
     ['error', 'parse', 2],
@@ -95,7 +96,13 @@ describe('exit codes', () => {
     ['unknown', 'timeout', 4],
     ['unknown', 'interrupted', 130],
   ] as const)('the verdict %s of kind %s exits with %d', (verdict, kind, exitCode) => {
-    expect(exitCodeOf(verdict, kind)).toBe(exitCode);
+    const cfg = parseCfg('INIT Init NEXT Next');
+    const findings = failureFindings(
+      { verdict, kind, further: [] },
+      passedClaims('M', cfg, 1),
+      cfg,
+    );
+    expect(conclude(findings).exitCode).toBe(exitCode);
   });
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
 import { simulate } from '../../../conformance/check/library.ts';
-import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 
@@ -140,7 +140,7 @@ PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     const result = await check('Gossip', { text: gossipSpec, cfg });
     expect([result.verdict, result.kind]).toEqual(['unknown', 'doubtful']);
     expect(result.tlc.message).toMatch(/under SYMMETRY are not reliable/);
-    expect(exitCodeOf(result.verdict, result.kind)).toBe(4);
+    expect(conclude(result.findings).exitCode).toBe(4);
   });
 
   it('is completed with the state that violates the invariant if TLC omits it', async () => {

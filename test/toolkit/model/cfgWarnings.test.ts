@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { cfgWarnings } from '../../../conformance/check/warnings.ts';
+import { caveatText, cfgWarnings } from '../../../conformance/check/warnings.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 
 let folder: string;
@@ -36,7 +36,7 @@ const liftModuleLines = [
 function warningsFor(cfg: string, text: readonly string[] = liftModuleLines): string[] {
   const path = join(folder, 'Lift.tla');
   writeFileSync(path, text.join('\r\n'));
-  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] });
+  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] }).map(caveatText);
 }
 
 describe('a PROPERTY', () => {

@@ -9,6 +9,7 @@ import {
   type ModelResult,
 } from '../../../conformance/check/checkModel.ts';
 import { githubAnnotations } from '../../../conformance/report/github.ts';
+import { gapsOfAllModels } from '../../../conformance/check/sharedGaps.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { hasJava } from '../tlcPresent.ts';
 
@@ -200,17 +201,22 @@ Either == \/ Next /\ UNCHANGED last
     expect((await check(`${constants} INIT Init NEXT Either`)).lints).toEqual([]);
   });
 
-  it('a premise that other models of a models.json may exercise is only a note', async () => {
+  it('a premise that other models of a models.json may exercise is left to them', async () => {
     const models = ['One', 'Two'].map((model) => ({ model, cfg: `${model}.cfg`, mode: 'check' }));
     const text = `${constants} SPECIFICATION Spec INVARIANT NoCall CHECK_DEADLOCK FALSE`;
     for (const { cfg } of models) writeFileSync(join(folder, cfg), text);
     writeFileSync(join(folder, 'models.json'), JSON.stringify({ models }));
-    const { lints, notes, falsePremises } = await checkModel(
+    const { lints, findings, sharedGaps, falsePremises } = await checkModel(
       { module: join(folder, 'Jobs.tla'), cfg: join(folder, 'One.cfg'), libraryPaths: [] },
       options,
     );
     expect([lints, falsePremises]).toMatchObject([[], [{ place: 'Jobs.tla:16:13', models: 2 }]]);
-    expect(notes.at(-1)).toMatch(/other models of models.json: Jobs.tla:16:13$/);
+    const premise = { id: 'false-premise', name: 'NoCall' };
+    expect(findings.gaps).toMatchObject([{ ...premise, accepted: expect.any(String) as string }]);
+    expect(gapsOfAllModels(sharedGaps)).toEqual([]);
+    expect(gapsOfAllModels([...sharedGaps, ...structuredClone(sharedGaps)])).toMatchObject([
+      premise,
+    ]);
   });
 
   it('a cached result has the same warnings, which GitHub shows at their line', async () => {

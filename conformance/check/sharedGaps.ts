@@ -1,0 +1,110 @@
+/**
+ * The models of one models.json usually share a spec, and each exercises only a part of it. An
+ * action that is never taken, or a premise that never holds, is therefore a gap only if that is so
+ * in all of them. The check of one model lists it as accepted, and `verify` decides.
+ */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { readModels } from '../model/manifests.ts';
+import { moduleFile, specClosure } from '../sources/specClosure.ts';
+import { withoutComments } from '../sources/specText.ts';
+import { UsageError } from '../sources/usageError.ts';
+import { readCfg } from '../spec/cfg.ts';
+import { SpecError } from '../spec/specError.ts';
+import { terminatingName } from '../spec/terminating.ts';
+import type { TlcCoverage } from '../tlc/result.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
+import type { CheckContext } from './checkModel.ts';
+
+export interface SharedGap {
+  readonly gap: Gap;
+  /** Equal for the same action or premise in all models of one models.json. */
+  readonly key: string;
+  /** The number of models that could close the gap, including this one. */
+  readonly models: number;
+}
+
+interface ListedModel {
+  readonly module: string;
+  readonly cfg: string;
+}
+
+/** How the check of a single model reports a shared gap. */
+export function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
+  if (models < 2) return found;
+  const text = found.id === 'false-premise' ? `a premise of ${found.name} never held` : found.text;
+  return { ...found, text, accepted: 'left to the other models of models.json' };
+}
+
+/** The gaps that no model closes, each once. `shared` has those of all models that were checked. */
+export function gapsOfAllModels(shared: readonly SharedGap[]): Gap[] {
+  return shared.flatMap((each) => {
+    const same = shared.filter(({ key }) => key === each.key);
+    return same[0] === each && same.length >= each.models ? [each.gap] : [];
+  });
+}
+
+/** Returns the models of the models.json that lists the checked cfg, or none. */
+function listedModels({ options, original }: CheckContext): ListedModel[] {
+  const { cfg } = options.originalFiles ?? original.files;
+  const folder = resolve(dirname(cfg));
+  const manifest = join(folder, 'models.json');
+  if (!cfg.endsWith('.cfg') || !existsSync(manifest)) return [];
+  const models = readModels(manifest).models.map((row) => ({
+    module: moduleFile(folder, row.module ?? row.model),
+    cfg: resolve(folder, row.cfg),
+  }));
+  return models.some((each) => each.cfg === resolve(cfg))
+    ? models.filter((each) => existsSync(each.cfg) && existsSync(each.module))
+    : [];
+}
+
+function share(
+  found: Gap,
+  place: string,
+  context: CheckContext,
+  couldClose: (model: ListedModel) => boolean,
+): SharedGap {
+  const { cfg } = context.options.originalFiles ?? context.original.files;
+  const key = JSON.stringify([found.id, resolve(dirname(cfg)), place]);
+  try {
+    return { gap: found, key, models: listedModels(context).filter(couldClose).length };
+  } catch (error) {
+    // `verify` reports the mistakes of other models. They do not concern the check of this one.
+    if (error instanceof UsageError || error instanceof SpecError)
+      return { gap: found, key, models: 0 };
+    throw error;
+  }
+}
+
+/** `found.name` is the property that has the premise. */
+export const sharedPremise = (found: Gap, place: string, context: CheckContext): SharedGap =>
+  share(found, place, context, ({ cfg }) => {
+    const { invariants, properties } = readCfg(cfg);
+    return [...invariants, ...properties].includes(found.name ?? '');
+  });
+
+export function neverTakenActions(
+  coverage: readonly TlcCoverage[],
+  context: CheckContext,
+): SharedGap[] {
+  const taken = new Set(coverage.filter(({ generated }) => generated).map(({ action }) => action));
+  // An algorithm that loops for ever has the translator's Terminating too.
+  const neverTaken = coverage.filter(
+    ({ action, initial }) => !initial && !taken.has(action) && action !== terminatingName,
+  );
+  const closures = new Map<string, readonly string[]>();
+  const { libraryPaths } = context.original.files;
+  const filesOf = (root: string): readonly string[] =>
+    closures.get(root) ??
+    closures.set(root, specClosure(root, libraryPaths, withoutComments).files).get(root)!;
+  return [...new Map(neverTaken.map(({ action, module }) => [action, module]))].map(
+    ([name, module]) =>
+      share(
+        gap('action-never-taken', `the action ${name} was never taken`, { name }),
+        `${module}!${name}`,
+        context,
+        (model) => filesOf(model.module).some((path) => basename(path, '.tla') === module),
+      ),
+  );
+}
