@@ -1,6 +1,5 @@
 /** Implements `bisim fuzz`: converts the flags to options, and the report to an outcome. */
 import { fuzzCluster, type ClusterSource } from '../fuzz/fuzzCluster.ts';
-import { exitCodes } from '../verdict/exitCodes.ts';
 import { fuzzOutcome } from '../report/fuzzOutcome.ts';
 import type { Outcome } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
@@ -28,7 +27,7 @@ export async function runFuzz(
     timeoutMs: timeout && timeout * 1000,
     onProgress: (text) => progress.detail('fuzz', text),
   }).finally(() => progress.end());
-  return { ...fuzzOutcome(report), ...(signal.aborted && { exitCode: exitCodes.interrupted }) };
+  return fuzzOutcome(report, signal.aborted);
 }
 
 function sourceOf(

@@ -37,7 +37,7 @@ function listModel(longest: readonly unknown[]): Model<number> {
 export function checkClientHistory(
   run: ClusterRun,
   servedWrite: ClientOperation | undefined,
-): ClusterRun['historyVerdict'] {
+): ClusterRun['historyCheck'] {
   const { history } = run;
   const finalReads = finalReadsOf(run, servedWrite);
   const reads = [...history, ...finalReads].filter(
@@ -64,8 +64,17 @@ export function checkClientHistory(
       summary: "the clients' history is not linearizable",
       details: [...history, ...finalReads].map(operationText).join('\n'),
     });
-  if (verdicts.includes('unknown')) return 'undecided';
-  return verdicts.some(Boolean) ? 'checked' : undefined;
+  if (reads.length === 0) return undefined;
+  if (verdicts.includes('unknown')) return { isDecided: false, write: 0, read: 0 };
+  // A write is checked if some read had to reflect it.
+  const lastReadStart = reads.reduce((latest, { invoke }) => Math.max(latest, invoke), 0);
+  const writes = history.filter(
+    (each) =>
+      each.op === 'write' &&
+      each.status === 'ok' &&
+      (each.return! < lastReadStart || (each === servedWrite && finalReads.length > 0)),
+  );
+  return { isDecided: true, write: writes.length, read: reads.length - finalReads.length };
 }
 
 /**

@@ -1,8 +1,10 @@
 /** One run of a cluster: performs the events that a scheduler picks, and has the rules judge each. */
+import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
 import type { Operation } from '../history/operation.ts';
 import type { Decision, Scheduler } from '../schedule/schedule.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { ConstantFields } from './constantFields.ts';
 import type { ClusterEvent, Envelope, EventChoice, Link, Network } from './network.ts';
 import { NodeError, replyProblem, type NodeRequest, type Nodes, type Reply } from './protocol.ts';
 import type { EventKind, Rules, RuleViolation, View } from './rules.ts';
@@ -21,7 +23,10 @@ export interface RunSetup {
   readonly network: Network;
   readonly rules: Rules | undefined;
   readonly waivers: ReadonlySet<string>;
+  readonly constantFields?: ConstantFields;
 }
+
+export type CallCounts = Record<'write' | 'read', number>;
 
 export type ClientOperation = { -readonly [K in keyof Operation]: Operation[K] };
 
@@ -47,7 +52,12 @@ export class ClusterRun {
   faultyEvents = Infinity;
   /** Whether the healing ran to its end, which another failure can prevent. */
   isProgressJudged = false;
-  historyVerdict: 'checked' | 'undecided' | undefined;
+  /** The calls that the check of the history depended on. Undefined if nothing was read. */
+  historyCheck: (CallCounts & { readonly isDecided: boolean }) | undefined;
+  /** The number of states and steps that the rules have judged. */
+  observations = 0;
+  /** The number of answers that contradicted an earlier answer to the same call. */
+  conflictingAnswers = 0;
   /** A hash of all views and messages so far: one for the start, and one for each event. */
   readonly fingerprints: number[] = [];
   private fingerprint = 0;
@@ -253,6 +263,7 @@ export class ClusterRun {
     this.fingerprint = crc32(isChanged ? destinations + text : destinations, this.fingerprint);
     this.views.set(node, view);
     this.viewTexts.set(node, text);
+    if (isChanged) this.setup.constantFields?.observe(view);
     if (!this.isStarted) return true;
     if (isChanged || reply.answers?.length) this.visibleDecisions.add(cause);
     if (
@@ -279,6 +290,8 @@ export class ClusterRun {
         'See docs/bisim/fuzz.md.',
       );
     if (reply.error === undefined) return;
+    // The clients have seen what the node answered before it threw.
+    this.recordAnswers(reply);
     const lines = reply.error.trim().split('\n');
     // Python ends a traceback with the message, and other languages begin with it.
     const summary = lines[0]!.startsWith('Traceback') ? lines.at(-1)! : lines[0]!;
@@ -294,7 +307,13 @@ export class ClusterRun {
     const acknowledged: number[] = [];
     for (const { id, ok, result = null } of answers ?? []) {
       const operation = this.history[id]!;
-      if (operation.status !== 'info') continue;
+      if (operation.status !== 'info') {
+        const isSameResult =
+          operation.op === 'write' || isDeepStrictEqual(operation.result, result);
+        if (ok !== (operation.status === 'ok') || (ok && !isSameResult))
+          this.conflictingAnswers += 1;
+        continue;
+      }
       Object.assign(operation, {
         status: ok ? 'ok' : 'fail',
         return: 2 * this.decisions.length + 1,
@@ -306,6 +325,7 @@ export class ClusterRun {
   }
 
   private judge(violations: readonly RuleViolation[]): void {
+    this.observations += 1;
     for (const { rule: name, description } of violations)
       this.report({
         kind: 'rule',

@@ -2,43 +2,51 @@
  * Runs a cluster under random schedules until a judge objects or the budget ends. It is the single
  * implementation behind `bisim fuzz`, `verify` and Vitest.
  *
- * Invariant: the verdict is ok only if the budget was used up, the nodes repeated under their own
- * schedule, some rule of their spec applied, and every goal was reached.
+ * `findings.ts` lists what the search established, and what it did not.
  */
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import type { FuzzFailure, FuzzReport } from '../report/schemas/fuzzReport.ts';
 import type { SavedSchedule } from '../report/schemas/schedule.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { conclude, preventsPass } from '../verdict/conclude.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
+import { ConstantFields } from './constantFields.ts';
 import { describeFailure } from './describeFailure.ts';
-import { convergingFields } from './healing.ts';
+import { fuzzFindings } from './findings.ts';
 import { Network } from './network.ts';
 import type { Nodes } from './protocol.ts';
-import type { Rules } from './rules.ts';
-import { Search, type SearchOptions, type Totals } from './search.ts';
+import type { Rules, View } from './rules.ts';
+import { Search, type SearchOptions } from './search.ts';
 
 export interface FuzzOptions extends SearchOptions {
   /** Loads the property spec, given the fields of the views. Absent if there is none. */
   readonly loadRules?: ((fields: readonly string[]) => Promise<Rules>) | undefined;
   /** The goals that the user has added to those of the rules. */
   readonly reach?: readonly string[] | undefined;
-  readonly waive?: readonly string[] | undefined;
+  /** The reason for each waived check. The command's waivers have the empty one. */
+  readonly waivers?: Readonly<Record<string, string>> | undefined;
   /** Saved schedules to run, instead of searching. */
   readonly schedules?: readonly SavedSchedule[] | undefined;
 }
 
 const builtInJudges = ['linearizability', 'progress', 'crash', 'hang'];
 
+/** The report is concluded without a project's policy, so its claims and gaps are raw findings. */
 export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzReport> {
   const startedMs = performance.now();
-  const { schedules, shard, signal } = options;
+  const { schedules, shard, signal, waivers: reasons = {} } = options;
   const network = new Network(nodes.description);
   // A first start shows which fields the views have.
   const probe = new ClusterRun({ nodes, network, rules: undefined, waivers: new Set() }, 0);
   await probe.start();
-  const fields = [...new Set([...probe.views.values()].flatMap((view) => Object.keys(view)))];
+  const views = [...probe.views.values()];
+  const firstView: View = Object.fromEntries(views.flatMap((view) => Object.entries(view)));
+  const fields = Object.keys(firstView);
   const rules = probe.isOver ? undefined : await options.loadRules?.(fields);
-  const setup = { nodes, network, rules, waivers: new Set(options.waive) };
+  const constantFields = new ConstantFields(firstView);
+  const setup = { nodes, network, rules, waivers: new Set(Object.keys(reasons)), constantFields };
   if (!probe.isOver) {
     checkWaivers(setup);
     checkConverge(nodes, fields);
@@ -61,34 +69,75 @@ export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzRepo
   const goals = [...(rules?.goals ?? [])]
     .filter(([name]) => schedules === undefined || options.reach?.includes(name))
     .map(([name, reached]) => ({ name, reached }));
-  const coverage = { ...judgesOf(setup, totals, probe), goals };
-  const reason = signal.aborted
-    ? 'interrupted'
-    : (search.nondeterminism ?? gapInRules(rules) ?? gapIn(coverage));
-  return {
+  const waivers = Object.entries(reasons).map(([name, reason]) => ({
+    name,
+    runs: waivedRuns.get(name) ?? 0,
+    ...(reason && { reason }),
+  }));
+  const part = shard && shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null;
+  const { claims, gaps, checked, notChecked } = fuzzFindings({
+    setup,
+    totals,
+    firstView,
+    constantFields: constantFields.names,
+    goals,
+    waivers: waivers.map((each) => ({ reason: 'requested with --waive', ...each })),
+    failure,
+    isReplay: schedules !== undefined,
+    isOneShard: part !== null,
+    isStopped: signal.aborted,
+  });
+  const subject = nodes.description.name;
+  const searchGaps = searchGapsOf(search, part, signal.aborted && failure === undefined);
+  return concludeReport({
     schema: 'bisim.fuzz.1',
-    verdict: failure ? 'violation' : reason === undefined ? 'ok' : 'unknown',
-    reason: failure ? null : (reason ?? null),
-    cluster: nodes.description.name,
+    cluster: subject,
     nodes: nodes.description.nodes,
     runs,
     events,
     eventCounts,
-    ...coverage,
+    checked,
+    notChecked,
+    goals,
     seed: options.seed ?? 1,
-    shard: shard && shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
+    shard: part,
     states: search.guidance.stateCount,
-    waivers: [...setup.waivers].map((name) => ({ name, runs: waivedRuns.get(name) ?? 0 })),
+    waivers,
     ...(failure && { failure }),
+    claims: [...claims],
+    gaps: [...searchGaps.map((each) => ({ ...each, subject })), ...gaps],
     seconds: (performance.now() - startedMs) / 1000,
-  };
+  });
 }
 
-/** The other judges cannot replace a spec that the user has asked for. */
-function gapInRules(rules: Rules | undefined): string | undefined {
-  if (rules === undefined || rules.names.length > 0) return undefined;
-  const missing = [...new Set(rules.skipped.flatMap(({ fields }) => fields))].sort();
-  return `no rule of ${rules.name} applies, because the view lacks ${missing.join(', ')}; add the fields that the nodes have, or write your own rule (docs/bisim/reference/rules.md)`;
+function searchGapsOf(search: Search, shard: string | null, isUnfinished: boolean): Gap[] {
+  const { nondeterminism, inapplicableEvents: count } = search;
+  const accepted = 'requested with --shard';
+  return [
+    isUnfinished && gap('unfinished', 'interrupted', { next: 'Run the search again.' }),
+    nondeterminism !== undefined && gap('nondeterministic-nodes', nondeterminism),
+    count > 0 && gap('inapplicable-event', 'an event of a saved schedule did not apply', { count }),
+    shard !== null && gap('other-shards', `only shard ${shard} was run`, { accepted }),
+  ].filter((each) => each !== false);
+}
+
+/** Derives a report's verdict and reason from its claims and gaps. */
+export function concludeReport(
+  report: Omit<FuzzReport, 'verdict' | 'reason'>,
+  policy?: GapPolicy,
+): FuzzReport {
+  const findings = { claims: report.claims ?? [], gaps: report.gaps ?? [] };
+  const { verdict, claims, gaps, strict } = conclude(findings, policy);
+  const causes = gaps.filter((each) => each.id === gaps[0]!.id && preventsPass(each, strict));
+  return {
+    ...report,
+    // These findings have no errors, and an interrupt is among their gaps.
+    verdict: verdict as FuzzReport['verdict'],
+    reason: verdict === 'unknown' ? causes.map(({ text }) => text).join('; ') : null,
+    claims,
+    gaps,
+    strict,
+  };
 }
 
 function checkWaivers({ rules, waivers }: RunSetup): void {
@@ -112,57 +161,4 @@ function checkConverge({ description }: Nodes, fields: readonly string[]): void 
       `converge names the field ${missing}, but the views have only ${fields.join(', ')}`,
       'Correct the name, or give the field from the start, with null or an empty list.',
     );
-}
-
-/** Returns why a search that found no failure is inconclusive, if it is. */
-function gapIn({ goals, checked }: Pick<FuzzReport, 'goals' | 'checked'>): string | undefined {
-  const missed = goals.filter(({ reached }) => !reached).map(({ name }) => name);
-  if (missed.length > 0)
-    return `no run reached ${missed.join(', ')}; raise --steps or --depth, or check that the cluster offers the timers and clients that lead there`;
-  if (checked.length === 0)
-    return 'nothing was checked: give the cluster rules, a client or fields that converge, or waive less';
-  return undefined;
-}
-
-function judgesOf(
-  { rules, nodes, waivers }: RunSetup,
-  { runs, healedRuns, histories, undecidedHistories, waivedRuns }: Totals,
-  probe: ClusterRun,
-): Pick<FuzzReport, 'checked' | 'notChecked'> {
-  if (runs === 0) {
-    const names = ['rules', 'linearizability', 'progress'];
-    return {
-      checked: [],
-      notChecked: names.map((name) => ({ name, reason: 'no run was completed' })),
-    };
-  }
-  const { description } = nodes;
-  const checked = [...(rules?.names ?? [])];
-  const notChecked = (rules?.skipped ?? []).map(({ name, fields }) => ({
-    name,
-    reason: `the view lacks ${fields.join(', ')}`,
-  }));
-  const skip = (name: string, reason: string): void => void notChecked.push({ name, reason });
-  if (rules === undefined) skip('rules', 'the cluster names none');
-  if (histories > 0) checked.push('linearizability');
-  else skip('linearizability', 'no read was answered, and no list `applied` in the view converged');
-  if (undecidedHistories > 0)
-    skip('linearizability', `${undecidedHistories} histories were too hard`);
-  // Healing is short under this waiver, and only a converged list counts as a read.
-  const unhealedRuns = waivedRuns.get('progress') ?? 0;
-  if (histories > 0 && unhealedRuns > 0)
-    skip(
-      'linearizability',
-      `the final state of ${unhealedRuns} of ${runs} runs, because progress is waived`,
-    );
-  const converges =
-    convergingFields(description, probe.views.values().next().value ?? {}).length > 0;
-  if (converges || description.write) {
-    if (healedRuns > 0) checked.push('progress');
-    else skip('progress', 'every run failed before the nodes could recover');
-  }
-  if (!converges)
-    skip('convergence', 'the view lacks `applied` and `commit`, and `converge` is not set');
-  if (!description.write) skip('service after healing', 'the cluster has no client');
-  return { checked: checked.filter((name) => !waivers.has(name)), notChecked };
 }

@@ -5,6 +5,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ModelUndecided } from '../model/modelUndecided.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { requireFile } from '../model/specFiles.ts';
 import { relativeToCwd, saveTrace } from '../replay/replayReport.ts';
 import {
@@ -20,8 +21,11 @@ import { realTimers } from '../runtime/realTimers.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { timerMsMax, withWatchdog } from '../sources/watchdog.ts';
+import type { Gap } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { AdapterNodes } from './adapterNodes.ts';
 import type { Cluster } from './cluster.ts';
+import { concludeReport } from './fuzz.ts';
 import { fuzzInThread } from './fuzzInThread.ts';
 import { fuzzNodes, type Search } from './fuzzNodes.ts';
 import { LocalNodes } from './localNodes.ts';
@@ -61,6 +65,8 @@ export interface FuzzClusterOptions {
   readonly save?: string | undefined;
   /** Exceeding it makes the result inconclusive. Default: ten minutes more than `budgetMs`. */
   readonly timeoutMs?: number | undefined;
+  /** Which gaps make the result inconclusive. Default: the `gaps` of the project's config. */
+  readonly gaps?: GapPolicy | undefined;
   readonly jar?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -68,14 +74,17 @@ export interface FuzzClusterOptions {
 
 /** How long after the time limit a cluster in this thread is taken to be blocked. */
 const blockedAfterMs = 10_000;
+const limitAdvice = 'Raise --timeout or timeoutMs.';
 
 /** Runs a cluster under random schedules, like `bisim fuzz`. A failure is a result, not an error. */
 export async function fuzzCluster<Node, Message>(
   source: ClusterSource<Node, Message>,
   options: FuzzClusterOptions = {},
 ): Promise<FuzzReport> {
-  const { from: folder = '.', waivers = {}, traces, signal, timeoutMs: given, ...rest } = options;
+  const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
   const from = resolve(folder);
+  const home = 'file' in source ? dirname(resolve(from, source.file)) : from;
+  const policy = gaps ?? (await readGapPolicy(home, from));
   const timeoutMs = given ?? defaultLimits.timeoutMs + (options.budgetMs ?? 0);
   const schedules = traces && readSchedules(traces, from);
   const limit = new AbortController();
@@ -85,20 +94,19 @@ export async function fuzzCluster<Node, Message>(
     ...rest,
     from,
     schedules,
-    waive: Object.keys(waivers),
     signal: signal ? AbortSignal.any([signal, limit.signal]) : limit.signal,
   };
   try {
     const report = await run(source as ClusterSource, search, timeoutMs);
-    const isLate = limit.signal.aborted && report.verdict === 'unknown';
-    return {
-      ...withRepeat(report, source as ClusterSource, { ...options, from }),
-      ...(isLate && { reason: limitText }),
-      waivers: report.waivers.map((each) => ({ ...each, reason: waivers[each.name] || undefined })),
-    };
+    const explain = (each: Gap): Gap =>
+      each.id === 'unfinished' && limit.signal.aborted
+        ? { ...each, text: limitText, next: limitAdvice }
+        : each;
+    const concluded = concludeReport({ ...report, gaps: report.gaps?.map(explain) }, policy);
+    return withRepeat(concluded, source as ClusterSource, { ...options, from });
   } catch (error) {
     if (!limit.signal.aborted) throw error;
-    throw new ModelUndecided(limitText, 'Raise --timeout or timeoutMs.');
+    throw new ModelUndecided(limitText, limitAdvice);
   } finally {
     realTimers.clearTimeout(timer);
   }

@@ -3,12 +3,13 @@
  * The thread is lost with it, and so is the schedule. But the search is deterministic: a new thread
  * repeats it, and fails the fatal request instead of making it. That yields an ordinary finding.
  *
- * Invariant: after a thread was lost, the verdict is ok only if a waiver covers the failure.
+ * Invariant: a lost thread is a failure or a fatal gap, unless a waiver covers it.
  */
 import { clearInterval, setInterval } from 'node:timers';
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { resolveWorkerPath, ThreadEnded, WorkerPool } from '../model/workerPool.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
+import { gap } from '../verdict/findings.ts';
 import type { Search } from './fuzzNodes.ts';
 
 export interface FatalRequest {
@@ -33,6 +34,7 @@ const tickMs = 100;
 /** How long a worker may take to return its partial report after an interrupt. */
 const cancelMs = 2_000;
 
+/** The caller must conclude the report again, because this may add a gap. */
 export async function fuzzInThread(path: string, search: Search): Promise<FuzzReport> {
   const fatal: FatalRequest[] = [];
   while (fatal.length < lostThreadsMax) {
@@ -41,10 +43,12 @@ export async function fuzzInThread(path: string, search: Search): Promise<FuzzRe
       fatal.push(result);
       continue;
     }
-    const lost = fatal.find(({ kind }) => !search.waive?.includes(kind));
-    if (lost === undefined || result.verdict !== 'ok') return result;
-    const reason = `a node ${lost.problem}, but not when the search was repeated; look for nondeterminism, or raise stepMs`;
-    return { ...result, verdict: 'unknown', reason };
+    const lost = fatal.find(({ kind }) => search.waivers?.[kind] === undefined);
+    if (lost === undefined || result.failure !== undefined) return result;
+    const text = `a node ${lost.problem}, but not when the search was repeated`;
+    const details = { subject: result.cluster, next: 'Look for nondeterminism, or raise stepMs.' };
+    const gaps = [gap('nondeterministic-nodes', text, details), ...(result.gaps ?? [])];
+    return { ...result, gaps };
   }
   throw new ModelUndecided(
     `gave up after losing ${lostThreadsMax} threads; the last time, a node ${fatal.at(-1)!.problem}`,

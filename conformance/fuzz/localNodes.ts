@@ -41,6 +41,8 @@ export class LocalNodes implements Nodes {
   private run: ResetRequest = { op: 'reset', seed: 0, detail: false };
   private nowMs = epochMs;
   private starts = 0;
+  private hasLeftTimers = false;
+  private hasTimePassed = false;
   private messages: unknown[] = [];
   private sent: SentMessage[] = [];
   private answers: ClientAnswer[] = [];
@@ -82,8 +84,12 @@ export class LocalNodes implements Nodes {
       if (error instanceof UsageError) throw error;
       if (error instanceof NoAnswer)
         throw new NodeError('hang', `node ${request.node} never becomes idle`);
-      return { error: stackOfNode(error) };
+      return { error: stackOfNode(error), answers };
     }
+  }
+
+  hasUnfiredTimers(): boolean {
+    return this.hasLeftTimers && !this.hasTimePassed;
   }
 
   async close(): Promise<void> {
@@ -112,6 +118,8 @@ export class LocalNodes implements Nodes {
 
   private stop(host: Host): void {
     const { runtime, node } = host;
+    this.hasLeftTimers ||= runtime.clock.next !== undefined;
+    this.hasTimePassed ||= runtime.clock.now > epochMs;
     host.isStopped = true;
     this.stoppedRuntimes.add(runtime);
     try {

@@ -77,7 +77,7 @@ export interface Reply {
   /** The messages that the node has sent. An `id` is unique within a run. */
   readonly sent?: readonly SentMessage[] | null | undefined;
   readonly answers?: readonly ClientAnswer[] | null | undefined;
-  /** The node has thrown an exception. */
+  /** The node has thrown an exception. Its `answers` still count. */
   readonly error?: string | undefined;
 }
 
@@ -98,6 +98,8 @@ export interface Nodes {
   readonly description: Description;
   /** Throws `NodeError` if the nodes crash, hang or break the protocol. A reset then revives them. */
   request(request: ResetRequest | NodeRequest): Reply | Promise<Reply>;
+  /** Whether nodes have set virtual timers, although their clocks advanced in no run. */
+  hasUnfiredTimers?(): boolean;
   close(): Promise<void>;
 }
 
@@ -119,10 +121,12 @@ export function replyProblem(reply: Reply, nodes: readonly string[]): string | u
   const json: unknown = reply;
   if (!isObject(json)) return 'it is not an object';
   const { skipped, view, sent, answers, error } = reply;
-  if (error !== undefined) return typeof error === 'string' ? undefined : '"error" is not a string';
+  if (error !== undefined && typeof error !== 'string') return '"error" is not a string';
   const [messages, results] = [sent ?? [], answers ?? []];
   if (!Array.isArray(messages) || !Array.isArray(results))
     return '"sent" or "answers" is not a list';
+  if (!results.every(isAnswer)) return 'an answer lacks "id" or "ok"';
+  if (error !== undefined) return undefined;
   if (skipped === true)
     return messages.length + results.length > 0
       ? 'the event was skipped, yet it sent a message or answered a client'
@@ -134,7 +138,8 @@ export function replyProblem(reply: Reply, nodes: readonly string[]): string | u
     if (!nodes.includes(message.to as string))
       return `a message is addressed to ${JSON.stringify(message.to)}, but the nodes are ${nodes.join(', ')}`;
   }
-  const isAnswer = (each: unknown): boolean =>
-    isObject(each) && Number.isSafeInteger(each.id) && typeof each.ok === 'boolean';
-  return results.every(isAnswer) ? undefined : 'an answer lacks "id" or "ok"';
+  return undefined;
 }
+
+const isAnswer = (each: unknown): boolean =>
+  isObject(each) && Number.isSafeInteger(each.id) && typeof each.ok === 'boolean';

@@ -30,6 +30,14 @@ export interface Rules {
   readonly names: readonly string[];
   /** The rules and goals that are not evaluated, because the view lacks these fields. */
   readonly skipped: readonly { readonly name: string; readonly fields: readonly string[] }[];
+  /** The names in `skipped` that are goals. */
+  readonly skippedGoals: readonly string[];
+  /** The fields of the views that the checked rules select by name. */
+  readonly fields: readonly string[];
+  /** Whether a checked rule reads the set of acknowledged writes. */
+  readonly readsAcknowledged: boolean;
+  /** The user's definitions that depend on the state, but that no rule or goal uses. */
+  readonly unused: readonly string[];
   /** For each goal, whether any state of any run has satisfied it. */
   readonly goals: ReadonlyMap<string, boolean>;
   /** Begins a run. Like `step`, it returns every rule that is violated, which is usually none. */

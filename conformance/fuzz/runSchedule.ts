@@ -15,12 +15,15 @@ export async function replaySchedule(
   return run;
 }
 
-/** Heals the network, and has the judges of progress and of the history decide. */
+/**
+ * Heals the network, and has the judges of progress and of the history decide. A run that a waived
+ * crash has ended cannot heal, but its history is checked as far as it goes.
+ */
 export async function finishRun(run: ClusterRun): Promise<void> {
-  if (run.isOver) return;
+  if (run.finding !== undefined || !run.isStarted) return;
   run.faultyEvents = run.decisions.length;
-  const servedWrite = await healAndServe(run);
-  if (run.finding === undefined) run.historyVerdict = checkClientHistory(run, servedWrite);
+  const servedWrite = run.isOver ? undefined : await healAndServe(run);
+  if (run.finding === undefined) run.historyCheck = checkClientHistory(run, servedWrite);
 }
 
 /** Repeats a run, and describes the first event after which the nodes behave differently. */
@@ -31,5 +34,5 @@ export async function differenceOnRepeat(run: ClusterRun): Promise<string | unde
   );
   if (at < 0) return undefined;
   const event = at === 0 ? 'their start' : `event ${at} (${run.decisions[at - 1]!.take})`;
-  return `the nodes are nondeterministic: under the same schedule and seed, their views or messages first differ after ${event}; look for real time, threads, unseeded randomness, unordered maps, or state that survives a run`;
+  return `the nodes are nondeterministic: under the same schedule and seed, their views or messages first differ after ${event}`;
 }

@@ -4,7 +4,7 @@ import type { SavedSchedule } from '../report/schemas/schedule.ts';
 import { Random } from '../runtime/random.ts';
 import { SwarmScheduler } from '../schedule/swarm.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { ClusterRun, type RunSetup } from './clusterRun.ts';
+import { ClusterRun, type CallCounts, type RunSetup } from './clusterRun.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
 import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
@@ -29,6 +29,12 @@ export interface Totals {
   /** The client histories that were checked, and those that were too hard to check. */
   histories: number;
   undecidedHistories: number;
+  /** The states and steps that the rules judged. */
+  observations: number;
+  /** The client calls that succeeded, and those of them that the check of a history depended on. */
+  readonly answeredCalls: CallCounts;
+  readonly checkedCalls: CallCounts;
+  conflictingAnswers: number;
   readonly eventCounts: Record<string, number>;
   /** For each waiver, the number of runs in which it applied. */
   readonly waivedRuns: Map<string, number>;
@@ -49,6 +55,8 @@ export class Search {
   readonly totals: Totals;
   /** Describes the first run that did not repeat. */
   nondeterminism: string | undefined;
+  /** The events of saved schedules that were left out. */
+  inapplicableEvents = 0;
   private readonly random: Random;
   /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
   private readonly delayedRandom: Random;
@@ -67,6 +75,10 @@ export class Search {
       healedRuns: 0,
       histories: 0,
       undecidedHistories: 0,
+      observations: 0,
+      answeredCalls: { write: 0, read: 0 },
+      checkedCalls: { write: 0, read: 0 },
+      conflictingAnswers: 0,
       eventCounts: Object.fromEntries(setup.network.choices.map(({ kind }) => [kind, 0])),
       waivedRuns: new Map(),
     };
@@ -108,6 +120,7 @@ export class Search {
           'Use the cluster with which the schedule was saved.',
         );
       const run = await replaySchedule(this.setup, schedule);
+      if (!run.isOver) this.inapplicableEvents += schedule.decisions.length - run.decisions.length;
       await finishRun(run);
       this.count(run);
       if (run.finding !== undefined) return run;
@@ -156,15 +169,22 @@ export class Search {
     return run;
   }
 
-  private count({ decisions, isProgressJudged, historyVerdict, waived }: ClusterRun): void {
+  private count(run: ClusterRun): void {
+    const { decisions, isProgressJudged, historyCheck, waived } = run;
     const { totals } = this;
     const { choiceById } = this.setup.network;
     totals.runs += 1;
     // An empty run must also use up the budget.
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;
-    if (historyVerdict === 'checked') totals.histories += 1;
-    if (historyVerdict === 'undecided') totals.undecidedHistories += 1;
+    if (historyCheck?.isDecided === true) totals.histories += 1;
+    if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;
+    totals.checkedCalls.write += historyCheck?.write ?? 0;
+    totals.checkedCalls.read += historyCheck?.read ?? 0;
+    for (const { op, status } of run.history)
+      if (status === 'ok') totals.answeredCalls[op as keyof CallCounts] += 1;
+    totals.observations += run.observations;
+    totals.conflictingAnswers += run.conflictingAnswers;
     for (const { take } of decisions) totals.eventCounts[choiceById.get(take)!.kind]! += 1;
     for (const name of waived) totals.waivedRuns.set(name, (totals.waivedRuns.get(name) ?? 0) + 1);
   }

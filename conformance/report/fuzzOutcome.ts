@@ -1,47 +1,42 @@
 /** Converts the report on a cluster to the cases and the page that the reporters consume. */
 import type { StepText } from '../value/stepText.ts';
 import { formatSeconds } from './columns.ts';
-import { exitCodes } from '../verdict/exitCodes.ts';
-import { fuzzFacts, fuzzSummary, fuzzText, fuzzWork, waiverText } from './fuzzText.ts';
+import { conclude } from '../verdict/conclude.ts';
+import { eventsText, fuzzProblems, fuzzSummary, fuzzText, fuzzWork } from './fuzzText.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import type { BehaviourView, ReportPage } from './reportPage.ts';
 import type { FuzzFailure, FuzzReport } from './schemas/fuzzReport.ts';
 import { toStepViews } from './stepView.ts';
 
-const exits = { ok: 'ok', violation: 'violation', unknown: 'inconclusive' } as const;
 const caseVerdicts = { ok: 'passed', violation: 'failed', unknown: 'error' } as const;
 const stepsShownMax = 500;
 
-export function fuzzOutcome(report: FuzzReport): Outcome {
-  const { verdict, cluster, reason, seconds } = report;
+export function fuzzOutcome(report: FuzzReport, isInterrupted = false): Outcome {
+  const { verdict, cluster, seconds, claims = [], gaps = [], strict } = report;
   const page: ReportPage = {
     title: `bisim fuzz: ${cluster}`,
     verdict,
     facts: [
       ['Search (not exhaustive)', fuzzWork(report)],
-      ...fuzzFacts(report).map(
-        ([label, text]) => [label[0]!.toUpperCase() + label.slice(1), text] as const,
-      ),
+      ['Events', eventsText(report) || 'none'],
       ['Seconds', formatSeconds(seconds)],
     ],
-    problems: reason === null ? [] : [reason],
     counterexamples: fuzzCounterexamples(report),
   };
   const cases = [fuzzCase(report)];
-  return { exitCode: exitCodes[exits[verdict]], report, text: fuzzText(report), cases, page };
+  const { exitCode } = conclude({ claims, gaps, isInterrupted }, { strict });
+  return { exitCode, report, text: fuzzText(report), cases, page };
 }
 
-/** Waivers are warnings, so that every reporter shows them whatever the verdict. */
 export function fuzzCase(report: FuzzReport, name = report.cluster): ReportCase {
-  const { verdict, failure, reason, seconds, waivers, shard } = report;
+  const { verdict, failure, reason, seconds, shard } = report;
   return {
     group: 'fuzz',
     name: shard === null ? name : `${name} ${shard}`,
     verdict: caseVerdicts[verdict],
     message: failure?.summary ?? reason ?? fuzzSummary(report),
-    details: fuzzText(report).trimEnd(),
+    details: [...fuzzProblems(report), fuzzSummary(report)].join('\n'),
     seconds,
-    warnings: waivers.map((waiver) => `waived: ${waiverText(waiver, report)}`),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Formats the report of `bisim fuzz` for the terminal. */
 import { shorten } from '../value/shorten.ts';
 import { formatInteger, formatSeconds } from './columns.ts';
+import { conclusionText } from './conclusionText.ts';
 import { scheduleLines } from './scheduleText.ts';
 import type { FuzzFailure, FuzzReport } from './schemas/fuzzReport.ts';
 
@@ -54,40 +55,12 @@ function inFlightLines({ inFlight = [] }: FuzzFailure): string[] {
   ];
 }
 
-export function waiverText(
-  { name, runs, reason }: FuzzReport['waivers'][number],
-  { verdict, shard }: FuzzReport,
-): string {
-  const isComplete = verdict === 'ok' && shard === null;
-  const use =
-    runs > 0
-      ? `failed in ${formatInteger(runs)} ${runs === 1 ? 'run' : 'runs'}`
-      : `never applied${isComplete ? '; remove the waiver if the bug is fixed' : ''}`;
-  return `${name} (${use})${reason === undefined ? '' : `: ${reason}`}`;
-}
-
-/** What was and was not covered, as pairs of a label and a text. Waivers are always included. */
-export function fuzzFacts(report: FuzzReport): [label: string, text: string][] {
-  const { eventCounts, checked, notChecked, goals, waivers } = report;
-  const counts = Object.entries(eventCounts);
-  const namesByReason = new Map<string, string[]>();
-  for (const { name, reason } of notChecked)
-    namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), name]);
-  const facts: [string, string[]][] = [
-    ['events', counts.filter(([, n]) => n > 0).map(([kind, n]) => `${formatInteger(n)} ${kind}`)],
-    ['never happened', counts.filter(([, n]) => n === 0).map(([kind]) => kind)],
-    ['checked', checked],
-    ...[...namesByReason].map(([reason, names]): [string, string[]] => [
-      'not checked',
-      [`${names.join(', ')} (${reason})`],
-    ]),
-    ['goals reached', goals.filter(({ reached }) => reached).map(({ name }) => name)],
-    ['goals not reached', goals.filter(({ reached }) => !reached).map(({ name }) => name)],
-    ...waivers.map((waiver): [string, string[]] => ['waived', [waiverText(waiver, report)]]),
-  ];
-  return facts
-    .filter(([, items]) => items.length > 0)
-    .map(([label, items]) => [label, items.join(', ')]);
+/** How often each kind of event took place. */
+export function eventsText({ eventCounts }: FuzzReport): string {
+  return Object.entries(eventCounts)
+    .filter(([, count]) => count > 0)
+    .map(([kind, count]) => `${formatInteger(count)} ${kind}`)
+    .join(', ');
 }
 
 export function fuzzWork({ runs, events, states, seed, shard }: FuzzReport): string {
@@ -114,10 +87,9 @@ export function fuzzSummary(report: FuzzReport): string {
 
 /** The clusters in the report of `verify`. Their failures are listed among its problems. */
 export function clusterTable(reports: readonly (FuzzReport & { name: string })[]): string {
-  const lines = reports.flatMap((report) => [
-    `  ${report.name}: ${verdictTexts[report.verdict]}: ${fuzzWork(report)}`,
-    ...fuzzFacts(report).map(([label, text]) => `    ${label}: ${text}`),
-  ]);
+  const lines = reports.map(
+    (report) => `  ${report.name}: ${verdictTexts[report.verdict]}: ${fuzzWork(report)}`,
+  );
   return lines.length === 0 ? '' : ['Clusters', ...lines].join('\n');
 }
 
@@ -137,8 +109,7 @@ export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
 }
 
 export function fuzzText(report: FuzzReport): string {
-  const facts = fuzzFacts(report).map(([label, text]) => `${label}: ${text}`);
-  const problems = fuzzProblems(report);
-  const lines = report.failure ? [...problems, '', ...facts] : [...facts, ...problems];
-  return `${[...lines, fuzzSummary(report)].join('\n')}\n`;
+  const failure = report.failure ? `${fuzzProblems(report).join('\n')}\n\n` : '';
+  const events = eventsText(report);
+  return `${failure}${events && `events: ${events}\n`}${conclusionText(report)}${fuzzSummary(report)}\n`;
 }

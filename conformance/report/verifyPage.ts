@@ -7,7 +7,7 @@
  * - A protocol is "ok" only if none of the run's problems can concern it.
  */
 import { counted, formatInteger, formatSeconds } from './columns.ts';
-import { fuzzFacts, fuzzWork } from './fuzzText.ts';
+import { eventsText, fuzzWork } from './fuzzText.ts';
 import { reachedGoalsText } from './goalText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { reusedStepsText } from './memoText.ts';
@@ -114,7 +114,7 @@ function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fac
 }
 
 function omissionsOf(report: VerifyReport): Omission[] {
-  const { omitted = [], clusters = [], tier = 'fast' } = report;
+  const { omitted = [], tier = 'fast' } = report;
   const namesByReason = new Map<string, string[]>();
   for (const { what, reason } of skippedWithinTier(report)) {
     namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), what]);
@@ -127,15 +127,9 @@ function omissionsOf(report: VerifyReport): Omission[] {
       ...(isUnselected({ reason }) && { command: wholeTierCommand }),
     };
   });
-  const uncheckedRules = clusters.flatMap((cluster) =>
-    fuzzFacts(cluster).flatMap(([label, text]) =>
-      label === 'not checked' ? [`${cluster.name}: ${text}.`] : [],
-    ),
-  );
   return [
     ...otherSkips,
     ...omitted.map((each, index) => tierOmission(report, each, omitted.slice(0, index))),
-    ...[...new Set(uncheckedRules)].map((text) => ({ text })),
   ];
 }
 
@@ -290,7 +284,7 @@ function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
     ...proofs.map((proof): Fact => [proof.name, proofSummary(proof)]),
     ...clusters.flatMap((cluster): Fact[] => [
       ['Fuzzing (not exhaustive)', fuzzWork(cluster)],
-      ...fuzzFacts(cluster),
+      ['Events', eventsText(cluster)],
     ]),
   ].filter(([, text]) => text !== '');
 }

@@ -6,6 +6,7 @@ import { fuzzCluster } from '../fuzz/fuzzCluster.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { fuzzCounterexamples } from '../report/fuzzOutcome.ts';
 import { fuzzWork } from '../report/fuzzText.ts';
+import { withSubject } from '../verdict/findings.ts';
 import { emptyResult, noAttachments, type ClusterTask, type TaskResult } from './task.ts';
 
 export async function runClusterTask(
@@ -23,10 +24,16 @@ export async function runClusterTask(
     jar: context.tlc?.jar,
     signal,
     onProgress: detail,
+    // `verify` applies the project's policy to the findings of all tasks together.
+    gaps: {},
   });
+  const { claims = [], gaps = [], strict: _, ...fields } = report;
+  // The other shards are tasks of the same run.
+  const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');
   return {
     ...emptyResult,
-    clusters: [{ name, ...report }],
+    findings: withSubject({ claims, gaps: ownGaps }, name),
+    clusters: [{ name, ...fields }],
     pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
     line: `${report.verdict}: ${fuzzWork(report)}`,
   };

@@ -2,7 +2,8 @@
 import { dirname, resolve } from 'node:path';
 import type { Cluster } from '../fuzz/cluster.ts';
 import { fuzzCluster, type ClusterSource, type FuzzClusterOptions } from '../fuzz/fuzzCluster.ts';
-import { fuzzText, waiverText } from '../report/fuzzText.ts';
+import { gapsText } from '../report/conclusionText.ts';
+import { fuzzText } from '../report/fuzzText.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
@@ -19,7 +20,7 @@ export async function checkCluster<Node, Message>(
   const isSource = 'file' in cluster || 'exec' in cluster || 'cluster' in cluster;
   const report = await fuzzCluster(isSource ? cluster : { cluster }, { ...options, from });
   if (report.verdict !== 'ok') throw new ConformanceError(fuzzText(report).trimEnd());
-  for (const waiver of report.waivers)
-    process.stderr.write(`${report.cluster}: waived: ${waiverText(waiver, report)}\n`);
+  const gaps = gapsText(report);
+  if (gaps !== '') process.stderr.write(`${report.cluster}:\n${gaps}`);
   return report;
 }

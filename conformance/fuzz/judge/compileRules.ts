@@ -10,7 +10,7 @@ import type { Cfg } from '../../spec/cfg.ts';
 import type { Definition, Span, SpecSyntax } from '../../spec/syntax.ts';
 import type { Rules } from '../rules.ts';
 import { readsOf, type Reads } from './fieldsRead.ts';
-import type { ViewReader } from './views.ts';
+import { shippedModules, type ViewReader } from './views.ts';
 
 /** The variables of ClusterRules, which the judge sets. */
 const observedVariables = ['node', 'now', 'event', 'acknowledged'];
@@ -29,11 +29,13 @@ export interface Phase {
   readonly goals: readonly Compiled<boolean>[];
 }
 
-export interface CompiledRules {
+export interface CompiledRules extends Pick<
+  Rules,
+  'skipped' | 'skippedGoals' | 'fields' | 'readsAcknowledged' | 'unused'
+> {
   readonly variables: readonly string[];
   readonly start: Phase;
   readonly step: Phase;
-  readonly skipped: Rules['skipped'];
   readonly setCurrent: (state: readonly (Value | undefined)[]) => void;
   readonly setNext: (state: readonly (Value | undefined)[]) => void;
 }
@@ -112,6 +114,21 @@ function readHistory({ reader, variables }: Writer): Map<string, readonly [Term,
   );
 }
 
+/** A rule that the cfg does not list, or a goal with a wrong name, would be ignored. */
+function unusedDefinitions({ reader, c }: Writer, roots: readonly Term[]): string[] {
+  const { syntax } = reader;
+  if (shippedModules.includes(syntax.root)) return [];
+  const { operators } = readsOf(roots, c.declared.operators);
+  return syntax.visible
+    .filter(({ kind, arity, level }) => kind === 'operator' && arity === 0 && level > 0)
+    .filter(({ id, span }) => span.module === syntax.root && !operators.has(id))
+    .filter(({ name }) => !isTuple(reader.named(name)?.body))
+    .map(({ name }) => name);
+}
+
+const isTuple = (term: Term | undefined): boolean =>
+  term?.kind === 'builtin' && term.name === '$Tuple';
+
 interface CompileOptions {
   readonly reach: readonly string[];
   readonly views: ViewReader;
@@ -156,6 +173,10 @@ export function compileRules(
   views.forbid(skipped.flatMap(({ fields }) => fields));
   const active = formulas.filter(({ name }) => !skipped.some((each) => each.name === name));
   const reads = allReadsOf(active);
+  const ruleReads = allReadsOf(active.filter(({ isGoal }) => !isGoal));
+  const goalNames = formulas.filter(({ isGoal }) => isGoal).map(({ name }) => name);
+  const listed = [...cfg.invariants, ...cfg.properties, ...goalNames];
+  const roots = listed.flatMap((name) => reader.named(name) ?? []).map(callOf);
   if (!reads.usesWholeView) views.retain(reads.fields);
 
   // State predicates are evaluated in the next state, which is the first state when a run starts.
@@ -207,6 +228,10 @@ export function compileRules(
     start: phase('start', 'step'),
     step: phase('step', 'initial'),
     skipped,
+    skippedGoals: goalNames.filter((name) => skipped.some((each) => each.name === name)),
+    fields: [...ruleReads.fields].map((field) => views.sourceOf(field)),
+    readsAcknowledged: ruleReads.variables.has('acknowledged'),
+    unused: unusedDefinitions(context, [...roots, ...[...history.values()].flat()]),
     setCurrent: functions['set']!,
     setNext: functions['assign']!,
   };

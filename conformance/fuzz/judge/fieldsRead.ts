@@ -14,6 +14,8 @@ export interface Reads {
   /** The fields that are selected by name. */
   readonly fields: Set<string>;
   readonly variables: Set<string>;
+  /** The IDs of the operators that are called. */
+  readonly operators: Set<string>;
   /** Whether a view is also used as a whole, as in a comparison, so that any field may matter. */
   usesWholeView: boolean;
 }
@@ -29,12 +31,18 @@ export function readsOf(
   terms: readonly Term[],
   replacements: ReadonlyMap<string, Operator>,
 ): Reads {
-  const reads: Reads = { fields: new Set(), variables: new Set(), usesWholeView: false };
+  const reads: Reads = {
+    fields: new Set(),
+    variables: new Set(),
+    operators: new Set(),
+    usesWholeView: false,
+  };
   const depths = new Map<string, Depth>();
   const active = new Set<string>();
 
   function call(operator: Operator, args: readonly Depth[]): Depth {
     const key = `${operator.id} ${args.join()}`;
+    reads.operators.add(operator.id);
     if (active.has(key) || args.some((depth) => depth > 3)) return opaque(args);
     active.add(key);
     operator.params.forEach(({ id }, i) => depths.set(id, args[i] ?? 0));

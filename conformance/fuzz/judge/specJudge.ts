@@ -31,6 +31,10 @@ type State = (Value | undefined)[];
 export class SpecJudge implements Rules {
   readonly names: readonly string[];
   readonly skipped: Rules['skipped'];
+  readonly skippedGoals: readonly string[];
+  readonly fields: readonly string[];
+  readonly readsAcknowledged: boolean;
+  readonly unused: readonly string[];
   readonly goals: Map<string, boolean>;
   readonly #at: Readonly<Record<'node' | 'now' | 'event' | 'acknowledged', number>>;
   #state: State = [];
@@ -47,6 +51,10 @@ export class SpecJudge implements Rules {
     const { start, step, variables } = spec;
     this.names = [...new Set([...start.rules, ...step.rules].map(({ name }) => name))];
     this.skipped = spec.skipped;
+    this.skippedGoals = spec.skippedGoals;
+    this.fields = spec.fields;
+    this.readsAcknowledged = spec.readsAcknowledged;
+    this.unused = spec.unused;
     this.goals = new Map(step.goals.map(({ name }) => [name, false]));
     this.#at = {
       node: variables.indexOf('node'),

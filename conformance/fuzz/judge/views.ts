@@ -175,6 +175,11 @@ export class ViewReader {
     return this.#fields.has(field);
   }
 
+  /** The name in the JSON of a field that the reader has. */
+  sourceOf(field: string): string {
+    return this.#fields.get(field)!.source;
+  }
+
   /** Omits all other fields from the records, so that they may hold any JSON. */
   retain(fields: ReadonlySet<string>): void {
     for (const name of this.#fields.keys()) if (!fields.has(name)) this.#fields.delete(name);

@@ -4,6 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { scheduleReportSchema } from './schedule.ts';
 
 const count = z.number().int().nonnegative();
@@ -57,6 +58,7 @@ export const fuzzReportSchema = z.object({
   /** Every waiver, with the number of runs in which it applied. */
   waivers: z.array(z.object({ name: z.string(), runs: count, reason: z.string().optional() })),
   failure: failure.optional(),
+  ...conclusionFields,
   seconds: z.number(),
 });
 

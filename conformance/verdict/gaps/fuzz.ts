@@ -1,4 +1,85 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of fuzzing a cluster. */
-export const fuzzGaps = {} as const satisfies GapKindTable;
+export const fuzzGaps = {
+  'no-rule-applies': {
+    meaning: 'The views lack a field for every rule of the spec.',
+    next: 'Add the fields that the nodes have, or write your own rule (docs/bisim/reference/rules.md).',
+    isFatal: true,
+  },
+  'unanswered-operation': {
+    meaning: 'A cluster declares reads or writes, but none succeeded in any run.',
+    next: 'Make the handler call reply.ok, or remove it. If it rarely succeeds, raise --steps.',
+    isFatal: true,
+  },
+  'unchecked-writes': {
+    meaning: 'No rule, read or check of convergence looked at the writes of a cluster.',
+    next: 'Show the applied values as the list `applied` in the view, or add a read handler.',
+    isFatal: true,
+  },
+  'nondeterministic-nodes': {
+    meaning: 'The nodes behaved differently under the same schedule and seed.',
+    next: 'Look for real time, threads, unseeded randomness, unordered maps, or state that survives a run.',
+    isFatal: true,
+  },
+  'no-rules': {
+    meaning: 'A cluster names no rules, so some fields of its views are never judged.',
+    next: 'Set `rules` to raft, log, leases or your own spec, or remove the fields.',
+  },
+  'unlisted-rule': {
+    meaning: 'A definition in a spec of rules is neither a rule, nor a goal, nor used by one.',
+    next: 'List it in the cfg under INVARIANTS or PROPERTIES, pass it to --reach, or delete it.',
+  },
+  'no-goals': {
+    meaning: 'A spec of rules has no goal, so its rules may hold only because nothing happened.',
+    next: 'Define a goal that some run must reach, such as GoalLeader == Leaders # {}.',
+  },
+  'skipped-goal': {
+    meaning: 'A goal was not required, because the views lack a field that it reads.',
+    next: 'Add the fields that the goal reads to the view.',
+  },
+  'constant-field': {
+    meaning: 'A field that a rule reads, or that must converge, had the same value in every view.',
+    next: "Make the view read the field from the node's current state.",
+  },
+  'no-history-check': {
+    meaning: 'A cluster has clients, but no read could show a lost or reordered write.',
+    next: 'Provide `write`, and either `read` or the list `applied` in the view.',
+  },
+  'undecided-cluster-history': {
+    meaning: "The clients' history of a run was too hard to check.",
+    next: 'Let reads return the list of all values, or lower --depth.',
+  },
+  'conflicting-answers': {
+    meaning: 'A client call got two different answers, of which only the first was checked.',
+    next: 'Answer each call once.',
+  },
+  'no-convergence-check': {
+    meaning: 'A cluster has clients, but no field of its views must become equal on all nodes.',
+    next: 'Add `applied` or `commit` to the view, or name other fields in `converge`.',
+  },
+  'event-never-happened': {
+    meaning: 'A timer, a fault or another kind of event of a cluster took place in no run.',
+    next: 'Check that its handler does not always return false, or raise --steps.',
+  },
+  'unfired-timers': {
+    meaning: 'Nodes set timers of their own, but their clock never advanced.',
+    next: "Set `tickMs`, or call runtime.nextTimer() in one of the cluster's timers.",
+  },
+  'inapplicable-event': {
+    meaning: 'Events of a saved schedule no longer apply, and were left out.',
+    next: 'Check that the schedule still reaches the situation for which it was saved.',
+  },
+  'waived-check': {
+    meaning: 'A waiver excuses the failures of a check.',
+    next: 'Correct the cluster, and remove the waiver.',
+  },
+  'run-cut-short': {
+    meaning: 'A waived failure ended runs before their final state could be checked.',
+    next: 'Correct the cluster, and remove the waiver.',
+  },
+  'other-shards': {
+    meaning: 'Only one shard of a search was run.',
+    next: 'Run the other shards too.',
+  },
+} as const satisfies GapKindTable;

@@ -57,6 +57,7 @@ async function checkExample(language: Language | undefined): Promise<void> {
   }
   const passed = await fuzz(3_000);
   expect(passed).toMatchObject({ verdict: 'ok', reason: null });
+  expect(passed.gaps?.filter(({ accepted }) => accepted === undefined)).toEqual([]);
   expect(passed.checked).toEqual(
     expect.arrayContaining(['Agreement', 'linearizability', 'progress']),
   );

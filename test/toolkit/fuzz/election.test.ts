@@ -42,13 +42,12 @@ const timers = { next: ({ context }: Candidate): boolean => context.runtime.next
 const options = { from: toy.root, steps: 300, depth: 20, rules: './Election.tla' };
 
 describe.skipIf(!hasJava)('an election without terms or leases', { timeout: 60_000 }, () => {
-  it('is inconclusive under the lease rules, although progress is checked', async () => {
+  it('is inconclusive under the lease rules', async () => {
     const cluster = { ...election, timers, converge: ['members'] };
     const report = await fuzzCluster({ cluster }, { ...options, rules: 'leases' });
-    expect(report).toMatchObject({ verdict: 'unknown', checked: ['progress'] });
-    expect(report.reason).toMatch(
-      /^no rule of leases applies, because the view lacks leaseUntil, term;/,
-    );
+    expect(report.verdict).toBe('unknown');
+    expect(report.gaps![0]).toMatchObject({ id: 'no-rule-applies', isFatal: true });
+    expect(report.reason).toMatch(/the view lacks leaseUntil, term$/);
   });
 
   it('violates the rule of the reference when nextTimer fires its own timeouts', async () => {

@@ -57,7 +57,7 @@ describe('bisim fuzz', () => {
     ]);
     for (const text of [found.stdout, read('junit'), read('github'), read('html')]) {
       expect(text).toContain('history is not linearizable');
-      expect(text).toContain('waived: crash (never applied)');
+      expect(text).toContain('requested with --waive (never applied)');
     }
     expect(read('html')).toContain('class="lane-arrow');
   });
@@ -102,7 +102,7 @@ describe('bisim verify', () => {
     expect(report.skipped).toMatchObject([{ what: 'soak' }]);
     for (const text of [result.stdout, read('junit'), read('github'), read('html')]) {
       expect(text).toContain('history is not linearizable');
-      expect(text).toContain('crash (never applied): an old bug');
+      expect(text).toContain('an old bug (never applied)');
     }
     expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
     expect(printedCommand('explore', result)).toHaveLength(2);

@@ -7,7 +7,8 @@ import { checkCluster } from '../../../conformance/vitest/checkCluster.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { leases, primaryBackup, stream, type Replica } from './toyClusters.ts';
 
-const small = { steps: 3_000, depth: 60 };
+/** The empty policy replaces that of this repository. */
+const small = { steps: 3_000, depth: 60, gaps: {} };
 
 describe('the judges of clients and of progress', () => {
   it('pass a correct cluster that restarts from its disk, and say what they covered', async () => {
@@ -16,6 +17,7 @@ describe('the judges of clients and of progress', () => {
       verdict: 'ok',
       checked: ['linearizability', 'progress'],
       notChecked: [{ name: 'rules' }],
+      gaps: [],
     });
     expect(report.events).toBeGreaterThanOrEqual(small.steps);
     for (const kind of ['restart', 'drop', 'duplicate', 'partition'])
@@ -53,7 +55,7 @@ describe('the list of what was checked', () => {
     };
     const report = await fuzzCluster({ cluster: { ...primaryBackup(), start } }, small);
     expect(report).toMatchObject({ verdict: 'violation', runs: 0, checked: [] });
-    expect(fuzzText(report)).toContain('rules, linearizability, progress (no run was completed)');
+    expect(report.notChecked).toContainEqual({ name: 'rules', reason: 'no run was completed' });
   });
 
   it('omits progress if a waived crash ends every run, which is inconclusive', async () => {
@@ -63,7 +65,7 @@ describe('the list of what was checked', () => {
     const cluster = { ...primaryBackup(), write, read: () => false };
     const report = await fuzzCluster({ cluster }, { steps: 200, waivers: { crash: 'known' } });
     expect(report).toMatchObject({ verdict: 'unknown', checked: [] });
-    expect(fuzzText(report)).toMatch(/not checked: progress \(every run failed/);
+    expect(report.notChecked.map(({ name }) => name)).toContain('progress');
   });
 
   it('counts the runs whose final state a waiver of progress leaves unchecked', async () => {
@@ -90,7 +92,7 @@ describe('convergence', () => {
       members: Object.fromEntries([name, ...peers].map((each) => [each, 'alive'])),
     });
     const cluster = { ...primaryBackup(), view, converge: ['members'] };
-    const report = await fuzzCluster({ cluster }, { steps: 200 });
+    const report = await fuzzCluster({ cluster }, { ...small, steps: 200 });
     expect(report.verdict, fuzzText(report)).toBe('ok');
   });
 
@@ -118,7 +120,12 @@ describe.skipIf(!hasJava)('the rules', () => {
     const report = await fuzzCluster({ cluster: primaryBackup() }, raft);
     expect(report.verdict, fuzzText(report)).toBe('ok');
     expect(report.checked).toContain('AppliedGrows');
-    expect(fuzzText(report)).toMatch(/not checked: .*OneLeader.* \(the view lacks role, term\)/);
+    expect(report.gaps).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ id: 'unchecked-rule', name: 'OneLeader' }),
+        expect.objectContaining({ id: 'skipped-goal', name: 'GoalLeaderChange' }),
+      ]),
+    );
   });
 
   it('find a backup that takes an old list, and show which event sent it', async () => {
@@ -167,7 +174,7 @@ describe.skipIf(!hasJava)('the rules', () => {
     const waived = await fuzzCluster({ cluster: primaryBackup('takesOldList') }, options);
     expect(waived.verdict, fuzzText(waived)).toBe('ok');
     expect(waived.checked).not.toContain('AppliedGrows');
-    expect(fuzzText(waived)).toMatch(/waived: AppliedGrows \(failed in \d+ runs?\): known/);
+    expect(fuzzText(waived)).toMatch(/AppliedGrows: known \(failed in \d+ runs?\)/);
     const next = await fuzzCluster(
       { cluster: primaryBackup('takesOldList', 'staleRead') },
       options,
@@ -198,7 +205,7 @@ describe('checkCluster', () => {
     const { failure } = await fuzzCluster({ cluster }, small);
     const traces = [{ schema: 'bisim.schedule.1', ...failure!.schedule }];
     await expect(checkCluster(cluster, { traces })).rejects.toThrow('not linearizable');
-    expect(await checkCluster(primaryBackup(), { traces })).toMatchObject({ runs: 1 });
+    expect(await checkCluster(primaryBackup(), { traces, gaps: {} })).toMatchObject({ runs: 1 });
   });
 
   it('rejects an inconclusive result', async () => {
@@ -208,9 +215,9 @@ describe('checkCluster', () => {
 
   it('prints waivers when it passes, and points out one that never applied', async () => {
     const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-    await checkCluster(primaryBackup(), { steps: 300, waivers: { crash: 'old bug' } });
+    await checkCluster(primaryBackup(), { ...small, steps: 300, waivers: { crash: 'old bug' } });
     const printed = write.mock.calls.join();
     write.mockRestore();
-    expect(printed).toMatch(/waived: crash \(never applied; remove .*\): old bug/);
+    expect(printed).toMatch(/crash: old bug \(never applied; remove /);
   });
 });

@@ -81,9 +81,9 @@ describe('healing', () => {
   });
 
   it('waits for only 12 rounds if progress is waived', async () => {
-    const options = { schedules: [emptySchedule], waive: ['progress'] };
+    const options = { schedules: [emptySchedule], waivers: { progress: 'known' } };
     const { waivers, eventCounts } = await run(slowRepair(40), options);
-    expect(waivers).toEqual([{ name: 'progress', runs: 1 }]);
+    expect(waivers).toMatchObject([{ name: 'progress', runs: 1 }]);
     expect(eventCounts['timer tick']).toBe(2 * 12);
   });
 
@@ -91,8 +91,8 @@ describe('healing', () => {
     let starts = 0;
     const start = (context: NodeContext<number>): Counter => ({ context, count: (starts += 1) });
     const cluster = { ...counter, start, converge: ['count'] };
-    const report = await run(cluster, { steps: 50, depth: 5, waive: ['progress'] });
-    expect(report.waivers).toEqual([{ name: 'progress', runs: report.runs }]);
+    const report = await run(cluster, { steps: 50, depth: 5, waivers: { progress: 'known' } });
+    expect(report.waivers).toMatchObject([{ name: 'progress', runs: report.runs }]);
     expect(report.reason).toContain('nondeterministic');
   });
 });
@@ -191,6 +191,10 @@ describe('a failure that follows a waived one', () => {
       name: 'fake',
       names: ['Known', 'Effect', 'Other'],
       skipped: [],
+      skippedGoals: [],
+      fields: ['count'],
+      readsAcknowledged: false,
+      unused: [],
       goals: new Map(),
       start() {
         runs += 1;
@@ -202,7 +206,7 @@ describe('a failure that follows a waived one', () => {
     return () => Promise.resolve(rules);
   }
   const cluster = { ...counter, timers: { tick: (node: Counter) => (node.count += 1) } };
-  const options = { steps: 500, waive: ['Known'] };
+  const options = { steps: 500, waivers: { Known: 'known' } };
 
   it('does not hide an independent failure, however late that comes', async () => {
     const { failure } = await run(cluster, { ...options, loadRules: rulesAfter(300) });

@@ -170,21 +170,13 @@ describe('the first screen', () => {
     expect(text).toContain('4 checks: not chosen by --only Lock. Run bisim verify nodes: no Java');
   });
 
-  it("shows warnings, and a cluster's waivers and unchecked rules", async () => {
-    const clusters = ['1/2', '2/2'].map((shard) =>
-      cluster({
-        shard,
-        waivers: [{ name: 'progress', runs: 3, reason: 'a known stall' }],
-        notChecked: [{ name: 'LogMatching', reason: 'no log in the view' }],
-      }),
-    );
+  it('shows warnings, and adds up the shards of a cluster', async () => {
+    const clusters = ['1/2', '2/2'].map((shard) => cluster({ shard }));
     const models = ['A', 'B'].map((name) => model(name, { warnings: ['a VIEW merges states'] }));
     const outcome = outcomeOf({ models, clusters });
     const html = await firstScreen(outcome);
     expect(html).not.toContain('<details');
-    expect(textOf(html)).toMatch(
-      /raft: LogMatching \(no log in the view\).*A, B: a VIEW merges states.*waived: progress .*a known stall/,
-    );
+    expect(textOf(html)).toMatch(/A, B: a VIEW merges states/);
     const [, row] = await rowsOf(outcome);
     expect(row).toMatchObject({
       title: 'raft',

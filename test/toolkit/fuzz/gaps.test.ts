@@ -1,0 +1,115 @@
+/** A cluster whose description keeps a judge from looking does not pass without a gap. */
+import { afterAll, describe, expect, it } from 'vitest';
+import { fuzzCluster, type FuzzClusterOptions } from '../../../conformance/fuzz/fuzzCluster.ts';
+import { fuzzOutcome } from '../../../conformance/report/fuzzOutcome.ts';
+import type { FuzzReport } from '../../../conformance/report/schemas/fuzzReport.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { ToyProject } from '../toyProject.ts';
+import { primaryBackup, type Replica, type ToyCluster } from './toyClusters.ts';
+
+const { read: _, ...withoutReads } = primaryBackup();
+const { write: __, ...withoutWrites } = primaryBackup();
+
+const run = (cluster: ToyCluster, options: FuzzClusterOptions = {}): Promise<FuzzReport> =>
+  fuzzCluster({ cluster }, { steps: 1_000, depth: 60, gaps: {}, ...options });
+const withFields = (fields: Partial<ToyCluster>): ToyCluster => ({ ...primaryBackup(), ...fields });
+const keysOf = ({ gaps = [] }: FuzzReport): string[] =>
+  gaps.map(({ id, name }) => (name === undefined ? id : `${id}:${name}`));
+const misnamedView = ({ applied }: Replica): Record<string, unknown> => ({ values: applied });
+
+it.each<[string, string, ToyCluster]>([
+  ['reads are never answered', 'unanswered-operation:read', withFields({ read: () => true })],
+  ['reads always fail', 'unanswered-operation:read', withFields({ read: (_, to) => to.fail() })],
+  ['reads never apply', 'unanswered-operation:read', withFields({ read: () => false })],
+  ['the view is misnamed', 'unchecked-writes:write', { ...withoutReads, view: misnamedView }],
+  [
+    'the view is constant',
+    'unchecked-writes:write',
+    { ...withoutReads, view: () => ({ commit: 0 }) },
+  ],
+])('is inconclusive if %s', async (_, key, cluster) => {
+  const report = await run(cluster);
+  expect([fuzzOutcome(report).exitCode, keysOf(report)[0]]).toEqual([4, key]);
+});
+
+it.each<[string, ToyCluster]>([
+  ['no-rules', withFields({ view: ({ applied }) => ({ applied, size: applied.length }) })],
+  ['no-convergence-check', withFields({ view: misnamedView })],
+  ['no-history-check:linearizability', withoutWrites],
+  [
+    'no-history-check:linearizability',
+    { ...withoutReads, view: ({ applied }) => ({ applied: applied.join() }) },
+  ],
+  ['constant-field:commit', withFields({ view: () => ({ commit: 0 }) })],
+  ['event-never-happened:fault compact', withFields({ faults: { compact: () => false } })],
+  ['event-never-happened:reconnect', withFields({ reconnect: () => undefined })],
+  ['unfired-timers', withFields({ faults: { wait: () => setTimeout(() => undefined, 500) } })],
+  [
+    'conflicting-answers',
+    withFields({
+      read: ({ context, applied }, reply) =>
+        context.name === 'a' && [applied, []].forEach((list) => reply.ok(list)),
+    }),
+  ],
+])('passes with the gap %s', async (key, cluster) => {
+  const report = await run(cluster);
+  expect(report.verdict).toBe('ok');
+  expect(keysOf(report)).toContain(key);
+});
+
+it("applies the project's policy", async () => {
+  const cluster = withFields({ reconnect: () => undefined });
+  const strict = await run(cluster, { gaps: { strict: true } });
+  expect(fuzzOutcome(strict).exitCode).toBe(4);
+  const accept = { 'event-never-happened:reconnect': 'shared with a cluster over TCP' };
+  const accepting = await run(cluster, { gaps: { strict: true, accept } });
+  expect([accepting.verdict, fuzzOutcome(accepting).exitCode]).toEqual(['ok', 0]);
+});
+
+it('checks the history of a run that a waived crash ends', async () => {
+  const cluster = withFields({
+    read({ context, applied }, reply) {
+      if (context.name !== 'a') return false;
+      reply.ok(applied.length === 2 ? [] : applied);
+      if (applied.length === 2) throw new Error('known');
+      return true;
+    },
+  });
+  const report = await run(cluster, { waivers: { crash: 'known' } });
+  expect(report.failure).toMatchObject({ name: 'linearizability', events: 3 });
+  expect(keysOf(report)).toEqual(['waived-check:crash', 'run-cut-short:crash']);
+});
+
+it('counts the events of a saved schedule that no longer apply', async () => {
+  const decisions = ['write at a', 'write at b', 'read at b'].map((take) => ({ take }));
+  const traces = [{ schema: 'bisim.schedule.1', seed: 1, decisions }];
+  expect(await run(primaryBackup(), { traces })).toMatchObject({
+    verdict: 'ok',
+    gaps: [{ id: 'inapplicable-event', count: 2 }],
+  });
+});
+
+describe.skipIf(!hasJava)("a user's rules", () => {
+  const toy = new ToyProject({
+    'Own.tla': String.raw`---- MODULE Own ----
+EXTENDS ClusterRules
+Size == Len(node["a"].applied)
+Ahead == \A n \in Nodes : Len(node[n].applied) <= Size
+Grows == [][Size' >= Size]_node
+Open == \A n \in Nodes : ~node[n].closed
+Forgotten == Size < 2
+====`,
+    'Own.cfg': 'INVARIANTS Ahead Open PROPERTY Grows',
+  });
+  afterAll(() => toy.remove());
+
+  it('have gaps for an unlisted rule, missing goals and a constant field', async () => {
+    const cluster = withFields({ view: ({ applied }) => ({ applied, closed: false }) });
+    const report = await run(cluster, { from: toy.root, rules: './Own.tla' });
+    expect(keysOf(report)).toEqual([
+      'unlisted-rule:Forgotten',
+      'no-goals',
+      'constant-field:closed',
+    ]);
+  });
+});
