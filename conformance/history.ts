@@ -6,12 +6,14 @@ export { historyOf, HistoryError } from './history/operation.ts';
 export type { HistoryEvent, Operation, ProcessName, Status } from './history/operation.ts';
 export { checkLinearizable, checkLinearizableAsync } from './history/linearizability.ts';
 export type {
+  CheckedHistory,
   CheckOptions,
   HistoryResult,
   HistoryVerdict,
   Undecided,
 } from './history/linearizability.ts';
-export type { Machine, Model } from './history/model.ts';
+export type { GapOptions, HistoryFindings } from './history/evidence.ts';
+export type { Machine, Model, ResultUse } from './history/model.ts';
 export { kv, kvModel, register, registerModel } from './history/models/kv.ts';
 export { allOn } from './history/search/switches.ts';
 export type { Switches } from './history/search/switches.ts';

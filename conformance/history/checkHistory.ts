@@ -4,7 +4,8 @@
  */
 import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
-import type { CheckOptions, HistoryResult } from './linearizability.ts';
+import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
+import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
 import type { Machine, Model, Partition, ValueSteps } from './model.ts';
 import { HistoryError } from './operation.ts';
 import { settledRows } from './search/timeOrder.ts';
@@ -19,8 +20,21 @@ export async function checkHistory(
   columns: Columns,
   model: Model,
   consistency: Consistency,
-  options: HistoryCheckOptions = {},
-): Promise<HistoryResult> {
+  { gaps: policy, ...options }: HistoryCheckOptions = {},
+): Promise<CheckedHistory> {
+  // Some checkers take a list of operations, which cannot say what the reader left out.
+  const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
+  const found = await runChecker(rows, model, consistency, options);
+  const result = withGaps(found, readingGaps(columns));
+  return policy === undefined ? result : concluded(result, policy);
+}
+
+async function runChecker(
+  columns: Columns,
+  model: Model,
+  consistency: Consistency,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
   const { init } = model;
   switch (consistency.kind) {
     case 'linearizable':
@@ -42,7 +56,7 @@ export async function checkHistory(
       return checkSessions(operationsOf(columns), consistency.guarantees, init, options);
     }
     case 'staleness':
-      return checkBoundedStaleness(columns, consistency.bound, init);
+      return checkBoundedStaleness(columns, consistency.bound, init, options);
     case 'transactions':
       return checkIsolation(
         columns,
@@ -58,7 +72,7 @@ async function checkIsolation(
   level: IsolationLevel,
   init: unknown,
   options: HistoryCheckOptions,
-): Promise<HistoryResult> {
+): Promise<CheckedHistory> {
   try {
     return await checkByDependencies(columns, level, init, options);
   } catch (error) {
@@ -78,13 +92,10 @@ async function checkByDependencies(
   level: IsolationLevel,
   init: unknown,
   options: HistoryCheckOptions,
-): Promise<HistoryResult> {
+): Promise<CheckedHistory> {
   const { checkTransactions } = await import('./transactions/transactions.ts');
-  const { verdict, operations, reason, operationsInvolved, anomalies, order } = checkTransactions(
-    operationsOf(columns),
-    level,
-    { ...options, init },
-  );
+  const { verdict, operations, reason, operationsInvolved, anomalies, order, claims, gaps } =
+    checkTransactions(operationsOf(columns), level, { ...options, init });
   const reasonField = reason === undefined ? {} : { reason };
   const involvedField = operationsInvolved === undefined ? {} : { operationsInvolved };
   const [first, ...otherAnomalies] = anomalies;
@@ -100,6 +111,8 @@ async function checkByDependencies(
     ...anomalyField,
     ...orderField,
     notes,
+    claims,
+    gaps,
   };
 }
 
@@ -107,15 +120,19 @@ async function checkBoundedStaleness(
   columns: Columns,
   bound: number,
   init: unknown,
-): Promise<HistoryResult> {
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
   if (!columns.eventual.includes(1)) {
     throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
   }
   const { findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
   const eventualReadViolation = findInvalidEventualRead(columns, init);
-  if (eventualReadViolation !== undefined)
-    return { ...eventualReadViolation, operations: columns.count, steps: 0 };
-  const { checkStaleness } = await import('./weaker/staleness.ts');
+  const { checkStaleness, stalenessAccounting } = await import('./weaker/staleness.ts');
+  if (eventualReadViolation !== undefined) {
+    const result = { ...eventualReadViolation, operations: columns.count, steps: 0 };
+    const accounting = stalenessAccounting({ staleness: bound });
+    return runYielding(withFindings(result, columns, accounting, options), options.signal);
+  }
   const history = operationsOf(columns);
   const {
     verdict,
@@ -124,10 +141,9 @@ async function checkBoundedStaleness(
     worst: stalestRead,
     broken: guaranteeViolations,
     reason,
-  } = checkStaleness(history, {
-    staleness: bound,
-    init,
-  });
+    claims,
+    gaps,
+  } = checkStaleness(history, { staleness: bound, init });
   const counts = { verdict, operations: history.length, steps: 0 };
   const worstText = stalestRead === undefined ? '' : `, at most by ${stalestRead.staleness}`;
   const notes = [
@@ -137,16 +153,14 @@ async function checkBoundedStaleness(
   const hasViolatingRead = verdict === 'violation' && stalestRead !== undefined;
   return {
     ...counts,
+    claims,
+    gaps,
     notes,
     ...(reason === undefined ? {} : { reason }),
     ...(hasViolatingRead
       ? { key: stalestRead.read.key, operationsInvolved: [stalestRead.read] }
       : {}),
   };
-}
-
-interface StoreCheckOptions extends CheckOptions {
-  readonly signal?: AbortSignal;
 }
 
 /**
@@ -162,14 +176,19 @@ const fastPathOperationsMax = 5000;
 async function checkLinearizability(
   history: Columns,
   model: Model,
-  options: StoreCheckOptions,
-): Promise<HistoryResult> {
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
   const { registers, partitionColumn, valueSteps } = model;
   if (registers === undefined || partitionColumn === undefined || history.eventual.includes(1)) {
     const { checkLinearizableAsync } = await import('./linearizability.ts');
     return checkLinearizableAsync(history, model, options);
   }
   const columns = { ...history };
+  const account = (result: HistoryResult): Promise<CheckedHistory> =>
+    runYielding(
+      withFindings(result, columns, modelAccounting('linearizable', model), options),
+      options.signal,
+    );
   const rowPartitions = partitionColumn(columns);
   const operations = columns.count;
   const areOperationsKnown = columns.names.every((name) => model.operations.includes(name));
@@ -183,7 +202,7 @@ async function checkLinearizability(
       isLegalInReturnOrder(columns, rowPartitions, valueSteps(columns)),
       options.signal,
     );
-    if (isLegal) return { verdict: 'ok', operations, steps: 0 };
+    if (isLegal) return account({ verdict: 'ok', operations, steps: 0 });
   }
   const { allOn } = await import('./search/switches.ts');
   const { decideHistory } = await import('./search/decideHistory.ts');
@@ -193,9 +212,9 @@ async function checkLinearizability(
   const decideOptions = { ...options, switches: allOn, rowPartitions, machineOf };
   const decision = await runYielding(decideHistory(columns, model, decideOptions), options.signal);
   const { verdict, steps } = decision.outcome;
-  if (verdict === 'ok' && options.order !== true) return { verdict, operations, steps };
+  if (verdict === 'ok' && options.order !== true) return account({ verdict, operations, steps });
   const { buildResult } = await import('./linearizability.ts');
-  return runYielding(buildResult(columns, model, decision, options), options.signal);
+  return account(await runYielding(buildResult(columns, model, decision, options), options.signal));
 }
 
 /** Returns true if the operations of every key are legal in the order of their returns. */

@@ -4,7 +4,8 @@
  * unknown. Values, keys and processes are interned, so an operation takes a few dozen bytes and no
  * object, even in a history of millions.
  */
-import { HistoryError } from './operation.ts';
+import { noteRetained } from './heapLimit.ts';
+import { HistoryError, ignoredFieldsOf } from './operation.ts';
 import type { Operation, ProcessName, Status } from './operation.ts';
 import { Interner, showValue } from './interner.ts';
 import { yieldMask, runSync } from './coroutine.ts';
@@ -15,7 +16,7 @@ export const FAIL = 1;
 export const INFO = 2;
 
 const statusCodes: Record<Status, number> = { ok: OK, fail: FAIL, info: INFO };
-const statusNames: readonly Status[] = ['ok', 'fail', 'info'];
+export const statusNames: readonly Status[] = ['ok', 'fail', 'info'];
 
 /**
  * A history in compact columnar form, with one row per operation and values interned in `table`.
@@ -50,6 +51,10 @@ export interface Columns {
   readonly line?: Int32Array;
   /** The line number of the file's truncated last line, if the `recover` option skipped one. */
   readonly torn?: number;
+  /** The line on which a list of operations ends without being closed. */
+  readonly unclosedAt?: number;
+  /** The lines of records that have a result, but were skipped because they name no operation. */
+  readonly skippedLines?: readonly number[];
   /** The offset subtracted from timestamps that exceed 2^53. */
   readonly origin?: bigint;
   /** Defaults implied by the file format, used if no model is specified. */
@@ -309,7 +314,8 @@ export function* toColumnsYielding(operations: readonly Operation[]): Coroutine<
     if ((builder.count & (yieldMask >> 1)) === 0) yield;
     builder.add(operation);
   }
-  return builder.columns();
+  const unread = ignoredFieldsOf(operations);
+  return unread.length === 0 ? builder.columns() : { ...builder.columns(), unread };
 }
 
 /** Returns the operation in the given row. */
@@ -339,5 +345,8 @@ function positionOf(columns: Columns, row: number): { position?: number } {
 
 /** Returns all operations of a history as objects, for the checkers that do not use columns. */
 export function operationsOf(columns: Columns): Operation[] {
-  return Array.from({ length: columns.count }, (_, row) => operationAt(columns, row));
+  return Array.from({ length: columns.count }, (_, row) => {
+    noteRetained(256);
+    return operationAt(columns, row);
+  });
 }

@@ -14,7 +14,7 @@ export const sessionGuarantees = [
 /** One of the four session guarantees of Terry et al. (1994). */
 export type SessionGuarantee = (typeof sessionGuarantees)[number];
 
-const causalLevels = ['causal', 'causal-convergence', 'causal-memory'] as const;
+export const causalLevels = ['causal', 'causal-convergence', 'causal-memory'] as const;
 
 /** A variant of causal consistency, as defined by Bouajjani et al. (2017). */
 export type CausalLevel = (typeof causalLevels)[number];

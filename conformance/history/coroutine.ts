@@ -25,6 +25,22 @@ export function runSync<T>(coroutine: Coroutine<T>): T {
 }
 
 /**
+ * Runs a coroutine until a deadline on the clock of `performance.now()`. Returns undefined if it
+ * has not finished by then.
+ */
+export function* runUntil<T>(
+  deadlineMs: number,
+  coroutine: Coroutine<T>,
+): Coroutine<T | undefined> {
+  for (;;) {
+    const step = coroutine.next();
+    if (step.done === true) return step.value;
+    if (performance.now() > deadlineMs) return undefined;
+    yield;
+  }
+}
+
+/**
  * Reads a monotonic clock in milliseconds. It avoids `performance`, which loads a dozen Node
  * modules.
  */

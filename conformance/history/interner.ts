@@ -4,6 +4,7 @@
  * except that a class instance equals only itself.
  */
 
+import { noteRetained } from './heapLimit.ts';
 import { HistoryError } from './operation.ts';
 
 /**
@@ -37,6 +38,7 @@ export class Interner {
   }
 
   #add(value: unknown): number {
+    noteRetained(typeof value === 'string' ? 128 + value.length : 128);
     return this.#values.push(value) - 1;
   }
 
@@ -56,6 +58,7 @@ export class Interner {
     }
     const existingId = this.#structures.get(structuralKey);
     if (existingId !== undefined) return existingId;
+    noteRetained(4 * structuralKey.length);
     const id = this.#add(value);
     this.#structures.set(structuralKey, id);
     return id;

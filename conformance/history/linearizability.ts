@@ -7,6 +7,13 @@ import { toColumnsYielding } from './columns.ts';
 import type { Columns } from './columns.ts';
 import type { PartitionDecision } from './search/decidePartition.ts';
 import { decideHistory, type HistoryDecision, type Outcome } from './search/decideHistory.ts';
+import {
+  modelAccounting,
+  withFindings,
+  type GapOptions,
+  type HistoryFindings,
+} from './evidence.ts';
+import { withinMemory } from './heapLimit.ts';
 import { findInvalidEventualRead } from './weaker/eventualReads.ts';
 import { explain, briefViolation } from './why/explain.ts';
 import type { Explanation } from './why/explain.ts';
@@ -26,12 +33,12 @@ import type { Coroutine } from './coroutine.ts';
 export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
 
 /** Limits and output options for a history check. Reaching a limit gives the verdict `unknown`. */
-export interface CheckOptions {
-  /** Wall-clock limit in milliseconds. Default: none. */
+export interface CheckOptions extends GapOptions {
+  /** Wall-clock limit in milliseconds, for the search and the explanation. Default: none. */
   readonly limitMs?: number;
   /** Maximum number of search steps across all keys. Default: none. */
   readonly maxSteps?: number;
-  /** Limit on the estimated memory of the search, in bytes. Default: none. */
+  /** Limit on the estimated memory of the search, in bytes. Default: a quarter of the RAM. */
   readonly maxMemoryBytes?: number;
   /** Hash seed. A violation found by search is confirmed with a second seed. */
   readonly seed?: number;
@@ -41,7 +48,7 @@ export interface CheckOptions {
   readonly onViolation?: (result: HistoryResult) => void;
   /** Includes a valid order of the operations in an `ok` result. Default: false. */
   readonly order?: boolean;
-  /** Milliseconds to spend minimizing a violation; 0 reports only the key. Default: 2000. */
+  /** Milliseconds to spend explaining a violation; 0 reports only the key. Default: 5000. */
   readonly explainMs?: number;
 }
 
@@ -80,6 +87,9 @@ export interface HistoryResult extends Partial<Explanation> {
   readonly notes?: readonly string[];
 }
 
+/** The result of a history check, with what it established and what it did not. */
+export type CheckedHistory = HistoryResult & HistoryFindings;
+
 /**
  * Checks synchronously whether `history` is linearizable under `model`. The verdict is `unknown` if
  * a limit is reached.
@@ -89,7 +99,7 @@ export function checkLinearizable(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions = {},
-): HistoryResult {
+): CheckedHistory {
   return runSync(checkLinearizableYielding(history, model, options));
 }
 
@@ -101,7 +111,7 @@ export function checkLinearizableAsync(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
-): Promise<HistoryResult> {
+): Promise<CheckedHistory> {
   return runYielding(checkLinearizableYielding(history, model, options), options.signal);
 }
 
@@ -110,11 +120,22 @@ export function* checkLinearizableYielding(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions,
-): Coroutine<HistoryResult> {
+): Coroutine<CheckedHistory> {
   const columns = 'table' in history ? history : yield* toColumnsYielding(history);
+  const result = yield* decideLinearizability(columns, model, options);
+  return yield* withFindings(result, columns, modelAccounting('linearizable', model), options);
+}
+
+/** The check without its findings, for checkers that use it as one step. */
+export function decideLinearizability(
+  columns: Columns,
+  model: Model,
+  options: CheckOptions,
+): Coroutine<HistoryResult> {
   // The check restarts if the model turns out to read a field, such as `process`, that it was
   // assumed to ignore.
-  return yield* restartOnNewField(() => checkColumns(columns, model, options));
+  const work = restartOnNewField(() => checkColumns(columns, model, options));
+  return withinMemory(columns.count, work);
 }
 
 function* checkColumns(
@@ -159,16 +180,23 @@ export function* buildResult(
   }
   if (outcome.verdict === 'unknown') return { ...undecidedResult(columns, outcome), ...counts };
   const violatingDecision = outcome.unresolved[0] as PartitionDecision;
-  options.onViolation?.({
+  const violation = {
     verdict: 'violation',
     ...counts,
     ...briefViolation(columns, violatingDecision),
-  });
-  return {
-    verdict: 'violation',
-    ...counts,
-    ...(yield* explain(columns, violatingDecision, model, options.explainMs ?? 2000)),
-  };
+  } as const;
+  options.onViolation?.(violation);
+  if (options.explainMs === 0) return violation;
+  const explainUntilMs = explanationDeadlineMs(deadlineMs, options);
+  return { ...violation, ...(yield* explain(columns, violatingDecision, model, explainUntilMs)) };
+}
+
+/** An explanation has what is left of the check's time, up to its own limit. */
+export function explanationDeadlineMs(
+  deadlineMs: number,
+  { explainMs = 5000 }: CheckOptions,
+): number {
+  return Math.min(deadlineMs, performance.now() + explainMs);
 }
 
 const orderTimeoutNote =

@@ -3,6 +3,10 @@
  * verdict decides the exit code. This module prints nothing, and returns text and JSON to the
  * caller.
  */
+import { conclude } from '../verdict/conclude.ts';
+import { exitCodes } from '../verdict/exitCodes.ts';
+import { gap, withSubject, type Gap } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { checkHistory } from './checkHistory.ts';
 import {
   dependsOnRealTime,
@@ -11,14 +15,22 @@ import {
   isolationLevels,
 } from './consistency.ts';
 import type { Consistency } from './consistency.ts';
+import {
+  concluded,
+  historyVerdictOf,
+  unexplainedResult,
+  unfinishedResult,
+  withGaps,
+  type HistoryFindings,
+} from './evidence.ts';
+import { HeapLimit } from './heapLimit.ts';
 import { readHistoryFile } from './file/historyFile.ts';
-import type { HistoryResult, HistoryVerdict } from './linearizability.ts';
+import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
 import type { Model } from './model.ts';
 import { FAIL } from './columns.ts';
 import type { Columns, FormatDefaults } from './columns.ts';
 import { HistoryFileError } from './file/lineReader.ts';
 import { printable } from './printable.ts';
-import { showValue } from './interner.ts';
 import { runYielding, nowMs } from './coroutine.ts';
 import { HistoryError, ModelLimit, OperationError } from './operation.ts';
 import type { Band } from './timeline/data.ts';
@@ -29,6 +41,7 @@ import type { Operation } from './operation.ts';
 export interface DerivedModel {
   readonly model: Model;
   readonly notes: readonly string[];
+  readonly gaps: readonly Gap[];
 }
 
 /** Options for {@link linearizeFiles}. */
@@ -43,9 +56,11 @@ export interface LinearizeOptions {
   readonly consistency?: string;
   /** The file name shown in errors. Default: its path. */
   readonly name?: string;
+  /** Which gaps make a file's verdict `unknown`. Default: only the fatal ones. */
+  readonly gaps?: GapPolicy;
   /** Wall-clock limit per file, in milliseconds. */
   readonly limitMs?: number;
-  /** Limit on the estimated memory of the search, in bytes. Default: none. */
+  /** Limit on the estimated memory of the search, in bytes. Default: a quarter of the RAM. */
   readonly maxMemoryBytes?: number;
   /** Skips a truncated last line; pending operations get an unknown outcome. Default: false. */
   readonly recover?: boolean;
@@ -62,7 +77,7 @@ export interface LinearizeOptions {
 }
 
 /** The result of checking one history file. */
-export interface FileResult extends HistoryResult {
+export interface FileResult extends CheckedHistory {
   readonly file: string;
   /** The name of the model that the history was checked against. */
   readonly model: string;
@@ -72,7 +87,7 @@ export interface FileResult extends HistoryResult {
 }
 
 /** The combined result of checking several history files. */
-export interface LinearizeResult {
+export interface LinearizeResult extends HistoryFindings {
   /** The worst verdict of any file: `violation`, then `unknown`, then `ok`. */
   readonly verdict: HistoryVerdict;
   readonly operations: number;
@@ -84,7 +99,7 @@ export interface LinearizeResult {
 
 /** Maps a verdict to the CLI's exit code: 0 for `ok`, 1 for `violation`, 4 for `unknown`. */
 export function exitCodeOf(verdict: HistoryVerdict): 0 | 1 | 4 {
-  return verdict === 'ok' ? 0 : verdict === 'violation' ? 1 : 4;
+  return exitCodes[verdict === 'unknown' ? 'inconclusive' : verdict];
 }
 
 /**
@@ -97,10 +112,39 @@ export async function linearizeFiles(
 ): Promise<LinearizeResult> {
   if (paths.length === 0) throw new HistoryError('no history file was specified');
   const files: FileResult[] = [];
-  for (const file of paths) {
-    for (const each of await linearizeHistoriesInFile(file, options)) files.push(each);
+  for (const file of paths)
+    await collectResults(files, file, linearizeHistoriesInFile(file, options));
+  return combineFileResults(files, options.gaps);
+}
+
+/**
+ * Appends the results of a check. If there is a violation already, an input that cannot be checked
+ * becomes a gap, because an error would hide the violation.
+ */
+export async function collectResults(
+  results: FileResult[],
+  file: string,
+  check: Promise<readonly FileResult[]>,
+): Promise<void> {
+  try {
+    for (const each of await check) results.push(each);
+  } catch (cause) {
+    const hasViolation = results.some(({ verdict }) => verdict === 'violation');
+    if (!hasViolation || !(cause instanceof HistoryError)) throw cause;
+    const reason = cause.message;
+    const gaps = [gap('undecided', reason, { subject: file, next: 'Correct the file.' })];
+    const counts = { operations: 0, steps: 0, seconds: 0 };
+    results.push({ file, model: '', verdict: 'unknown', ...counts, reason, claims: [], gaps });
   }
-  return combineFileResults(files);
+}
+
+/** Renames a result, and the subject of its claims and gaps. */
+export function forFile<Result extends HistoryFindings>(
+  result: Result,
+  file: string,
+): Result & { readonly file: string } {
+  const { claims, gaps } = withSubject(result, file);
+  return { ...result, claims, gaps, file };
 }
 
 /** Checks one file. Returns one result for each history that it contains. */
@@ -118,7 +162,9 @@ export async function linearizeHistoriesInFile(
     const results: FileResult[] = [];
     for (let history = 1; history <= cause.count; history += 1) {
       const name = formatHistoryPath(options.name ?? file, history);
-      results.push(await linearizeFile(formatHistoryPath(file, history), { ...options, name }));
+      const path = formatHistoryPath(file, history);
+      const check = linearizeFile(path, { ...options, name }).then((result) => [result]);
+      await collectResults(results, path, check);
     }
     return results;
   }
@@ -127,6 +173,20 @@ export async function linearizeHistoriesInFile(
 /** Reads one history completely and then checks it. */
 export async function linearizeFile(file: string, options: LinearizeOptions): Promise<FileResult> {
   const startMs = nowMs();
+  try {
+    return await readAndCheck(file, startMs, options);
+  } catch (cause) {
+    if (!(cause instanceof HeapLimit)) throw cause;
+    const model = typeof options.model === 'object' ? options.model.name : (options.model ?? '');
+    return toFileResult(limitResult(0, cause, options), { file, model, startMs }, options);
+  }
+}
+
+async function readAndCheck(
+  file: string,
+  startMs: number,
+  options: LinearizeOptions,
+): Promise<FileResult> {
   const requestedConsistency = consistencyNamed(options.consistency ?? 'linearizable');
   const explicitModel =
     requestedConsistency.kind === 'transactions'
@@ -151,26 +211,44 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
       init,
       columns,
     );
-    return checkFile(input, { model, notes: [] }, options);
+    const isInferred =
+      init === undefined && model.name === 'bank' && !columns.names.includes('deposit');
+    const text = 'the first read determines the balances, so it is not compared';
+    const gaps = isInferred ? [gap('inferred-initial-state', text)] : [];
+    return checkFile(input, { model, notes: [], gaps }, options);
   }
   let derived: DerivedModel;
   try {
     derived = await modelFactory.build(columns);
   } catch (cause) {
     if (!(cause instanceof ModelLimit)) throw withErrorLocation(cause, name, columns);
-    const seconds = (nowMs() - startMs) / 1000;
-    return {
-      ...inconclusiveResult(columns, cause.message),
-      file,
-      model: modelFactory.name,
-      seconds,
-    };
+    const source = { file, model: modelFactory.name, startMs };
+    return toFileResult(limitResult(columns.count, cause, options), source, options);
   }
   return checkFile(input, derived, options);
 }
 
-function inconclusiveResult({ count }: Columns, reason: string): HistoryResult {
-  return { verdict: 'unknown', operations: count, steps: 0, reason };
+function limitResult(
+  operations: number,
+  limit: ModelLimit,
+  { consistency = 'linearizable' }: LinearizeOptions,
+): CheckedHistory {
+  const spent = limit instanceof HeapLimit ? { spent: 'memory' as const } : {};
+  return unfinishedResult(consistency, { operations, reason: limit.message, ...spent });
+}
+
+/** Concludes a file's findings. For programs that read `notes`, it also lists the gaps. */
+function toFileResult(
+  found: CheckedHistory,
+  { file, model, startMs }: { file: string; model: string; startMs: number },
+  { gaps: policy = {} }: LinearizeOptions,
+): FileResult {
+  const result = concluded(forFile(found, file), policy);
+  const gapNotes = result.gaps.filter(({ isFatal }) => !isFatal).map(({ text }) => text);
+  const { notes: otherNotes = [], ...rest } = result;
+  const notes = [...otherNotes, ...gapNotes];
+  const seconds = (nowMs() - startMs) / 1000;
+  return { ...rest, model, ...(notes.length === 0 ? {} : { notes }), seconds };
 }
 
 interface FileInput {
@@ -183,77 +261,65 @@ interface FileInput {
 
 async function checkFile(
   { file, columns, requested: requestedConsistency, startMs }: FileInput,
-  { model, notes: modelNotes }: DerivedModel,
+  { model, notes: modelNotes, gaps: modelGaps }: DerivedModel,
   options: LinearizeOptions,
 ): Promise<FileResult> {
-  const { name = file } = options;
+  const { name = file, consistency: consistencyName = 'linearizable' } = options;
   if (model.name === 'register') checkKeysConsistent(columns, name);
   // `suggested` holds the defaults that the file's format implies.
   const lacksTimestamps = columns.suggested?.timeless === true;
   const consistency = toIsolationLevel(requestedConsistency, model, lacksTimestamps);
   checkRequiredData(columns.suggested ?? {}, consistency, name);
   const { limitMs, maxMemoryBytes, signal, known: onProvisionalResult } = options;
-  const reportProvisional = (result: HistoryResult): void =>
-    onProvisionalResult?.({
-      ...result,
-      file,
-      model: model.name,
-      seconds: (nowMs() - startMs) / 1000,
-    });
-  // The result to report if the watchdog fires. `spent` names the limit that was reached.
-  const timeoutResult: HistoryResult = {
-    ...inconclusiveResult(columns, slowModelReason),
+  const source = { file, model: model.name, startMs };
+  const reportProvisional = (result: CheckedHistory): void =>
+    onProvisionalResult?.(toFileResult(result, source, options));
+  // The result to report if the watchdog fires.
+  const timeoutResult = unfinishedResult(consistencyName, {
+    operations: columns.count,
+    reason: slowModelReason,
     spent: 'time',
-  };
+  });
   reportProvisional(timeoutResult);
-  let violation: HistoryResult | undefined;
+  const deadlineMs = nowMs() + (limitMs ?? Infinity);
   const settings = {
-    ...(limitMs === undefined ? {} : { limitMs }),
     ...(maxMemoryBytes === undefined ? {} : { maxMemoryBytes }),
     ...(signal === undefined ? {} : { signal }),
     ...(options.order === true ? { order: true } : {}),
-    onViolation: (found: HistoryResult): void => {
-      violation = found;
-      reportProvisional(found);
-    },
+    onViolation: (found: HistoryResult): void =>
+      reportProvisional(unexplainedResult(consistencyName, found)),
   };
   let checkedColumns = columns;
   const result = await checkWithNormalization(columns, model, (currentColumns) => {
     checkedColumns = currentColumns;
-    return checkHistory(currentColumns, model, consistency, settings);
+    const timeLeft = limitMs === undefined ? {} : { limitMs: Math.max(0, deadlineMs - nowMs()) };
+    return checkHistory(currentColumns, model, consistency, { ...settings, ...timeLeft });
   }).catch((cause: unknown) => {
-    // Explaining a violation makes further calls to the model. If one of those throws, the
-    // violation that was already found still stands.
-    if (violation !== undefined && options.modelFactory && cause instanceof HistoryError) {
-      return { ...violation, notes: [`no further explanation: ${cause.message}`] };
-    }
-    if (cause instanceof ModelLimit) return inconclusiveResult(columns, cause.message);
+    if (cause instanceof ModelLimit) return limitResult(columns.count, cause, options);
     throw withErrorLocation(cause, name, columns);
   });
   const originNotes = result.verdict === 'ok' ? [] : originNote(columns);
-  const notes = [
-    ...truncationNote(columns),
-    ...ignoredFieldsNote(columns),
-    ...modelNotes,
-    ...originNotes,
-    ...(result.notes ?? []),
-  ];
-  const seconds = (nowMs() - startMs) / 1000;
-  const fileResult = {
-    file,
-    model: model.name,
-    ...result,
-    ...(notes.length === 0 ? {} : { notes }),
-    seconds,
-  };
+  const notes = [...modelNotes, ...originNotes, ...(result.notes ?? [])];
+  const isWeakened = lacksTimestamps && requestedConsistency.kind === 'linearizable';
+  const found = withGaps({ ...result, notes }, [
+    ...modelGaps,
+    ...(isWeakened ? [timelessGap] : []),
+  ]);
+  const fileResult = toFileResult(found, source, options);
   if (options.timeline === undefined) return fileResult;
   // Reporting a result restarts the caller's watchdog before the timeline is drawn. An `ok` is not
   // reported yet: if the watchdog then fired, the file would pass although its later histories were
   // never checked.
-  reportProvisional(result.verdict === 'violation' ? result : timeoutResult);
+  reportProvisional(result.verdict === 'violation' ? found : timeoutResult);
   const timeline = await drawTimeline(checkedColumns, fileResult, { model, consistency }, options);
   return { ...fileResult, timeline };
 }
+
+const timelessGap = gap(
+  'no-real-time-order',
+  'the history has no timestamps, so it is only checked for strong-session-serializable',
+  { next: 'Choose a level that does not depend on real time with --consistency.' },
+);
 
 /**
  * The time limit for drawing a timeline after a violation. It must stay below the two seconds that
@@ -333,8 +399,8 @@ function checkKeysConsistent(
 async function checkWithNormalization(
   columns: Columns,
   model: Model,
-  check: (columns: Columns) => Promise<HistoryResult>,
-): Promise<HistoryResult> {
+  check: (columns: Columns) => Promise<CheckedHistory>,
+): Promise<CheckedHistory> {
   const result = await check(columns);
   if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
     return result;
@@ -344,7 +410,7 @@ async function checkWithNormalization(
   const normalized = withStrings ?? withNulls;
   if (normalized === undefined) return result;
   const normalizedResult = await check(normalized);
-  const notes = [
+  const conversions = [
     ...(withNulls === undefined
       ? []
       : [
@@ -352,7 +418,10 @@ async function checkWithNormalization(
         ]),
     ...(withStrings === undefined ? [] : [numbersAsStringsNote]),
   ];
-  return { ...normalizedResult, notes: [...(normalizedResult.notes ?? []), ...notes] };
+  return withGaps(
+    normalizedResult,
+    conversions.map((text) => gap('normalized-values', text)),
+  );
 }
 
 const numbersAsStringsNote =
@@ -383,19 +452,6 @@ function shiftBands({ origin }: Columns, bands: readonly Band[]): readonly Band[
 
 function originNote({ origin }: Columns): string[] {
   return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
-}
-
-function ignoredFieldsNote({ unread: ignoredFields = [] }: Columns): string[] {
-  if (ignoredFields.length === 0) return [];
-  const names = ignoredFields.slice(0, 12).map(showValue).join(', ');
-  return [`fields that were not read: ${names}${ignoredFields.length > 12 ? ', …' : ''}`];
-}
-
-function truncationNote({ torn: truncatedLine }: Columns): string[] {
-  if (truncatedLine === undefined) return [];
-  return [
-    `line ${truncatedLine} is truncated and was skipped; pending operations have an unknown outcome`,
-  ];
 }
 
 async function loadInferredModel(columns: Columns, name: string, init: unknown): Promise<Model> {
@@ -442,18 +498,27 @@ async function loadTransactionModel(): Promise<Model> {
 }
 
 /** Combines the results of several files, reporting the worst verdict and its reason. */
-export function combineFileResults(files: readonly FileResult[]): LinearizeResult {
+export function combineFileResults(
+  files: readonly FileResult[],
+  policy: GapPolicy = {},
+): LinearizeResult {
+  const { verdict, claims, gaps } = conclude(
+    { claims: files.flatMap((each) => each.claims), gaps: files.flatMap((each) => each.gaps) },
+    policy,
+  );
   const firstWithVerdict = (wanted: HistoryVerdict): FileResult | undefined =>
-    files.find(({ verdict }) => verdict === wanted);
+    files.find((each) => each.verdict === wanted);
   const first = firstWithVerdict('violation') ?? firstWithVerdict('unknown');
   const { reason, operationsInvolved } = first ?? {};
   return {
-    verdict: first?.verdict ?? 'ok',
+    verdict: historyVerdictOf(verdict),
     operations: files.reduce((sum, each) => sum + each.operations, 0),
     seconds: files.reduce((sum, each) => sum + each.seconds, 0),
     ...(reason === undefined ? {} : { reason }),
     ...(operationsInvolved === undefined ? {} : { operationsInvolved }),
     files,
+    claims,
+    gaps,
   };
 }
 

@@ -12,6 +12,17 @@ import type { Coroutine } from './coroutine.ts';
 /** The fields that a model inspects to validate an operation. */
 export type Shape = Pick<Operation, 'op' | 'value' | 'result' | 'status'>;
 
+/** What a model does with a completed operation. */
+export interface ResultUse {
+  /**
+   * An `observation` can be rejected. A `write` cannot, but later observations reveal it. `none` is
+   * neither.
+   */
+  readonly role: 'observation' | 'write' | 'none';
+  /** The fields of the recorded result that are not compared, or `result` for all of it. */
+  readonly ignored?: readonly string[];
+}
+
 /**
  * The sequential specification of a data type with state `S`, which histories are checked against.
  */
@@ -45,6 +56,11 @@ export interface Model<S = unknown> {
   requires?(op: string): readonly ('key' | 'value' | 'result')[];
   /** Validates an operation's fields. Returns an error message, or undefined if they are valid. */
   refuses?(operation: Shape): string | undefined;
+  /**
+   * Says what `step` does with a completed operation. By default, that is found out by calling
+   * `step` with wrong results.
+   */
+  resultUse?(operation: Shape): ResultUse;
   /** Formats an operation for reports. */
   describe?(operation: Operation): string;
   /** Formats a state for reports. */

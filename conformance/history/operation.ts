@@ -37,6 +37,22 @@ export interface Operation {
   readonly position?: number;
 }
 
+export const operationFields: ReadonlySet<string> = new Set(
+  'process op key value result status token position eventual invoke return'.split(' '),
+);
+
+/** A program builds its operations in a few places, so the first ones show all fields. */
+const inspectedOperationsMax = 64;
+
+/** The fields of these operations that no checker reads. */
+export function ignoredFieldsOf(operations: readonly Operation[]): string[] {
+  const ignored = new Set<string>();
+  for (const operation of operations.slice(0, inspectedOperationsMax)) {
+    for (const field in operation) if (!operationFields.has(field)) ignored.add(field);
+  }
+  return [...ignored];
+}
+
 interface InvokeEvent {
   readonly type: 'invoke';
   readonly process: ProcessName;
@@ -68,6 +84,9 @@ shareClass(HistoryError, 'HistoryError');
 
 /** Thrown by a model that exceeds its own limits. The check is then inconclusive. */
 export class ModelLimit extends HistoryError {}
+
+/** Thrown for a model that breaks its contract, so that none of its answers can be trusted. */
+export class UnsoundModelError extends HistoryError {}
 
 /**
  * Thrown when one operation makes a history impossible to check. `at` is its index in the history.
@@ -152,4 +171,10 @@ function pendingOperation(event: InvokeEvent, at: number): Operation {
 function completeOperation(operation: Operation, event: ReturnEvent, at: number): Operation {
   if (event.status === 'info') return operation;
   return { ...operation, result: event.result ?? null, return: at, status: event.status };
+}
+
+/** @throws {@link HistoryError} for a misspelled name, which would select a weaker check. */
+export function requireOneOf(what: string, name: string, names: readonly string[]): void {
+  if (!names.includes(name))
+    throw new HistoryError(`unknown ${what} "${name}"; expected one of ${names.join(', ')}`);
 }

@@ -6,7 +6,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Consistency } from '../history/consistency.ts';
-import { linearizeHistoriesInFile } from '../history/linearizeFiles.ts';
+import { collectResults, forFile, linearizeHistoriesInFile } from '../history/linearizeFiles.ts';
 import type { FileResult, LinearizeOptions } from '../history/linearizeFiles.ts';
 import type { Model } from '../history/model.ts';
 import { HistoryError } from '../history/operation.ts';
@@ -91,7 +91,7 @@ export async function checkFiles(options: CheckFilesOptions): Promise<FileResult
     });
   }
   const results: FileResult[] = [];
-  for (const job of jobs) results.push(...(await checkJob(job, options.signal)));
+  for (const job of jobs) await collectResults(results, job.file, checkJob(job, options.signal));
   return results;
 }
 
@@ -133,12 +133,12 @@ export async function checkJob(
     ...(job.order === true ? { order: true } : {}),
     ...(onPartialResult === undefined || !runsUserCode(job)
       ? {}
-      : { known: (partialResult) => onPartialResult({ ...partialResult, file }) }),
+      : { known: (partialResult) => onPartialResult(forFile(partialResult, file)) }),
     ...(limitMs === undefined ? {} : { limitMs }),
     ...(timeline === undefined ? {} : { timeline }),
   });
   return results.map((result, index) => {
-    return { ...result, file: results.length === 1 ? file : `${file}#${index + 1}` };
+    return forFile(result, results.length === 1 ? file : `${file}#${index + 1}`);
   });
 }
 

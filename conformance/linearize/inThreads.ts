@@ -5,9 +5,10 @@
  * An abort terminates the threads instead of waiting for their searches. So does the time limit, if
  * a thread is stuck in one call of a slow model. The thread's last partial result is then reported.
  */
-import type { FileResult } from '../history/linearizeFiles.ts';
+import { unfinishedResult } from '../history/evidence.ts';
+import { collectResults, forFile, type FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
-import { WorkerPool } from '../model/workerPool.ts';
+import { ThreadEnded, WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 
 /** A worker's result. An invalid history yields an error message, and is not a worker failure. */
@@ -37,14 +38,20 @@ export async function checkInWorkerThreads(
     signal.addEventListener('abort', () => reject(signal.reason as Error), listenerCleanup);
   });
   try {
-    return await Promise.race([
-      Promise.all(jobs.map((job) => runFileJob(pool, job))),
-      aborted,
-    ]).then((resultsByFile) => resultsByFile.flat());
+    return await Promise.race([runFileJobs(pool, jobs), aborted]);
   } finally {
     listenerCleanup.abort();
     await pool.close();
   }
+}
+
+async function runFileJobs(pool: FilePool, jobs: readonly FileJob[]): Promise<FileResult[]> {
+  const checks = jobs.map((job) => runFileJob(pool, job));
+  // Each error is handled in the order of the files, so that it cannot hide an earlier violation.
+  void Promise.allSettled(checks);
+  const results: FileResult[] = [];
+  for (const [at, { file }] of jobs.entries()) await collectResults(results, file, checks[at]!);
+  return results;
 }
 
 /**
@@ -53,31 +60,45 @@ export async function checkInWorkerThreads(
  */
 const graceFactor = 1.06;
 
-/** Explaining a violation does not count towards the time limit, and has this separate limit. */
-const explainMs = 2000;
+/**
+ * How long a thread may take to explain and draw a violation, with and without a time limit. It
+ * ends both by itself before that, unless the model hangs.
+ */
+const explainMs = { limited: 2000, unlimited: 20_000 };
 
 async function runFileJob(pool: FilePool, job: FileJob): Promise<FileResult[]> {
   const { limitMs = Infinity } = job;
   const timeout = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   let partialResult: FileResult | undefined;
+  let reportedAtMs = 0;
   const onMessage = (partial: FileResult): void => {
-    const timeoutMs =
-      graceFactor * (partial.verdict === 'unknown' ? limitMs : Math.min(limitMs, explainMs));
+    const explanationMs =
+      limitMs === Infinity ? explainMs.unlimited : Math.min(limitMs, explainMs.limited);
+    const timeoutMs = graceFactor * (partial.verdict === 'unknown' ? limitMs : explanationMs);
     // A violation in one history decides the file's verdict, even if the check of a later history
     // hangs.
-    if (partialResult?.verdict !== 'violation')
-      partialResult = { ...partial, seconds: partial.seconds + timeoutMs / 1000 };
+    if (partialResult?.verdict !== 'violation') {
+      partialResult = partial;
+      reportedAtMs = performance.now();
+    }
     clearTimeout(timer);
-    if (limitMs !== Infinity) timer = setTimeout(() => timeout.abort(), timeoutMs);
+    if (timeoutMs !== Infinity) timer = setTimeout(() => timeout.abort(), timeoutMs);
   };
   try {
     const result = await pool.run(job, { onMessage, stop: timeout.signal });
     if ('historyError' in result) throw new HistoryError(result.historyError);
     return result.results;
   } catch (error) {
-    if (timeout.signal.aborted && partialResult !== undefined) return [partialResult];
-    throw error;
+    if (partialResult === undefined || !(error instanceof ThreadEnded)) throw error;
+    const seconds = partialResult.seconds + (performance.now() - reportedAtMs) / 1000;
+    if (timeout.signal.aborted || partialResult.verdict === 'violation')
+      return [{ ...partialResult, seconds }];
+    if ((error.cause as NodeJS.ErrnoException).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
+    const { operations, model } = partialResult;
+    const reason = 'memory limit reached inside a call to the model';
+    const result = unfinishedResult(job.consistency, { operations, reason, spent: 'memory' });
+    return [{ ...forFile(result, job.file), model, seconds }];
   } finally {
     clearTimeout(timer);
   }

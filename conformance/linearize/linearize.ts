@@ -4,18 +4,21 @@
  * Invariants: the worst file decides the exit code, an unknown verdict is never a pass, and a file
  * that cannot be read completely gets no verdict.
  */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { consistencyNamed, isIsolationLevel } from '../history/consistency.ts';
+import { concluded } from '../history/evidence.ts';
 import {
-  exitCodeOf,
   formatFileSummary,
   combineFileResults,
   type FileResult,
 } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
+import { conclusionText } from '../report/conclusionText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { conclude } from '../verdict/conclude.ts';
 import { checkFiles } from './checkFiles.ts';
 import { specArguments, specFlagsOf, type SpecFlags } from './specFlags.ts';
 
@@ -64,7 +67,8 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const consistencyModel = withUsageErrors(() => consistencyNamed(consistency));
   const needsTimeline = request.html !== undefined || request.rendersTimelines === true;
   const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
-  const results = await withUsageErrorsAsync(() =>
+  const policy = await readGapPolicy(dirname(resolve(request.cwd, files[0]!)), request.cwd);
+  const checked = await withUsageErrorsAsync(() =>
     checkFiles({
       ...request,
       ...limitOption,
@@ -75,21 +79,27 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       repeat: repeatCommandFor,
     }),
   );
-  const combined = combineFileResults(results);
+  const results = checked.map((result) => concluded(result, policy));
+  const combined = combineFileResults(results, policy);
   if (request.html !== undefined) await writeTimeline(resolve(request.cwd, request.html), results);
-  const exitCode = exitCodeOf(combined.verdict);
-  const modelName = model ?? [...new Set(results.map((each) => each.model))].join(', ');
+  const { exitCode, strict } = conclude(combined, policy);
+  const modelName =
+    model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
   const { files: fileResults, ...summary } = combined;
-  const fileReports = fileResults.map(({ timeline: _timeline, ...rest }) => rest);
+  const fileReports = fileResults.map(
+    ({ timeline: _timeline, claims: _claims, gaps: _gaps, ...rest }) => rest,
+  );
   const commandForAllFiles = repeatCommandFor(files);
-  const formatResult = exitCode === 0 ? formatFileSummary : await loadFullFormatter();
-  const report = { ...common, ...summary, files: fileReports, repeat: commandForAllFiles };
+  const format = exitCode === 0 ? formatFileSummary : await loadFullFormatter();
+  const formatResult = (result: FileResult): string => format(withoutGapTexts(result));
+  const report = { ...common, ...summary, strict, files: fileReports, repeat: commandForAllFiles };
   return {
     exitCode,
     report,
     text:
       results.map(formatResult).join('') +
+      conclusionText(report) +
       (exitCode === 0 ? '' : `To repeat: ${commandForAllFiles}\n`),
     cases: results.map((result) =>
       toReportCase(result, formatResult(result), repeatCommandFor([result.file])),
@@ -107,6 +117,13 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       }),
     },
   };
+}
+
+/** The text lists gaps at its end, and so omits the reason and the notes that repeat them. */
+function withoutGapTexts({ reason, notes = [], ...result }: FileResult): FileResult {
+  const isGap = (text: string): boolean => result.gaps.some((each) => each.text === text);
+  const reasonField = reason === undefined || isGap(reason) ? {} : { reason };
+  return { ...result, ...reasonField, notes: notes.filter((note) => !isGap(note)) };
 }
 
 async function loadBands({ faults, cwd }: LinearizeRequest) {
@@ -140,7 +157,9 @@ function toUsageError(cause: unknown): unknown {
 
 async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
   const { writeReport } = await import('../report/reportFile.ts');
-  const selected = results.find(({ verdict }) => verdict !== 'ok') ?? results[0];
+  const selected = ['violation', 'unknown', 'ok']
+    .map((wanted) => results.find(({ verdict }) => verdict === wanted))
+    .find((each) => each !== undefined);
   writeReport(path, selected?.timeline ?? '');
 }
 

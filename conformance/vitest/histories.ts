@@ -1,10 +1,11 @@
 /**
  * Helpers for linearizability checks in tests, which resolve a model by name and format a failure.
  */
-import type { HistoryResult } from '../history/linearizability.ts';
+import type { CheckedHistory } from '../history/linearizability.ts';
 import type { Model } from '../history/model.ts';
 import { modelNamed, modelNames } from '../history/models/models.ts';
 import { involvedLines, prefixLines } from '../history/why/prefixLines.ts';
+import { gapsText } from '../report/conclusionText.ts';
 import { UsageError } from '../sources/usageError.ts';
 
 export function historyModelOf(modelOrName: string | Model): Model {
@@ -15,10 +16,11 @@ export function historyModelOf(modelOrName: string | Model): Model {
   throw new UsageError('no-history-model', `unknown history model ${modelOrName}`, next);
 }
 
-export function historyText(result: HistoryResult): string {
+export function historyText(result: CheckedHistory): string {
   const { verdict, operations, reason, longestPrefix } = result;
   const outcome = verdict === 'unknown' ? 'could not be decided' : 'is not linearizable';
   const lines = [`the history of ${operations} operations ${outcome}`];
+  if (verdict === 'unknown') return `${lines[0]}\n${gapsText(result).trimEnd()}`;
   if (reason !== undefined) lines.push(reason);
   for (const text of involvedLines(result)) lines.push(`  ${text}`);
   if (longestPrefix !== undefined) lines.push(...prefixLines(longestPrefix));

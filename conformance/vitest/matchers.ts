@@ -107,7 +107,7 @@ function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'
   const history = received as readonly Operation[];
   if (history.length === 0)
     throw new ConformanceError('the history has no operations: nothing was checked');
-  const result = checkLinearizable(history, historyModelOf(model));
+  const result = checkLinearizable(history, historyModelOf(model), { gaps: {} });
   if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
   const negatedMessage = `the history of ${history.length} operations is linearizable, and should not be`;
   return matcherResult(result.verdict === 'ok' ? undefined : historyText(result), negatedMessage);

@@ -287,7 +287,10 @@ describe('the packed package', () => {
   it('loads at most ten files to check a short history, and still explains a bad one', () => {
     const put = '{"process":1,"op":"put","key":"k","value":1,"invoke":0,"return":1,"status":"ok"}';
     const get = '{"process":1,"op":"get","key":"k","result":2,"invoke":2,"return":3,"status":"ok"}';
-    writeFileSync(join(productionProject, 'good.jsonl'), `${put}\n`);
+    writeFileSync(
+      join(productionProject, 'good.jsonl'),
+      `${put}\n${get.replace('"result":2', '"result":1')}\n`,
+    );
     writeFileSync(join(productionProject, 'bad.jsonl'), `${put}\n${get}\n`);
     const loadLogger = `import { register } from 'node:module';
       const hooks = "import { writeSync } from 'node:fs'; export const load = (url, context, next) =>" +

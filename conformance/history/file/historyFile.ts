@@ -70,7 +70,7 @@ export async function readInto(
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
       const selection = history === undefined ? {} : { history };
-      return readForeign(stream, format, { name, recover, ...selection }, reader);
+      return readForeign(stream, format, { name, recover, reader, ...selection });
     }
   }
   checkSingleHistory(history, name);

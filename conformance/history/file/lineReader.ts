@@ -10,8 +10,16 @@ import { withExactNumbers } from '../../value/exactJson.ts';
 import { shareClass } from '../../value/sharedClass.ts';
 import { ColumnBuilder, type Columns, type FormatDefaults } from '../columns.ts';
 import type { Model, Shape } from '../model.ts';
+import { sameValue } from '../interner.ts';
+import { HeapLimit } from '../heapLimit.ts';
 import { toModelOperation } from '../models/bigInts.ts';
-import { HistoryError, type Operation, type ProcessName, type Status } from '../operation.ts';
+import {
+  HistoryError,
+  operationFields,
+  type Operation,
+  type ProcessName,
+  type Status,
+} from '../operation.ts';
 import { sortByTime } from '../search/partition.ts';
 
 /** Options for reading a history. */
@@ -40,6 +48,12 @@ export class HistoryFileError extends HistoryError {
   }
 }
 shareClass(HistoryFileError, 'HistoryFileError');
+
+/** Whether this is a problem in the input that does not name its line yet. */
+export function lacksLocation(cause: unknown): cause is HistoryError {
+  const isFinal = cause instanceof HistoryFileError || cause instanceof HeapLimit;
+  return cause instanceof HistoryError && !isFinal;
+}
 
 interface EventLine {
   readonly type: 'invoke' | 'return';
@@ -70,9 +84,9 @@ export class InvalidLineError extends HistoryFileError {
   }
 }
 
-const commonFields = 'process op key value result status token position eventual'.split(' ');
-const operationFields = new Set([...commonFields, 'invoke', 'return']);
-const eventFields = new Set([...commonFields, 'type', 'time']);
+const eventFields = new Set(
+  'process op key value result status token position eventual type time'.split(' '),
+);
 const ignoredFieldsMax = 100;
 
 export class LineReader {
@@ -91,6 +105,8 @@ export class LineReader {
   /** Whether events have timestamps. The first event decides. */
   #hasTimestamps: boolean | undefined;
   #truncatedLine: number | undefined;
+  #unclosedLine: number | undefined;
+  readonly #skippedLines: number[] = [];
   /** The pending operation of each process, in a file of events. */
   readonly #pending = new Map<ProcessName, { readonly row: number; time: number }>();
   readonly #timestampParser = new TimestampParser();
@@ -147,6 +163,19 @@ export class LineReader {
     if (this.#ignoredFields.size < ignoredFieldsMax) this.#ignoredFields.add(field);
   }
 
+  /** Records that a truncated last record was skipped, as the option `recover` allows. */
+  noteTruncated(line: number): void {
+    this.#truncatedLine = line;
+  }
+
+  noteUnclosedList(line: number): void {
+    this.#unclosedLine = line;
+  }
+
+  noteSkippedResult(line: number): void {
+    this.#skippedLines.push(line);
+  }
+
   #noteUnknownFields(record: object, known: ReadonlySet<string>): void {
     for (const field in record) if (!known.has(field)) this.noteIgnoredField(field);
   }
@@ -200,6 +229,8 @@ export class LineReader {
       ...(this.#ignoredFields.size === 0 ? {} : { unread: [...this.#ignoredFields] }),
       ...(this.#formatDefaults === undefined ? {} : { suggested: this.#formatDefaults }),
       ...(this.#truncatedLine === undefined ? {} : { torn: this.#truncatedLine }),
+      ...(this.#unclosedLine === undefined ? {} : { unclosedAt: this.#unclosedLine }),
+      ...(this.#skippedLines.length === 0 ? {} : { skippedLines: this.#skippedLines }),
       ...(origin === undefined ? {} : { origin }),
     };
   }
@@ -233,7 +264,7 @@ export class LineReader {
       if (isEvent) this.#addEvent(parsed);
       else this.#addOperation(parsed);
     } catch (cause) {
-      if (cause instanceof HistoryFileError || !(cause instanceof HistoryError)) throw cause;
+      if (!lacksLocation(cause)) throw cause;
       this.#fail(cause.message.replace(/^operation \d+: /, ''), cause);
     }
   }
@@ -293,7 +324,7 @@ export class LineReader {
     if (status !== 'ok' && status !== 'fail' && status !== 'info') return event;
     const pending = this.#pending.get(event['process'] as string | number);
     const op = pending === undefined ? '' : this.#builder.nameOf(pending.row);
-    const result = op === 'cas' ? true : valueReturningOps.includes(op) ? value : null;
+    const result = completionResult(op, value, pending && this.#builder.valueOf(pending.row));
     return { result, ...rest, type: 'return', status };
   }
 
@@ -417,6 +448,17 @@ export const valueReturningOps: readonly string[] = [
   'size',
   'empty',
 ];
+
+/**
+ * The result in the `value` of a Jepsen-style completion. That of a write repeats its argument,
+ * which is not a result, and a `cas` that completes has swapped unless it says otherwise.
+ */
+export function completionResult(op: string, value: unknown, argument: unknown): unknown {
+  if (valueReturningOps.includes(op)) return value;
+  if (op === 'cas')
+    return value === null || value === undefined || Array.isArray(value) ? true : value;
+  return sameValue(value, argument) ? null : value;
+}
 
 /**
  * Placeholders that show which fields a completed operation has, without and with a result. Its key

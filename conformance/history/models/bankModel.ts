@@ -10,6 +10,7 @@
 import { isObject } from '../../value/isObject.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
+import { compared, flagProblem, flagUse, writeUse } from './resultUse.ts';
 
 type Balances = Readonly<Record<string, number>>;
 
@@ -80,7 +81,12 @@ export function bankModel(init: Balances = {}): Model<Balances> {
     step,
     pure: ({ op, status, result }) => op === 'read' || (status === 'ok' && result === false),
     requires: (op) => (op === 'read' ? ['result'] : ['value']),
-    refuses: validate,
+    refuses: (operation) =>
+      validate(operation) ?? (operation.op === 'transfer' ? flagProblem(operation) : undefined),
+    resultUse: (operation) => {
+      if (operation.op === 'read') return compared;
+      return operation.op === 'transfer' ? flagUse(operation) : writeUse(operation);
+    },
   };
 }
 
@@ -104,6 +110,11 @@ export const bankWithUnknownBalances: Model<UnknownBalances | Balances> = {
   init: { moved: {} },
   // Even a read is not read-only (`pure`) here, because the first read determines the balances.
   pure: () => false,
+  // Until the first read, a transfer cannot be wrong.
+  resultUse: (operation) => {
+    if (operation.op === 'read') return compared;
+    return writeUse(operation.result === false ? { ...operation, result: null } : operation);
+  },
   step: (state, operation) => {
     const { moved: netChanges } = state as UnknownBalances;
     if (typeof netChanges !== 'object') return step(state as Balances, operation);

@@ -1,7 +1,8 @@
 /**
  * A model of etcd's key-value store. The store has one revision, which every change increments, and
  * each key records the revision of its last change. A result may include `revision` (the store's
- * revision after the operation) and any of the fields below. Fields that it omits are not checked.
+ * revision after the operation) and any of the fields below. Fields that it omits are not checked,
+ * and any other field is reported as ignored.
  *
  * - get returns value, modRevision and version. A read at an older revision is checked only for
  *   `revision`.
@@ -10,9 +11,11 @@
  * - commit `{if: [{key, modRevision}], then: [...], else: [...]}` returns failed and results.
  * - grant and revoke take a lease ID.
  */
+import { isObject } from '../../value/isObject.ts';
 import { sameValue } from '../interner.ts';
-import type { Model, Shape } from '../model.ts';
+import type { Model, ResultUse, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
+import { writeUse } from './resultUse.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -59,7 +62,7 @@ function step(store: Store, operation: Operation): Store | undefined {
 /** Returns true if every field of the recorded result matches the model's response. */
 function matchesResponse(response: Fields, result: unknown): boolean {
   return Object.entries((result ?? {}) as Fields).every(([name, actual]) => {
-    if (!(name in response)) return true;
+    if (!Object.hasOwn(response, name)) return true;
     const expected = response[name];
     if (name !== 'results' && name !== 'kvs') return sameValue(expected, actual);
     const [actualItems, expectedItems] = [(actual ?? []) as Fields[], expected as Fields[]];
@@ -169,6 +172,45 @@ function validate({ op, result, status }: Shape): string | undefined {
   return `field "result": expected the response to ${op}, such as {revision: 7}`;
 }
 
+const entryFields = ['value', 'modRevision', 'version'];
+
+const responseFields: Readonly<Record<string, readonly string[]>> = {
+  get: entryFields,
+  range: ['kvs', 'count'],
+  delete: ['deleted'],
+  commit: ['failed', 'results'],
+};
+
+/** The recorded fields that `matchesResponse` skips, or skips unless the revision read is current. */
+function ignoredFields({ op, value }: Step, result: unknown): string[] {
+  if (!isObject(result)) return [];
+  const isAtRevision = (op === 'get' || op === 'range') && isObject(value) && 'revision' in value;
+  return Object.entries(result).flatMap(([name, part]) => {
+    if (responseFields[op]?.includes(name) !== true) return name;
+    if (isAtRevision) return `${name} at an earlier revision`;
+    if (!Array.isArray(part) || name === 'value') return [];
+    if (name === 'kvs') {
+      const names = part.flatMap((entry) => (isObject(entry) ? Object.keys(entry) : []));
+      const unknown = names.filter((each) => each !== 'key' && !entryFields.includes(each));
+      return [...new Set(unknown)].map((each) => `kvs.${each}`);
+    }
+    const commit = value as Commit;
+    const steps = (result['failed'] === true ? commit.else : commit.then) ?? [];
+    return steps.flatMap((each, at) => ignoredFields(each, part[at]).map((f) => `results.${f}`));
+  });
+}
+
+function resultUse(operation: Shape): ResultUse {
+  const { op, result } = operation;
+  const names = isObject(result) ? Object.keys(result) : [];
+  const ignored = isObject(result)
+    ? ignoredFields(operation, result).filter((name) => name !== 'revision')
+    : (writeUse(operation).ignored ?? []);
+  if (names.some((name) => !ignored.includes(name))) return { role: 'observation', ignored };
+  // Compaction changes nothing in this model, so later reads check it as they do a write.
+  return { role: op === 'get' || op === 'range' ? 'none' : 'write', ignored };
+}
+
 export const etcd: Model<Store> = {
   name: 'etcd',
   operations: [...writeOperations, ...readOnlyOperations],
@@ -178,4 +220,5 @@ export const etcd: Model<Store> = {
   requires: (op) =>
     op === 'get' || op === 'delete' ? ['key'] : op === 'put' ? ['key', 'value'] : [],
   refuses: validate,
+  resultUse,
 };

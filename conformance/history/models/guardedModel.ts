@@ -8,8 +8,9 @@
 import { operationText } from '../why/operationText.ts';
 import { Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError, UnsoundModelError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
+import { ResultProbe } from './resultProbe.ts';
 
 /**
  * For each operation name, this many initial calls of `step` are run twice to detect
@@ -29,15 +30,21 @@ export function guardModel(model: Model): Model {
 function wrapModel(model: Model): Model {
   const { name, operations, init, hash, equal, partition, pure } = model;
   const stepCounts = new Map<string, number>();
+  const probe =
+    model.resultUse === undefined
+      ? new ResultProbe(model, (one, other) => areStatesEqual(model, one, other))
+      : undefined;
   return {
     name,
     operations,
     init,
     step: (state, operation) => {
       const count = stepCounts.get(operation.op) ?? 0;
-      if (count >= checkedStepsMax) return callStep(model, state, operation);
-      stepCounts.set(operation.op, count + 1);
-      return callStepTwice(model, state, operation);
+      const isChecked = count < checkedStepsMax;
+      if (isChecked) stepCounts.set(operation.op, count + 1);
+      const nextState = (isChecked ? callStepTwice : callStep)(model, state, operation);
+      probe?.noteStep(state, operation, nextState);
+      return nextState;
     },
     ...(pure === undefined
       ? {}
@@ -62,7 +69,7 @@ function wrapModel(model: Model): Model {
 function callStep(model: Model, state: unknown, operation: Operation): unknown {
   const nextState = callModel(model, 'step', operation, () => model.step(state, operation));
   if (!isPromise(nextState)) return nextState;
-  throw new HistoryError(`model ${model.name}: step returned a promise; expected a state`);
+  throw new UnsoundModelError(`model ${model.name}: step returned a promise; expected a state`);
 }
 
 function callStepTwice(model: Model, state: unknown, operation: Operation): unknown {
@@ -76,7 +83,7 @@ function callStepTwice(model: Model, state: unknown, operation: Operation): unkn
         : 'step is nondeterministic; it must depend only on its arguments'
       : 'step mutates its input state; it must return a new one';
   if (problem === undefined) return nextState;
-  throw new HistoryError(`model ${model.name}: ${problem} (${operationText(operation)})`);
+  throw new UnsoundModelError(`model ${model.name}: ${problem} (${operationText(operation)})`);
 }
 
 function callHash(model: Model, state: unknown): string | number {
@@ -85,7 +92,7 @@ function callHash(model: Model, state: unknown): string | number {
     return value;
   }
   const found = String(value);
-  throw new HistoryError(
+  throw new UnsoundModelError(
     `model ${model.name}: hash returned ${found}; expected a string or a number`,
   );
 }

@@ -2,7 +2,7 @@
  * The key-value and register models, with get, put, append, cas (compare-and-set) and delete on
  * independent keys. A missing key reads as null, unless the store returns something else for it
  * (see `inferMissingValue`). A cas whose result is false is a read that saw a value other than its
- * `from`. The results of put, append and delete are ignored, as is the result of an operation with
+ * `from`. The results of put, append and delete are not compared, nor is that of an operation with
  * the status `info`, whose outcome is unknown. An append concatenates strings, and otherwise builds
  * a list.
  */
@@ -10,6 +10,7 @@ import { INFO, OK, type Columns } from '../columns.ts';
 import { sameValue } from '../interner.ts';
 import type { Model, RegisterKind, Registers, ValueSteps } from '../model.ts';
 import type { Operation } from '../operation.ts';
+import { compared, writeUse } from './resultUse.ts';
 
 const kvKinds = {
   get: 'get',
@@ -77,6 +78,8 @@ function createRegisterModel(
     pure: (operation) =>
       kinds[operation.op] === 'get' || (operation.op === 'cas' && operation.result === false),
     requires: (op) => required[op] ?? [],
+    resultUse: (operation) =>
+      kinds[operation.op] === 'get' || operation.op === 'cas' ? compared : writeUse(operation),
     partition: (operation) => operation.key,
     partitionColumn: (columns: Columns) => columns.key,
     valueSteps: (columns: Columns) => valueSteps(columns, kinds, { init, missing }),

@@ -5,11 +5,12 @@
  * that the outcome is unknown.
  */
 import { Interner, sameValue } from '../interner.ts';
-import type { Model, Shape } from '../model.ts';
+import type { Model, ResultUse, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import { bank } from './bankModel.ts';
 import { etcd } from './etcdModel.ts';
 import { kv, register } from './kv.ts';
+import { compared, flagProblem, flagUse, writeUse } from './resultUse.ts';
 
 const isRead = (op: string): boolean => op === 'read' || op === 'get';
 
@@ -17,8 +18,15 @@ function counterStep(count: number, { op, value, result, status }: Operation): n
   if (isRead(op)) return status === 'info' || result === count ? count : undefined;
   const delta = op === 'add' ? Number(value) : op === 'increment' ? 1 : -1;
   const newValue = count + delta;
-  if (status === 'ok' && typeof result === 'number' && result !== newValue) return undefined;
-  return newValue;
+  return status === 'ok' && isNumber(result) && coerceNumber(result) !== newValue
+    ? undefined
+    : newValue;
+}
+
+function numericUse(operation: Shape): ResultUse {
+  const { op, result } = operation;
+  const isUpdate = op === 'add' || op === 'increment' || op === 'decrement';
+  return isRead(op) || (isUpdate && isNumber(result)) ? compared : writeUse(operation);
 }
 
 /**
@@ -32,6 +40,7 @@ export const counter: Model<number> = {
   step: counterStep,
   partition: (operation) => operation.key,
   pure: ({ op }) => isRead(op),
+  resultUse: numericUse,
   refuses: ({ op, value, result, status }) => {
     if (op === 'add' && typeof value !== 'number') return 'field "value": expected a number';
     const isValid = !isRead(op) || status !== 'ok' || typeof result === 'number';
@@ -59,6 +68,8 @@ const mutex: Model<boolean> = {
   partition: ({ key }) => key,
   pure: ({ status, result }) => status === 'ok' && result === false,
   requires: () => [],
+  refuses: flagProblem,
+  resultUse: flagUse,
 };
 
 const readOperations = ['get', 'read'];
@@ -83,8 +94,9 @@ function coerceNumber(raw: unknown): unknown {
   return isText ? Number(raw) : (raw ?? null);
 }
 
+const isNumber = (raw: unknown): boolean => typeof coerceNumber(raw) === 'number';
+
 function validateNumbers({ op, value, result, status }: Shape): string | undefined {
-  const isNumber = (raw: unknown): boolean => typeof coerceNumber(raw) === 'number';
   if (
     readOperations.includes(op) &&
     status === 'ok' &&
@@ -112,6 +124,7 @@ export const numbers: Model<number | null> = {
   requires: (op) =>
     readOperations.includes(op) ? ['result'] : putOperations.includes(op) ? ['value'] : [],
   refuses: validateNumbers,
+  resultUse: numericUse,
 };
 
 /**
@@ -147,6 +160,7 @@ export const queue: Model<Queue> = {
   partition: (operation) => operation.key,
   pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'enqueue' ? ['value'] : ['result']),
+  resultUse: (operation) => (operation.op === 'enqueue' ? writeUse(operation) : compared),
 };
 
 type Stack = readonly unknown[];
@@ -172,9 +186,13 @@ export const stack: Model<Stack> = {
   partition: (operation) => operation.key,
   pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'push' ? ['value'] : ['result']),
+  resultUse: (operation) => (operation.op === 'push' ? writeUse(operation) : compared),
 };
 
 type Members = readonly unknown[];
+
+const isSetQuery = (op: string): boolean =>
+  op === 'contains' || op === 'read' || sizeQueries.includes(op);
 
 function hasMember(members: Members, value: unknown): boolean {
   return members.some((member) => sameValue(member, value));
@@ -200,10 +218,11 @@ function setStep(members: Members, operation: Operation): Members | undefined {
   }
   if (status === 'info') return members;
   if (op === 'contains') return hasMember(members, value) === result ? members : undefined;
-  const returned = Array.isArray(result) ? (result as Members) : [];
-  const hasSameMembers =
-    returned.length === members.length && returned.every((member) => hasMember(members, member));
-  return hasSameMembers ? members : undefined;
+  if (!Array.isArray(result) && !(result instanceof Set)) return undefined;
+  const returned = [...(result as Iterable<unknown>)];
+  return returned.length === members.length && hash(returned) === hash(members)
+    ? members
+    : undefined;
 }
 
 const memberInterner = new Interner();
@@ -225,7 +244,11 @@ export const set: Model<Members> = {
   step: setStep,
   hash,
   partition: (operation) => operation.key,
-  pure: ({ op }) => op === 'contains' || op === 'read' || sizeQueries.includes(op),
+  pure: ({ op }) => isSetQuery(op),
+  resultUse: (operation) =>
+    isSetQuery(operation.op) || typeof operation.result === 'boolean'
+      ? compared
+      : writeUse(operation),
   refuses: ({ op, result, status }) => {
     if (status !== 'ok') return undefined;
     if (op === 'read' && !Array.isArray(result)) return 'field "result": expected all members';

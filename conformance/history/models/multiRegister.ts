@@ -5,6 +5,7 @@
 import { sameValue, Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
 import { withBigInts } from './bigInts.ts';
+import { transactionUse } from './transactionModel.ts';
 
 type MicroOperation = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
 
@@ -14,6 +15,7 @@ export function multiRegister(init: unknown): Model<ReadonlyMap<unknown, unknown
     name: 'transactions',
     operations: ['txn'],
     init: new Map(),
+    resultUse: transactionUse,
     pure: ({ value }) => (value as MicroOperation[]).every(([kind]) => kind === 'r'),
     step: (state, { value: microOperations, result, status }) => {
       const next = new Map(state);

@@ -8,6 +8,7 @@
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import { guardModel } from './guardedModel.ts';
+import { HeapLimit, noteRetained } from '../heapLimit.ts';
 import { Interner, showValue } from '../interner.ts';
 import type { Machine, Model, Partition, MachineOptions } from '../model.ts';
 import type { Operation } from '../operation.ts';
@@ -17,6 +18,9 @@ import { registerMachine } from './kvMachine.ts';
 import { fieldsAccessedBy, NewFieldAccessError, trackFieldAccess } from './fieldTracking.ts';
 import type { AccessedFields } from './fieldTracking.ts';
 import { toModelOperation } from './bigInts.ts';
+
+/** A `Map` holds at most 2^24 entries. */
+const entriesMax = 2 ** 24 - 1024;
 
 class StepMachine implements Machine {
   readonly initial = 0;
@@ -85,7 +89,10 @@ class StepMachine implements Machine {
     );
     if (this.#accessedFields.size > this.#effectFieldCount) throw new NewFieldAccessError();
     const id = nextState === undefined ? -1 : this.#internState(nextState);
+    if (this.#memo.size === entriesMax) this.#memo.clear();
     this.#memo.set(memoKey, id);
+    // A state that the model hashes itself has an unknown size.
+    noteRetained(this.#model.hash === undefined ? 64 : 8192);
     return id;
   }
 
@@ -95,6 +102,7 @@ class StepMachine implements Machine {
   }
 
   #internState(value: unknown): number {
+    if (this.#states.length === entriesMax) throw new HeapLimit();
     const { hash, equal } = this.#model;
     const key = hash === undefined && equal === undefined ? this.#table.intern(value) : 0;
     const bucket = hash === undefined ? key : hash(value);

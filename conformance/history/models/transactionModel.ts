@@ -3,8 +3,9 @@
  * reads and writes, and one result per read. It is used only to read the history. Its `step` is
  * never called, because transactions.ts checks a dependency graph instead of searching.
  */
-import type { Model, Shape } from '../model.ts';
+import type { Model, ResultUse, Shape } from '../model.ts';
 import { isLogTransaction, logWorkloadError } from './logWorkload.ts';
+import { compared, comparedWithoutResult, write, writeUse } from './resultUse.ts';
 
 export const transactionModel: Model = {
   name: 'transactions',
@@ -14,6 +15,16 @@ export const transactionModel: Model = {
   requires: () => ['value', 'result'],
   refuses: validate,
 };
+
+/** A transaction's reads take their results from `result`, and never from the micro-operations. */
+export function transactionUse(operation: Shape): ResultUse {
+  const { value, result } = operation;
+  const reads = (value as unknown[][]).filter(([kind]) => kind === 'r');
+  if (reads.length === 0)
+    return Array.isArray(result) && result.length === 0 ? write : writeUse(operation);
+  const fitsReads = Array.isArray(result) && result.length === reads.length;
+  return fitsReads ? compared : comparedWithoutResult;
+}
 
 function validate({ value, result, status }: Shape): string | undefined {
   if (isLogTransaction(value)) return logWorkloadError;

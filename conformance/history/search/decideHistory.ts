@@ -4,6 +4,7 @@
  * for other models, because most histories are valid and come from a key-value store.
  */
 import type { Columns } from '../columns.ts';
+import { defaultSearchBytesMax } from '../heapLimit.ts';
 import type { CheckOptions } from '../linearizability.ts';
 import type { Machine, Model, Partition } from '../model.ts';
 import { HistoryError } from '../operation.ts';
@@ -61,7 +62,7 @@ export function* decideHistory(
       return yield* PartitionDecision.create(partition, machine, switches, seed);
     };
   });
-  const { maxSteps = Infinity, maxMemoryBytes = Infinity } = options;
+  const { maxSteps = Infinity, maxMemoryBytes } = options;
   const budget = { maxSteps, deadlineMs, maxMemoryBytes, rounds: switches.rounds };
   return { partitions, deadlineMs, outcome: yield* decideInRounds(decisionFactories, budget) };
 }
@@ -80,7 +81,7 @@ interface Budget {
   readonly maxSteps: number;
   /** The deadline, on the clock of `performance.now()`. */
   readonly deadlineMs: number;
-  readonly maxMemoryBytes: number;
+  readonly maxMemoryBytes: number | undefined;
   /** If false, each key is searched to the end before the next one starts. */
   readonly rounds: boolean;
 }
@@ -159,7 +160,10 @@ function exceededLimit(
 ): Outcome['spent'] {
   if (steps >= budget.maxSteps) return 'steps';
   if (performance.now() > budget.deadlineMs) return 'time';
-  if (budget.maxMemoryBytes === Infinity) return undefined;
   const bytes = undecided.reduce((sum, each) => sum + each.memoryBytes, 0);
-  return bytes > budget.maxMemoryBytes ? 'memory' : undefined;
+  const { maxMemoryBytes = bytes < smallSearchBytes ? Infinity : defaultSearchBytesMax() } = budget;
+  return bytes > maxMemoryBytes ? 'memory' : undefined;
 }
+
+/** A search below this size fits any machine. */
+const smallSearchBytes = 64 * 2 ** 20;

@@ -10,9 +10,17 @@
  * (findOrder.ts) or by a version order without cycles (versionOrder.ts).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
-import type { IsolationLevel } from '../consistency.ts';
+import {
+  dependsOnProcesses,
+  dependsOnRealTime,
+  isolationLevels,
+  type IsolationLevel,
+} from '../consistency.ts';
+import { runSync } from '../coroutine.ts';
+import { withFindings, type GapOptions, type HistoryFindings } from '../evidence.ts';
 import { showValue } from '../interner.ts';
-import type { Operation } from '../operation.ts';
+import { transactionUse } from '../models/transactionModel.ts';
+import { requireOneOf, type Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
 import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './findOrder.ts';
@@ -63,7 +71,7 @@ export interface TransactionResult {
   readonly order?: readonly Operation[];
 }
 
-export interface TransactionOptions {
+export interface TransactionOptions extends GapOptions {
   /** The time limit for searching the version orders that the reads leave open. Default: 10 s. */
   readonly limitMs?: number;
   /** The initial value of every key. Default: null. */
@@ -78,7 +86,24 @@ export interface TransactionOptions {
 export function checkTransactions(
   history: readonly Operation[],
   level: IsolationLevel = 'strict-serializable',
-  { limitMs = 10_000, init = null }: TransactionOptions = {},
+  options: TransactionOptions = {},
+): TransactionResult & HistoryFindings {
+  requireOneOf('isolation level', level, [...isolationLevels, 'causal']);
+  const consistency = { kind: 'transactions', level } as const;
+  const accounting = {
+    consistency: level,
+    useOf: transactionUse,
+    isKeyed: false,
+    usesRealTime: dependsOnRealTime(consistency),
+    usesProcesses: dependsOnProcesses(consistency),
+  };
+  return runSync(withFindings(decideLevel(history, level, options), history, accounting, options));
+}
+
+function decideLevel(
+  history: readonly Operation[],
+  level: IsolationLevel,
+  { limitMs = 10_000, init = null }: TransactionOptions,
 ): TransactionResult {
   const deadlineMs = performance.now() + limitMs;
   const reader = new DependencyReader({ init, allowsDirtyReads: level === 'read-uncommitted' });
@@ -103,7 +128,7 @@ export function checkTransactions(
     // much faster and often succeeds, which proves this level too.
     const strongerLevel =
       level === 'read-atomic' ? 'snapshot-isolation' : 'strong-session-snapshot-isolation';
-    const { verdict } = checkTransactions(history, strongerLevel, { init, limitMs: limitMs / 2 });
+    const { verdict } = decideLevel(history, strongerLevel, { init, limitMs: limitMs / 2 });
     if (verdict === 'ok') return { verdict, ...counts };
   }
   const searchInput = { dependencies, timeOrderEdges, level, deadlineMs };

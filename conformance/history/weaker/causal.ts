@@ -15,18 +15,20 @@
  *   WriteHBInitRead and CyclicHB in the order that the session's reads force (`checkSessionView`).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
-import type { CausalLevel } from '../consistency.ts';
-import type { HistoryResult } from '../linearizability.ts';
-import type { Operation } from '../operation.ts';
+import { causalLevels, type CausalLevel } from '../consistency.ts';
+import { withFindings, type GapOptions } from '../evidence.ts';
+import { withinMemory } from '../heapLimit.ts';
+import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
+import { requireOneOf, type Operation } from '../operation.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';
 import { runSync, type Coroutine } from '../coroutine.ts';
 import { operationText } from '../why/operationText.ts';
-import { versionsOf, type Versions } from './versions.ts';
+import { sessionAccounting, versionsOf, type Versions } from './versions.ts';
 
 /** The memory limit for the vector clocks, in entries: operations times sessions. */
 export const causalCellsMax = 400_000_000;
 
-export interface CausalOptions {
+export interface CausalOptions extends GapOptions {
   readonly limitMs?: number;
   /** The initial value of every key. Default: null. */
   readonly init?: unknown;
@@ -41,11 +43,21 @@ export function checkCausal(
   history: readonly Operation[],
   level: CausalLevel = 'causal',
   options: CausalOptions = {},
-): HistoryResult {
+): CheckedHistory {
   return runSync(checkCausalYielding(history, level, options));
 }
 
 export function* checkCausalYielding(
+  history: readonly Operation[],
+  level: CausalLevel,
+  options: CausalOptions,
+): Coroutine<CheckedHistory> {
+  requireOneOf('causal level', level, causalLevels);
+  const result = yield* withinMemory(history.length, findBadPattern(history, level, options));
+  return yield* withFindings(result, history, sessionAccounting(level), options);
+}
+
+function* findBadPattern(
   history: readonly Operation[],
   level: CausalLevel,
   options: CausalOptions,

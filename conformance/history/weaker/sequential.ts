@@ -6,9 +6,13 @@
  * A violation is confirmed with a second hash seed, and then minimized.
  */
 import { toColumnsYielding, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import { modelAccounting, withFindings } from '../evidence.ts';
+import { withinMemory } from '../heapLimit.ts';
 import { showValue } from '../interner.ts';
 import {
-  checkLinearizableYielding,
+  decideLinearizability,
+  explanationDeadlineMs,
+  type CheckedHistory,
   type CheckOptions,
   type HistoryResult,
 } from '../linearizability.ts';
@@ -20,7 +24,7 @@ import { linearizedRows } from '../search/findOrder.ts';
 import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { runSync, runYielding, type Coroutine } from '../coroutine.ts';
-import type { LongestPrefix } from '../why/explain.ts';
+import { explanationFailureNote, type LongestPrefix } from '../why/explain.ts';
 import { operationText } from '../why/operationText.ts';
 import { findInvalidEventualRead } from './eventualReads.ts';
 import {
@@ -40,7 +44,7 @@ export function checkSequential(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions = {},
-): HistoryResult {
+): CheckedHistory {
   return runSync(checkSequentialYielding(history, model, options));
 }
 
@@ -49,7 +53,7 @@ export function checkSequentialAsync(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
-): Promise<HistoryResult> {
+): Promise<CheckedHistory> {
   return runYielding(checkSequentialYielding(history, model, options), options.signal);
 }
 
@@ -57,9 +61,11 @@ function* checkSequentialYielding(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions,
-): Coroutine<HistoryResult> {
+): Coroutine<CheckedHistory> {
   const columns = 'table' in history ? { ...history } : yield* toColumnsYielding(history);
-  return yield* restartOnNewField(() => searchSequentialOrder(columns, model, options));
+  const work = restartOnNewField(() => searchSequentialOrder(columns, model, options));
+  const result = yield* withinMemory(columns.count, work);
+  return yield* withFindings(result, columns, modelAccounting('sequential', model), options);
 }
 
 function* searchSequentialOrder(
@@ -78,7 +84,7 @@ function* searchSequentialOrder(
   };
   const counts = { operations: columns.count, steps: 0 };
   for (const candidate of tieBrokenHistories.length > 0 ? tieBrokenHistories : [columns]) {
-    const linearizability = yield* checkLinearizableYielding(candidate, model, quickCheck);
+    const linearizability = yield* decideLinearizability(candidate, model, quickCheck);
     counts.steps += linearizability.steps;
     if (linearizability.verdict === 'ok') return { verdict: 'ok', ...counts };
   }
@@ -91,7 +97,7 @@ function* searchSequentialOrder(
   // valid order probably lies close to its linearization, so search there first.
   if (
     tieBrokenHistories.length > 0 &&
-    (yield* checkLinearizableYielding(columns, model, quickCheck)).verdict === 'ok'
+    (yield* decideLinearizability(columns, model, quickCheck)).verdict === 'ok'
   ) {
     const guide = yield* linearizationGuide(columns, model, wholeInput, deadlineMs);
     const search = new SequentialSearch(wholeInput, seed, guide);
@@ -110,12 +116,18 @@ function* searchSequentialOrder(
     if (outcome === 'violation') {
       const confirmation = yield* new SequentialSearch(input, seed ^ 0x5bd1e995).run(budget);
       if (confirmation !== 'violation') continue;
-      const explainUntilMs = performance.now() + (options.explainMs ?? 2000);
-      return {
-        verdict: 'violation',
-        ...counts,
-        ...(yield* explainViolation(columns, model, input, explainUntilMs)),
-      };
+      const reason = 'no order that keeps the order of each process is legal';
+      const violation = { verdict: 'violation', ...counts, reason } as const;
+      options.onViolation?.(violation);
+      const explainUntilMs = explanationDeadlineMs(deadlineMs, options);
+      try {
+        return {
+          ...violation,
+          ...(yield* explainViolation(columns, model, input, explainUntilMs)),
+        };
+      } catch (cause) {
+        return { ...violation, notes: [explanationFailureNote(cause)] };
+      }
     }
     if (input !== wholeInput) continue;
     if (outcome === 'ok') return { verdict: 'ok', ...counts };

@@ -14,16 +14,25 @@
  * guarantees across keys, see causal.ts.
  */
 import { adjacency, components, type Arc } from '../../value/components.ts';
-import type { SessionGuarantee } from '../consistency.ts';
+import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
+import { runSync } from '../coroutine.ts';
+import { withFindings, type GapOptions } from '../evidence.ts';
 import { showValue } from '../interner.ts';
-import type { HistoryResult } from '../linearizability.ts';
-import type { Operation } from '../operation.ts';
+import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
+import { requireOneOf, type Operation } from '../operation.ts';
 import { pushTo } from '../transactions/keyWriters.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
 import { operationText } from '../why/operationText.ts';
 import { findViolatingPairs } from './violatingPairs.ts';
 import { SessionSearch, type KeyConstraints } from './sessionSearch.ts';
-import { endOf, sessionsOf, versionsOf, withoutRetries, type Versions } from './versions.ts';
+import {
+  endOf,
+  sessionAccounting,
+  sessionsOf,
+  versionsOf,
+  withoutRetries,
+  type Versions,
+} from './versions.ts';
 
 interface SessionViolation {
   readonly anomaly: string;
@@ -41,8 +50,9 @@ export function checkSessions(
   history: readonly Operation[],
   guarantees: readonly SessionGuarantee[],
   init: unknown = null,
-  { limitMs }: { readonly limitMs?: number } = {},
-): HistoryResult {
+  options: GapOptions & { readonly limitMs?: number } = {},
+): CheckedHistory {
+  for (const each of guarantees) requireOneOf('session guarantee', each, sessionGuarantees);
   // Matches each read with the write that it read from. `false` allows repeated values.
   const versions = versionsOf(withoutRetries(history), false, init);
   const counts = { operations: history.length, steps: 0 };
@@ -50,9 +60,12 @@ export function checkSessions(
     findImpossibleRead(versions) ??
     findAmbiguousReadViolation(versions, guarantees) ??
     findOrderViolation(versions, guarantees);
-  return found === undefined
-    ? { ...searchAmbiguousKeys(versions, guarantees, limitMs), ...counts }
-    : { verdict: 'violation', ...counts, ...found };
+  const result: HistoryResult =
+    found === undefined
+      ? { ...searchAmbiguousKeys(versions, guarantees, options.limitMs), ...counts }
+      : { verdict: 'violation', ...counts, ...found };
+  const accounting = sessionAccounting(`session=${guarantees.join(',')}`);
+  return runSync(withFindings(result, history, accounting, options));
 }
 
 /**

@@ -9,8 +9,18 @@
  * that no write can have served is ignored.
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
-import type { SessionGuarantee } from '../consistency.ts';
-import type { Operation } from '../operation.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
+import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
+import { runSync } from '../coroutine.ts';
+import {
+  withFindings,
+  type Accounting,
+  type GapOptions,
+  type HistoryFindings,
+} from '../evidence.ts';
+import type { ResultUse } from '../model.ts';
+import { ignoredRead, write } from '../models/resultUse.ts';
+import { requireOneOf, type Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
 import { findViolatingPairs, type ViolatingPair } from './violatingPairs.ts';
 import { findOrderViolation, searchAmbiguousKeys } from './sessions.ts';
@@ -18,12 +28,13 @@ import {
   endOf,
   foldCandidateWrites,
   versionsOf,
+  versionUse,
   withoutRetries,
   type Versions,
 } from './versions.ts';
 
 /** The requirements that {@link checkStaleness} enforces. */
-export interface StalenessBounds {
+export interface StalenessBounds extends GapOptions {
   /**
    * Maximum time from the completion of a definitely newer write to the start of a read, in the
    * history's time unit. Default: unbounded.
@@ -71,9 +82,44 @@ export interface StalenessReport {
 export function checkStaleness(
   history: readonly Operation[],
   bounds: StalenessBounds = {},
+): StalenessReport & HistoryFindings {
+  for (const each of bounds.sessions ?? [])
+    requireOneOf('session guarantee', each, sessionGuarantees);
+  const operations = withoutRetries(history);
+  const report = measureAndCompare(operations, bounds);
+  const answered = operations.filter((each) => each.status === 'ok' && isEventualRead(each));
+  const accounting = stalenessAccounting(bounds, answered.length - report.reads);
+  return runSync(withFindings(report, history, accounting, bounds));
+}
+
+export function stalenessAccounting(
+  { staleness, sessions = [] }: StalenessBounds,
+  unmeasuredReads = 0,
+): Accounting {
+  const usesProcesses = sessions.length > 0;
+  const useOf = (operation: Operation): ResultUse => {
+    const use = versionUse(operation);
+    if (use.role !== 'observation' || usesProcesses || isEventualRead(operation)) return use;
+    return operation.op === 'cas' ? write : ignoredRead;
+  };
+  const gaps: Gap[] = [];
+  if (staleness === undefined && !usesProcesses)
+    gaps.push(gap('unbounded-staleness', 'no bound was given, so any staleness passes'));
+  if (unmeasuredReads > 0) {
+    const text = 'an eventual read of a value that had not been written is not measured';
+    const next = 'Check the history with checkHistory, which rejects such a read.';
+    gaps.push(gap('ignored-result', text, { count: unmeasuredReads, next }));
+  }
+  const consistency = staleness === undefined ? 'staleness' : `staleness=${staleness}`;
+  return { consistency, useOf, isKeyed: true, usesRealTime: true, usesProcesses, gaps };
+}
+
+function measureAndCompare(
+  history: readonly Operation[],
+  bounds: StalenessBounds,
 ): StalenessReport {
   // Matches each read with the writes that it may have read from. `false` allows repeated values.
-  const versions = versionsOf(withoutRetries(history), false, bounds.init);
+  const versions = versionsOf(history, false, bounds.init);
   const measurements = measureStaleness(versions);
   const pairs = findViolatingPairs(versions);
   const { sessions = [] } = bounds;

@@ -8,7 +8,10 @@
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import { operationsOf, toColumns } from '../columns.ts';
+import type { Accounting } from '../evidence.ts';
 import { Interner, showValue } from '../interner.ts';
+import type { ResultUse } from '../model.ts';
+import { compared, ignoredRead, writeUse } from '../models/resultUse.ts';
 import { HistoryError, OperationError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
@@ -169,6 +172,23 @@ function isWrite(operation: Operation): boolean {
   throw new HistoryError(
     `unsupported operation "${op}": expected get, put, cas, delete, read or write`,
   );
+}
+
+/** A `cas` that did not swap names no version, so these checkers cannot use its result. */
+export function versionUse(operation: Operation): ResultUse {
+  const { op, result } = operation;
+  if (op === 'cas') return result === true ? compared : ignoredRead;
+  return readOperations.has(op) ? compared : writeUse(operation);
+}
+
+export function sessionAccounting(consistency: string): Accounting {
+  return {
+    consistency,
+    useOf: versionUse,
+    isKeyed: true,
+    usesRealTime: false,
+    usesProcesses: true,
+  };
 }
 
 function writersByValue(

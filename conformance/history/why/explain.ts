@@ -11,11 +11,12 @@ import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { Machine, Model, Partition } from '../model.ts';
 import { toModelOperation } from '../models/bigInts.ts';
-import type { Operation } from '../operation.ts';
+import { NewFieldAccessError } from '../models/fieldTracking.ts';
+import { UnsoundModelError, type Operation } from '../operation.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import { sortByTimeYielding } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
-import { yieldMask, type Coroutine } from '../coroutine.ts';
+import { runUntil, yieldMask, type Coroutine } from '../coroutine.ts';
 import { CoreFinder, tailMax, checkRows, type ViolationCore } from './violationCore.ts';
 import { nextCandidates, findFrontier, type Frontier } from './frontier.ts';
 import { operationText } from './operationText.ts';
@@ -64,27 +65,45 @@ export function briefViolation(
   return { key, reason: `no order of the ${partition.rows.length} ${subject} is legal` };
 }
 
+/** As much of an explanation as could be found, with a note if that is not all. */
+type PartialExplanation = Partial<Explanation> & { readonly notes?: readonly string[] };
+
+/** The violation is already certain, so it is reported even if this fails or runs out of time. */
 export function* explain(
   columns: Columns,
   decision: PartitionDecision,
   model: Model,
-  limitMs: number,
-): Coroutine<Explanation | Pick<Explanation, 'key' | 'reason'>> {
-  const briefResult = briefViolation(columns, decision);
-  if (limitMs === 0) return briefResult;
-  const describe = describerFor(model);
-  const frontier = yield* findFrontier(columns, decision, model);
-  const prefixInfo = yield* describePrefix(columns, frontier, model, describe);
-  const diagnosis = yield* diagnose({ columns, decision, model, describe, frontier, prefixInfo });
-  const operationsInvolved = yield* operationsAt(columns, diagnosis.rows);
-  return {
-    key: briefResult.key,
-    reason: diagnosis.reason,
-    operationsInvolved,
-    ...(model.describe === undefined ? {} : { told: operationsInvolved.map(describe) }),
-    minimal: diagnosis.minimal,
-    longestPrefix: prefixInfo.prefix,
+  deadlineMs: number,
+): Coroutine<PartialExplanation> {
+  let found: PartialExplanation = briefViolation(columns, decision);
+  const work = function* (): Coroutine<PartialExplanation> {
+    const describe = describerFor(model);
+    const frontier = yield* findFrontier(columns, decision, model);
+    const prefixInfo = yield* describePrefix(columns, frontier, model, describe);
+    found = { ...found, longestPrefix: prefixInfo.prefix };
+    const diagnosis = yield* diagnose({ columns, decision, model, describe, frontier, prefixInfo });
+    const operationsInvolved = yield* operationsAt(columns, diagnosis.rows);
+    return {
+      key: found.key,
+      reason: diagnosis.reason,
+      operationsInvolved,
+      ...(model.describe === undefined ? {} : { told: operationsInvolved.map(describe) }),
+      minimal: diagnosis.minimal,
+      longestPrefix: prefixInfo.prefix,
+    };
   };
+  try {
+    const explanation = yield* runUntil(deadlineMs, work());
+    return explanation ?? { ...found, notes: ['no further explanation: time limit reached'] };
+  } catch (cause) {
+    return { ...found, notes: [explanationFailureNote(cause)] };
+  }
+}
+
+/** Rethrows the errors that put the violation itself in doubt. */
+export function explanationFailureNote(cause: unknown): string {
+  if (cause instanceof NewFieldAccessError || cause instanceof UnsoundModelError) throw cause;
+  return `no further explanation: ${cause instanceof Error ? cause.message : String(cause)}`;
 }
 
 /** Returns a formatter that uses the model's `describe`, and falls back to the default format. */

@@ -9,6 +9,7 @@ import { valueReturningOps } from '../../history/file/lineReader.ts';
 import { sameValue, showValue } from '../../history/interner.ts';
 import type { Operation } from '../../history/operation.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 import { fieldArgument, ruleExample, ruleText, usesField } from './rules.ts';
 import type { Field, FieldArgument, Rule } from './rules.ts';
 
@@ -25,6 +26,7 @@ export interface Mapping {
   /** True if no action takes the key, so that each key has its own instance of the spec. */
   readonly isPerKey: boolean;
   readonly notes: readonly string[];
+  readonly gaps: readonly Gap[];
 }
 
 const processParameter = /^(?:process|proc|self|client|thread)$/i;
@@ -106,19 +108,32 @@ export function mapOperations(
       `Record a key for every operation, or pass it to the actions: ${ruleExample}.`,
     );
   }
-  const ignoredFields = [...rules].flatMap(([op, opRules]) =>
+  const gaps = [...rules].flatMap(([op, opRules]) =>
     recordedFields(byName.get(op)!)
       .filter(
         (field) =>
           !(isPerKey && field === 'key') && opRules.some((rule) => !usesField(rule, field)),
       )
-      .map((field) => `the ${field} of ${op}`),
+      .map((field) =>
+        gap(
+          field === 'result' ? 'ignored-result' : 'ignored-field',
+          `not checked: the ${field} of ${op}`,
+          {
+            name: op,
+            next: `Pass the ${field} to the action with --action.`,
+          },
+        ),
+      ),
   );
   const notes = [
     `actions${isPerKey ? ', with one instance of the spec per key' : ''}: ${[...rules.values()].flat().map(ruleText).join(', ')}`,
-    ...(ignoredFields.length === 0 ? [] : [`not checked: ${ignoredFields.join(', ')}`]),
   ];
-  return { rules, isPerKey, notes };
+  const unusedRules = userRules.filter((rule) => ![...rules.values()].flat().includes(rule));
+  for (const { op } of unusedRules) {
+    const text = `--action maps ${op}, but no such operation took effect`;
+    gaps.push(gap('unchecked-operation', text, { name: op }));
+  }
+  return { rules, isPerKey, notes, gaps };
 }
 
 function hasField(operations: readonly Operation[], field: Field): boolean {

@@ -10,6 +10,7 @@ import { operationsOf, type Columns } from '../../history/columns.ts';
 import type { DerivedModel } from '../../history/linearizeFiles.ts';
 import type { Model } from '../../history/model.ts';
 import { toModelOperation } from '../../history/models/bigInts.ts';
+import { compared, write } from '../../history/models/resultUse.ts';
 import {
   HistoryError,
   ModelLimit,
@@ -19,6 +20,7 @@ import {
 import { operationText } from '../../history/why/operationText.ts';
 import { specFiles } from '../../model/specFiles.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 import type { SpecFlags } from '../specFlags.ts';
 import { compileSpec, type CompiledSpec } from './compiledSpec.ts';
 import { mapOperations, namesMatching, requireAction, type Mapping } from './mapping.ts';
@@ -73,6 +75,11 @@ export async function specModel(
       throw isInputError ? new OperationError(row, error.message) : error;
     }
   }
+  const withResults = new Set(
+    [...mapping.rules].flatMap(([op, rules]) =>
+      rules.some((rule) => usesField(rule, 'result')) ? op : [],
+    ),
+  );
   const model: Model<StateSet> = {
     name: specName(options.spec),
     operations: columns.names,
@@ -80,11 +87,14 @@ export async function specModel(
     step: (states, operation) => evaluate(operation, () => machine.step(states, operation)),
     whyNot: (states, operation) => evaluate(operation, () => machine.whyNot(states, operation)),
     pure: (operation) => machine.isReadOnly(operation),
+    // Without any results, the guards of the actions are all that a history can violate.
+    resultUse: ({ op }) => (withResults.size === 0 || withResults.has(op) ? compared : write),
     hash: ({ key }) => key,
     describeState: String,
     ...(mapping.isPerKey && { partition: ({ key }) => key }),
   };
-  return { model, notes: [...mapping.notes, ...unusedPartNotes(spec, mapping, silent)] };
+  const gaps = [...mapping.gaps, ...unusedPartGaps(spec, mapping, silent)];
+  return { model, notes: mapping.notes, gaps };
 }
 
 export const specName = (path: string): string => `${basename(path, '.tla')}.tla`;
@@ -185,11 +195,11 @@ function distinctRequests(
   return rows.values();
 }
 
-function unusedPartNotes(
+function unusedPartGaps(
   { actions, cfg }: CompiledSpec,
   { rules }: Mapping,
   silent: readonly string[],
-): string[] {
+): Gap[] {
   const usedActions = [...silent, ...actionsIn([...rules.values()].flat())];
   const unusedActions = [...actions.keys()].filter((name) => !usedActions.includes(name));
   const formulas = [
@@ -199,11 +209,17 @@ function unusedPartNotes(
     ...cfg.actionConstraints,
   ];
   return [
-    ...(unusedActions.length === 0
-      ? []
-      : [`actions never taken (see --silent): ${unusedActions.join(', ')}`]),
-    ...(formulas.length === 0
-      ? []
-      : [`formulas of the cfg that linearize does not evaluate: ${formulas.join(', ')}`]),
+    ...unusedActions.map((name) =>
+      gap('unchecked-action', `no operation takes the action ${name}`, {
+        name,
+        next: 'Record the operation, or allow the action to occur unrecorded with --silent.',
+      }),
+    ),
+    ...formulas.map((name) =>
+      gap('unchecked-property', `linearize does not evaluate the cfg's formula ${name}`, {
+        name,
+        next: 'Check the spec itself with bisim check.',
+      }),
+    ),
   ];
 }

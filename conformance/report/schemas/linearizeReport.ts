@@ -1,5 +1,6 @@
 /** The schema of the output of `bisim linearize --json`. */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
 const count = z.number().int().nonnegative();
@@ -85,6 +86,7 @@ export const linearizeReportSchema = z.object({
   files: z.array(file),
   /** The command that reproduces this run. */
   repeat: z.string(),
+  ...conclusionFields,
 });
 
 export type LinearizeReport = z.output<typeof linearizeReportSchema>;

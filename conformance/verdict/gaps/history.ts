@@ -1,4 +1,49 @@
 import type { GapKindTable } from './gapKind.ts';
 
-/** The gaps of client histories. */
-export const historyGaps = {} as const satisfies GapKindTable;
+/** The gaps of checking client histories. */
+export const historyGaps = {
+  'ignored-result': {
+    meaning: 'An operation has a recorded result, or a part of one, that is not compared.',
+    next: 'Record the result as the model expects it, or use a model that compares it.',
+  },
+  'ignored-field': {
+    meaning: 'A history has a field that is not read, which may be a misspelling.',
+    next: 'Rename the field if it matters, and otherwise remove it.',
+  },
+  'ignored-record': {
+    meaning: 'A record with a result was skipped, because it names no process or operation.',
+    next: 'Record the process with every call and response.',
+  },
+  'truncated-history': {
+    meaning: 'A history file ends early, so its last operations are missing.',
+    next: 'Close the recorder before the file is checked.',
+  },
+  'null-values': {
+    meaning: 'Every value in a history is null, so no read could be stale.',
+    next: 'Record what is written as "value" and what is read as "result".',
+  },
+  'normalized-values': {
+    meaning: 'A history is valid only after its values are converted.',
+    next: 'Record reads and writes with the same types, and a missing value as null.',
+  },
+  'inferred-initial-state': {
+    meaning: 'The first read is trusted, because the initial state is not known.',
+    next: 'Give the initial state with --init.',
+  },
+  'eventual-reads': {
+    meaning: 'Reads marked "eventual" may return any value that has been written.',
+    next: 'Check them with --consistency staleness=N or session, or remove the mark.',
+  },
+  'no-real-time-order': {
+    meaning: 'Timestamps are missing or equal, so operations count as concurrent.',
+    next: 'Record the times of calls and responses with a finer clock.',
+  },
+  'no-process-order': {
+    meaning: 'Each operation has a process of its own, so there is no session order to check.',
+    next: 'Record the client as the process, and not the request.',
+  },
+  'unbounded-staleness': {
+    meaning: 'Staleness was measured, but not compared with a bound.',
+    next: 'Pass the bound as "staleness", or session guarantees as "sessions".',
+  },
+} as const satisfies GapKindTable;

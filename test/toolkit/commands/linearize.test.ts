@@ -44,12 +44,13 @@ const staleRead = {
   invoke: 2,
   return: 3,
 };
+const freshRead = { ...staleRead, result: 'a' };
 const toJsonLines = (...records: unknown[]): string =>
   records.map((record) => `${JSON.stringify(record)}\n`).join('');
 
 describe('bisim linearize', () => {
   it('returns the verdict as the exit code, and a report that matches its schema', async () => {
-    const good = await run([writeFile('good.jsonl', toJsonLines(put))]);
+    const good = await run([writeFile('good.jsonl', toJsonLines(put, freshRead))]);
     const bad = await run([writeFile('bad.jsonl', toJsonLines(put, staleRead))]);
 
     expect([good.exitCode, bad.exitCode]).toEqual([0, 1]);
@@ -139,8 +140,8 @@ describe('bisim linearize', () => {
     await expect(run([writeFile('empty.jsonl', '')])).rejects.toThrow('no operation');
     const failed = writeFile('failed.jsonl', toJsonLines({ ...put, status: 'fail' }));
     await expect(run([failed])).rejects.toThrow('every operation failed');
-    const truncatedFile = writeFile('torn.jsonl', `${toJsonLines(put)}{"proc`);
-    await expect(run([truncatedFile])).rejects.toThrow('torn.jsonl:2: the last line is truncated');
+    const truncatedFile = writeFile('torn.jsonl', `${toJsonLines(put, freshRead)}{"proc`);
+    await expect(run([truncatedFile])).rejects.toThrow('torn.jsonl:3: the last line is truncated');
     expect((await run([truncatedFile], { recover: true })).exitCode).toBe(0);
   });
 

@@ -42,7 +42,9 @@ it.each([
   ['shard', ['client,op,key,value,start_ns,end_ns,shard', '1,put,k,1,1,2,a']],
   ['ky', ['{:type :invoke :process 1 :f :write :value 1 :time 3 :ky 2}']],
 ])('names the ignored field %s and no other', async (field, lines) => {
-  expect(await reportFor(lines)).toContain(`fields that were not read: "${field}"\n`);
+  expect((await reportFor(lines)).match(/the field .* is not read/g)).toEqual([
+    `the field "${field}" is not read`,
+  ]);
 });
 
 const controlText = 'a\n::b\u001b\u009b\u2028';

@@ -70,6 +70,6 @@ describe('requests and responses that are nested objects', () => {
     const get = { client: 2, op: { Get: { key: 'a' } }, call: 2, ret: [3, { Value: 2 }] };
     expect(await verdictOf([put, { ...get, ret: [3, { Value: 1 }] }])).toBe('ok');
     expect(await verdictOf([put, get])).toBe('violation');
-    expect(await verdictOf([put, { ...get, ret: null }])).toBe('ok');
+    expect(await verdictOf([put, { ...get, ret: null }])).toBe('unknown');
   });
 });

@@ -8,7 +8,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Format } from '../detectFormat.ts';
 import { isNativeRecord } from '../detectFormat.ts';
 import { checkSingleHistory } from '../historyFile.ts';
-import { HistoryFileError } from '../lineReader.ts';
+import { HistoryFileError, lacksLocation } from '../lineReader.ts';
 import type { LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../operation.ts';
 import type { Adapter, Fields } from './adapter.ts';
@@ -34,14 +34,16 @@ export interface ForeignSource {
   readonly recover: boolean;
   /** The one-based index of the history to read, if the file contains several. */
   readonly history?: number;
+  /** Receives the records, and is told what is left out. */
+  readonly reader: LineReader;
 }
 
 export async function readForeign(
   bytes: AsyncIterable<Buffer>,
   format: Exclude<Format, 'lines'>,
   source: ForeignSource,
-  reader: LineReader,
 ): Promise<void> {
+  const { reader } = source;
   const text = decodeUtf8(bytes, source.name);
   let adapter: Adapter | undefined;
   let initialValue: unknown;
@@ -53,13 +55,14 @@ export async function readForeign(
     }
     if (isAnnotation(record as Fields)) {
       initialValue ??= initialValueOf(record as Fields);
+      if (recognizeFields(Object.keys(record)).has('result')) reader.noteSkippedResult(line);
       continue;
     }
     adapter ??= adapterFor(record as Fields);
     try {
       for (const converted of adapter.convert(record as Fields)) reader.record(converted, line);
     } catch (cause) {
-      if (cause instanceof HistoryFileError || !(cause instanceof HistoryError)) throw cause;
+      if (!lacksLocation(cause)) throw cause;
       throw new HistoryFileError(source.name, line, cause.message, cause);
     }
   }

@@ -5,9 +5,11 @@
  * timestamps. The nemesis, Jepsen's fault injector, is not a client, and its events are skipped.
  */
 import type { FormatDefaults } from '../../columns.ts';
+import { isSuccessWord } from '../../models/resultUse.ts';
 import { HistoryError } from '../../operation.ts';
 import { jepsenLogLine } from '../detectFormat.ts';
-import { valueReturningOps, HistoryFileError } from '../lineReader.ts';
+import { sameValue } from '../../interner.ts';
+import { completionResult, valueReturningOps, HistoryFileError } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { EdnReader } from './edn.ts';
 import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
@@ -16,6 +18,7 @@ import { textLines } from './textLines.ts';
 import { RequiredFieldTracker } from './adapter.ts';
 
 interface PendingCall {
+  readonly key: unknown;
   readonly value: unknown;
   readonly isKeyed: boolean;
 }
@@ -86,7 +89,7 @@ export class JepsenAdapter implements Adapter {
       const { isKeyed, ...call } = callOf(stripColon(f), value, keyField);
       this.#requiredFields.noteCall(call.op, 'value' in event);
       this.#isKeyed = isKeyed;
-      this.#pending.set(process, { value: call.value, isKeyed });
+      this.#pending.set(process, { ...call, isKeyed });
       this.#lastEventTimes.set(process, time);
       return [{ type, process, ...call, time }];
     }
@@ -104,9 +107,7 @@ export class JepsenAdapter implements Adapter {
     if (pending !== undefined) {
       this.#lastEventTimes.set(process, time);
       return [
-        type === 'ok'
-          ? { ...completion, result: resultOf(stripColon(f), value, pending) }
-          : completion,
+        type === 'ok' ? { ...completion, result: resultOf(event, value, pending) } : completion,
       ];
     }
     // Only the completion was recorded. The call may have started at any time after the process's
@@ -115,7 +116,7 @@ export class JepsenAdapter implements Adapter {
     this.#lastEventTimes.set(process, time);
     const { isKeyed, ...call } = callOf(stripColon(f), value, keyField, this.#isKeyed);
     const invocation = { type: 'invoke', process, ...call, time: invokeTime };
-    const result = resultOf(stripColon(f), value, { value: call.value, isKeyed });
+    const result = resultOf(event, value, { ...call, isKeyed });
     return [invocation, type === 'ok' ? { ...completion, result } : completion];
   }
 }
@@ -226,21 +227,28 @@ function toInvokedMicroOperation(microOperation: unknown): unknown {
   return [name, key, name === 'r' ? null : value];
 }
 
-function resultOf(f: unknown, value: unknown, pending: PendingCall): unknown {
+function resultOf(event: Fields, value: unknown, pending: PendingCall): unknown {
+  const f = stripColon(event['f']);
   if (f === 'txn' || isTransaction(value)) {
     const microOperations = Array.isArray(value) ? (value as unknown[][]) : [];
     return microOperations.flatMap(([kind, , observed = null]) =>
       microOperationKind(kind) === 'r' ? [observed] : [],
     );
   }
-  if (f === 'cas') return true;
-  const observed = pending.isKeyed && Array.isArray(value) ? (value as unknown[])[1] : value;
-  if (valueReturningOps.includes(canonicalOperation(String(f)))) return observed;
-  const written = isTransfer(observed) ? withStringAccounts(observed) : observed;
-  // The completion of a write repeats the written value, which is not a result.
-  return written === pending.value || JSON.stringify(written) === JSON.stringify(pending.value)
-    ? null
-    : observed;
+  const op = canonicalOperation(String(f));
+  const isRead = valueReturningOps.includes(op);
+  const separateResult = event['result'] ?? event['output'] ?? null;
+  if (!isRead && separateResult !== null)
+    return op === 'cas' && isSuccessWord(separateResult) ? true : separateResult;
+  // A completion may omit the key of its call, as the last read of a set sometimes does.
+  const repeatsKey =
+    pending.isKeyed &&
+    Array.isArray(value) &&
+    value.length === 2 &&
+    sameValue(value[0], pending.key);
+  const observed = repeatsKey ? (value as unknown[])[1] : value;
+  const isArgument = !isRead && isTransfer(observed);
+  return completionResult(op, isArgument ? withStringAccounts(observed) : observed, pending.value);
 }
 
 interface Transfer {

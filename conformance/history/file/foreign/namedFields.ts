@@ -6,6 +6,7 @@
  */
 import { isObject } from '../../../value/isObject.ts';
 import type { FormatDefaults } from '../../columns.ts';
+import { isSuccessWord } from '../../models/resultUse.ts';
 import { HistoryError } from '../../operation.ts';
 import { valueReturningOps } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
@@ -124,7 +125,9 @@ export class NamedFieldsAdapter implements Adapter {
     if (status === 'ok')
       this.#requiredFields.noteResult(call.op, hasAny(fields, ['value', 'result']));
     const times = { invoke, return: status === 'info' ? null : end, status };
-    const result = call.op === 'cas' && typeof observed !== 'boolean' ? true : observed;
+    // Without a result, the status says whether a cas swapped. The reader checks any other result.
+    const hasSwapped = call.op === 'cas' && (observed === null || isSuccessWord(observed));
+    const result = hasSwapped ? true : observed;
     return [{ process, ...call, ...(isRead ? { value: null } : {}), result, ...times }];
   }
 

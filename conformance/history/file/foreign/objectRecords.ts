@@ -17,7 +17,7 @@ type Syntax = 'json' | 'edn';
 export async function* readObjectRecords(
   text: TextSource,
   syntax: Syntax,
-  { name, recover, history }: ForeignSource,
+  { name, recover, history, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   const splitter = new ObjectSplitter(syntax);
   const selector = new HistorySelector(history ?? 1);
@@ -31,6 +31,8 @@ export async function* readObjectRecords(
       }
     }
     const truncated = splitter.end();
+    if (truncated !== undefined) reader.noteTruncated(truncated.line);
+    else if (splitter.unclosedLine !== undefined) reader.noteUnclosedList(splitter.unclosedLine);
     if (truncated === undefined || recover) return selector.checkSelection(name, history);
     const problem = 'the record that starts here is truncated; use --recover to skip it';
     throw new HistoryFileError(name, truncated.line, problem);
@@ -229,6 +231,11 @@ class ObjectSplitter {
     this.#text += '\n';
     if (this.#start === -1 && !this.#findObjectStart(true)) return undefined;
     return { text: this.#text.slice(this.#start), line: this.#lineAt(this.#start) };
+  }
+
+  /** After `end`: the last line, if a list is still open. */
+  get unclosedLine(): number | undefined {
+    return this.#listDepth === 0 ? undefined : this.#lineAt(this.#at);
   }
 
   /** Discards the text that was already returned. */

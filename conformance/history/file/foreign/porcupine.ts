@@ -17,10 +17,11 @@ export function isPorcupine(record: Fields): boolean {
 
 export class PorcupineAdapter implements Adapter {
   readonly #namedFields = new NamedFieldsAdapter();
+  readonly #ignoredOutputs = new Set<string>();
   formatDefaults: FormatDefaults | undefined;
 
   get ignoredFields(): readonly string[] {
-    return this.#namedFields.ignoredFields;
+    return [...this.#namedFields.ignoredFields, ...this.#ignoredOutputs];
   }
 
   convert({ ClientId = 0, Input, Call, Output, Return }: Fields): readonly Fields[] {
@@ -37,12 +38,19 @@ export class PorcupineAdapter implements Adapter {
     if (Object.keys(input).length === 0) {
       throw new HistoryError('field "Input": expected an object that names the operation');
     }
+    const call = normalizeInput(input);
+    const op = operationOf(call);
     const response =
-      Object.keys(output).length === 0 ? { result: Output } : normalizeOutput(output);
+      Object.keys(output).length === 0
+        ? { result: Output }
+        : normalizeOutput(output, op, this.#ignoredOutputs);
+    // The output of a write is an unused field, which holds its zero value.
+    const isUnused = resultlessOperations.includes(op) && !response['result'];
     const records = this.#namedFields.convert({
       process: ClientId,
-      ...normalizeInput(input),
+      ...call,
       ...response,
+      ...(isUnused ? { result: null } : {}),
       ...times,
     });
     const zeroRead = records.find(
@@ -230,6 +238,8 @@ const unknownOutcomeFlags = [
   'ambiguous',
 ];
 const foundFlags = ['found', 'exists', 'present', 'ok'];
+const swappedFlags = ['swapped', 'ok', 'success', 'succeeded', 'applied'];
+const resultlessOperations = ['put', 'write', 'append', 'delete', 'enqueue', 'push'];
 
 /**
  * Go returns the zero value for a missing key, so a read of 0 or "" implies that this is the
@@ -249,13 +259,16 @@ function normalizeInput(input: Fields): Fields {
   });
   const namesOperation = fields.has('op') || fields.has('type');
   const call = namesOperation || flag === undefined ? input : withoutFlag(input, flag);
-  const { op, type } = Object.fromEntries(recognizeFields(Object.keys(call)));
   const value = fields.get('value');
-  const isRead = valueReturningOps.includes(
-    canonicalOperation(String(call[op ?? type ?? '']).toLowerCase()),
-  );
+  const isRead = valueReturningOps.includes(operationOf(call));
   if (!isRead || value === undefined || !isZero(call[value])) return call;
   return Object.fromEntries(Object.entries(call).filter(([name]) => name !== value));
+}
+
+function operationOf(call: Fields): string {
+  const fields = recognizeFields(Object.keys(call));
+  const name = call[fields.get('op') ?? fields.get('type') ?? ''];
+  return canonicalOperation(String(name).toLowerCase());
 }
 
 function withoutFlag(input: Fields, flag: string): Fields {
@@ -264,13 +277,24 @@ function withoutFlag(input: Fields, flag: string): Fields {
   return { op: isSet === true ? set : unset, ...others };
 }
 
-/** Extracts the result of a Go struct, or a `status` if the outcome is unknown. */
-function normalizeOutput(output: Fields): Fields {
+/**
+ * Extracts the result of a Go struct, or a `status` if the outcome is unknown. Adds the other fields
+ * that are in use to `ignored`.
+ */
+function normalizeOutput(output: Fields, op: string, ignored: Set<string>): Fields {
   const names = Object.keys(output);
   const hasFlag = (flagNames: readonly string[], expected: boolean): boolean =>
     names.some((name) => flagNames.includes(name.toLowerCase()) && output[name] === expected);
   if (hasFlag(unknownOutcomeFlags, true)) return { status: 'info' };
   const fields = recognizeFields(names);
-  const name = fields.get('value') ?? fields.get('result') ?? names[0] ?? '';
-  return { result: hasFlag(foundFlags, false) ? null : output[name] };
+  const swappedFlag = swappedFlags
+    .flatMap((flag) => names.filter((each) => each.toLowerCase() === flag))
+    .find((each) => typeof output[each] === 'boolean');
+  const valueField = fields.get('value') ?? fields.get('result') ?? names[0] ?? '';
+  const name = op === 'cas' ? (swappedFlag ?? valueField) : valueField;
+  for (const other of names) {
+    if (other !== name && output[other] && !foundFlags.includes(other.toLowerCase()))
+      ignored.add(`Output.${other}`);
+  }
+  return { result: op !== 'cas' && hasFlag(foundFlags, false) ? null : output[name] };
 }

@@ -24,7 +24,7 @@ const abortedId = '-1';
 
 export async function* readSessionLines(
   source: TextSource,
-  { name, recover }: ForeignSource,
+  { name, recover, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   const transactions = new Map<string, Transaction>();
   let invalidLine: number | undefined;
@@ -35,6 +35,7 @@ export async function* readSessionLines(
     if (match === null) {
       if (!recover) failInvalidLine(name, line);
       invalidLine = line;
+      reader.noteTruncated(line);
       continue;
     }
     const [, kind, key = '', value = '', session = '', txn = ''] = match;

@@ -15,7 +15,7 @@ interface Header {
 
 export async function* readTableRecords(
   text: TextSource,
-  { name, recover }: ForeignSource,
+  { name, recover, reader }: ForeignSource,
 ): AsyncIterable<SourceRecord> {
   let header: Header | undefined;
   for await (const { row, line, lacksLineBreak } of splitRows(text, name)) {
@@ -24,6 +24,8 @@ export async function* readTableRecords(
       if (found === undefined) continue;
       const { delimiter } = found;
       header = { delimiter, names: splitCells(row, delimiter).map((cell) => cell.trim()) };
+      const repeated = header.names.find((each, at, all) => each !== '' && all.indexOf(each) < at);
+      if (repeated !== undefined) reader.noteIgnoredField(repeated);
       continue;
     }
     const cells = splitCells(row, header.delimiter);
@@ -34,7 +36,7 @@ export async function* readTableRecords(
     }
     const { names, delimiter } = header;
     if (lacksLineBreak && cells.length < names.length) {
-      if (recover) return;
+      if (recover) return reader.noteTruncated(line);
       const problem = 'the last row is truncated; use --recover to skip it';
       throw new HistoryFileError(name, line, problem);
     }

@@ -1,0 +1,118 @@
+/**
+ * Finds out whether a user's model compares results, by giving it wrong ones. A `step` that forgets
+ * the comparison, or that rejects with null or false instead of undefined, accepts every history.
+ */
+import { isObject } from '../../value/isObject.ts';
+import type { Model, ResultUse, Shape } from '../model.ts';
+import type { Operation } from '../operation.ts';
+import {
+  compared,
+  comparedWithoutResult,
+  isAcknowledgement,
+  nothingCompared,
+  write,
+  wholeResult,
+} from './resultUse.ts';
+
+/** What is known about the operations that have one name and one type of result. */
+interface Observed {
+  probes: number;
+  /** The model has rejected such an operation. */
+  canFail: boolean;
+  rejectsWrongResult: boolean;
+  /** A wrong result was accepted, but led to another state, as when an ID is allocated. */
+  storesResult: boolean;
+}
+
+/** The legal steps that are probed for each name and type of result. */
+const probesMax = 4;
+
+const probesByModel = new WeakMap<Model, ResultProbe>();
+
+export class ResultProbe {
+  readonly #model: Model;
+  readonly #areStatesEqual: (one: unknown, other: unknown) => boolean;
+  readonly #observed = new Map<string, Map<string, Observed>>();
+
+  constructor(model: Model, areStatesEqual: (one: unknown, other: unknown) => boolean) {
+    this.#model = model;
+    this.#areStatesEqual = areStatesEqual;
+    probesByModel.set(model, this);
+  }
+
+  /** Call this after each step of the model. */
+  noteStep(state: unknown, operation: Operation, nextState: unknown): void {
+    if (operation.status !== 'ok') return;
+    const observed = this.#observedFor(operation);
+    if (nextState === undefined) observed.canFail = true;
+    else if (!observed.rejectsWrongResult && observed.probes < probesMax) {
+      observed.probes += 1;
+      try {
+        this.#probe(observed, state, operation, nextState);
+      } catch {
+        // A model that throws for a wrong result does not accept it.
+        observed.rejectsWrongResult = true;
+      }
+    }
+  }
+
+  useOf(operation: Shape): ResultUse {
+    const { probes, canFail, rejectsWrongResult, storesResult } = this.#observedFor(operation);
+    if (probes === 0 || rejectsWrongResult || (storesResult && canFail)) return compared;
+    const isBare = isAcknowledgement(operation);
+    if (canFail) return isBare ? compared : comparedWithoutResult;
+    const use = this.#model.pure?.(operation as Operation) === true ? nothingCompared : write;
+    return isBare ? use : { ...use, ignored: [wholeResult] };
+  }
+
+  #probe(observed: Observed, state: unknown, operation: Operation, nextState: unknown): void {
+    for (const result of wrongResults(operation.result)) {
+      // A copy would read every field, and the search would then stop merging equal operations.
+      const altered = Object.create(operation, { result: { value: result } }) as Operation;
+      const alteredState = this.#model.step(state, altered);
+      if (alteredState === undefined) {
+        observed.rejectsWrongResult = true;
+        return;
+      }
+      if (operation.result !== null)
+        observed.storesResult ||= !this.#areStatesEqual(alteredState, nextState);
+    }
+    observed.canFail ||= [nextState, this.#model.init].some(
+      (other) => this.#model.step(other, operation) === undefined,
+    );
+  }
+
+  #observedFor({ op, result }: Shape): Observed {
+    let byType = this.#observed.get(op);
+    if (byType === undefined) this.#observed.set(op, (byType = new Map()));
+    const type = result === null ? 'undefined' : typeof result;
+    let observed = byType.get(type);
+    if (observed === undefined) {
+      observed = { probes: 0, canFail: false, rejectsWrongResult: false, storesResult: false };
+      byType.set(type, observed);
+    }
+    return observed;
+  }
+}
+
+/** What the model is known to do with this result. One that was never probed is trusted. */
+export function probedUse(model: Model, operation: Shape): ResultUse {
+  return probesByModel.get(model)?.useOf(operation) ?? compared;
+}
+
+/** Results of the same type that differ from this one in one place. */
+function wrongResults(result: unknown): unknown[] {
+  if (typeof result === 'boolean') return [!result];
+  if (typeof result === 'number') return [result + 1, result - 1, -1, 2 ** 30];
+  if (typeof result === 'bigint') return [result + 1n, -1n];
+  if (typeof result === 'string') return [`${result}?`, null];
+  if (Array.isArray(result)) {
+    const [first, ...rest] = result as unknown[];
+    return [rest, [...(result as unknown[]), first ?? 0], [wrongResults(first)[0], ...rest]];
+  }
+  if (!isObject(result)) return ['?'];
+  const withWrongField = Object.entries(result).flatMap(([name, part]) =>
+    wrongResults(part).map((wrong) => ({ ...result, [name]: wrong })),
+  );
+  return [...withWrongField, { ...result, '?': 1 }];
+}
