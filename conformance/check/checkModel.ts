@@ -5,7 +5,7 @@
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
- *    and TLC confirms its result (crossCheck.ts).
+ *    TLC confirms its result (crossCheck.ts), and the engine confirms liveness (confirmLiveness.ts).
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
@@ -34,6 +34,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelMetadata } from '../spec/graphOf.ts';
 import type { GoalSpec } from '../system/goals.ts';
+import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
 import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
@@ -44,6 +45,7 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { gapOfOneModel, neverTakenActions, type SharedGap } from './sharedGaps.ts';
 import {
   caveatText,
+  differentTranslation,
   gapsAmong,
   lintText,
   modelNotes,
@@ -107,6 +109,8 @@ export interface CheckOptions {
   readonly secondOpinion?: boolean | 'counterexamples' | undefined;
   /** With both checkers, the engine's time limit. Default: it runs until TLC has finished. */
   readonly engineTimeoutMs?: number | undefined;
+  /** With both checkers, the engine confirms liveness even if the model is large. */
+  readonly confirmsAllLiveness?: boolean | undefined;
   /** With both checkers, compares their graphs as a whole even if they are large. */
   readonly comparesGraphs?: boolean | undefined;
   /** With both checkers, receives the engine's verdict on safety before TLC has confirmed it. */
@@ -358,8 +362,12 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   };
   const { checker = 'both', secondOpinion = true } = options;
   rejectUnfitChecker(options);
-  const original = readModelInput(files);
+  const input = readModelInput(files);
   const jar = await jarFor(options);
+  const { signal } = options;
+  const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
+  const translationGaps = (await requireCurrentTranslations(source)).map(differentTranslation);
+  const original = { ...input, gaps: [...input.gaps, ...translationGaps] };
   return {
     options: { ...options, files },
     model: applyOptions(original, options, jar),
@@ -493,7 +501,8 @@ class ResultCache {
     if (entry === undefined) return undefined;
     const { engineTimeoutMs, ...outcome } = entry;
     const hasMoreTime = (this.#context.options.engineTimeoutMs ?? 0) > (engineTimeoutMs ?? 0);
-    if (outcome.secondOpinion?.status === 'partial' && hasMoreTime) return undefined;
+    const { status, tlcOnly = [] } = outcome.secondOpinion ?? {};
+    if ((status === 'partial' || tlcOnly.length > 0) && hasMoreTime) return undefined;
     const hasGraph = this.#context.options.output === 'graph' && outcome.tlc.verdict === 'ok';
     const bytes = hasGraph ? await this.#cache?.get(this.#entryKey('graph')) : undefined;
     if (hasGraph && bytes === undefined) return undefined;
@@ -559,6 +568,7 @@ class ResultCache {
       checker: options.checker ?? 'both',
       secondOpinion: options.secondOpinion ?? true,
       comparesGraphs: output === 'graph' && options.comparesGraphs === true,
+      confirmsAllLiveness: options.confirmsAllLiveness === true,
       coverage: options.coverage,
       alias: options.alias ?? true,
       explain: options.explain ?? true,

@@ -259,7 +259,9 @@ class CrossCheck {
       tlcOnly: [...this.#search.temporal],
     };
     const engineGraph = tlcRun.tasks.graph ? {} : { ...run.outcome, decidedBy: 'tlc' as const };
-    return { ...outcome, ...engineGraph, tlc: outcome.tlc, secondOpinion };
+    const agreed = { ...outcome, ...engineGraph, tlc: outcome.tlc, secondOpinion };
+    if (this.#search.temporal.length === 0) return agreed;
+    return (await import('./confirmLiveness.ts')).confirmLiveness(agreed, this.#context);
   }
 
   /** Describes how the engine's result contradicts TLC's pass, if it does. */

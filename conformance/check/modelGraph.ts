@@ -166,6 +166,7 @@ function toCheckOptions(options: Omit<GraphSettings, 'seed'>): CheckOptions {
     signal,
     checker,
     engineTimeoutMs,
+    confirmsAllLiveness: engineTimeoutMs !== undefined,
     coverage: false,
     ...(jar !== undefined && { jar: { jar } }),
     cache: new Cache({ folder: options.cache, warn: options.onWarning ?? (() => undefined) }),
@@ -213,6 +214,7 @@ function projectCheckArguments(
     ...(effort !== 'none' && { reach }),
     secondOpinion,
     comparesGraphs,
+    confirmsAllLiveness: engineTimeoutMs !== undefined,
     engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
     // `tiny` tunes the JVM for a short run.
     tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyModelStatesMax },

@@ -55,7 +55,7 @@ function listedModels({ options, original }: CheckContext): ListedModel[] {
     cfg: resolve(folder, row.cfg),
   }));
   return models.some((each) => each.cfg === resolve(cfg))
-    ? models.filter((each) => existsSync(each.cfg) && existsSync(each.module))
+    ? models.filter((each) => existsSync(each.cfg))
     : [];
 }
 

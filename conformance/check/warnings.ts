@@ -15,7 +15,6 @@ import {
   locationPrefix,
   type Diagnostic,
 } from '../sources/diagnostic.ts';
-import { hasAlgorithm, hasChecksum, isUntranslated } from '../sources/pluscal.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { namesIn, type Cfg } from '../spec/cfg.ts';
 import type { Span } from '../spec/syntax.ts';
@@ -124,20 +123,20 @@ export function modelNotes(
 }
 
 export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
-  const texts = closure.map((path) => ({ path, text: readFileSync(path, 'utf8') }));
-  const bodies = parseDefinitions(texts.map(({ text }) => withoutComments(text)));
+  const bodies = parseDefinitions(
+    closure.map((path) => withoutComments(readFileSync(path, 'utf8'))),
+  );
   return [
     ...duplicateConstantWarnings(cfg),
     ...statePredicateWarnings(cfg, bodies),
     ...viewWarnings(cfg),
     ...constraintWarnings(cfg, bodies),
-    ...texts
-      .filter(({ text }) => hasAlgorithm(text) && !isUntranslated(text) && !hasChecksum(text))
-      .map(
-        ({ path }) =>
-          `the translation in ${basename(path)} has no checksum, so it is unknown whether its PlusCal algorithm was edited since: --translate checks the algorithm as it is now`,
-      ),
   ];
+}
+
+export function differentTranslation(path: string): Gap {
+  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it`;
+  return gap('different-translation', text, { name: basename(path, '.tla') });
 }
 
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */

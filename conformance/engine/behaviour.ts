@@ -119,7 +119,7 @@ const isBoxedAction = ({ term }: Subformula): boolean =>
  * its `[]`. These are checked as safety properties, because they must also hold on unfair
  * behaviours and on the step that violates a constraint, where liveness properties need not.
  */
-function extractNestedSafety(
+export function extractNestedSafety(
   term: Term,
   forSteps: boolean,
   declarations: Declared,

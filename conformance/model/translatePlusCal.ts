@@ -1,66 +1,92 @@
 /**
- * Translates a spec's PlusCal algorithm in a temporary folder, next to copies of the modules that
- * it extends.
+ * Translates the PlusCal algorithms of a spec's modules in a temporary copy of its folder.
  *
  * Invariant: the user's files are modified only on request, and each is then replaced atomically.
  */
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, join, relative } from 'node:path';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { defaultInitValueLine, hasAlgorithm } from '../sources/pluscal.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { writeAtomically } from '../sources/writeAtomically.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
+import { compareWithAlgorithms, modulesWhere, translatedText } from '../tlc/currentTranslation.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import { makeStage } from '../tlc/stage.ts';
-import { translate } from '../tlc/translate.ts';
 import type { SpecFiles } from './specFiles.ts';
 
-interface TranslatedSpec {
-  /** The translated spec with each of its cfgs, in the temporary folder. */
+export interface TranslatedSpec {
+  /** The spec with each of its cfgs, in the temporary folder if anything was translated. */
   readonly files: readonly SpecFiles[];
+  /** The paths of the modules that were translated. */
+  readonly translated: readonly string[];
   remove(): Promise<void>;
 }
 
 interface TranslateOptions {
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
-  /** Whether to also write the translation to the user's file. */
+  readonly allowOverrides?: boolean;
+  /** Whether to translate every algorithm, or only those whose translation is stale. */
+  readonly all: boolean;
+  /** Whether to also write the translations to the user's files. */
   readonly write: boolean;
+}
+
+async function modulesToTranslate(files: SpecFiles, options: TranslateOptions): Promise<string[]> {
+  if (!options.all) {
+    const compared = await compareWithAlgorithms({ ...files, ...options });
+    return compared.filter(({ status }) => status === 'stale').map(({ path }) => path);
+  }
+  const paths = modulesWhere(files, hasAlgorithm);
+  if (paths.length > 0) return paths;
+  const hint = 'Leave out --translate, or name the module that has one.';
+  throw new UsageError(
+    'no-algorithm',
+    `${basename(files.module)} holds no PlusCal algorithm`,
+    hint,
+  );
 }
 
 /** Translates the spec. `specsWithCfgs` lists that same spec once for each of its cfgs. */
 export async function translatePlusCal(
-  specsWithCfgs: readonly [SpecFiles, ...SpecFiles[]],
+  specsWithCfgs: readonly SpecFiles[],
   options: TranslateOptions,
 ): Promise<TranslatedSpec> {
-  const { module } = specsWithCfgs[0];
-  const name = basename(module, '.tla');
-  const original = await readFile(module, 'utf8');
-  if (!hasAlgorithm(original)) {
-    const hint = 'Leave out --translate, or name the module that has one.';
-    throw new UsageError('no-algorithm', `${name}.tla holds no PlusCal algorithm`, hint);
-  }
-  const stagingFolder = await makeStage({ module });
+  const spec = specsWithCfgs[0]!;
+  const translated = await modulesToTranslate(spec, options);
+  if (translated.length === 0)
+    return { files: specsWithCfgs, translated, remove: () => Promise.resolve() };
+  const stage = await makeStage({
+    module: spec.module,
+    allowOverrides: options.allowOverrides === true,
+  });
   try {
-    const text = await translate(stagingFolder, name, {
-      ...options,
-      shownAs: relative('', module),
-    });
-    if (options.write && text !== original) await writeAtomically(module, text);
+    const texts: string[] = [];
+    for (const path of translated) {
+      const text = await translatedText(path, { ...spec, ...options });
+      texts.push(text);
+      const copy = join(stage.specs, basename(path));
+      // The copy of a read-only file is read-only too.
+      await rm(copy, { force: true });
+      await writeFile(copy, text);
+      if (options.write && text !== (await readFile(path, 'utf8')))
+        await writeAtomically(path, text);
+    }
     const files: SpecFiles[] = [];
     for (const [index, each] of specsWithCfgs.entries()) {
-      const folder = join(stagingFolder.folder, `cfg-${index}`);
+      const folder = join(stage.folder, `cfg-${index}`);
       await mkdir(folder);
       const cfg = join(folder, basename(each.cfg));
       const cfgText = readCfgText(each.cfg);
-      const missingLine = lacksDefaultInitValue(cfgText, text) ? `${defaultInitValueLine}\n` : '';
+      const isMissing = texts.some((text) => lacksDefaultInitValue(cfgText, text));
+      const missingLine = isMissing ? `${defaultInitValueLine}\n` : '';
       await writeFile(cfg, `${cfgText}\n${missingLine}`);
-      if (options.write && missingLine !== '') await appendLine(each.cfg, missingLine);
-      files.push({ ...each, module: join(stagingFolder.specs, `${name}.tla`), cfg });
+      if (options.write && isMissing) await appendLine(each.cfg, missingLine);
+      files.push({ ...each, module: join(stage.specs, basename(spec.module)), cfg });
     }
-    return { files, remove: () => stagingFolder.remove() };
+    return { files, translated, remove: () => stage.remove() };
   } catch (error) {
-    await stagingFolder.remove();
+    await stage.remove();
     throw error;
   }
 }

@@ -15,13 +15,14 @@ export function secondOpinionText({
   distinct,
   reason,
   compared,
+  liveness: confirmed = [],
   tlcOnly = [],
 }: SecondOpinion): string {
   const liveness =
     tlcOnly.length === 0 ? '' : `; liveness checked by TLC only: ${tlcOnly.join(', ')}`;
   switch (status) {
     case 'agreed':
-      return `TLC and the engine agree on safety${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
+      return `TLC and the engine agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
     case 'partial':
       return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${reason?.includes('memory') ? 'see --memory' : 'see --engine-timeout'})`;
     case 'disagreed':

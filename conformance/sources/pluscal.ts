@@ -1,4 +1,5 @@
 /** Detects a PlusCal algorithm in a module, and whether it has been translated. */
+import { withoutComments } from './specText.ts';
 
 const algorithmPattern = /--(?:fair\s+)?algorithm\b/;
 
@@ -36,3 +37,42 @@ export const withChecksum = (text: string): string =>
  * algorithm.
  */
 export const hasChecksum = (text: string): boolean => /BEGIN TRANSLATION.*\bchksum\(/.test(text);
+
+export const isTranslated = (text: string): boolean => hasAlgorithm(text) && !isUntranslated(text);
+
+const algorithmChecksum = (text: string): string | undefined =>
+  /BEGIN TRANSLATION.*\bchksum\(pcal\)\s*=\s*"(\w+)"/.exec(text)?.[1];
+
+/**
+ * The translation, without what differs between translators or layouts: comments, whitespace, the
+ * order of variables, the name of the Terminating action and the line numbers of assertions.
+ */
+function normalizedTranslation(text: string): string {
+  const [, translation = ''] = /BEGIN TRANSLATION.*([^]*?)\\\*+ END TRANSLATION/.exec(text) ?? [];
+  const sorted = (names: string): string =>
+    names
+      .split(/\s*,\s*/)
+      .sort()
+      .join();
+  return withoutComments(translation, ' ')
+    .replace(/(?<=VARIABLES\s+|(?:vars ==|UNCHANGED) <<\s*)\w+(?:\s*,\s*\w+)*/g, sorted)
+    .replace(/\s+/g, ' ')
+    .replace(/assertion at line \d+, column \d+/g, 'assertion')
+    .replace(/Terminating == .*? UNCHANGED vars /, '')
+    .replace(
+      /\( ?\(?(?:\\A self \\in ProcSet: pc\[self\]|pc) = "Done"\)? \/\\ UNCHANGED vars\)/,
+      'Terminating',
+    )
+    .trim();
+}
+
+/**
+ * Compares a module with its text after a new translation. It is `stale` if its checksum shows that
+ * the algorithm was edited. If it is `different` otherwise, the translation may have been edited on
+ * purpose, or written by another version of the translator.
+ */
+export function compareTranslations(text: string, fresh: string): 'same' | 'stale' | 'different' {
+  if (normalizedTranslation(text) === normalizedTranslation(fresh)) return 'same';
+  const checksum = algorithmChecksum(text);
+  return checksum === undefined || checksum === algorithmChecksum(fresh) ? 'different' : 'stale';
+}

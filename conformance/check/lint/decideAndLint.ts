@@ -5,11 +5,13 @@
  * Invariants:
  * - A pass under a SYMMETRY says how far the SYMMETRY was tested.
  * - A pass under a SYMMETRY that was found to be false is discarded.
- * - A lint never changes the verdict. If the engine cannot evaluate its part of the spec, it is silent.
+ * - A counterexample that the specification excludes is not a violation.
+ * - If the engine cannot evaluate a lint's part of the spec, the lint is silent.
  */
 import { runYielding } from '../../engine/runYielding.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
 import type { Program } from '../../engine/program.ts';
+import { budgetOf, withinBudget } from '../../engine/value/budget.ts';
 import { formatCfg } from '../../spec/cfg.ts';
 import { SpecTexts } from '../../spec/mistakes/specTexts.ts';
 import type { CheckContext, SearchOutcome, VisitedStates } from '../checkModel.ts';
@@ -18,11 +20,13 @@ import { isModelProblem, modelSource } from '../engineSearch.ts';
 import type { Lint } from '../warnings.ts';
 import { misalignedBullets } from './bullets.ts';
 import { missingFairness } from './fairness.ts';
+import { doubtExcludedTrace, ignoredConjuncts } from './ignoredConjuncts.ts';
 import { impossibleActions } from './impossibleActions.ts';
 import { ModelTerms, spanKey } from './modelTerms.ts';
 import { stringsForModelValues } from './modelValues.ts';
 import { falsePremises } from './premises.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
+import { constantProperties, existentialImplications } from './trivialProperties.ts';
 import { changedAndUnchanged } from './unchanged.ts';
 
 interface Search {
@@ -38,7 +42,11 @@ export async function decideAndLint(context: CheckContext): Promise<SearchOutcom
     const { symmetry, lint } = (await checkSymmetry(search)) ?? {};
     if (symmetry?.status === 'false') search = await decide(withoutSymmetry(context));
     const lints = [...(lint ? [lint] : []), ...(await findLints(search))];
-    return { ...search.outcome, ...(symmetry && { symmetry }), ...(lints.length > 0 && { lints }) };
+    const isDoubtful =
+      search.outcome.tlc.verdict === 'violation' &&
+      lints.some(({ gap }) => gap === 'ignored-conjunct');
+    const outcome = isDoubtful ? await withoutExcludedTrace(search) : search.outcome;
+    return { ...outcome, ...(symmetry && { symmetry }), ...(lints.length > 0 && { lints }) };
   } catch (error) {
     if (!context.options.signal?.aborted) throw error;
     const message = 'The search was interrupted.';
@@ -69,6 +77,15 @@ const programOf = (context: CheckContext): Promise<Program> => loadProgram(model
 
 const termsOf = (context: CheckContext): Promise<ModelTerms> =>
   ModelTerms.load(modelSource(context), context.model.closure);
+
+async function withoutExcludedTrace({ context, outcome }: Search): Promise<SearchOutcome> {
+  const model = await termsOf(context);
+  const tlc = await unlessUnsupported(() =>
+    withinBudget(budgetOf(context.options), () => doubtExcludedTrace(model, outcome.tlc)),
+  );
+  if (tlc === undefined || tlc === outcome.tlc) return outcome;
+  return { ...outcome, tlc, next: 'Move the conjunct that the warning shows into Init and Next.' };
+}
 
 /** A violation needs no test, because its trace consists of real steps. */
 async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefined> {
@@ -103,10 +120,16 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   if (model === undefined) return [];
   const program = (): Promise<Program> => programOf(context);
   const lints: (() => Lint[] | Promise<Lint[]>)[] = [
+    () => ignoredConjuncts(model),
     () => misalignedBullets(model).map(asSuspect),
     () => changedAndUnchanged(model).map(asSuspect),
     () => stringsForModelValues(model).map(asSuspect),
   ];
+  if (tlc.verdict === 'ok')
+    lints.push(
+      () => constantProperties(model),
+      () => existentialImplications(model),
+    );
   // A VIEW hides states in which a premise may hold.
   if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)
     lints.push(() =>
@@ -119,7 +142,7 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   const found: Lint[] = [];
   for (const lint of lints) found.push(...((await unlessUnsupported(lint)) ?? []));
   // A module that is instantiated twice has each of its mistakes twice.
-  return [...new Map(found.map((each) => [spanKey(each.span), each])).values()];
+  return [...new Map(found.map((each) => [`${spanKey(each.span)} ${each.gap}`, each])).values()];
 }
 
 async function unlessUnsupported<T>(work: () => T | Promise<T>): Promise<T | undefined> {

@@ -1,6 +1,6 @@
 /**
  * Finds the implications in invariants and properties whose premise never held in a complete
- * search, so that their conclusion was never tested.
+ * search, so that their conclusion was never tested. The set of a \A counts as a premise too.
  *
  * Each premise becomes a witness: a formula that is true where the premise holds for some values of
  * the enclosing quantifiers. A witness that was true once is not evaluated again, so the scan of a
@@ -33,6 +33,8 @@ interface Occurrence {
   readonly witness: Term;
   /** Whether it is within `[][A]_v`, and so is evaluated on steps. */
   readonly isAction: boolean;
+  /** Set if the span is that of the set of a \A, whose premise is that the set has an element. */
+  readonly isDomain?: true;
 }
 
 /** A premise with all its occurrences. It held if any witness did. */
@@ -76,7 +78,9 @@ export async function falsePremises(
       span: occurrences[0]!.span,
       property,
       gap: 'false-premise',
-      message: `this premise in ${property} holds in ${holdsOnStep ? 'no step from' : 'none of'} the ${formatInteger(states.size)} states, so its conclusion was never tested`,
+      message: occurrences[0]!.isDomain
+        ? `this set in ${property} is empty wherever it is used in the ${formatInteger(states.size)} states, so the body of its \\A was never tested`
+        : `this premise in ${property} holds in ${holdsOnStep ? 'no step from' : 'none of'} the ${formatInteger(states.size)} states, so its conclusion was never tested`,
       fix: 'Correct the premise or the actions that should lead to it, or raise the constants of the cfg.',
     }));
 }
@@ -125,8 +129,7 @@ class OccurrenceFinder {
       return this.#within(term.body, (body) => ({ ...term, body }));
     if (term.kind === 'call' || term.kind === 'constant') return this.#findInCall(term);
     const [first, second, third] = operandsOf(term) as [Term, Term, Term];
-    if (term.kind === 'binding' && term.name === '$BoundedForall')
-      return this.#within(first, (body) => ({ ...term, name: '$BoundedExists', args: [body] }));
+    if (term.kind === 'binding' && term.name === '$BoundedForall') return this.#findInForall(term);
     if (isConjunction(term) || isBuiltin(term, '[]'))
       return operandsOf(term).flatMap((each) => this.find(each));
     if (isBuiltin(term, '$SquareAct'))
@@ -148,6 +151,22 @@ class OccurrenceFinder {
     return [
       { span: first.span, outer: [], witness: this.#orSwitchedOff(first), isAction: false },
       ...nested,
+    ];
+  }
+
+  #findInForall(term: Term & { readonly kind: 'binding' }): Occurrence[] {
+    const [body] = term.args as [Term];
+    const exists = (inner: Term): Term => ({ ...term, name: '$BoundedExists', args: [inner] });
+    const nested = this.#within(body, exists);
+    // `\A x \in S : FALSE` says that S is empty.
+    if (isBuiltin(body, 'FALSE')) return nested;
+    const domains = term.binders.map(({ domain }) => domain!.span);
+    const { endLine, endColumn } = domains.at(-1)!;
+    const span = { ...domains[0]!, endLine, endColumn };
+    const witness = exists(builtin('TRUE', [], span));
+    return [
+      { span, outer: [], witness, isAction: false, isDomain: true },
+      ...nested.map((each) => ({ ...each, outer: [span, ...each.outer] })),
     ];
   }
 

@@ -62,8 +62,6 @@ export function checkText(run: CheckRun, result: ModelResult): string {
   if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
     lines.push('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
   for (const warning of otherThanGaps(run.warnings, listedGaps)) lines.push(`warning: ${warning}`);
-  if (run.warnings.some((warning) => /PlusCal algorithm .*has changed/.test(warning)))
-    lines.push('note: --translate checks the algorithm as it is now');
   for (const note of otherThanGaps(run.notes, listedGaps)) lines.push(`note: ${note}`);
   const conclusion = tlc.verdict === 'ok' ? conclusionText(run) : '';
   return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;

@@ -10,7 +10,7 @@ import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import { readGapPolicy } from '../../model/readGapPolicy.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
-import { translatePlusCal } from '../../model/translatePlusCal.ts';
+import { translatePlusCal, type TranslatedSpec } from '../../model/translatePlusCal.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { formatInteger, formatSeconds } from '../../report/columns.ts';
 import { originOf } from '../../report/failureOrigin.ts';
@@ -65,7 +65,7 @@ export async function runCheck(
   const workers = workerCount(flags.workers);
   const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
   const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
-  const translated = await translateIfRequested(files, flags, context.signal);
+  const translated = await translateAlgorithms(files, flags, context.signal);
   const options = translated.files.map((each, index) => ({
     ...toCheckOptions(flags, context, memoryMb),
     files: each,
@@ -80,14 +80,17 @@ export async function runCheck(
   });
   try {
     const settings = { cwd: context.cwd, mode, expressions, policy };
-    const checks = await runChecks(options, settings, { concurrency, progress, onEngineResult });
+    const completed = await runChecks(options, settings, { concurrency, progress, onEngineResult });
+    const isCopy = translated.translated.length > 0 && !flags.writeTranslation;
+    const checks =
+      isCopy && !flags.translate ? withStaleWarnings(completed, translated) : completed;
     const { save } = flags;
     return buildCheckOutcome(
       spec,
       save === undefined ? checks : await saveCounterexamples(checks, { save, cwd: context.cwd }),
       // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
       // translation that exists only in a temporary copy.
-      flags.translate && !flags.writeTranslation ? [] : files,
+      isCopy ? [] : files,
     );
   } finally {
     await translated.remove();
@@ -95,19 +98,34 @@ export async function runCheck(
   }
 }
 
-/**
- * Returns the files unchanged, or with their PlusCal algorithm translated if the flags request
- * that.
- */
-async function translateIfRequested(
+/** Translates the PlusCal algorithms that the flags ask for, and those that have been edited. */
+function translateAlgorithms(
   files: readonly SpecFiles[],
-  { translate, writeTranslation: write = false, jar }: CheckFlags,
+  { translate, writeTranslation: write = false, allowOverrides, jar }: CheckFlags,
   signal: AbortSignal,
-): Promise<{ files: readonly SpecFiles[]; remove: () => Promise<void> }> {
-  const [first, ...others] = files;
-  const shouldTranslate = translate === true || write;
-  if (!shouldTranslate || first === undefined) return { files, remove: () => Promise.resolve() };
-  return translatePlusCal([first, ...others], { write, signal, ...(jar && { jar: { jar } }) });
+): Promise<TranslatedSpec> {
+  const all = translate === true || write;
+  return translatePlusCal(files, {
+    all,
+    write,
+    allowOverrides,
+    signal,
+    ...(jar && { jar: { jar } }),
+  });
+}
+
+function withStaleWarnings(
+  checks: readonly CompletedCheck[],
+  { translated }: TranslatedSpec,
+): CompletedCheck[] {
+  const added = translated.map(
+    (path) =>
+      `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: other commands need --write-translation first`,
+  );
+  return checks.map(({ run, result }) => ({
+    result,
+    run: { ...run, warnings: [...added, ...run.warnings] },
+  }));
 }
 
 const cores = (): number => availableParallelism();
@@ -188,7 +206,9 @@ function toCheckOptions(
     ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
     checker: flags.checker,
     secondOpinion: flags.secondOpinion ?? true,
-    ...(flags.engineTimeout === undefined ? {} : { engineTimeoutMs: flags.engineTimeout * 1000 }),
+    ...(flags.engineTimeout === undefined
+      ? {}
+      : { engineTimeoutMs: flags.engineTimeout * 1000, confirmsAllLiveness: true }),
     ...(flags.allowOverrides ? { allowOverrides: true } : {}),
     ...(!flags.cache ? {} : { cache: new Cache() }),
     ...(flags.distributed === undefined

@@ -88,7 +88,7 @@ const fixesOf = ({ diagnostics = [] }: Pick<CheckRun, 'diagnostics'>): string[] 
 
 function explainCheck(report: CheckReport): Explanation {
   const runs: readonly CheckRun[] = report.runs ?? [report];
-  const failed = runs.filter(({ verdict }) => verdict !== 'ok');
+  const failed = runs.filter(({ verdict, kind }) => verdict !== 'ok' && kind !== 'gap');
   const findings = failed.flatMap((run): Finding[] => {
     const repeat = repeatCommand('check', run.spec, ['--config', run.cfg]);
     const title = `${run.property ?? run.kind ?? run.verdict} in ${run.cfg}`;
@@ -130,7 +130,7 @@ function explainSimulate(report: SimulateReport): Explanation {
   const [trace = []] = traces;
   const title = report.property ?? report.kind ?? verdict;
   const text = formatCounterexample({ ...report, lasso: null }, trace);
-  const findings = verdict === 'ok' ? [] : [{ title, text, repeat }];
+  const findings = verdict === 'ok' || report.kind === 'gap' ? [] : [{ title, text, repeat }];
   return {
     summary: `${describeVerdict(verdict)} (${behaviours} behaviours)`,
     findings,

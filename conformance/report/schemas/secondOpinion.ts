@@ -17,7 +17,9 @@ export const secondOpinionSchema = z.object({
    * number of states (and of steps, for a graph), or every state and labelled edge of the graphs.
    */
   compared: z.enum(['verdict', 'counts', 'graph']).optional(),
-  /** Liveness properties, which only TLC checks. */
+  /** The liveness properties that both checked. */
+  liveness: z.array(z.string()).optional(),
+  /** The liveness properties that only TLC checked. */
   tlcOnly: z.array(z.string()).optional(),
 });
 

@@ -42,6 +42,10 @@ export const checkGaps = {
     meaning: 'A section of the cfg was not evaluated.',
     next: 'Run bisim check with a checker that evaluates the section, or remove it.',
   },
+  'different-translation': {
+    meaning: 'The TLA+ that was checked is not the translation of its PlusCal algorithm.',
+    next: 'Run bisim check with --write-translation, or accept the gap if the translation was edited on purpose.',
+  },
   'override-not-loaded': {
     meaning: 'A Java override lies next to a module, but the TLA+ definitions were evaluated.',
     next: 'Run bisim check with --allow-overrides, or remove the class file.',

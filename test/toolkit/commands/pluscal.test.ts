@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { CheckReport } from '../../../conformance/report/schemas/checkReport.ts';
 import { cacheFolder } from '../../../conformance/sources/cache.ts';
+import { compareTranslations } from '../../../conformance/sources/pluscal.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { assertBuildIsFresh } from '../toyProject.ts';
@@ -48,6 +50,15 @@ begin
 end algorithm; *)
 ====
 `;
+
+it('a translation is stale only if both its text and its checksum differ from a new one', () => {
+  const translation = (checksum: string, variables: string, step: string): string =>
+    `\\* BEGIN TRANSLATION (chksum(pcal) = "${checksum}")\nVARIABLES ${variables}\nUp == ${step}\n\\* END TRANSLATION`;
+  const fresh = translation('1', 'x, pc', "x' = x + 1");
+  expect(compareTranslations(translation('2', 'pc, x', "x' =  x + 1"), fresh)).toBe('same');
+  expect(compareTranslations(translation('1', 'x, pc', "x' = x + 2"), fresh)).toBe('different');
+  expect(compareTranslations(translation('2', 'x, pc', "x' = x + 2"), fresh)).toBe('stale');
+});
 
 describe.skipIf(!hasJava)('the page on PlusCal', () => {
   it(
@@ -95,18 +106,40 @@ describe.skipIf(!hasJava)('check --translate', () => {
         join(folder, 'Count.tla'),
         readSpec().replace(/TRANSLATION \(chksum.*/, 'TRANSLATION'),
       );
-      expect((await bisim('check', 'Count.tla')).out).toContain('has no checksum');
-      expect((await bisim('check', 'Count.tla', '--write-translation')).out).not.toContain(
-        'checksum',
-      );
+      const gapsOfCheck = async (): Promise<unknown> =>
+        (JSON.parse((await bisim('check', 'Count.tla', '--json')).out) as CheckReport).gaps;
+      writeFileSync(join(folder, 'Count.tla'), readSpec().replace('x < 3 do', 'x < 4 do'));
+      expect(await gapsOfCheck()).toMatchObject([
+        { id: 'different-translation' },
+        { id: 'no-property' },
+      ]);
+      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
       expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
-      writeFileSync(join(folder, 'Count.tla'), readSpec().replace('x < 3 do', 'x < 5 do'));
-      const stale = await bisim('check', 'Count.tla');
-      expect(stale.out).toMatch(/5 distinct states[^]*has changed since its last translation/);
-      expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('7 distinct states');
+      expect(await gapsOfCheck()).toMatchObject([{ id: 'no-property' }]);
     },
     longTimeoutMs,
   );
+
+  it('uses no stale translation, even of an extended module and with a warm cache', async () => {
+    const inner = join(folder, 'Inner.tla');
+    writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
+    writeFileSync(
+      join(folder, 'Outer.tla'),
+      '---- MODULE Outer ----\nEXTENDS Inner\nLow == x < 4\n====',
+    );
+    writeFileSync(join(folder, 'Outer.cfg'), 'SPECIFICATION Spec INVARIANT Low');
+    const check = ['check', 'Outer.tla', '--checker', 'engine'];
+    expect((await bisim(...check, '--write-translation')).exit).toBe(0);
+    expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
+    const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
+    writeFileSync(inner, edited);
+    expect((await bisim(...check)).exit).toBe(1);
+    expect(readFileSync(inner, 'utf8')).toBe(edited);
+    for (const command of ['graph', 'simulate', 'types', 'prove']) {
+      const { exit, err } = await bisim(command, 'Outer.tla');
+      expect([exit, err]).toEqual([2, expect.stringContaining('Inner.tla has changed')]);
+    }
+  }, 120_000);
 
   it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
     const cfg = join(folder, 'Unset.cfg');

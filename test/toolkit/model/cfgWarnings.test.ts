@@ -76,19 +76,3 @@ it('warns that a constant that is assigned twice takes the last value', () => {
   ]);
   expect(warningsFor('CONSTANTS Top = 5 CONSTANT Top = 5')).toEqual([]);
 });
-
-it('warns that a PlusCal translation without a checksum may be out of date', () => {
-  const algorithm = ['(* --algorithm Lift { } *)', '\\* BEGIN TRANSLATION', '\\* END TRANSLATION'];
-  const withChecksum = algorithm.map((line) =>
-    line.replace(/^.*BEGIN.*/, '$& (chksum(pcal) = "1")'),
-  );
-  const moduleWith = (lines: readonly string[]): string[] => [
-    liftModuleLines[0]!,
-    ...lines,
-    '====',
-  ];
-  expect(warningsFor('INIT Init', moduleWith(algorithm))).toEqual([
-    expect.stringContaining('the translation in Lift.tla has no checksum'),
-  ]);
-  expect(warningsFor('INIT Init', moduleWith(withChecksum))).toEqual([]);
-});
