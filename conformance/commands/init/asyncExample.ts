@@ -1,4 +1,6 @@
 /** The example project of `bisim init --async`: a lease in an asynchronous store, and its race. */
+import { configText } from './configText.ts';
+
 const spec = String.raw`------------------------------- MODULE Lease -------------------------------
 (***************************************************************************)
 (* A lease that expires unless it is released first.  Time is counted in   *)
@@ -194,13 +196,7 @@ conformanceSuite(lease);
 
 export const asyncBindingPath = 'test/leaseBinding.ts';
 
-/** The text of bisim.config.ts, in which `rooms` lists the spec directories. */
-const config = `import { defineConfig } from 'bisim';
-
-export default defineConfig({
-  rooms: [{ specs: 'specs', binding: '${asyncBindingPath}', code: ['src'] }],
-});
-`;
+const config = configText([`rooms: [{ specs: 'specs', binding: '${asyncBindingPath}', code: ['src'] }]`]);
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 

@@ -3,6 +3,8 @@
  * spec, code, binding and test. It is deliberately small, because users read it once and then
  * replace it. It must pass all checks as generated.
  */
+import { configText } from './configText.ts';
+
 const spec = String.raw`-------------------------------- MODULE Lock --------------------------------
 (***************************************************************************)
 (* A lock with a queue of waiting clients.  Replace this module with your  *)
@@ -173,13 +175,7 @@ import { lock } from './lockBinding.ts';
 conformanceSuite(lock);
 `;
 
-/** The text of bisim.config.ts, in which `rooms` lists the spec directories. */
-const config = `import { defineConfig } from 'bisim';
-
-export default defineConfig({
-  rooms: [{ specs: 'specs', binding: 'test/lockBinding.ts', code: ['src'] }],
-});
-`;
+const config = configText(["rooms: [{ specs: 'specs', binding: 'test/lockBinding.ts', code: ['src'] }]"]);
 
 const vitestConfig = `import { bisimPlugin } from 'bisim/vitest';
 import { defineConfig } from 'vitest/config';

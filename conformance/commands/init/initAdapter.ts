@@ -9,6 +9,7 @@ import { go } from './adapters/go.ts';
 import { java } from './adapters/java.ts';
 import { python } from './adapters/python.ts';
 import { rust } from './adapters/rust.ts';
+import { configText } from './configText.ts';
 import { specFiles } from './exampleFiles.ts';
 import {
   cdCommands,
@@ -33,14 +34,8 @@ export interface InitAdapterOptions extends ExampleTarget {
   readonly language: Language;
 }
 
-/**
- * The text of bisim.config.ts, in which `rooms` lists the spec directories. It imports nothing, so
- * the project needs no package.json or node_modules.
- */
-const config = (command: string): string => `export default {
-  rooms: [{ specs: 'specs', exec: '${command}' }],
-};
-`;
+const config = (command: string): string =>
+  configText([`rooms: [{ specs: 'specs', exec: '${command}' }]`], { isTyped: false });
 
 export function initAdapter({ language, ...target }: InitAdapterOptions): Outcome {
   const { command, files, filesIfAbsent = {} } = adapterExamples[language];

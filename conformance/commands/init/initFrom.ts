@@ -21,6 +21,7 @@ import { readHeader } from '../../types/staleTypes.ts';
 import { inferTypes, typesText } from '../../types/typesOf.ts';
 import { quoteString } from '../../types/typeText.ts';
 import { writeAtomically } from '../../types/writeTypes.ts';
+import { configText } from './configText.ts';
 import { bindingSkeleton, testSkeleton } from './bindingSkeleton.ts';
 import { exists, requireFolder, writeProject, type InitOptions } from './init.ts';
 
@@ -88,7 +89,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       [bindingPath]: bindingSkeleton(types, { ...paths, typesImport: `../${typesPath}` }),
       [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
-      ...(config === undefined && { 'bisim.config.ts': configText(room, settings) }),
+      ...(config === undefined && { 'bisim.config.ts': configText([`rooms: [${room}]`, ...settings]) }),
     },
     laterFiles: keepsTypes ? [] : [typesPath],
     // The header of the types holds hashes of the spec's files in their final place.
@@ -187,9 +188,3 @@ function withRow(path: string, row: ModelRow): string | undefined {
   return `${text.slice(0, end)}${newline}    ${rowText}${separator}${text.slice(end)}`;
 }
 
-const configText = (room: string, settings: readonly string[]): string =>
-  `import { defineConfig } from 'bisim';
-
-export default defineConfig({
-${[`rooms: [${room}]`, ...settings].map((each) => `  ${each},\n`).join('')}});
-`;

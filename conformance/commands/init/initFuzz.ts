@@ -2,8 +2,11 @@
  * Implements `bisim init --fuzz`, which writes a small replicated protocol for `bisim fuzz` and, in
  * a language other than TypeScript, the helper file that connects it.
  */
+import { resolve } from 'node:path';
 import type { Outcome } from '../../report/outcome.ts';
+import { nearestConfig } from '../../sources/configNames.ts';
 import type { AdapterExample } from './adapters/adapterExample.ts';
+import { configText } from './configText.ts';
 import { fuzzProject as go } from './fuzz/go.ts';
 import { fuzzProject as java } from './fuzz/java.ts';
 import { fuzzProject as python } from './fuzz/python.ts';
@@ -18,11 +21,23 @@ const notes = [
   'docs/bisim/fuzz.md in the bisim package explains how to connect your own nodes.',
 ];
 
+/** A config inside an existing project would hide that project's own. */
+function configFiles(
+  { folder, cwd }: ExampleTarget,
+  source: string,
+): Readonly<Record<string, string>> {
+  if (nearestConfig(resolve(cwd, folder)) !== undefined) return {};
+  const clusters = `clusters: [{ name: 'example', ${source} }]`;
+  return { 'bisim.config.ts': configText([clusters], { isTyped: false }) };
+}
+
 export function initFuzz(target: ExampleTarget, language: Language | undefined): Outcome {
   if (language === undefined) {
     const files = { [clusterFile]: clusterSource };
-    return writeExample(target, { files, notes, next: [`bisim fuzz ${clusterFile}`] });
+    const filesIfAbsent = configFiles(target, `file: '${clusterFile}'`);
+    return writeExample(target, { files, filesIfAbsent, notes, next: [`bisim fuzz ${clusterFile}`] });
   }
   const { command, ...project } = fuzzProjects[language];
-  return writeExample(target, { ...project, notes, next: [`bisim fuzz --exec "${command}"`] });
+  const filesIfAbsent = { ...project.filesIfAbsent, ...configFiles(target, `exec: '${command}'`) };
+  return writeExample(target, { ...project, filesIfAbsent, notes, next: [`bisim fuzz --exec "${command}"`] });
 }
