@@ -5,6 +5,7 @@ import {
   integer,
   jarFlags,
   parsed,
+  parseShard,
   repeatable,
   seed,
   text,
@@ -13,7 +14,6 @@ import {
   withDefault,
   type FlagsOf,
 } from './options.ts';
-import { parseShard } from './replay.ts';
 
 const flags = {
   exec: text('Command that starts an adapter in any language, run without a shell'),

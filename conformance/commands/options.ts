@@ -3,6 +3,7 @@
  * table is the only declaration of its flags: `FlagsOf` derives their type from it. The entries are
  * in the format of the Stricli argument parser, which calls the help text `brief`.
  */
+import type { Shard } from '../replay/shards/shard.ts';
 import { defaultLimits } from '../runtime/limits.ts';
 import { UsageError } from '../sources/usageError.ts';
 
@@ -204,3 +205,17 @@ export function rejectContradictedChecker({
   const message = '--no-second-opinion contradicts --checker both';
   throw new UsageError('flags', message, 'Use only one of them.');
 }
+
+/** Parses INDEX/COUNT, where `2/4` is the second of four shards. */
+export function parseShard(input: string): Shard {
+  const [, index = '', count = ''] = /^(\d{1,5})\/(\d{1,5})$/.exec(input) ?? [];
+  const [i, n] = [Number(index), Number(count)];
+  if (i >= 1 && i <= n) return { index: i - 1, count: n };
+  const advice = 'Use INDEX/COUNT, for example --shard 1/4 to --shard 4/4 on four machines.';
+  throw new UsageError('shard', `${JSON.stringify(input)} is not a valid shard`, advice);
+}
+
+export const shard = parsed(
+  parseShard,
+  'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
+);

@@ -1,6 +1,4 @@
 /** Defines the flags and help of `bisim replay`. */
-import type { Shard } from '../replay/shards/shard.ts';
-import { UsageError } from '../sources/usageError.ts';
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
   argument,
@@ -11,25 +9,16 @@ import {
   integer,
   jarFlags,
   memoryFlag,
-  parsed,
   reachFlag,
   repeatable,
   seed,
   text,
   timeoutFlag,
+  shard,
   toggle,
   withDefault,
   type FlagsOf,
 } from './options.ts';
-
-/** Parses INDEX/COUNT, where `2/4` is the second of four shards. */
-export function parseShard(input: string): Shard {
-  const [, index = '', count = ''] = /^(\d{1,5})\/(\d{1,5})$/.exec(input) ?? [];
-  const [i, n] = [Number(index), Number(count)];
-  if (i >= 1 && i <= n) return { index: i - 1, count: n };
-  const advice = 'Use INDEX/COUNT, for example --shard 1/4 to --shard 4/4 on four machines.';
-  throw new UsageError('shard', `${JSON.stringify(input)} is not a valid shard`, advice);
-}
 
 const flags = {
   config: bindingConfig,
@@ -80,10 +69,7 @@ const flags = {
     'With --mode guided: seconds to spend on walks (default: 10, or no limit with --steps)',
   ),
   seed: withDefault('1', seed('Random seed for tours, simulations and walks')),
-  shard: parsed(
-    parseShard,
-    'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
-  ),
+  shard,
   parallel: withDefault(
     '1',
     integer(

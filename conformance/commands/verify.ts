@@ -7,6 +7,7 @@ import {
   jarFlags,
   projectConfig,
   secondOpinionFlags,
+  shard,
   text,
   toggle,
   type FlagsOf,
@@ -27,6 +28,7 @@ const flags = {
   only: text(
     'Check only models, proofs, combinations, harnesses and clusters whose name or spec directory contains this text, and their mutants',
   ),
+  shard,
   ...secondOpinionFlags,
   ...jarFlags,
   verbose: toggle(

@@ -4,7 +4,7 @@
  * that must kill it, that is, detect it. A closure is a file together with all files that it
  * imports or extends, transitively.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../config.ts';
 import { hashClosure, type CodeClosure } from '../sources/codeClosure.ts';
@@ -77,8 +77,22 @@ export interface DeclaredHarness {
 
 export type DeclaredCluster = Config['clusters'][number];
 
+/** What an entry of the config's `rooms` asks for, and the files in it that no check uses. */
+export interface SpecDirectory {
+  /** Relative to the root. */
+  readonly room: string;
+  /** The absolute paths of the bindings that the config names. */
+  readonly bindings: readonly string[];
+  readonly exec: string | undefined;
+  readonly hasUnboundCode: boolean;
+  readonly unlistedCfgs: readonly string[];
+  readonly unlistedMutants: boolean;
+}
+
 export interface Project {
   readonly root: string;
+  readonly directories: readonly SpecDirectory[];
+  readonly gaps?: Config['gaps'];
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
   readonly seed: number;
@@ -140,8 +154,15 @@ export async function loadProject(
     .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
     .map(({ path, row }) => resolveMutant(root, path, row, models));
   const { timeoutMs, memoryMb, seed, parallel } = config;
+  const usedFiles = new Set([
+    ...[...models, ...proofs, ...combinations].map(({ cfg }) => resolve(cfg)),
+    ...config.clusters.flatMap(clusterCfgs).map((path) => resolve(root, path)),
+    ...mutantManifests.map(({ path }) => path),
+  ]);
   return {
     root,
+    directories: config.rooms.map((entry) => describeDirectory(root, entry, usedFiles)),
+    gaps: config.gaps,
     libraries,
     limits: { timeoutMs, memoryMb },
     seed,
@@ -153,6 +174,28 @@ export async function loadProject(
     harnesses: harnessesOf(loadedConfig),
     clusters: config.clusters,
     tierCommands: config.tierCommands,
+  };
+}
+
+function clusterCfgs({ config, rules }: DeclaredCluster): string[] {
+  return [config ?? rules?.replace(/(\.tla)?$/, '.cfg') ?? []].flat();
+}
+
+function describeDirectory(
+  root: string,
+  { specs, binding = [], exec, harness, code = [] }: Config['rooms'][number],
+  usedFiles: ReadonlySet<string>,
+): SpecDirectory {
+  const folder = resolve(root, specs);
+  const bindings = [binding].flat().map((path) => resolve(root, path));
+  const unused = readdirSync(folder).filter((name) => !usedFiles.has(join(folder, name)));
+  return {
+    room: relative(root, folder),
+    bindings,
+    exec,
+    hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
+    unlistedCfgs: unused.filter((name) => name.endsWith('.cfg')).sort(),
+    unlistedMutants: unused.includes('mutants.json'),
   };
 }
 

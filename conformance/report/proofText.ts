@@ -345,3 +345,8 @@ export function suggestionText({
     `${invariant} ${resultPhrases[result]} ${detail}.\nnext: Paste the definitions at the end of the spec, and pass --invariant ${invariant}.`,
   ].join('\n\n');
 }
+
+/** Why a proof of `verify` did not pass. */
+export function proofProblem(proof: ProofReport & { readonly name: string }): string {
+  return `${proof.name}: ${[...failureParagraphs(proof), ...separationAdvice(proof), ...proofWarnings(proof)].join('\n')}`;
+}

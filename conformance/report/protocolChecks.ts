@@ -2,6 +2,7 @@
  * Groups the checks of a `verify` report by protocol (a spec directory, or a cluster) and gives each
  * a verdict. The terminal and the HTML page share this, so that they cannot disagree.
  */
+import { preventsPass } from '../verdict/conclude.ts';
 import { counted } from './columns.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
@@ -32,23 +33,20 @@ export interface ProtocolChecks {
 
 export function checksByDirectory(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
-  const isIncomplete = hasUnattributedProblem(report);
   return directoriesOf(all).map((name) => {
     const checks = checksIn(all, name);
-    const hasProblem = report.problems.some((text) => text.startsWith(`${name}: `));
-    return { name, checks, verdict: hasProblem ? 'violation' : verdictOf(checks, isIncomplete) };
+    return { name, checks, verdict: verdictInRun(name, checks, report) };
   });
 }
 
 export function checksByCluster(report: VerifyReport): ProtocolChecks[] {
   const all = allChecks(report);
-  const isIncomplete = hasUnattributedProblem(report);
   return [...new Set(all.clusters.map(({ name }) => name))].map((name) => {
     const checks = {
       ...checksIn(all),
       clusters: all.clusters.filter((each) => each.name === name),
     };
-    return { name, checks, verdict: verdictOf(checks, isIncomplete) };
+    return { name, checks, verdict: verdictInRun(name, checks, report) };
   });
 }
 
@@ -63,20 +61,22 @@ function directoriesOf({ models, proofs, combinations, harnesses }: Checks): str
   ];
 }
 
-/** A task that crashed has a problem but no entry in the report, so its protocol is unknown. */
-function hasUnattributedProblem(report: VerifyReport): boolean {
-  const all = allChecks(report);
-  const failedPrefixes = [
-    ...directoriesOf(all).map((directory) => `${directory}: `),
-    ...[...all.models, ...all.proofs, ...all.combinations, ...all.harnesses, ...all.clusters]
-      .filter(({ verdict }) => verdict !== 'ok')
-      .map(({ name }) => `${name}: `),
-    ...all.mutants.filter(({ verdict }) => verdict !== 'killed').map(({ id }) => `mutant ${id} (`),
-  ];
-  return (
+/** Qualifies the verdict of a protocol whose checks passed by what else the run found. */
+function verdictInRun(name: string, checks: Checks, report: VerifyReport): string {
+  const { otherProblems = [], gaps = [], strict = false } = report;
+  if (otherProblems.some(({ room, isViolation }) => room === name && isViolation))
+    return 'violation';
+  const subjects = subjectsOf(name, checks);
+  const isInconclusive = gaps.some((gap) => subjects.has(gap.subject) && preventsPass(gap, strict));
+  const isIncomplete =
     report.verdict === 'interrupted' ||
-    report.problems.some((text) => !failedPrefixes.some((prefix) => text.startsWith(prefix)))
-  );
+    otherProblems.some(({ room }) => room === undefined || room === name);
+  return verdictOf(checks, { isInconclusive, isIncomplete });
+}
+
+/** The subjects of the claims and gaps that belong to a protocol. */
+export function subjectsOf(name: string, checks: Checks): Set<string | undefined> {
+  return new Set([name, ...listOf(checks).flatMap((check) => ('name' in check ? check.name : []))]);
 }
 
 function checksIn(all: Checks, directory?: string): Checks {
@@ -108,11 +108,14 @@ export const isSampled = ({ mode }: ModelReport): boolean =>
   mode === 'guided' || mode === 'simulate';
 
 /** The worst verdict wins, so that a summary never hides a failed or skipped check. */
-function verdictOf(checks: Checks, isIncomplete: boolean): string {
+function verdictOf(
+  checks: Checks,
+  { isInconclusive, isIncomplete }: { isInconclusive: boolean; isIncomplete: boolean },
+): string {
   const verdicts = listOf(checks).map(({ verdict }) => verdict);
   if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';
   if (verdicts.includes('error')) return 'error';
-  if (verdicts.includes('unknown')) return 'unknown';
+  if (verdicts.includes('unknown') || isInconclusive) return 'unknown';
   const skippedCount = verdicts.filter((verdict) => verdict === 'skipped').length;
   if (skippedCount === verdicts.length) return 'skipped';
   if (isIncomplete) return 'incomplete';
@@ -140,10 +143,17 @@ export function omittedChecksText(omitted: OmittedTier): string {
   return [...parts, ...(omitted.harnesses > 0 ? ['more whole-system runs'] : [])].join(', ');
 }
 
-/** The checks that were skipped for another reason than their tier. */
-export function skippedWithinTier({
-  skipped,
-  omitted = [],
-}: VerifyReport): VerifyReport['skipped'] {
-  return skipped.filter(({ reason }) => !omitted.some(({ command }) => reason.endsWith(command)));
+/** The checks that `--only` or `--shard` left out. */
+export function unselectedChecks({ skipped }: VerifyReport): VerifyReport['skipped'] {
+  return skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
+}
+
+/** The verdict of a run that is smaller than the default must not be taken for the project's. */
+export function scopeOf({ tier, skipped, shard }: VerifyReport): string[] {
+  return [
+    ...(tier === 'first' ? ['first tier only'] : []),
+    ...(tier === 'rest' ? ['without the first tier'] : []),
+    ...(skipped.some(({ cause }) => cause === 'only') ? ['selected checks only'] : []),
+    ...(shard === undefined ? [] : [`shard ${shard} only`]),
+  ];
 }

@@ -32,23 +32,3 @@ export function secondOpinionText({
       return `TLC only: ${reason ?? 'the engine was switched off'}`;
   }
 }
-
-const summaryWords: Readonly<Record<SecondOpinion['status'], string>> = {
-  agreed: 'confirmed by the engine',
-  partial: 'confirmed in part',
-  unavailable: 'not supported by the engine',
-  disagreed: 'DISPUTED by the engine',
-  off: 'not given to the engine',
-};
-
-/** Counts the models that TLC found safe, by the status of the engine's second opinion. */
-export function secondOpinionSummary(opinions: readonly SecondOpinion[]): string {
-  const graphCount = opinions.filter(({ compared }) => compared === 'graph').length;
-  return Object.entries(summaryWords)
-    .flatMap(([status, words]) => {
-      const { length } = opinions.filter((each) => each.status === status);
-      const detail = status === 'agreed' && graphCount > 0 ? ` (${graphCount} edge by edge)` : '';
-      return length === 0 ? [] : [`${length} ${words}${detail}`];
-    })
-    .join(', ');
-}

@@ -4,13 +4,14 @@
  * counts the negative controls: deliberately wrong cases that the checks must reject.
  */
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
+import { warningsBesideGaps } from './conclusionText.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { formatVerifyReport, type PageOptions } from './verifyText.ts';
-import { failedObligations, proofCaseText } from './proofText.ts';
+import { formatVerifyReport, unusedAcceptanceText, type PageOptions } from './verifyText.ts';
+import { failedObligations, proofCaseText, proofProblem } from './proofText.ts';
 import { scheduleCaseText } from './scheduleText.ts';
 import type { ReportAttachments } from './reportPage.ts';
 import type {
@@ -45,57 +46,45 @@ function casesOf(report: VerifyReport): ReportCase[] {
     clusters = [],
     mutants,
     knownBad,
-    problems,
+    otherProblems = [],
     skipped,
+    unusedAcceptances = [],
   } = report;
   const cases = [
     ...models.map(modelCase),
-    ...proofs.map((proof) => proofCase(proof, problems)),
+    ...proofs.map(proofCase),
     ...combinations.map(combinationsCase),
     ...harnesses.map(harnessCase),
     ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
     ...mutants.list.map(mutantCase),
   ];
-  const otherProblems = problems.filter(
-    (text) =>
-      !isReportedInCase(text, [...models, ...combinations, ...harnesses], mutants.list) &&
-      ![...proofs, ...clusters.filter(({ verdict }) => verdict !== 'ok')].some(({ name }) =>
-        text.startsWith(`${name}: `),
-      ),
-  );
   return [
-    ...cases,
+    ...cases.map((each) => withoutGapWarnings(each, report)),
     ...(knownBad.total === 0 ? [] : [negativeControlsCase(knownBad)]),
-    ...otherProblems.map((text): ReportCase => {
+    ...otherProblems.map(({ text, diagnostic }): ReportCase => {
       const [message = ''] = text.split('\n');
-      const diagnostic = report.diagnostics?.find(
-        (each) => text.includes(`:${each.line}:${each.column}: `) && text.includes(each.message),
-      );
       const place = diagnostic && { diagnostics: [diagnostic] };
       return { group: 'verify', name: message, verdict: 'error', message, details: text, ...place };
     }),
+    // A check that could not run is a gap, and reporters list those themselves.
     ...skipped
-      .filter(({ what }) => !models.some(({ name }) => name === what))
-      .filter(({ what }) => !mutants.list.some(({ id, file }) => what === `mutant ${id} (${file})`))
+      .filter(({ cause }) => cause !== undefined)
       .map(({ what, reason }): ReportCase => {
         return { group: 'skipped', name: what, verdict: 'skipped', message: reason };
       }),
+    ...unusedAcceptances.map((key): ReportCase => {
+      const warnings = [unusedAcceptanceText(key)];
+      return { group: 'verify', name: `accepted gap ${key}`, verdict: 'passed', warnings };
+    }),
   ];
 }
 
-// Whether a problem is already reported in the case of a model or a mutant.
-function isReportedInCase(
-  text: string,
-  models: readonly Pick<ModelReport, 'name' | 'problems'>[],
-  mutants: readonly MutantReport[],
-): boolean {
-  const belongsToModel = models.some(
-    ({ name, problems }) => problems.length > 0 && text.startsWith(`${name}: `),
-  );
-  return (
-    belongsToModel ||
-    mutants.some(({ id, file }) => text.startsWith(`mutant ${id} (`) && text.includes(file))
-  );
+function withoutGapWarnings(
+  { warnings = [], ...rest }: ReportCase,
+  report: VerifyReport,
+): ReportCase {
+  const remaining = warningsBesideGaps(warnings, report);
+  return remaining.length === 0 ? rest : { ...rest, warnings: remaining };
 }
 
 const modelVerdicts = {
@@ -126,11 +115,11 @@ function modelCase(model: ModelReport): ReportCase {
   return { ...base, message: first, details, ...location };
 }
 
-function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCase {
+function proofCase(proof: VerifiedProof): ReportCase {
   const { name, room: specDirectory, verdict, seconds: time } = proof;
   const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
   if (verdict === 'ok') return { ...base, ...proofCaseText(proof) };
-  const problem = problems.find((text) => text.startsWith(`${name}: `)) ?? proof.result;
+  const problem = proofProblem(proof);
   const location = [...failedObligations(proof), ...proof.problems][0]?.location;
   return {
     ...base,

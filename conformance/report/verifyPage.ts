@@ -18,7 +18,8 @@ import {
   checksByDirectory,
   isSampled,
   omittedChecksText,
-  skippedWithinTier,
+  scopeOf,
+  unselectedChecks,
   type Checks,
   type ProtocolChecks,
 } from './protocolChecks.ts';
@@ -66,22 +67,13 @@ function titleOf({ titles = {} }: VerifyReport, directory: string): string | und
   return Object.hasOwn(titles, directory) ? titles[directory] : undefined;
 }
 
-const isUnselected = ({ reason }: { reason: string }): boolean => reason.startsWith('not chosen');
-
-function scopeOf({ tier, skipped }: VerifyReport): string[] {
-  return [
-    ...(tier === 'first' ? ['first tier only'] : []),
-    ...(tier === 'rest' ? ['without the first tier'] : []),
-    ...(skipped.some(isUnselected) ? ['selected checks only'] : []),
-  ];
-}
-
 function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): string {
-  const { verdict, omitted = [], knownBad, skipped } = report;
+  const { verdict, omitted = [], knownBad } = report;
   // With --only, the report does not name every directory that was left out.
-  const uncheckedCount = skipped.some(isUnselected)
-    ? 0
-    : new Set(omitted.flatMap(({ directories }) => directories)).size;
+  const uncheckedCount =
+    unselectedChecks(report).length > 0
+      ? 0
+      : new Set(omitted.flatMap(({ directories }) => directories)).size;
   const total = protocols.length + uncheckedCount;
   const covered = `${uncheckedCount === 0 ? '' : `${protocols.length} of `}${total} protocols`;
   const failed = protocols.filter((each) => each.verdict === 'violation').map(({ title }) => title);
@@ -116,7 +108,7 @@ function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fac
 function omissionsOf(report: VerifyReport): Omission[] {
   const { omitted = [], tier = 'fast' } = report;
   const namesByReason = new Map<string, string[]>();
-  for (const { what, reason } of skippedWithinTier(report)) {
+  for (const { what, reason } of report.skipped.filter(({ cause }) => cause !== 'tier')) {
     namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), what]);
   }
   const wholeTierCommand = tier === 'fast' ? 'bisim verify' : `bisim verify --tier ${tier}`;
@@ -124,7 +116,9 @@ function omissionsOf(report: VerifyReport): Omission[] {
     const what = names.length <= namesMax ? names.join(', ') : counted(names.length, 'check');
     return {
       text: `${what}: ${reason}.`,
-      ...(isUnselected({ reason }) && { command: wholeTierCommand }),
+      ...(unselectedChecks(report).some((each) => each.reason === reason) && {
+        command: wholeTierCommand,
+      }),
     };
   });
   return [
@@ -140,7 +134,7 @@ function tierOmission(
 ): Omission {
   const { tier, command, directories } = omitted;
   // The protocols that --only left out are not the tier's doing.
-  const titles = (report.skipped.some(isUnselected) ? [] : directories)
+  const titles = (unselectedChecks(report).length > 0 ? [] : directories)
     .filter((directory) => !earlier.some((other) => other.directories.includes(directory)))
     .map((directory) => titleOf(report, directory) ?? (directory || '.'));
   return {

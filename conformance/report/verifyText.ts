@@ -1,6 +1,6 @@
 /**
- * The text report that `bisim verify` prints: models, edges, behaviours, histories, mutants, the
- * skipped checks with their reasons, and every failure in full.
+ * The text report that `bisim verify` prints: every failure in full, the work that was done, what
+ * it established, and its gaps.
  *
  * In the report, `room` is a spec directory, which usually holds one protocol, and `knownBad`
  * counts the negative controls: deliberately wrong cases that the checks must reject.
@@ -11,24 +11,31 @@ import {
   combinationsSummary,
   combinationsWarnings,
 } from './combinationsText.ts';
-import { reachedGoalsText } from './goalText.ts';
+import {
+  claimLines,
+  establishedClaims,
+  establishedText,
+  gapsText,
+  groupedBy,
+  warningsBesideGaps,
+} from './conclusionText.ts';
 import { clusterTable } from './fuzzText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { harnessTable } from './harnessText.ts';
-import { reusedStepsText } from './memoText.ts';
 import { proofSummary, proofWarnings } from './proofText.ts';
 import {
   cacheNoteOf,
+  checksByCluster,
   checksByDirectory,
   omittedChecksText,
-  skippedWithinTier,
+  scopeOf,
+  subjectsOf,
+  unselectedChecks,
 } from './protocolChecks.ts';
 import { scheduleFacts } from './scheduleText.ts';
 import type { MutantReport, OmittedTier, VerifyReport } from './schemas/verifyReport.ts';
-import { secondOpinionSummary } from './secondOpinionText.ts';
 
-const listedMax = 8;
-const listedInSummaryMax = 1;
+const namesMax = 12;
 
 export interface PageOptions {
   /** List every model, even in a project with several spec directories. */
@@ -44,21 +51,19 @@ export function formatVerifyReport(
   const directories = new Set(report.models.map(({ room }) => room));
   // An interrupted run omits its unfinished models, so it has no verdict on a whole spec directory.
   const isSummary = !verbose && directories.size > 1 && report.verdict !== 'interrupted';
-  const { models, proofs = [], combinations = [], harnesses = [], clusters = [] } = report;
-  const hasOnlyClusters =
-    clusters.length > 0 && [models, proofs, combinations, harnesses].flat().length === 0;
   const parts = [
     heading(report),
+    problemList(report),
     isSummary ? protocolTable(report) : modelTable(report),
     harnessTable(report.harnesses ?? [], verbose),
     clusterTable(report.clusters ?? []),
     proofTable(report),
     ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
-    hasOnlyClusters ? '' : totals(report).join('\n'),
-    skippedList(report, verbose ? Infinity : isSummary ? listedInSummaryMax : listedMax),
+    totals(report).join('\n'),
+    (isSummary ? establishedByProtocol(report) : establishedText(report)).trimEnd(),
+    gapsText(withoutOmissions(report), verbose ? Infinity : undefined).trimEnd(),
     omittedList(report),
     warningList(report),
-    problemList(report),
     htmlFile === undefined ? '' : `HTML report: ${htmlFile}`,
     closingLine(report),
   ];
@@ -117,35 +122,31 @@ function percent(part: number, whole: number): string {
   return part < whole ? `${Math.min(value, 99.99).toFixed(2)} %` : '100 %';
 }
 
+/** A row is omitted if it would only say that nothing was done. */
 function totals(report: VerifyReport): string[] {
-  const { edges, edgesTotal, mutants, knownBad } = report;
-  const share = percent(edges, edgesTotal);
-  const histories = (report.harnesses ?? []).reduce(
-    (sum, each) => sum + (each.histories ?? 0),
-    report.histories,
-  );
-  const secondOpinions = report.models.flatMap(({ secondOpinion }) => secondOpinion ?? []);
-  const { length: engineOnlyCount } = report.models.filter(
-    ({ decidedBy }) => decidedBy === 'engine',
-  );
-  const reusedSteps = report.models.reduce((sum, model) => sum + (model.reusedSteps ?? 0), 0);
+  const {
+    models,
+    harnesses = [],
+    combinations = [],
+    edges,
+    edgesTotal,
+    mutants,
+    knownBad,
+  } = report;
+  const rowIf = (count: number, label: string, text: string): string[][] =>
+    count === 0 ? [] : [[label, text]];
+  const systemHistories = harnesses.reduce((sum, { histories = 0 }) => sum + histories, 0);
+  const histories = [
+    ...(systemHistories === 0 ? [] : [`${formatInteger(systemHistories)} of the whole system`]),
+    ...(report.histories === 0 ? [] : [`${formatInteger(report.histories)} of the bound code`]),
+  ];
   const rows = [
-    ...(engineOnlyCount === 0
-      ? []
-      : [['Engine', `${engineOnlyCount} checked by the engine alone`]]),
-    ...(secondOpinions.length === 0
-      ? []
-      : [
-          ['Safety', `${secondOpinions.length} ok by TLC: ${secondOpinionSummary(secondOpinions)}`],
-        ]),
-    [
+    ...rowIf(
+      edgesTotal,
       'Edges',
-      `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${share}), both directions${leastReplayed(report)}`,
-    ],
-    ...(reusedSteps === 0
-      ? []
-      : [['Memo', `${reusedStepsText(reusedSteps)}; --tier long runs every step`]]),
-    ...report.models.flatMap(({ name, guided }) =>
+      `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${percent(edges, edgesTotal)})${leastReplayed(report)}`,
+    ),
+    ...models.flatMap(({ name, guided }) =>
       guided
         ? [
             [
@@ -155,28 +156,65 @@ function totals(report: VerifyReport): string[] {
           ]
         : [],
     ),
-    ...report.models.flatMap(({ name, goals }) => {
-      const reached = reachedGoalsText(goals);
-      return reached === '' ? [] : [['Goals reached', `${name}: ${reached}`]];
-    }),
-    ...report.models.flatMap(({ name, schedules }) =>
+    ...models.flatMap(({ name, schedules }) =>
       scheduleFacts(schedules, 'Schedules').map(([label, text], i) =>
         i === 0 ? [label, `${name}: ${text}`] : ['', `  ${text}`],
       ),
     ),
-    ...(report.combinations?.length
-      ? [['Combinations', combinationsSummary(report.combinations)]]
-      : []),
-    ['Behaviours', `${formatInteger(report.behaviours)} run on the code`],
-    ['Histories', `${formatInteger(histories)} checked for linearizability`],
-    [
+    ...(combinations.length === 0 ? [] : [['Combinations', combinationsSummary(combinations)]]),
+    ...rowIf(
+      report.behaviours,
+      'Behaviours',
+      `${formatInteger(report.behaviours)} run on the code`,
+    ),
+    ...rowIf(
+      histories.length,
+      'Histories',
+      `${histories.join(' and ')} checked for linearizability`,
+    ),
+    ...rowIf(
+      mutants.total,
       'Mutants',
-      `${mutants.killed} of ${mutants.total} killed (${killsByKind(mutants.list)})${judgedByNote(mutants.list)}${cachedNote(mutants.list)}`,
-    ],
+      `${mutants.killed} of ${mutants.total} killed${killsByKind(mutants.list)}`,
+    ),
     ...breachRows(mutants.list),
-    ['Known bad', `${knownBad.rejected} of ${knownBad.total} cases rejected`],
+    ...rowIf(
+      knownBad.total,
+      'Known bad',
+      `${knownBad.rejected} of ${knownBad.total} cases rejected`,
+    ),
   ];
   return formatColumns(rows, { indent: '' });
+}
+
+/** Names each protocol's properties. The constants differ by model, so only --verbose has them. */
+function establishedByProtocol(report: VerifyReport): string {
+  const claims = establishedClaims(report).filter(({ kind }) =>
+    ['property', 'binding', 'rule', 'goal'].includes(kind),
+  );
+  const lines = [...checksByDirectory(report), ...checksByCluster(report)].flatMap(
+    ({ name, checks }) => {
+      const subjects = subjectsOf(name, checks);
+      const own = claimLines(
+        claims.filter(({ subject }) => subjects.has(subject)),
+        namesMax,
+      );
+      return own.length === 0
+        ? []
+        : [`  ${titleOf(name, report)}`, ...own.map((line) => `    ${line}`)];
+    },
+  );
+  const title = 'Established, each in some model (--verbose lists them with their constants)';
+  return lines.length === 0 ? '' : [title, ...lines].join('\n');
+}
+
+function titleOf(directory: string, { titles = {} }: VerifyReport): string {
+  return Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.';
+}
+
+/** The table "Not checked" shows these gaps. */
+function withoutOmissions({ gaps = [], ...report }: VerifyReport): VerifyReport {
+  return { ...report, gaps: gaps.filter(({ id }) => id !== 'other-tier' && id !== 'not-selected') };
 }
 
 // Names the action with the fewest replayed edges, which is the weakest evidence in the report.
@@ -193,18 +231,11 @@ function leastReplayed({ models }: VerifyReport): string {
 }
 
 function killsByKind(list: readonly MutantReport[]): string {
-  const countKills = (kind: string, mutants: readonly MutantReport[]): string =>
-    `${kind} ${mutants.filter(({ verdict }) => verdict === 'killed').length} of ${mutants.length}`;
-  return [
-    countKills(
-      'spec',
-      list.filter(({ file }) => file.endsWith('.tla')),
-    ),
-    countKills(
-      'code',
-      list.filter(({ file }) => !file.endsWith('.tla')),
-    ),
-  ].join(', ');
+  const kinds = groupedBy(list, ({ file }) => file.endsWith('.tla')).map((group) => {
+    const killed = group.filter(({ verdict }) => verdict === 'killed');
+    return `${group[0]!.file.endsWith('.tla') ? 'spec' : 'code'} ${killed.length} of ${group.length}`;
+  });
+  return kinds.length < 2 ? '' : ` (${kinds.join(', ')})`;
 }
 
 /**
@@ -222,55 +253,14 @@ function breachRows(list: readonly MutantReport[]): string[][] {
   return [['Code mutants', `${identified} of ${analysed.length} explained: ${breakdown}`]];
 }
 
-/**
- * Counts the mutants that the engine (Bisim's own evaluator) judged, and how many of those TLC
- * confirmed.
- */
-function judgedByNote(list: readonly MutantReport[]): string {
-  const countJudgedBy = (judge: MutantReport['judgedBy']): number =>
-    list.filter(({ judgedBy }) => judgedBy === judge).length;
-  const confirmedByTlc = countJudgedBy('engine and tlc');
-  const byEngine = countJudgedBy('engine') + confirmedByTlc;
-  return byEngine === 0 ? '' : `, ${byEngine} by the engine, of which ${confirmedByTlc} by TLC too`;
-}
-
-function cachedNote(list: readonly MutantReport[]): string {
-  const cached = list.filter((mutant) => mutant.cached).length;
-  return cached === 0 ? '' : `, ${cached} cached`;
-}
-
-// Lists skipped checks, grouped by reason. Long lists are truncated, but complete in the JSON.
-function skippedList(report: VerifyReport, limit: number): string {
-  if (report.skipped.length === 0) return 'Skipped     nothing';
-  // The "Not checked" table already counts the other tiers.
-  const skipped =
-    limit === Infinity || omittedList(report) === '' ? report.skipped : skippedWithinTier(report);
-  if (skipped.length === 0) return '';
-  const byReason = new Map<string, string[]>();
-  for (const { what, reason } of skipped) {
-    byReason.set(reason, [...(byReason.get(reason) ?? []), what]);
-  }
-  const lines = [...byReason].map(([reason, list]) => {
-    // Even with --verbose, users need no list of everything that they did not select.
-    const listedCount = reason.startsWith('not chosen') ? Math.min(limit, listedMax) : limit;
-    const more = list.length > listedCount ? ` and ${list.length - listedCount} more` : '';
-    return `  ${list.slice(0, listedCount).join(', ')}${more}: ${reason}`;
-  });
-  return ['Skipped', ...lines].join('\n');
-}
-
-/** The verdict of a run that is smaller than the default must not be taken for the project's. */
-const partialTierNames: Readonly<Record<string, string>> = {
-  first: 'first tier only',
-  rest: 'without the first tier',
-};
-
-function omittedList({ tier = 'fast', omitted = [] }: VerifyReport): string {
-  if (partialTierNames[tier] === undefined || omitted.length === 0) return '';
-  return [
-    'Not checked',
-    ...formatColumns(omitted.map((each, index) => omittedRow(each, index === 0))),
-  ].join('\n');
+function omittedList(report: VerifyReport): string {
+  const { omitted = [] } = report;
+  const unselected = groupedBy(unselectedChecks(report), ({ reason }) => reason);
+  const rows = [
+    ...unselected.map((group) => [group[0]!.reason, counted(group.length, 'check')]),
+    ...omitted.map((each, index) => omittedRow(each, index === 0 && unselected.length === 0)),
+  ];
+  return rows.length === 0 ? '' : ['Not checked', ...formatColumns(rows)].join('\n');
 }
 
 function omittedRow(omitted: OmittedTier, showsDirectories: boolean): string[] {
@@ -282,7 +272,12 @@ function omittedRow(omitted: OmittedTier, showsDirectories: boolean): string[] {
   return [omitted.command, omittedChecksText(omitted) + note];
 }
 
-function warningList({ models, proofs = [], combinations = [] }: VerifyReport): string {
+export function unusedAcceptanceText(key: string): string {
+  return `bisim.config.ts accepts the gap ${key}, which did not occur; remove it, unless another command or tier needs it`;
+}
+
+function warningList(report: VerifyReport): string {
+  const { models, proofs = [], combinations = [], unusedAcceptances = [] } = report;
   const proofEntries = proofs
     .filter(({ verdict }) => verdict === 'ok')
     .map((proof) => ({ name: proof.name, warnings: proofWarnings(proof) }));
@@ -292,8 +287,11 @@ function warningList({ models, proofs = [], combinations = [] }: VerifyReport): 
   }));
   const lines = [...models, ...proofEntries, ...combinationEntries].flatMap(
     ({ name, warnings = [] }) =>
-      warnings.map((text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`),
+      warningsBesideGaps(warnings, report).map(
+        (text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`,
+      ),
   );
+  lines.push(...unusedAcceptances.map((key) => `- ${unusedAcceptanceText(key)}`));
   return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');
 }
 
@@ -304,23 +302,30 @@ function problemList({ problems }: VerifyReport): string {
 
 function closingLine(report: VerifyReport): string {
   const words = {
-    ok: 'conforms',
+    ok: hasRunCode(report) ? 'conforms' : 'ok, without running any code,',
     violation: 'VIOLATION',
     error: 'ERROR',
     unknown: 'INCONCLUSIVE',
     interrupted: 'INTERRUPTED',
   };
   const cached = report.cached ? ', all from the cache' : '';
-  const { tier = 'fast', omitted: [next] = [] } = report;
-  const scope = partialTierNames[tier];
-  const line = `${words[report.verdict]} in ${formatSeconds(report.seconds)} s${cached} (exit ${report.exitCode})`;
-  if (scope === undefined) return line;
-  return `${line}, ${scope}${next === undefined ? '' : `; to check the rest: ${next.command}`}`;
+  const { tier = 'fast', omitted: [next] = [], gaps = [] } = report;
+  const openCount = gaps.filter(({ accepted }) => accepted === undefined).length;
+  const line = [
+    `${words[report.verdict]} in ${formatSeconds(report.seconds)} s${cached} (exit ${report.exitCode})`,
+    ...(openCount === 0 ? [] : [`with ${counted(openCount, 'gap')}`]),
+    ...scopeOf(report),
+  ].join(', ');
+  const isPartialTier = tier === 'first' || tier === 'rest';
+  return isPartialTier && next !== undefined ? `${line}; to check the rest: ${next.command}` : line;
+}
+
+function hasRunCode({ edges, behaviours, harnesses = [], clusters = [] }: VerifyReport): boolean {
+  return edges + behaviours + harnesses.length + clusters.length > 0;
 }
 
 /** A table with one row for each spec directory, which the JSON report calls a `room`. */
 function protocolTable(report: VerifyReport): string {
-  const { titles = {} } = report;
   const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
   for (const { name: directory, checks, verdict } of checksByDirectory(report)) {
     const { models, mutants } = checks;
@@ -330,7 +335,7 @@ function protocolTable(report: VerifyReport): string {
     const isCached =
       /^(ok|ok, sampled|replayed, not checked)$/.test(verdict) && cacheNoteOf(checks) === 'cached';
     rows.push([
-      Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.',
+      titleOf(directory, report),
       formatInteger(models.length),
       formatInteger(total('distinct')),
       fraction(total('replayed'), total('edges')),

@@ -18,7 +18,11 @@ export async function runHarnessTask(
   });
   if (report === undefined) {
     const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
-    return { ...emptyResult, skipped: [{ what: task.name, reason }], line: `skipped: ${reason}` };
+    return {
+      ...emptyResult,
+      skipped: [{ what: task.name, reason, cause: 'tier' }],
+      line: `skipped: ${reason}`,
+    };
   }
   const line = `${report.verdict}: ${runsSummary(report)}`;
   const pictures = { ...noAttachments, ...drawn };

@@ -12,16 +12,19 @@
  *
  * Invariants:
  * - Every check of the project that the run omits is listed as skipped, with a reason.
+ * - The shards together plan the checks of the whole run. They share only controls.
  * - `first` and `rest` together plan the checks of `fast`. They share only controls.
  */
 import { basename } from 'node:path';
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { DeclaredCluster, DeclaredHarness, Model, Mutant, Project } from '../model/project.ts';
 import type { RunContext } from '../model/runContext.ts';
+import type { Shard } from '../replay/shards/shard.ts';
 import { includesTier, tiers, type Tier, type TierSelection } from '../runtime/tiers.ts';
 import type { OmittedTier, VerifyReport } from '../report/schemas/verifyReport.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Scheduled } from './schedule.ts';
+import { namesInShard, type ShardedCheck } from './shards.ts';
 import { directoryOf, type Task } from './task.ts';
 
 export interface PlanOptions {
@@ -29,6 +32,9 @@ export interface PlanOptions {
   /** Selects the models whose name or directory contains this text, and the mutants that they kill. */
   readonly only?: string;
   readonly isTierExplicit?: boolean;
+  readonly shard?: Shard | undefined;
+  /** The checks of `shard`, which `plan` computes. */
+  readonly shardNames?: ReadonlySet<string>;
   /** Whether Java is installed. */
   readonly java: boolean;
   readonly checker?: RunContext['checker'];
@@ -73,15 +79,19 @@ export function plan(
   project: Project,
   request: PlanOptions,
 ): Plan & { readonly omitted: OmittedTier[] } {
-  const options = { tierCommands: project.tierCommands, ...request };
+  const unsharded = { tierCommands: project.tierCommands, ...request };
   const checks = [
     ...project.models,
     ...project.proofs,
     ...project.combinations,
-    ...project.harnesses.map((harness) => selectableHarness(harness, project, options)),
+    ...project.harnesses.map((harness) => selectableHarness(harness, project, unsharded)),
     ...project.clusters.map(selectableCluster),
   ];
-  requireSelection(checks, options);
+  requireSelection(checks, unsharded);
+  const selected = checks.filter((check) => whyNotSelected(check, unsharded) === undefined);
+  const shardNames =
+    request.shard && namesInShard(selected.map(shardedCheckOf(project)), request.shard);
+  const options = { ...unsharded, ...(shardNames && { shardNames }) };
   const selectedModels = project.models.filter(
     (model) => whyNotSelected(model, options) === undefined,
   );
@@ -120,6 +130,29 @@ export function plan(
       ...clusters.skipped,
     ],
     omitted: omittedTiers(project, tasks, options),
+  };
+}
+
+/** The cost that sharding assumes for a check that is not a model, and for each mutant. */
+const otherCheckSeconds = 60;
+const mutantSeconds = 2;
+
+/**
+ * The replayed models of a directory stay together, because each action must be reached by one of
+ * them. Those of the long tier are too large for that.
+ */
+function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => ShardedCheck {
+  return (check) => {
+    const { name, room } = check;
+    const model = models.find((each) => each === check);
+    if (model === undefined) return { name, group: `check ${name}`, seconds: otherCheckSeconds };
+    const staysTogether = model.row.replay && model.row.tier !== 'long';
+    const mutantCount = mutants.filter((mutant) => mutant.model === model).length;
+    return {
+      name,
+      group: staysTogether ? `directory ${room}` : `check ${name}`,
+      seconds: estimateSeconds(model) + mutantCount * mutantSeconds,
+    };
   };
 }
 
@@ -251,14 +284,13 @@ function listSkipped(
   { names, mutants, options }: Selection,
 ): VerifyReport['skipped'] {
   const skipped: VerifyReport['skipped'] = [];
-  const reasonFor = (model: Model): string => whyNotSelected(model, options)!;
+  const skipOf = (model: Model): Skip => whyNotSelected(model, options)!;
   for (const model of project.models) {
-    if (!names.has(model.name)) skipped.push({ what: model.name, reason: reasonFor(model) });
+    if (!names.has(model.name)) skipped.push({ what: model.name, ...skipOf(model) });
   }
   for (const mutant of project.mutants) {
     if (mutants.includes(mutant)) continue;
-    const reason = reasonFor(mutant.model);
-    skipped.push({ what: `mutant ${mutant.row.id} (${mutant.row.file})`, reason });
+    skipped.push({ what: `mutant ${mutant.row.id} (${mutant.row.file})`, ...skipOf(mutant.model) });
   }
   const specMutants = mutants.filter(isSpecMutant);
   if (!options.java && specMutants.length > 0) {
@@ -273,13 +305,13 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
   const skipped: VerifyReport['skipped'] = [];
   for (const proof of proofs) {
     const { name } = proof;
-    const reason =
+    const skip =
       whyNotSelected(proof, options) ??
-      (options.java ? undefined : 'no Java: SANY reads the specs of proofs');
+      (options.java ? undefined : { reason: 'no Java: SANY reads the specs of proofs' });
     const mutants = proof.mutants.filter(
-      ({ tier }) => reason === undefined && (tier !== 'long' || options.tier === 'long'),
+      ({ tier }) => skip === undefined && (tier !== 'long' || options.tier === 'long'),
     );
-    if (reason !== undefined) skipped.push({ what: name, reason });
+    if (skip !== undefined) skipped.push({ what: name, ...skip });
     else
       tasks.push({
         task: { kind: 'proof', name, proof, mutants },
@@ -289,7 +321,7 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
     for (const { id, file } of proof.mutants.filter((mutant) => !mutants.includes(mutant))) {
       skipped.push({
         what: `mutant ${id} (${file})`,
-        reason: reason ?? tierReason('long', options),
+        ...(skip ?? otherTier('long', options)),
       });
     }
   }
@@ -310,9 +342,9 @@ function planCombinations(project: Project, options: PlanOptions): Plan {
   const skipped: VerifyReport['skipped'] = [];
   for (const entry of project.combinations) {
     const { name, room, row } = entry;
-    const reason = whyNotSelected(entry, options);
-    if (reason !== undefined) {
-      skipped.push({ what: name, reason });
+    const skip = whyNotSelected(entry, options);
+    if (skip !== undefined) {
+      skipped.push({ what: name, ...skip });
     } else if (!java) {
       skipped.push({ what: name, reason: 'no Java: SANY reads the specs of combinations' });
     } else if (options.checker === 'tlc') {
@@ -344,15 +376,15 @@ function planHarnesses(
   const skipped: VerifyReport['skipped'] = [];
   for (const harness of project.harnesses) {
     const { name, room } = harness;
-    const reason =
+    const skip =
       whyNotSelected(selectableHarness(harness, project, options), options) ??
-      (java ? undefined : 'no Java: a harness needs the specs');
-    if (reason !== undefined) {
-      skipped.push({ what: name, reason });
+      (java ? undefined : { reason: 'no Java: a harness needs the specs' });
+    if (skip !== undefined) {
+      skipped.push({ what: name, ...skip });
       continue;
     }
     if (tier === 'first')
-      skipped.push({ what: `the other runs of ${name}`, reason: tierReason('fast', options) });
+      skipped.push({ what: `the other runs of ${name}`, ...otherTier('fast', options) });
     // `first` and `rest` divide the runs of `fast`, so both must know all of its models.
     const isInScope = (model: Model): boolean =>
       model.room === room && (tier === 'long' || model.row.tier !== 'long');
@@ -397,9 +429,9 @@ function planClusters({ clusters }: Project, options: PlanOptions): Plan {
   const tasks: Scheduled<Task>[] = [];
   const skipped: VerifyReport['skipped'] = [];
   for (const cluster of clusters) {
-    const reason = whyNotSelected(selectableCluster(cluster), options);
-    if (reason !== undefined) {
-      skipped.push({ what: cluster.name, reason });
+    const skip = whyNotSelected(selectableCluster(cluster), options);
+    if (skip !== undefined) {
+      skipped.push({ what: cluster.name, ...skip });
       continue;
     }
     const { shards: count } = cluster;
@@ -426,8 +458,10 @@ function tierCommand(tier: Tier, { tierCommands }: PlanOptions): string {
   return tierCommands?.[tier] ?? `bisim verify --tier ${tier}`;
 }
 
-function tierReason(tier: Tier, options: PlanOptions): string {
-  return `${tier} tier: ${tierCommand(tier, options)}`;
+type Skip = Omit<VerifyReport['skipped'][number], 'what'>;
+
+function otherTier(tier: Tier, options: PlanOptions): Skip {
+  return { reason: `${tier} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
 }
 
 function matchesOnly({ name, room }: Selectable, { only = '' }: PlanOptions): boolean {
@@ -439,14 +473,17 @@ function matchesOnly({ name, room }: Selectable, { only = '' }: PlanOptions): bo
  * long-tier check, it selects that check even in the fast tier, unless the tier was given
  * explicitly. If it matches only the spec directory, the tier applies.
  */
-function whyNotSelected(check: Selectable, options: PlanOptions): string | undefined {
-  const { tier, only, isTierExplicit = false } = options;
-  if (!matchesOnly(check, options)) return `not chosen by --only ${only}`;
+function whyNotSelected(check: Selectable, options: PlanOptions): Skip | undefined {
+  const { tier, only, isTierExplicit = false, shardNames } = options;
+  if (!matchesOnly(check, options))
+    return { reason: `not chosen by --only ${only}`, cause: 'only' };
   const isSelectedByName =
     only !== undefined && (only === check.name || !`${check.room}/`.includes(only));
-  return includesTier(tier, tierOf(check)) || (isSelectedByName && !isTierExplicit)
-    ? undefined
-    : tierReason(tierOf(check), options);
+  if (!includesTier(tier, tierOf(check)) && (!isSelectedByName || isTierExplicit))
+    return otherTier(tierOf(check), options);
+  return shardNames?.has(check.name) === false
+    ? { reason: 'in another shard', cause: 'shard' }
+    : undefined;
 }
 
 /** Throws if the run selects nothing, so that a misspelt name or an empty tier does not pass. */

@@ -22,6 +22,7 @@ import type {
   MutantReport,
   VerifiedCluster,
   VerifiedProof,
+  VerifyReport,
 } from '../report/schemas/verifyReport.ts';
 import type { ReportAttachments } from '../report/reportPage.ts';
 
@@ -124,6 +125,8 @@ export interface TaskResult {
    * selects those that remain.
    */
   readonly sharedGaps?: readonly SharedGap[];
+  /** The spec directory of the task. */
+  readonly directory?: string | undefined;
   readonly models: readonly ModelReport[];
   readonly combinations?: readonly CombinationsReport[];
   readonly harnesses?: readonly HarnessReport[];
@@ -132,7 +135,7 @@ export interface TaskResult {
   readonly mutants: readonly MutantReport[];
   /** The negative controls that the task ran. */
   readonly knownBad: readonly NegativeControl[];
-  readonly skipped: readonly { readonly what: string; readonly reason: string }[];
+  readonly skipped: Readonly<VerifyReport['skipped']>;
   readonly errors: readonly TaskError[];
   /** Attachments for the report: graphs, counterexamples and timelines. */
   readonly pictures: ReportAttachments;

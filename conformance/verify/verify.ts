@@ -12,6 +12,7 @@ import { loadProject, type Project } from '../model/project.ts';
 import type { RunContext } from '../model/runContext.ts';
 import type { TierSelection } from '../runtime/tiers.ts';
 import { environmentHash } from '../model/environmentHash.ts';
+import type { Shard } from '../replay/shards/shard.ts';
 import { originOf } from '../report/failureOrigin.ts';
 import { betterSample } from '../report/historyView.ts';
 import { makeProgress, type ProgressSink } from '../report/progress.ts';
@@ -23,6 +24,7 @@ import { makeFolder } from '../sources/makeFolder.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
 import { getJar, type Jar, type JarOptions } from '../tlc/jar.ts';
 import { findJava, type Java } from '../tlc/java.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
 import { schedule } from './schedule.ts';
@@ -43,6 +45,10 @@ export interface VerifyOptions {
   readonly only?: string;
   /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
   readonly isTierExplicit?: boolean;
+  /** Runs only this part of the selected checks. */
+  readonly shard?: Shard | undefined;
+  /** Replaces the `gaps` of the project's config. */
+  readonly gaps?: GapPolicy | undefined;
   /** Set to false to neither read nor write cached results. */
   readonly cache: boolean;
   readonly record: boolean;
@@ -97,6 +103,8 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
         node: process.versions.node,
       },
       complete: options.only === undefined,
+      shard: options.shard,
+      policy: options.gaps ?? project.gaps,
       interrupted: options.signal.aborted,
       seconds: (performance.now() - startMs) / 1_000,
     });
@@ -225,7 +233,7 @@ async function runAll(
           warn: (text) => progress.note(`warning: ${text}`),
         })
         .catch((error: unknown) => errorResult(task, error)));
-    results.push(result);
+    results.push({ ...result, directory });
     progress.finished(task.name, result.line);
   };
   try {

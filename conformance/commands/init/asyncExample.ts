@@ -196,7 +196,9 @@ conformanceSuite(lease);
 
 export const asyncBindingPath = 'test/leaseBinding.ts';
 
-const config = configText([`rooms: [{ specs: 'specs', binding: '${asyncBindingPath}', code: ['src'] }]`]);
+const config = configText([
+  `rooms: [{ specs: 'specs', binding: '${asyncBindingPath}', code: ['src'] }]`,
+]);
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 

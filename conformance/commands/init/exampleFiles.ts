@@ -175,7 +175,9 @@ import { lock } from './lockBinding.ts';
 conformanceSuite(lock);
 `;
 
-const config = configText(["rooms: [{ specs: 'specs', binding: 'test/lockBinding.ts', code: ['src'] }]"]);
+const config = configText([
+  "rooms: [{ specs: 'specs', binding: 'test/lockBinding.ts', code: ['src'] }]",
+]);
 
 const vitestConfig = `import { bisimPlugin } from 'bisim/vitest';
 import { defineConfig } from 'vitest/config';

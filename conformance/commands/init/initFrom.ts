@@ -89,7 +89,9 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       [bindingPath]: bindingSkeleton(types, { ...paths, typesImport: `../${typesPath}` }),
       [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
-      ...(config === undefined && { 'bisim.config.ts': configText([`rooms: [${room}]`, ...settings]) }),
+      ...(config === undefined && {
+        'bisim.config.ts': configText([`rooms: [${room}]`, ...settings]),
+      }),
     },
     laterFiles: keepsTypes ? [] : [typesPath],
     // The header of the types holds hashes of the spec's files in their final place.
@@ -187,4 +189,3 @@ function withRow(path: string, row: ModelRow): string | undefined {
   const separator = models.length > 0 ? ',' : `${newline}  `;
   return `${text.slice(0, end)}${newline}    ${rowText}${separator}${text.slice(end)}`;
 }
-

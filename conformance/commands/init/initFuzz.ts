@@ -35,9 +35,19 @@ export function initFuzz(target: ExampleTarget, language: Language | undefined):
   if (language === undefined) {
     const files = { [clusterFile]: clusterSource };
     const filesIfAbsent = configFiles(target, `file: '${clusterFile}'`);
-    return writeExample(target, { files, filesIfAbsent, notes, next: [`bisim fuzz ${clusterFile}`] });
+    return writeExample(target, {
+      files,
+      filesIfAbsent,
+      notes,
+      next: [`bisim fuzz ${clusterFile}`],
+    });
   }
   const { command, ...project } = fuzzProjects[language];
   const filesIfAbsent = { ...project.filesIfAbsent, ...configFiles(target, `exec: '${command}'`) };
-  return writeExample(target, { ...project, filesIfAbsent, notes, next: [`bisim fuzz --exec "${command}"`] });
+  return writeExample(target, {
+    ...project,
+    filesIfAbsent,
+    notes,
+    next: [`bisim fuzz --exec "${command}"`],
+  });
 }

@@ -6,6 +6,7 @@ import { exitCodes } from '../../verdict/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
 import { formatError } from '../../report/formatError.ts';
+import { terminalText } from '../../report/terminalText.ts';
 import { verifyOutcome } from '../../report/verifyOutcome.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
 import type { TaskError } from '../../model/runContext.ts';
@@ -48,6 +49,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
     record,
     tier: tier ?? 'fast',
     isTierExplicit: tier !== undefined,
+    shard: flags.shard,
     from: cwd,
     checker: flags.checker,
     secondOpinion: flags.secondOpinion,
@@ -64,7 +66,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
  */
 function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSink): Outcome {
   const text = formatError(failure, debug);
-  progress.write(text);
+  progress.write(terminalText(text));
   const { message } = failure;
   const exitCode = exitCodes[failure.exit];
   const diagnosed = failure.diagnostic && { diagnostics: [failure.diagnostic] };

@@ -4,6 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { tiers, tierSelections } from '../../runtime/tiers.ts';
 import { combinationsSchema } from './combinationsReport.ts';
@@ -137,12 +138,26 @@ const omittedTier = z.object({
   directories: z.array(z.string()),
 });
 
+const otherProblem = z.object({
+  text: z.string(),
+  /** The spec directory that it concerns. If absent, it may concern any. */
+  room: z.string().optional(),
+  /** Whether it is a finding about the project, rather than a check that could not run. */
+  isViolation: z.boolean().optional(),
+  diagnostic: diagnosticSchema.optional(),
+});
+
 /** The zod schema of the output of `bisim verify --json`. */
 export const verifyReportSchema = z.object({
   schema: z.literal('bisim.verify.1'),
   explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'error', 'unknown', 'interrupted']),
   exitCode: z.number().int(),
+  ...conclusionFields,
+  /** The gaps that the config accepts although they did not occur. A partial run lists none. */
+  unusedAcceptances: z.array(z.string()).optional(),
+  /** The value of `--shard`, such as `2/4`. */
+  shard: z.string().optional(),
   /**
    * The value of `--tier`. `fast` includes `first`, `long` includes `fast`, and `rest` is `fast`
    * without `first`. Absent if the run could not start.
@@ -172,9 +187,18 @@ export const verifyReportSchema = z.object({
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
   /** The negative controls: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
-  skipped: z.array(z.object({ what: z.string(), reason: z.string() })),
+  skipped: z.array(
+    z.object({
+      what: z.string(),
+      reason: z.string(),
+      /** The flag that left the check out. Absent if it was selected, but could not run. */
+      cause: z.enum(['tier', 'only', 'shard']).optional(),
+    }),
+  ),
   /** Human-readable descriptions of the failures of models, mutants and negative controls. */
   problems: z.array(z.string()),
+  /** Those of the problems that are not in the report of a check or of a mutant. */
+  otherProblems: z.array(otherProblem).optional(),
   /** Those of the problems that are errors in a spec or a cfg. */
   diagnostics: z.array(diagnosticSchema).optional(),
   cached: z.boolean(),
@@ -191,6 +215,7 @@ export const verifyReportSchema = z.object({
 export type VerifyReport = z.output<typeof verifyReportSchema>;
 export type VerifiedProof = z.output<typeof verifiedProof>;
 export type VerifiedCluster = z.output<typeof verifiedCluster>;
+export type OtherProblem = z.output<typeof otherProblem>;
 export type OmittedTier = z.output<typeof omittedTier>;
 export type Breach = z.output<typeof breach>;
 /** The results for one model in a {@link VerifyReport}. */

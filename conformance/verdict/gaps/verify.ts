@@ -1,4 +1,33 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of a whole project's run. */
-export const verifyGaps = {} as const satisfies GapKindTable;
+export const verifyGaps = {
+  'other-tier': {
+    meaning: 'Checks belong to a tier that was not run. This is always accepted.',
+    next: 'Run the other tier too.',
+  },
+  'not-selected': {
+    meaning: '`--only` or `--shard` left out checks. This is always accepted.',
+    next: 'Run the other checks too.',
+  },
+  'skipped-check': {
+    meaning: 'A selected check could not run here, for example without Java.',
+    next: 'Install what is missing, or omit the flag that excludes the check.',
+  },
+  'binding-in-long-tier': {
+    meaning: 'Only models of the long tier run the code behind a binding.',
+    next: 'Replay a small model of its spec in the fast tier.',
+  },
+  'code-without-binding': {
+    meaning: 'A spec directory names its `code`, but nothing runs that code.',
+    next: 'Give the directory a binding, an exec or a harness in bisim.config.ts.',
+  },
+  'unlisted-cfg': {
+    meaning: 'A spec directory has a cfg that no check uses.',
+    next: 'Add a model for it to models.json, or move it to another directory.',
+  },
+  'unlisted-mutants': {
+    meaning: 'A spec directory has a mutants.json that its models.json does not name.',
+    next: 'Add "mutants": "mutants.json" to models.json.',
+  },
+} as const satisfies GapKindTable;

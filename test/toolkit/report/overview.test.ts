@@ -4,6 +4,7 @@ import { githubSummary } from '../../../conformance/report/github.ts';
 import { checkRunHistory, sampleHistory } from '../../../conformance/report/historyView.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import type { Outcome } from '../../../conformance/report/outcome.ts';
+import { gap } from '../../../conformance/verdict/findings.ts';
 import { fullPage, inconsistentCommit } from './pages.ts';
 import {
   busyHistory,
@@ -127,8 +128,13 @@ describe('a row of the overview', () => {
       { list: [mutant('M1', 'Queue', 'survived')], problems: ['mutant M1 (x)'] },
       ['ok', 'violation'],
     ],
-    [{ problems: ['specs/queue: no model reaches Pop'] }, ['ok', 'violation']],
-    [{ problems: ['LockTwo: the worker crashed'] }, ['incomplete', 'incomplete']],
+    [
+      { otherProblems: [{ text: 'no Pop', room: 'specs/queue', isViolation: true }] },
+      ['ok', 'violation'],
+    ],
+    [{ otherProblems: [{ text: 'the worker crashed' }] }, ['incomplete', 'incomplete']],
+    [{ otherProblems: [{ text: 'no spec', room: 'specs/lock' }] }, ['incomplete', 'ok']],
+    [{ strict: true, gaps: [gap('no-property', 'none', { subject: 'Queue' })] }, ['ok', 'unknown']],
     [{ verdict: 'interrupted' as const }, ['incomplete', 'incomplete']],
   ])('is not ok if a problem may concern it (%#)', async (changes, verdicts) => {
     const models = [model('Lock'), model('Queue', { room: 'specs/queue' })];
@@ -147,7 +153,7 @@ describe('the first screen', () => {
         omittedTier({ tier: 'fast', command, proofs: 1, directories: ['specs/wal'] }),
         omittedTier({ directories: ['specs/wal'] }),
       ],
-      skipped: [{ what: 'MCWal', reason: `fast tier: ${command}` }],
+      skipped: [{ what: 'MCWal', reason: `fast tier: ${command}`, cause: 'tier' }],
     });
     const text = textOf(await firstScreen(outcome));
     expect(text).toMatch(/first tier only.*Every check that ran passed, in 1 of 2 protocols\./);
@@ -162,7 +168,11 @@ describe('the first screen', () => {
 
   it('says what --only and a missing Java left out', async () => {
     const skipped = [
-      ...['A', 'B', 'C', 'D'].map((what) => ({ what, reason: 'not chosen by --only Lock' })),
+      ...['A', 'B', 'C', 'D'].map((what) => ({
+        what,
+        reason: 'not chosen by --only Lock',
+        cause: 'only' as const,
+      })),
       { what: 'nodes', reason: 'no Java: a harness needs the specs' },
     ];
     const text = textOf(await firstScreen(outcomeOf({ skipped })));

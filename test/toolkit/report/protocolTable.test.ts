@@ -11,6 +11,7 @@ import type {
   MutantReport,
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
+import { skipGaps } from '../../../conformance/verify/projectFindings.ts';
 import { emptyReport } from '../../../conformance/verify/task.ts';
 
 function passingModel(name: string, directory: string): ModelReport {
@@ -111,24 +112,32 @@ it('shows a failed harness in the row of its protocol', () => {
 });
 
 it('calls no protocol ok after a problem that could concern any of them', () => {
-  const text = formatVerifyReport({ ...sampleReport(), problems: ['a worker thread crashed'] });
+  const text = formatVerifyReport({
+    ...sampleReport(),
+    otherProblems: [{ text: 'a thread crashed' }],
+  });
   expect(rowCells(text, 'specs/queue')?.at(-1)).toBe('incomplete');
 });
 
 it('counts the checks of other tiers once, and still lists other skipped checks', () => {
   const counts = { models: 1, mutants: 0, proofs: 0, combinations: 0, clusters: 0, harnesses: 0 };
+  const omitted = [{ tier: 'fast' as const, command: 'bisim verify', directories: [], ...counts }];
   const text = formatVerifyReport({
     ...sampleReport(),
     tier: 'first',
-    omitted: [{ tier: 'fast', command: 'bisim verify', directories: [], ...counts }],
-    skipped: [
-      { what: 'LockLarge', reason: 'fast tier: bisim verify' },
-      { what: 'LockProof', reason: 'no solver' },
-    ],
+    omitted,
+    gaps: skipGaps(
+      [
+        { what: 'LockLarge', reason: 'fast tier: bisim verify', cause: 'tier' },
+        { what: 'LockProof', reason: 'no solver' },
+      ],
+      omitted,
+    ),
   });
-  expect(text).toContain(
-    'Skipped\n  LockProof: no solver\n\nNot checked\n  bisim verify  1 model\n',
+  expect(text).toMatch(
+    /\[skipped-check\] .*no solver\n.*\n\nNot checked\n {2}bisim verify {2}1 model\n/,
   );
+  expect(text).not.toContain('other-tier');
 });
 
 it('names the HTML report only if one was requested', () => {

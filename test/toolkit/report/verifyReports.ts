@@ -14,6 +14,7 @@ import type {
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
 import { verifyOutcome } from '../../../conformance/report/verifyOutcome.ts';
+import type { Findings } from '../../../conformance/verdict/findings.ts';
 import { emptyReport, noAttachments } from '../../../conformance/verify/task.ts';
 
 export function model(name: string, changes: Partial<ModelReport> = {}): ModelReport {
@@ -29,6 +30,11 @@ export function model(name: string, changes: Partial<ModelReport> = {}): ModelRe
     actions: [{ action: 'Grant', edges: 1_000, replayed: 1_000 }],
     ...changes,
   };
+}
+
+export function passingFindings(subject: string): Findings {
+  const claim = { kind: 'property', name: 'Safe', evidence: 600, scope: 'exhaustive' } as const;
+  return { claims: [{ ...claim, subject }], gaps: [] };
 }
 
 export function mutant(

@@ -12,6 +12,7 @@ import { emptyReport, emptyResult, type TaskResult } from '../../../conformance/
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
+import { passingFindings } from '../report/verifyReports.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
@@ -19,6 +20,7 @@ const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters
 >[0];
 const project = {
   models: [{ ...model, module: 'M.tla' }],
+  directories: [],
   mutants: [],
   proofs: [],
   combinations: [],
@@ -29,8 +31,9 @@ const project = {
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
 function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
-  const results = [{ ...emptyResult, models: [emptyReport(model)], knownBad }];
-  const flags = { skipped: [], complete: true, interrupted: false, seconds: 1 };
+  const findings = passingFindings('M');
+  const results = [{ ...emptyResult, models: [emptyReport(model)], findings, knownBad }];
+  const flags = { skipped: [], omitted: [], complete: true, interrupted: false, seconds: 1 };
   const input = {
     project,
     titles: new Map(),
@@ -38,8 +41,8 @@ function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
     environment,
     ...flags,
   } as unknown as SummaryInput;
-  const { exitCode, problems } = summarize(input);
-  return [exitCode, problems.join()];
+  const { exitCode, problems, gaps = [] } = summarize(input);
+  return [exitCode, [...problems, ...gaps.map(({ id }) => id)].join()];
 }
 
 describe('verify', () => {
@@ -54,10 +57,7 @@ describe('verify', () => {
       1,
       'history did not reject a known-bad case: a stale read',
     ]);
-    expect(exitCodeAndProblems([])).toEqual([
-      1,
-      'no known-bad case was run, so nothing shows that the checks can fail',
-    ]);
+    expect(exitCodeAndProblems([])).toEqual([4, 'unchecked-control']);
   });
 });
 

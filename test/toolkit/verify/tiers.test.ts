@@ -12,6 +12,8 @@ import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
 import { plan, type PlanOptions } from '../../../conformance/verify/plan.ts';
 import { summarize } from '../../../conformance/verify/summary.ts';
 import { emptyReport, emptyResult } from '../../../conformance/verify/task.ts';
+import type { Shard } from '../../../conformance/replay/shards/shard.ts';
+import { passingFindings } from '../report/verifyReports.ts';
 
 function modelOf(name: string, tier: Tier, spec: string, room = 'locks'): Model {
   const row = modelRow.parse({ model: name, cfg: 'M.cfg', mode: 'check', replay: true, tier });
@@ -29,6 +31,7 @@ const huge = modelOf('Huge', 'long', 'Lock');
 const queue = modelOf('Queue', 'fast', 'Queue', 'queues');
 const proofMutants = [{ id: 'P1' }, { id: 'P2', tier: 'long' }];
 const project = {
+  directories: [],
   models: [tiny, usual, huge, queue],
   mutants: [mutantOf('T1', 'code', tiny), mutantOf('U1', 'code', usual)],
   proofs: [{ name: 'Proof', room: 'locks', row: { tier: 'first' }, mutants: proofMutants }],
@@ -112,8 +115,9 @@ function reportOf(
   tier: TierSelection,
   unreached: Readonly<Record<string, string>> = {},
   of = project,
+  shard?: Shard,
 ): VerifyReport {
-  const { tasks, skipped, omitted } = plan(of, { tier, java: true });
+  const { tasks, skipped, omitted } = plan(of, { tier, java: true, shard });
   const models = tasks
     .flatMap(({ task }) => (task.kind === 'model' ? task.model : []))
     .map((model) => ({
@@ -127,7 +131,12 @@ function reportOf(
   return summarize({
     project: of,
     titles: new Map(),
-    results: [{ ...emptyResult, models, knownBad }],
+    results: models.map((model) => ({
+      ...emptyResult,
+      models: [model],
+      findings: passingFindings(model.name),
+      knownBad,
+    })),
     skipped,
     tier,
     omitted,
@@ -206,5 +215,29 @@ it('skips combinations with --checker tlc, because the engine searches them', ()
   expect(skipped).toContainEqual({
     what: 'Generated',
     reason: '--checker tlc: the engine searches combinations',
+  });
+});
+
+describe('shards', () => {
+  const namesIn = (shard?: Shard): string[] =>
+    plan(project, { tier: 'long', java: true, shard })
+      .tasks.map(({ task }) => task.name)
+      .filter((name) => name !== 'known-bad cases');
+
+  it.each([2, 3])('run each task of the tier in exactly one of %i', (count) => {
+    const parts = Array.from({ length: count }, (_, index) => namesIn({ index, count }));
+    expect(parts.flat().sort()).toEqual(namesIn().sort());
+    expect(parts.every((part) => part.length > 0)).toBe(true);
+  });
+
+  it('find an action that no model of a directory reaches', () => {
+    const verdicts = [0, 1, 2].map(
+      (index) => reportOf('fast', { Queue: 'Tick' }, project, { index, count: 3 }).verdict,
+    );
+    expect(verdicts.filter((verdict) => verdict === 'violation')).toHaveLength(1);
+  });
+
+  it('cannot outnumber the checks', () => {
+    expect(() => namesIn({ index: 0, count: 99 })).toThrow('cannot be divided into 99 shards');
   });
 });

@@ -1,0 +1,95 @@
+/**
+ * The claims and gaps that no single task can report: what the config asks for although no check
+ * does it, and what the plan left out.
+ */
+import { relative } from 'node:path';
+import type { Model, Project, SpecDirectory } from '../model/project.ts';
+import { counted } from '../report/columns.ts';
+import { groupedBy } from '../report/conclusionText.ts';
+import { omittedChecksText } from '../report/protocolChecks.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../report/schemas/verifyReport.ts';
+import type { TierSelection } from '../runtime/tiers.ts';
+import { gap, mergeFindings, type Findings, type Gap } from '../verdict/findings.ts';
+
+interface Run {
+  readonly project: Project;
+  readonly models: readonly ModelReport[];
+  readonly tier: TierSelection;
+}
+
+export function directoryFindings(directory: SpecDirectory, run: Run): Findings {
+  const {
+    room: subject,
+    bindings,
+    exec,
+    hasUnboundCode,
+    unlistedCfgs,
+    unlistedMutants,
+  } = directory;
+  const usersOf = (uses: (model: Model) => boolean): Model[] => run.project.models.filter(uses);
+  const code = [
+    ...bindings.map((path) => ({
+      name: relative(run.project.root, path),
+      users: usersOf(({ binding }) => binding?.path === path),
+    })),
+    ...(exec === undefined ? [] : [{ name: exec, users: usersOf((model) => model.exec === exec) }]),
+  ];
+  const gaps = [
+    ...(hasUnboundCode ? [gap('code-without-binding', 'its code was not run', { subject })] : []),
+    ...unlistedCfgs.map((name) =>
+      gap('unlisted-cfg', `${name} is not in models.json, so it was not checked`, {
+        subject,
+        name,
+      }),
+    ),
+    ...(unlistedMutants ? [gap('unlisted-mutants', 'mutants.json was not read', { subject })] : []),
+  ];
+  return mergeFindings([
+    ...code.map(({ name, users }) => bindingFindings({ name, subject, users }, run)),
+    { claims: [], gaps },
+  ]);
+}
+
+/** The models that ran the code have claims of their own, so this reports only the lack of any. */
+function bindingFindings(
+  { name, subject, users }: { name: string; subject: string; users: readonly Model[] },
+  { models, tier }: Run,
+): Findings {
+  const reports = models.filter((report) => users.some((model) => model.name === report.name));
+  const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelReport): boolean =>
+    verdict === 'ok' && replayed + behaviours + (guided?.steps ?? 0) === 0;
+  if (reports.length === users.length && reports.every(passedWithoutCode)) {
+    const text = `the binding ${name} was never run: no model replays it`;
+    return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name })] };
+  }
+  const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
+  const text = `the binding ${name} was not run: all of its models are in the long tier`;
+  return {
+    claims: [],
+    gaps: isLongOnly ? [gap('binding-in-long-tier', text, { subject, name })] : [],
+  };
+}
+
+export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly OmittedTier[]): Gap[] {
+  const unselected = groupedBy(
+    skipped.filter(({ cause }) => cause === 'only' || cause === 'shard'),
+    ({ reason }) => reason,
+  );
+  return [
+    ...skipped
+      .filter(({ cause }) => cause === undefined)
+      .map(({ what, reason }) => gap('skipped-check', `skipped: ${reason}`, { subject: what })),
+    ...unselected.map((group) =>
+      gap('not-selected', `${counted(group.length, 'check')} did not run`, {
+        accepted: group[0]!.reason,
+      }),
+    ),
+    ...omitted.map((each) =>
+      gap('other-tier', `the ${each.tier} tier did not run: ${omittedChecksText(each)}`, {
+        name: each.tier,
+        next: `Run ${each.command}.`,
+        accepted: `it is left to ${each.command}`,
+      }),
+    ),
+  ];
+}
