@@ -17,7 +17,7 @@ import type { BankItem } from './bankRequests.ts';
 import { Endpoints } from './endpoints.ts';
 import { SeededRandom } from './seededRandom.ts';
 import { splitAtRandom, splitRepeatedly } from './splits.ts';
-import type { TableWorkloadOptions } from './tableWorkload.ts';
+import type { TableWorkloadOptions } from './tables/tableWorkload.ts';
 import { StreamReader } from './streamReader.ts';
 
 const clientCount = 4;

@@ -6,7 +6,7 @@
 import type { Operation } from 'bisim/history';
 import { Endpoints } from './endpoints.ts';
 import { SeededRandom } from './seededRandom.ts';
-import type { TableWorkloadOptions } from './tableWorkload.ts';
+import type { TableWorkloadOptions } from './tables/tableWorkload.ts';
 
 const TableName = 'bulk';
 const clientCount = 2;

@@ -52,6 +52,8 @@ export class EventQueue {
   static running: EventQueue | undefined;
   /** Called after each event and the callbacks that it triggered. */
   afterEach: () => void = () => undefined;
+  /** The host of the process that ran last. */
+  lastHost = 'no process';
   readonly #heap: ScheduledEvent[] = [];
   #nowUs = 0;
   #order = 0;

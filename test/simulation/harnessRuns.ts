@@ -1,93 +1,13 @@
-/**
- * The simulator runs that `bisim verify` performs. Every step of every replica is checked against
- * the specs, which the option `held` turns on. `briefUs` is the length of a short run's fault
- * phase, and `aimed` provokes specific races. simulationOptions.ts describes the other options, and
- * faults.ts the kinds of fault.
- */
+/** The simulator runs that `bisim verify` performs: the variants of variants.ts, and behaviours. */
 import type { HarnessRun, ModelBehaviour } from 'bisim';
+import type { Operation } from 'bisim/history';
 import { actions } from '../../src/services/replica/actions.ts';
-import { largeBatch } from './stepChecker.ts';
+import { reproductionCommand } from './shrink.ts';
+import { largeBatch, logReplicaVote } from './stepChecker.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
-
-type Variant = Omit<SimulationOptions, 'seed'>;
-
-/**
- * Faults that make clients retry writes that were applied. `silence` cuts off a node's responses,
- * and `unheard` delays the requests to it.
- */
-const lostReplyFaults = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as const;
-/** Faults that test what the log recovers. */
-const logDamageFaults = [
-  'shortWrites',
-  'flipBits',
-  'powerOff',
-  'powerOffAtIo',
-  'failedSync',
-] as const;
-
-/**
- * Faults that interrupt an operation in flight, but leave all replicas in place for the next one.
- * `mute` stops a node from sending, and `suspect` makes followers campaign.
- */
-const interruptingFaults = [
-  'relinquish',
-  'relinquish',
-  'mute',
-  'mute',
-  'suspect',
-  'reset',
-] as const;
-
-/** Makes the chunks of a snapshot transfer arrive faster than they can be written. */
-function slowDisks({ machines, network }: SimulatedRegion): void {
-  network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
-  for (const { state } of machines.values()) state.times = { ...state.baseTimes, syncUs: 40_000 };
-}
-
-/**
- * Consecutive seeds cycle through these variants. A few kinds of fault at a high rate find deeper
- * bugs than all kinds at once.
- */
-const variants: readonly Variant[] = [
-  // A disk is damaged only while all nodes are ready, which other faults would prevent.
-  { briefUs: 8_000_000, clients: 3, faultKinds: ['garbleTail', 'flipBits'] },
-  { briefUs: 8_000_000, clients: 5, faultKinds: lostReplyFaults },
-  { briefUs: 8_000_000, clients: 3, faultKinds: logDamageFaults },
-  { briefUs: 4_000_000, clients: 1, tables: true },
-  { briefUs: 6_000_000, clients: 1, tables: true, faultKinds: ['dropReplies'] },
-  {
-    briefUs: 4_000_000,
-    clients: 1,
-    bulk: true,
-    faultKinds: ['kill', 'isolate'],
-    prepare: slowDisks,
-  },
-  // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
-  { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
-  { briefUs: 1_000_000, clients: 3, aimed: true },
-  {
-    briefUs: 2_500_000,
-    clients: 1,
-    transactions: true,
-    triggeredFaults: { forUs: 3_000_000, types: ['steps'], kinds: interruptingFaults },
-  },
-  {
-    briefUs: 2_000_000,
-    clients: 8,
-    thinkTimeUs: 40_000,
-    splits: true,
-    triggeredFaults: {
-      forUs: 3_000_000,
-      types: ['split', 'split', 'split', 'accept', 'prepare'],
-      kinds: interruptingFaults,
-    },
-  },
-  // Long faults, then damage to the items and, for one seed in three, a drill (a scripted
-  // operational scenario).
-  { clients: 3 },
-];
+import { afterBehaviour, variantOfSeed } from './variants.ts';
 
 /**
  * The fraction of steps that may go unchecked. A step cannot be checked if it involves more members
@@ -95,22 +15,25 @@ const variants: readonly Variant[] = [
  */
 const uncheckedFractionMax = 0.02;
 
+const isUnknownWrite = ({ op, status }: Operation): boolean =>
+  status === 'info' && ['put', 'cas', 'update', 'delete'].includes(op);
+
 async function run(options: SimulationOptions): Promise<HarnessRun> {
-  const { failure, deviation, held, history, injectedKinds, leaders, changes, traffic, checks } =
-    await runSimulation({
-      ...options,
-      held: true,
-    });
+  const result = await runSimulation(options);
+  const { deviation, held, history, injectedKinds, leaders, changes, traffic, checks } = result;
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
   const countOf = (action: string): number => held[0]?.actions?.get(action) ?? 0;
   const counts = {
     'client operations': history.length,
+    'writes with an unknown outcome': history.filter(isUnknownWrite).length,
     'steps judged': sum(held.map(({ judged }) => judged)),
     'steps not judged': sum(held.map(({ skipped }) => skipped)),
     ...traffic,
     faults: injectedKinds.length,
     elections: leaders,
     'membership changes': changes,
+    splits: result.splits,
+    'log replica votes': countOf(logReplicaVote),
     restarts: countOf('Restart'),
     truncations: countOf('Truncate'),
     'replica copies': countOf('Copy'),
@@ -129,8 +52,11 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
     ...operation,
     process: String(operation.process).replace(/\.\d+$/, ''),
   }));
+  const failure = result.failure ?? coverageFailure;
+  const lines = failure && [failure, result.context, `again: ${reproductionCommand(options)}`];
   return {
-    failure: failure ?? coverageFailure,
+    failure: lines && lines.filter(Boolean).join('\n'),
+    skipped: { 'steps beyond the constants of the specs': counts['steps not judged'] },
     deviation,
     counts,
     history: isKeyValue ? clientHistory : undefined,
@@ -142,11 +68,11 @@ async function run(options: SimulationOptions): Promise<HarnessRun> {
  * and more clients.
  */
 export function followThenFaults(behaviour: ModelBehaviour, seed: number): Promise<HarnessRun> {
-  return run({ seed, behaviour, briefUs: 1_500_000, clients: 3 });
+  return run({ seed, behaviour, ...afterBehaviour });
 }
 
 export function faultsAlone(seed: number): Promise<HarnessRun> {
-  return run({ seed, ...variants[seed % variants.length] });
+  return run({ seed, ...variantOfSeed(seed) });
 }
 
 /**
@@ -159,6 +85,7 @@ async function runNegativeControl(
 ): Promise<HarnessRun> {
   const { failure = '', counts } = await run({
     seed: 1,
+    held: true,
     briefUs: 4_000_000,
     clients: 3,
     only: [],

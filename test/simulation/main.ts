@@ -2,13 +2,16 @@
  * The entry point of `npm run storm`, which simulates one region under faults for each seed. For
  * every failing seed it prints the reason and a command that reproduces it.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { deserialize } from 'node:v8';
+import type { ModelBehaviour } from 'bisim';
 import { diagramHtml } from './diagram.ts';
 import type { FrameTransit, LogLine } from './diagram.ts';
-import { reproductionCommand, shrink } from './shrink.ts';
+import { reportDirectory, reproductionCommand, shrink } from './shrink.ts';
 import { runSimulation } from './simulation.ts';
-import type { SimulationResult } from './simulationOptions.ts';
+import type { SimulationOptions, SimulationResult } from './simulationOptions.ts';
+import { afterBehaviour, variantNamed, variantNames } from './variants.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 
@@ -22,9 +25,11 @@ const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twic
   --shrink-seconds S       the time limit for shrinking a failing seed (default: 60)
   --only 1,2,3 | none      inject only these of the seed's faults
   --clients N              the number of clients (default: 10)
+  --variant NAME           one of the kinds of run that npm run verify:all makes: see variants.ts
+  --behaviour FILE         follow the behaviour of a spec that a failed run of verify has saved
   --held                   check each replica step against specs/membership and specs/replication
   --aimed                  begin with faults and calls that race with elections and reconfigurations
-  --tables                 add DynamoDB clients, and endpoints that are killed at random
+  --tables                 add clients of every DynamoDB data operation, and endpoints that are killed
   --transactions           add a bank instead, whose coordinators crash, pause and have skewed clocks
   --splits                 give tables dedicated groups, which split and move
   --disasters              restores, forced recovery, archive loss, zone loss and full disks,
@@ -45,7 +50,9 @@ function readArguments() {
         verbose: { type: 'boolean', default: false },
         'shrink-seconds': { type: 'string', default: '60' },
         only: { type: 'string' },
-        clients: { type: 'string', default: '10' },
+        clients: { type: 'string' },
+        variant: { type: 'string' },
+        behaviour: { type: 'string' },
         tables: { type: 'boolean', default: false },
         transactions: { type: 'boolean', default: false },
         splits: { type: 'boolean', default: false },
@@ -88,17 +95,30 @@ const only = flags.only
   ?.split(',')
   .filter((each) => each !== 'none')
   .map(Number);
+
+function presetOptions(): Omit<SimulationOptions, 'seed'> {
+  const { variant, behaviour: path } = flags;
+  if (variant !== undefined)
+    return (
+      variantNamed(variant) ??
+      exitWithUsage(`--variant ${variant}: expected one of ${variantNames.join(', ')}`)
+    );
+  if (path === undefined) return {};
+  if (!existsSync(path)) exitWithUsage(`--behaviour ${path}: there is no such file`);
+  return { behaviour: deserialize(readFileSync(path)) as ModelBehaviour, ...afterBehaviour };
+}
+
 const runOptions = {
-  clients: numericFlag('clients'),
   tables: flags.tables,
   transactions: flags.transactions,
   splits: flags.splits,
   disasters: flags.disasters,
   held: flags.held,
   aimed: flags.aimed,
+  ...presetOptions(),
+  ...(flags.clients !== undefined && { clients: numericFlag('clients') }),
   ...(only !== undefined && { only }),
 };
-const reportDirectory = 'reports';
 
 const endMs = performance.now() + minutes * 60_000;
 /** `judged` and `skipped` count the steps that were and were not checked against a spec. */
@@ -176,7 +196,7 @@ function addToTotals(result: SimulationResult): void {
 async function reportFailure(failed: SimulationResult): Promise<void> {
   const { seed } = failed;
   total.failed.push(seed);
-  printFailure(`seed ${seed}: ${failed.failure}`);
+  printFailure(`seed ${seed}: ${failed.failure}\n${failed.context ?? ''}`.trimEnd());
   // A disaster seed has at most two disasters and no other faults, so there is nothing to shrink.
   const skipsShrinking = only !== undefined || flags.disasters;
   const limitMs = skipsShrinking ? 0 : numericFlag('shrink-seconds') * 1_000;

@@ -2,13 +2,15 @@
  * Shrinks a failing seed by removing faults and clients for as long as it still fails for the same
  * reason.
  */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { serialize } from 'node:v8';
 import { runSimulation } from './simulation.ts';
 import type { SimulationResult } from './simulationOptions.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 
 /** The kind of a failure is the text before its first colon, with numbers removed. */
 const kindOf = ({ failure }: SimulationResult): string | undefined =>
-  failure?.split(':')[0]?.replace(/\d+/g, '');
+  failure?.split(/[:\n]/)[0]?.replace(/\d+/g, '');
 
 export interface ShrinkResult {
   readonly options: SimulationOptions;
@@ -55,21 +57,27 @@ export async function shrink(
   return best;
 }
 
-/** Returns the command that reproduces a run. */
-export function reproductionCommand({
-  seed,
-  only: faultIndexes,
-  clients,
-  ...flagOptions
-}: SimulationOptions): string {
+export const reportDirectory = 'reports';
+
+function workloadFlags(options: SimulationOptions): readonly string[] {
+  const { variant, behaviour, seed } = options;
+  if (variant !== undefined) return [`--variant ${variant}`];
+  if (behaviour === undefined) {
+    const names = ['tables', 'transactions', 'splits', 'disasters', 'held', 'aimed'] as const;
+    return names.filter((name) => options[name] === true).map((name) => `--${name}`);
+  }
+  const path = `${reportDirectory}/behaviour-${seed}.bin`;
+  mkdirSync(reportDirectory, { recursive: true });
+  writeFileSync(path, serialize(behaviour));
+  return [`--behaviour ${path}`];
+}
+
+/** Returns the command that reproduces a run. A behaviour is saved to a file that it names. */
+export function reproductionCommand(options: SimulationOptions): string {
+  const { seed, only: faultIndexes, clients } = options;
   const flags = [
     `--seeds 1 --first ${seed}`,
-    ...(flagOptions.tables === true ? ['--tables'] : []),
-    ...(flagOptions.transactions === true ? ['--transactions'] : []),
-    ...(flagOptions.splits === true ? ['--splits'] : []),
-    ...(flagOptions.disasters === true ? ['--disasters'] : []),
-    ...(flagOptions.held === true ? ['--held'] : []),
-    ...(flagOptions.aimed === true ? ['--aimed'] : []),
+    ...workloadFlags(options),
     ...(clients === undefined ? [] : [`--clients ${clients}`]),
     ...(faultIndexes === undefined
       ? []

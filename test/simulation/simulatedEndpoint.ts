@@ -49,6 +49,7 @@ function delaySteps(
 }
 
 export class SimulatedEndpoint {
+  readonly host: string;
   /** The first unexpected error. */
   failure: string | undefined;
   /** The offset of the endpoint's wall clock. */
@@ -66,7 +67,6 @@ export class SimulatedEndpoint {
   /** Whether the endpoint runs the background workers, from the next start on. */
   hasWorkers = true;
   readonly #region: SimulatedRegion;
-  readonly #host: string;
   /** Whether each table gets replication groups of its own. */
   readonly #hasDedicatedGroups: boolean;
   #proc: SimulatedProcess | undefined;
@@ -75,17 +75,17 @@ export class SimulatedEndpoint {
   constructor(region: SimulatedRegion, host: string, hasDedicatedGroups: boolean) {
     this.#region = region;
     this.#hasDedicatedGroups = hasDedicatedGroups;
-    this.#host = host;
+    this.host = host;
   }
 
   start(): void {
-    const { client, proc } = this.#region.clientOn(this.#host, this.timeoutMs);
+    const { client, proc } = this.#region.clientOn(this.host, this.timeoutMs);
     const { clock } = proc;
     const nowMs = (): number => proc.wallMs() + this.aheadMs;
     const groups = this.#region.config.groups.length;
     const warn = (error: unknown, worker?: string): void => {
       if (proc.hasExited) return;
-      const source = worker === undefined ? this.#host : `${this.#host} (${worker})`;
+      const source = worker === undefined ? this.host : `${this.host} (${worker})`;
       this.failure ??= `${source}: ${error instanceof Error ? error.stack : String(error)}`;
     };
     this.#proc = proc;
@@ -99,7 +99,7 @@ export class SimulatedEndpoint {
       groups,
       clock,
       nowMs,
-      host: this.#host,
+      host: this.host,
       warn,
       archive: { store, buckets: bucketsIn(store), scratch: createScratchStore, days: 35 },
       ...this.extraOptions(proc),
@@ -113,14 +113,14 @@ export class SimulatedEndpoint {
 
   /** Kills the process, leaving its work unfinished. */
   kill(): void {
-    this.#region.log(`the endpoint ${this.#host} is killed`);
+    this.#region.log(`the endpoint ${this.host} is killed`);
     this.#proc?.exit(true);
   }
 
   /** Pauses the process until the returned function is called. */
   pause(): () => void {
     const proc = this.#proc;
-    this.#region.log(`the endpoint ${this.#host} is paused`);
+    this.#region.log(`the endpoint ${this.host} is paused`);
     proc?.pause();
     return () => proc?.resume();
   }

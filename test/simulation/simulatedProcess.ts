@@ -130,6 +130,7 @@ export class SimulatedProcess {
 
   #runCallback(run: () => void): void {
     this.#callbackCount += 1;
+    this.#events.lastHost = this.host;
     run();
   }
 

@@ -26,6 +26,8 @@ import { runDisasterSimulation } from './disasters/disasters.ts';
 import { stallItemStores } from './diskFaults.ts';
 import { runTargetedFaults } from './drills/targetedFaults.ts';
 import { runDrill } from './drills/drills.ts';
+import { EventQueue } from './events.ts';
+import { failureContext } from './failureContext.ts';
 import {
   prependTriggeredFaults,
   clientHosts,
@@ -48,7 +50,7 @@ import { ScrubRunner } from './scrubs.ts';
 import { splitRepeatedly } from './splits.ts';
 import { StorageWatch } from './storage/storageWatch.ts';
 import type { SimulationOptions, SimulationResult } from './simulationOptions.ts';
-import { TableWorkload } from './tableWorkload.ts';
+import { TableWorkload } from './tables/tableWorkload.ts';
 import { TrafficWatch } from './traffic/trafficWatch.ts';
 import { checkTransactions } from './transactionStep/checkTransactions.ts';
 import { Workload } from './workload.ts';
@@ -86,6 +88,7 @@ function chooseTimes(
   runOptions: SimulationOptions,
   layout: Layout | undefined,
 ): RegionTimes {
+  if (runOptions.regionTimes !== undefined) return runOptions.regionTimes(random);
   const times = runOptions.triggeredFaults
     ? randomFastRegionTimes(random)
     : randomRegionTimes(random, layout && directedLeaseMs);
@@ -146,8 +149,9 @@ class Simulation {
     const region = new SimulatedRegion(seed, chooseTimes(random, runOptions, layout), hasSpareNode);
     this.#region = region;
     this.#isBrief = runOptions.briefUs !== undefined;
-    if (runOptions.held === true) this.traffic = new TrafficWatch(region);
-    if (runOptions.held === true) this.#storageWatch = new StorageWatch(region, seed);
+    const isWatched = runOptions.held === true || runOptions.watched === true;
+    if (isWatched) this.traffic = new TrafficWatch(region);
+    if (isWatched) this.#storageWatch = new StorageWatch(region, seed);
     if (this.#isBrief && layout === undefined) stallItemStores(region);
     runOptions.prepare?.(region);
     const { behaviour } = runOptions;
@@ -214,6 +218,7 @@ class Simulation {
         splits,
         hosts,
         aimed,
+        restores: runOptions.restores,
         traffic: this.traffic,
         isBrief: this.#isBrief,
       });
@@ -261,7 +266,7 @@ class Simulation {
     const { digest, count } = events;
     const [failure, failedUs, injectedKinds] = [this.#failure, this.#failedUs, this.#injectedKinds];
     const { logLines } = region;
-    const checks = this.#storageWatch?.counts;
+    const checks = { ...this.#storageWatch?.counts, ...this.#tables?.counts };
     const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
     const observations = { digest, simulatedMs, events: count, injectedKinds, history, checks };
     const results = {
@@ -272,6 +277,7 @@ class Simulation {
     };
     return {
       failure,
+      context: this.#context,
       failedUs,
       logLines,
       ...results,
@@ -280,10 +286,16 @@ class Simulation {
     };
   }
 
+  get #tables(): TableWorkload | undefined {
+    return this.#tableWorkload instanceof TableWorkload ? this.#tableWorkload : undefined;
+  }
+
   /** Records a failure. Only the first one is kept. */
   #fail(why: string | undefined, atUs = this.#region.events.nowUs): void {
     if (why === undefined || this.#failure !== undefined) return;
     this.#failure = why;
+    const pendingCalls = [...this.#workload.pendingCalls, ...(this.#tables?.pendingCalls ?? [])];
+    this.#context = failureContext(this.#region, atUs, EventQueue.running && pendingCalls);
     logStates(this.#region);
     this.#failedUs = atUs;
   }
@@ -382,6 +394,7 @@ class Simulation {
   readonly #endFaultCallbacks: (() => void)[] = [];
   readonly #injectedKinds: FaultKind[] = [];
   #failure: string | undefined;
+  #context: string | undefined;
   #failedUs = 0;
   #haveFaultsEnded = false;
   #faultsEndedUs = 0;
@@ -502,7 +515,9 @@ class Simulation {
     // Replicas may still be moving to other nodes.
     for (
       let i = 0;
-      this.#tableKeys && problem?.verdict === 'partial' && i < scrubRetriesMax;
+      (this.#tableKeys ?? this.#tableWorkload) &&
+      problem?.verdict === 'partial' &&
+      i < scrubRetriesMax;
       i += 1
     ) {
       await this.#until(readyLimitUs);

@@ -8,16 +8,21 @@ import type { FrameTransit, LogLine } from './diagram.ts';
 import type { DisasterKind } from './disasters/kinds.ts';
 import type { TriggeredFaults, Fault, FaultKind } from './faults.ts';
 import type { StepChecker } from './stepChecker.ts';
-import type { SimulatedRegion } from './simulatedRegion.ts';
+import type { SeededRandom } from './seededRandom.ts';
+import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
 import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
 export interface SimulationOptions {
   readonly seed: number;
+  /** The name in variants.ts from which the other options come, if any. */
+  readonly variant?: string;
   /** The indexes of the seed's faults to inject. Default: all of them. */
   readonly only?: readonly number[];
   readonly clients?: number;
-  /** Adds DynamoDB clients. */
+  /** Adds DynamoDB clients: see tables/tableWorkload.ts. */
   readonly tables?: boolean;
+  /** Ends their run with items that expire, and with a backup that is restored. */
+  readonly restores?: boolean;
   /**
    * Adds the bank workload instead. Its transaction steps are checked against their spec: see
    * transactionStep.
@@ -30,9 +35,11 @@ export interface SimulationOptions {
    * the chosen logs.
    */
   readonly held?: boolean;
+  /** Like `held`, but without checking steps against the specs, which is a third of its cost. */
+  readonly watched?: boolean;
   /**
    * The flag `--aimed`: before the random faults, provokes specific races. See
-   * drills/targetedFaults.ts, and laterIndex.ts for tables.
+   * drills/targetedFaults.ts, and tables/laterIndex.ts for tables.
    */
   readonly aimed?: boolean;
   /** Runs disasters/disasters.ts instead, which takes no other option. */
@@ -50,6 +57,8 @@ export interface SimulationOptions {
   readonly faultKinds?: readonly FaultKind[];
   /** Precedes the seed's faults with short ones that are triggered by certain messages. */
   readonly triggeredFaults?: TriggeredFaults;
+  /** Chooses the region's size, latencies and limits. Default: see randomTimes.ts. */
+  readonly regionTimes?: (random: SeededRandom) => RegionTimes;
   /** The mean pause between two calls of a key-value client. Default: chosen by the seed. */
   readonly thinkTimeUs?: number;
   /** The size of the key-value clients' values. Default: chosen by the seed, at most 2 KB. */
@@ -64,6 +73,8 @@ export interface SimulationResult {
   readonly seed: number;
   /** The first violation found, or undefined if the run passed. */
   readonly failure: string | undefined;
+  /** The host, the calls and the faults at the time of the failure. */
+  readonly context?: string | undefined;
   /** The simulated time of the failure. */
   readonly failedUs: number;
   /** A hash of all events of the run. */
@@ -86,7 +97,7 @@ export interface SimulationResult {
   readonly held: StepChecker['counts'];
   /** What the checks of the traffic covered, if steps were checked too. */
   readonly traffic?: TrafficWatch['counts'] | undefined;
-  /** How many times each check of storage/storageWatch.ts ran. */
+  /** How many times each check of storage/storageWatch.ts and of the table workload ran. */
   readonly checks?: Readonly<Record<string, number>> | undefined;
   /** The first step of the behaviour that the nodes did not take. */
   readonly deviation?: Deviation | undefined;

@@ -14,7 +14,9 @@ import type { ValidationTarget } from '../../src/recorded/validationTargets.ts';
 import { packageRoot } from '../../src/recorded/memberStep/binding.ts';
 import { NameLimitExceeded } from '../../src/recorded/memberStep/names.ts';
 import type { ReplicaStep } from '../../src/recorded/memberStep/replicaStep.ts';
+import { visibleValueOf } from '../../src/recorded/replicationStep/states.ts';
 import type { RestartCheck } from './durability.ts';
+import { excerpt } from './failureContext.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
 
@@ -44,10 +46,37 @@ export interface StepChecker {
 export const largeBatch = 'large batch';
 const largeBatchBytes = 1 << 20;
 
+/** Counted like an action: a replica without items promises a ballot or accepts an entry. */
+export const logReplicaVote = 'log replica vote';
+
+const isLogReplicaVote = ({ action, before: { group } }: ReplicaStep): boolean =>
+  (action === 'Accept' || action === 'Promise') &&
+  group.members.includes(group.id) &&
+  !group.storage.includes(group.id);
+
+const countedNames = (step: ReplicaStep): readonly string[] => [
+  step.action,
+  ...(isLargeBatch(step) ? [largeBatch] : []),
+  ...(isLogReplicaVote(step) ? [logReplicaVote] : []),
+];
+
 function isLargeBatch({ args }: ReplicaStep): boolean {
   const { entries = [] } =
     args.message !== undefined && 'entries' in args.message ? args.message : args;
   return entries.reduce((bytes, command) => bytes + commandSize(command), 0) > largeBatchBytes;
+}
+
+/** The specs know keys and values only by placeholders, so this gives the real ones. */
+function callOf(step: ReplicaStep): string {
+  const { key, call } = step.args;
+  if (key === undefined) return '';
+  const reply = step.outputs.find((each) => each.kind === 'reply' && each.call === call);
+  const visible = visibleValueOf(step);
+  return [
+    `\nThe call ${call} is on the key ${excerpt(key)}`,
+    ...(visible ? [`which holds ${excerpt(visible.value)}`] : []),
+    ...(reply?.kind === 'reply' ? [`and is answered with ${excerpt(reply.value)}`] : []),
+  ].join(', ');
 }
 
 let cachedOracles: Promise<readonly StepOracle<View>[]> | undefined;
@@ -81,8 +110,7 @@ export async function checkReplicaSteps(): Promise<StepChecker> {
       oracles[i]!.step(...statesOf(takenStep));
       const { actions } = counts[i]!;
       counts[i]!.judged += 1;
-      for (const name of [takenStep.action, ...(isLargeBatch(takenStep) ? [largeBatch] : [])])
-        actions?.set(name, (actions.get(name) ?? 0) + 1);
+      for (const name of countedNames(takenStep)) actions?.set(name, (actions.get(name) ?? 0) + 1);
     } catch (error) {
       // Looking up the value that a call should see may hit corruption that the replica has not
       // read yet.
@@ -92,7 +120,7 @@ export async function checkReplicaSteps(): Promise<StepChecker> {
       }
       const { id } = takenStep.before.group;
       const why = error instanceof StepRefused ? error.message : String((error as Error).stack);
-      status.failure = `${takenStep.action} of ${id} is no step of ${name}: ${why}`;
+      status.failure = `${takenStep.action} of ${id} is no step of ${name}: ${why}${callOf(takenStep)}`;
     }
   };
   const check = (takenStep: ReplicaStep): void =>

@@ -8,6 +8,7 @@ import type { Operation } from 'bisim/history';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import type { EventQueue } from './events.ts';
+import { callText } from './failureContext.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
@@ -100,6 +101,11 @@ export class Workload {
     this.#isStopped = true;
   }
 
+  /** Describes the calls that have not returned, or whose outcome is unknown. */
+  get pendingCalls(): readonly string[] {
+    return this.history.filter(({ status }) => status === 'info').map(callText);
+  }
+
   /** The number of clients that have not finished. */
   get running(): number {
     return this.#runningCount;
@@ -117,7 +123,8 @@ export class Workload {
       0,
       ...(operationsInvolved ?? []).map((operation) => operation.return ?? operation.invoke),
     );
-    return { why: `the history is not linearizable: ${verdict}: ${reason ?? ''}`, lastUs };
+    const summary = `the history is not linearizable: ${verdict}: ${reason ?? ''}`;
+    return { why: [summary, ...(operationsInvolved ?? []).map(callText)].join('\n'), lastUs };
   }
 
   /** Runs one client until `stop` is called. */

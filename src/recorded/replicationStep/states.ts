@@ -76,7 +76,7 @@ function findLastWrite({ log }: State, key: string, lastSlot: number): VisibleVa
 }
 
 /** The value that the step should see. A condition sees uncommitted writes, but a read does not. */
-function visibleValueOf({ action, args, before }: ReplicaStep): VisibleValue | undefined {
+export function visibleValueOf({ action, args, before }: ReplicaStep): VisibleValue | undefined {
   const { key, applied, itemsAt = 0 } = args;
   const readsValue = args.condition !== undefined || action in readCalls;
   if (key === undefined || applied === undefined || !readsValue) return undefined;

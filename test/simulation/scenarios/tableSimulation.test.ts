@@ -1,18 +1,14 @@
 /**
- * DynamoDB clients in simulated regions under faults. See tableWorkload.ts and `npm run storm --
+ * DynamoDB clients in simulated regions under faults. See tables/tableWorkload.ts and `npm run storm --
  * --tables`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { checkLinearizable } from '../../../conformance/history.ts';
-import type { Operation } from '../../../conformance/history.ts';
 import { runSimulation } from '../simulation.ts';
 import type { SimulationOptions, SimulationResult } from '../simulationOptions.ts';
-import { TableName } from '../tableCalls.ts';
-import { succeeded, partitionModel } from '../tableModel.ts';
-import type { Call } from '../tableModel.ts';
-import { TableWorkload } from '../tableWorkload.ts';
+import { TableName } from '../tables/items.ts';
+import { TableWorkload } from '../tables/tableWorkload.ts';
 import { isLong } from '../../tier.ts';
 
 const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -83,9 +79,10 @@ describe('a table in a simulated region', () => {
       return this.checkConvergence();
     });
 
-    const { failure } = await runSimulation({ seed: 2, tables: true, clients: 1, only: [] });
+    const options = { seed: 2, tables: true, clients: 1, briefUs: 100_000, only: [] };
+    const { failure } = await runSimulation(options);
 
-    expect(failure).toContain('the history of the table is invalid: violation');
+    expect(failure).toMatch(/the history of the table is invalid: violation.* part-\d+-[^]*Query/);
   });
 });
 
@@ -117,39 +114,5 @@ describe('the seeded bugs that the table workloads must find', () => {
   it.each(bugs)('can be applied: $title', ({ file, find }) => {
     const code = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
     expect(code.split(find)).toHaveLength(2);
-  });
-});
-
-describe('the reference model of a table', () => {
-  const item = (s: number, v: string) => ({ s, n: 0, v });
-  // Each call is an operation, its result and optionally an earlier start time. By default the
-  // calls run one after another. A result lists items as `sort key:index key:counter:value`.
-  const verdictOf = (...calls: readonly (readonly [Call, string, number?])[]): string => {
-    const history = calls.map(([value, result, invoke], i): Operation => {
-      const times = { invoke: invoke ?? 2 * i, return: 2 * i + 1 };
-      return { process: `p${i}`, op: value.kind, key: 'a', value, status: 'ok', result, ...times };
-    });
-    return checkLinearizable(history, partitionModel).verdict;
-  };
-  const puts = [
-    [{ kind: 'put', item: item(1, 'one') }, succeeded],
-    [{ kind: 'put', item: item(2, 'two') }, succeeded],
-  ] as const;
-  const queryAll = { kind: 'query', by: 's', isReverse: false } as const;
-
-  it('accepts a query that returns all written items', () => {
-    expect(verdictOf(...puts, [queryAll, '1::0:one 2::0:two'])).toBe('ok');
-  });
-
-  it('accepts a stale query only if it returns a prefix of the writes', () => {
-    expect(verdictOf(...puts, [queryAll, '1::0:one', 0])).toBe('ok');
-    expect(verdictOf(...puts, [queryAll, '2::0:two', 0])).toBe('violation');
-    expect(verdictOf(...puts, [queryAll, '1::0:one'])).toBe('violation');
-  });
-
-  it('rejects a lost update', () => {
-    const update = { kind: 'update', item: { s: 1, v: 'three' } } as const;
-    expect(verdictOf(...puts, [update, '1::1:three'])).toBe('ok');
-    expect(verdictOf(...puts, [update, '1::1:three'], [update, '1::1:three'])).toBe('violation');
   });
 });

@@ -8,6 +8,7 @@ import type { Command, KeyValue } from '../../../src/protocol/replication/comman
 import { childRange, owns } from '../../../src/protocol/split.ts';
 import { hasKeyHash, keyHashOfKey, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
+import { callers, excerpt } from '../failureContext.ts';
 
 interface Version {
   readonly slot: number;
@@ -39,8 +40,12 @@ export class ChosenLog {
     return this.#versions.keys();
   }
 
+  at(slot: number): Command | undefined {
+    return this.#commands[slot - this.base - 1];
+  }
+
   has(slot: number, command: Command | undefined): boolean {
-    return command !== undefined && sameCommand(this.#commands[slot - this.base - 1], command);
+    return command !== undefined && sameCommand(this.at(slot), command);
   }
 
   valueAt(key: string, slot: number): Buffer | undefined {
@@ -106,7 +111,12 @@ export class ChosenLogs {
         const child = log.append(command);
         if (child !== undefined) this.#logs.set(child.group, child.log);
       } else if (!log.has(slot, command))
-        return `group ${group} applies a command in slot ${slot} that was not chosen there`;
+        return [
+          `group ${group} applies a command in slot ${slot} that was not chosen there`,
+          `applied: ${excerpt(command)}`,
+          `chosen: ${excerpt(log.at(slot))}`,
+          `called from: ${callers()}`,
+        ].join('\n');
     }
     return undefined;
   }

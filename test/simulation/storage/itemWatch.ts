@@ -8,6 +8,7 @@ import { bytesOf, ItemsDamaged, latin1Of } from '../../../src/storage/items/item
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import type { SeededRandom } from '../seededRandom.ts';
+import { callers, excerpt } from '../failureContext.ts';
 import { SimulatedItemEngine } from '../itemEngine.ts';
 import type { ChosenLogs } from './chosenLogs.ts';
 import type { Spies } from './spies.ts';
@@ -124,7 +125,7 @@ export class ItemWatch {
       const isCorrect = found === undefined ? !expected : expected?.equals(bytesOf(found));
       // At slot 0 the store guarantees nothing, because a copy may be half installed.
       if (isCorrect !== true && slot > 0)
-        this.#spies.failure ??= `the item store of ${watchedStore.host}: group ${group} reads ${JSON.stringify(text)} wrongly at slot ${slot}`;
+        this.#spies.failure ??= `the item store of ${watchedStore.host}: group ${group} reads ${JSON.stringify(text)} at slot ${slot} as ${excerpt(found?.toString())}, but ${excerpt(expected?.toString())} is chosen\ncalled from: ${callers()}`;
       return found;
     };
     store.durable = (group) => {

@@ -74,7 +74,8 @@ export class ResponseChecker {
     if (slot > log.length + 1) return `group ${group} applies slot ${slot} after ${log.length}`;
     if (slot <= log.length) {
       if (sameCommand(command, log[slot - 1])) return undefined;
-      return `replicas of group ${group} apply different commands in slot ${slot}`;
+      const commands = [log[slot - 1], command].map((each) => excerpt(JSON.stringify(each)));
+      return `replicas of group ${group} apply different commands in slot ${slot}: ${commands.join(' and ')}`;
     }
     log.push(command);
     if (command.kind !== 'write') return undefined;

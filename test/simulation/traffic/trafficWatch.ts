@@ -87,6 +87,8 @@ export class TrafficWatch {
     'lease frames checked': 0,
   };
   failure: string | undefined;
+  /** Called with each request that a client or an endpoint sends to a node. */
+  readonly requestListeners: ((request: Request) => void)[] = [];
   /** Removes the hooks on class prototypes, which would outlive the region. */
   readonly stop: () => void;
   readonly #region: SimulatedRegion;
@@ -123,9 +125,10 @@ export class TrafficWatch {
 
   /** Observes the frames at the end of a connection that opened it. */
   #diallerTap(proc: SimulatedProcess): Tap {
-    const matcher = new RequestMatcher((request) =>
-      this.#outcomeCheckers.get(proc)?.onRequestSent(request),
-    );
+    const matcher = new RequestMatcher((request) => {
+      for (const listener of this.requestListeners) listener(request);
+      return this.#outcomeCheckers.get(proc)?.onRequestSent(request);
+    });
     const machine = this.#region.machines.get(proc.host);
     const leaseChecker = machine && new LeaseFrameChecker(machine);
     const onSent = (frame: Buffer): void => {

@@ -2,11 +2,11 @@
  * Creates and deletes a global index, named `later`, while the table of tableWorkload.ts is being
  * written.
  */
-import { retryUs } from './endpoints.ts';
-import type { Endpoints } from './endpoints.ts';
-import type { SeededRandom } from './seededRandom.ts';
-import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
-import { requestFor, deleteLaterIndex, createLaterIndex } from './tableCalls.ts';
+import { retryUs } from '../endpoints.ts';
+import type { Endpoints } from '../endpoints.ts';
+import type { SeededRandom } from '../seededRandom.ts';
+import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+import { createLaterIndex, deleteLaterIndex, TableName, toJson } from './items.ts';
 
 /**
  * The number of items that are written in a race with the index's creation. Every endpoint writes
@@ -58,9 +58,8 @@ export async function raceWithIndexCreation({
   isInterrupted,
 }: IndexRace): Promise<void> {
   const put = async (endpoint: SimulatedEndpoint, k: string): Promise<void> => {
-    const item = { s: 0, g: 'x', n: random.below(1_000), v: k };
-    const { operation, request } = requestFor(k, { kind: 'put', item }, true);
-    await endpoints.askUntilDone(operation, request, { at: endpoint });
+    const Item = toJson({ k, s: 0, g: 'x', n: random.below(1_000), v: k });
+    await endpoints.askUntilDone('PutItem', { TableName, Item }, { at: endpoint });
   };
   const creator = random.pick(endpoints.all);
   const otherEndpoints = endpoints.all.filter((each) => each !== creator);

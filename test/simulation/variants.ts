@@ -1,0 +1,181 @@
+/**
+ * The named kinds of short run that `bisim verify` makes, and that `npm run storm -- --variant NAME`
+ * repeats. A few kinds of fault at a high rate find deeper bugs than all kinds at once.
+ * simulationOptions.ts describes the options, and faults.ts the kinds of fault.
+ */
+import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
+import type { SeededRandom } from './seededRandom.ts';
+import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
+import type { SimulationOptions } from './simulationOptions.ts';
+
+type Variant = Omit<SimulationOptions, 'seed'>;
+
+/**
+ * Faults that make clients retry writes that were applied. `silence` cuts off a node's responses,
+ * and `unheard` delays the requests to it.
+ */
+const lostReplyFaults = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as const;
+/** Faults that test what the log recovers. */
+const logDamageFaults = [
+  'shortWrites',
+  'flipBits',
+  'powerOff',
+  'powerOffAtIo',
+  'failedSync',
+] as const;
+
+/**
+ * Faults that interrupt an operation in flight, but leave all replicas in place for the next one.
+ * `mute` stops a node from sending, and `suspect` makes followers campaign.
+ */
+const interruptingFaults = [
+  'relinquish',
+  'relinquish',
+  'mute',
+  'mute',
+  'suspect',
+  'reset',
+] as const;
+
+const splitMessages = ['split', 'split', 'split', 'accept', 'prepare'] as const;
+
+/** Makes the chunks of a snapshot transfer arrive faster than they can be written. */
+function slowDisks({ machines, network }: SimulatedRegion): void {
+  network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
+  for (const { state } of machines.values()) state.times = { ...state.baseTimes, syncUs: 40_000 };
+}
+
+/**
+ * A region that elects, truncates and replaces members within a second or two, so that a short run
+ * sees all three. It logs each entry of a join in a record of its own.
+ */
+function hastyTimes(random: SeededRandom): RegionTimes {
+  return {
+    ...randomFastRegionTimes(random),
+    groups: 1,
+    healers: [{ failedMs: 600 }],
+    limits: { ...randomSmallLimits(random), truncateAfterSlots: 8, floorMs: 100, recordBytes: 1 },
+  };
+}
+
+/** Long enough for a log replica to replace the node. */
+function takeNodeAway(region: SimulatedRegion): void {
+  region.events.schedule(1_500_000, () => {
+    const node = region.leader;
+    region.powerOff(node);
+    region.startIn(3_000_000, node);
+  });
+}
+
+/** The variants of the first tier: see "Choosing the first tier" in docs/internals/reliability.md. */
+export const firstVariants: Readonly<Record<string, Variant>> = {
+  'lost-replies': {
+    held: true,
+    briefUs: 1_500_000,
+    clients: 8,
+    thinkTimeUs: 30_000,
+    faultKinds: lostReplyFaults,
+    triggeredFaults: { forUs: 2_500_000, types: ['accept', 'accepted'], kinds: interruptingFaults },
+  },
+  'log-replicas': {
+    held: true,
+    regionTimes: hastyTimes,
+    briefUs: 5_000_000,
+    clients: 4,
+    thinkTimeUs: 50_000,
+    faultKinds: ['relinquish', 'reset', 'suspect'],
+    prepare: takeNodeAway,
+  },
+  // Leaders are cut off or crash with entries in flight, and return with logs that must be cut.
+  failovers: {
+    watched: true,
+    regionTimes: hastyTimes,
+    briefUs: 9_000_000,
+    clients: 6,
+    thinkTimeUs: 50_000,
+    faultKinds: ['isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'suspend'],
+  },
+  'log-damage': {
+    watched: true,
+    regionTimes: hastyTimes,
+    briefUs: 8_000_000,
+    clients: 4,
+    thinkTimeUs: 50_000,
+    faultKinds: [...logDamageFaults, 'garbleTail', 'wipe'],
+  },
+  'every-operation': {
+    watched: true,
+    briefUs: 500_000,
+    clients: 1,
+    tables: true,
+    restores: true,
+    faultKinds: ['kill'],
+    triggeredFaults: { forUs: 1_500_000, types: ['steps', 'accept'], kinds: interruptingFaults },
+  },
+  transactions: {
+    watched: true,
+    briefUs: 500_000,
+    clients: 1,
+    transactions: true,
+    splits: true,
+    faultKinds: ['kill'],
+    triggeredFaults: { forUs: 1_500_000, types: ['steps'], kinds: interruptingFaults },
+  },
+  splits: {
+    watched: true,
+    briefUs: 1_000_000,
+    clients: 8,
+    thinkTimeUs: 40_000,
+    splits: true,
+    triggeredFaults: { forUs: 2_000_000, types: splitMessages, kinds: interruptingFaults },
+  },
+};
+
+const laterVariants: Readonly<Record<string, Variant>> = {
+  // A disk is damaged only while all nodes are ready, which other faults would prevent.
+  'flipped-bits': { briefUs: 8_000_000, clients: 3, faultKinds: ['garbleTail', 'flipBits'] },
+  'long-lost-replies': { briefUs: 8_000_000, clients: 5, faultKinds: lostReplyFaults },
+  'long-log-damage': { briefUs: 8_000_000, clients: 3, faultKinds: logDamageFaults },
+  tables: { briefUs: 3_000_000, clients: 1, tables: true, splits: true },
+  bulk: {
+    briefUs: 4_000_000,
+    clients: 1,
+    bulk: true,
+    faultKinds: ['kill', 'isolate'],
+    prepare: slowDisks,
+  },
+  // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
+  'large-values': { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
+  races: { briefUs: 1_000_000, clients: 3, aimed: true },
+  'long-transactions': {
+    briefUs: 2_500_000,
+    clients: 1,
+    transactions: true,
+    triggeredFaults: { forUs: 3_000_000, types: ['steps'], kinds: interruptingFaults },
+  },
+  'long-splits': {
+    briefUs: 2_000_000,
+    clients: 8,
+    thinkTimeUs: 40_000,
+    splits: true,
+    triggeredFaults: { forUs: 3_000_000, types: splitMessages, kinds: interruptingFaults },
+  },
+  // Long faults, then damage to the items and, for one seed in three, a drill (a scripted
+  // operational scenario).
+  drills: { clients: 3 },
+};
+
+export const variantNames = [...Object.keys(firstVariants), ...Object.keys(laterVariants)];
+
+/** Returns undefined for an unknown name. Every later variant checks all steps against the specs. */
+export function variantNamed(variant: string): Variant | undefined {
+  if (!variantNames.includes(variant)) return undefined;
+  return { variant, ...(firstVariants[variant] ?? { held: true, ...laterVariants[variant] }) };
+}
+
+/** Bisim numbers the seeds of a harness from 1 in each million. They cycle through the variants. */
+export const variantOfSeed = (seed: number): Variant =>
+  variantNamed(variantNames.at(((seed % 1_000_000) - 1) % variantNames.length)!)!;
+
+/** The options of a run that follows a behaviour of a spec, and continues with faults. */
+export const afterBehaviour = { held: true, briefUs: 1_500_000, clients: 3 } as const;
