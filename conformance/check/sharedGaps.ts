@@ -6,7 +6,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readModels } from '../model/manifests.ts';
-import { moduleFile, specClosure } from '../sources/specClosure.ts';
+import { rootModule } from '../model/project.ts';
+import { specClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { readCfg } from '../spec/cfg.ts';
@@ -51,7 +52,7 @@ function listedModels({ options, original }: CheckContext): ListedModel[] {
   const manifest = join(folder, 'models.json');
   if (!cfg.endsWith('.cfg') || !existsSync(manifest)) return [];
   const models = readModels(manifest).models.map((row) => ({
-    module: moduleFile(folder, row.module ?? row.model),
+    module: rootModule(folder, row),
     cfg: resolve(folder, row.cfg),
   }));
   return models.some((each) => each.cfg === resolve(cfg))

@@ -128,7 +128,6 @@ export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
   );
   return [
     ...duplicateConstantWarnings(cfg),
-    ...statePredicateWarnings(cfg, bodies),
     ...viewWarnings(cfg),
     ...constraintWarnings(cfg, bodies),
   ];
@@ -155,24 +154,6 @@ function duplicateConstantWarnings({ constants }: Cfg): string[] {
 }
 
 type DefinitionBodies = ReadonlyMap<string, string>;
-
-/** Warns of a PROPERTY that is a state predicate, which is checked only in the initial states. */
-function statePredicateWarnings(cfg: Cfg, bodies: DefinitionBodies): Gap[] {
-  const substitutions = cfg.constants.filter(({ kind }) => kind === '<-');
-  const effectiveBodies = new Map([
-    ...bodies,
-    ...substitutions.map(({ name, value }) => [name, value] as const),
-  ]);
-  return cfg.properties
-    .filter((name) => !cfg.invariants.includes(name) && isStatePredicate(name, effectiveBodies))
-    .map((name) =>
-      gap(
-        'initial-states-only',
-        `${name} is a state predicate: as a PROPERTY it was checked only in the initial states; as an INVARIANT it is checked in all states`,
-        { name },
-      ),
-    );
-}
 
 /** TLC trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
 function viewWarnings({ view }: Cfg): Gap[] {
@@ -253,11 +234,6 @@ function constraintWarnings(
 
 const livenessSyntax = /(?<!<)<>|~>|\b[WS]F_/;
 const definitionHead = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
-/**
- * Matches temporal and action operators, and references to instances, whose formulas are defined
- * elsewhere. The `[]` of a CASE matches too.
- */
-const nonStateSyntax = /\[\]|<>|~>|'|-\+->|!|\\[EA]{2}|\b(?:[WS]F_|ENABLED|UNCHANGED|INSTANCE)/;
 
 function parseDefinitions(texts: readonly string[]): Map<string, string> {
   const bodies = new Map<string, string>();
@@ -269,13 +245,6 @@ function parseDefinitions(texts: readonly string[]): Map<string, string> {
     }
   }
   return bodies;
-}
-
-function isStatePredicate(property: string, bodies: DefinitionBodies): boolean {
-  if (!bodies.has(property)) return false;
-  return [...reachableWords(property, bodies)].every(
-    (name) => !nonStateSyntax.test(bodies.get(name) ?? ''),
-  );
 }
 
 /** Returns the name and every word that its definition mentions, transitively. */

@@ -344,7 +344,7 @@ export function modelHash(root: string, { files }: SpecClosure, cfg: string): st
  * The root module is the row's `module`, or else is named after the model. If that file does not
  * exist, the part of the model's name before the first dash is tried.
  */
-function rootModule(folder: string, { module, model }: ModelRow): string {
+export function rootModule(folder: string, { module, model }: ModelRow): string {
   const exactNameFile = moduleFile(folder, module ?? model);
   const prefixNameFile = moduleFile(folder, model.split('-')[0] ?? model);
   return module === undefined && !existsSync(exactNameFile) && existsSync(prefixNameFile)

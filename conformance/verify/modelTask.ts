@@ -19,6 +19,7 @@ import { drawnStatesMax, toGraphView } from '../report/graphView.ts';
 import type { ReportAttachments } from '../report/reportPage.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { verifyOnlyCommand } from '../report/verifyOnly.ts';
+import { readCfg } from '../spec/cfg.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import {
   emptyReport,
@@ -43,6 +44,7 @@ import { hasLockfile } from '../model/environmentHash.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import {
+  gap,
   mergeFindings,
   withSubject,
   type Claim,
@@ -126,6 +128,7 @@ async function checkExhaustively(
     findings: withSubject(
       mergeFindings([
         expectationFindings(task.model, exploration, mismatchProblems),
+        { claims: [], gaps: missingLiveness(task.model, checkResult) },
         ...codeFindings(codeRun?.result),
       ]),
       task.model.name,
@@ -231,7 +234,7 @@ function expectationFindings(
     return { claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }], gaps: [] };
   }
   const isShared = ({ id, name }: Gap): boolean =>
-    sharedGaps.some(({ gap }) => gap.id === id && gap.name === name);
+    sharedGaps.some((shared) => shared.gap.id === id && shared.gap.name === name);
   const gaps = findings.gaps.filter((each) => !isShared(each));
   const isDecided = facts?.verdict === 'ok' || facts?.verdict === 'violation';
   if (mismatch === undefined || !isDecided || (violated && expect.verdict === 'ok'))
@@ -245,6 +248,11 @@ function expectationFindings(
     violation: mismatch.split('\n')[0]!.replace(/:$/, ''),
   };
   return { ...findings, claims: [expectation, ...findings.claims], gaps };
+}
+
+function missingLiveness({ row, cfg }: Model, { verdict }: ModelCheckResult): Gap[] {
+  if (row.mode !== 'liveness' || verdict !== 'ok' || readCfg(cfg).properties.length > 0) return [];
+  return [gap('no-property', 'its mode is liveness, but its cfg names no PROPERTY')];
 }
 
 const codeFindings = ({ replayed, histories }: CodeResults = {}): Findings[] =>

@@ -26,7 +26,12 @@ import { ModelTerms, spanKey } from './modelTerms.ts';
 import { stringsForModelValues } from './modelValues.ts';
 import { falsePremises } from './premises.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
-import { constantProperties, existentialImplications } from './trivialProperties.ts';
+import {
+  constantProperties,
+  existentialImplications,
+  initialPremises,
+  statePredicateProperties,
+} from './trivialProperties.ts';
 import { changedAndUnchanged } from './unchanged.ts';
 
 interface Search {
@@ -127,6 +132,8 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   ];
   if (tlc.verdict === 'ok')
     lints.push(
+      () => statePredicateProperties(model),
+      () => initialPremises(model),
       () => constantProperties(model),
       () => existentialImplications(model),
     );

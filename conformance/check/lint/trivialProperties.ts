@@ -1,7 +1,15 @@
-/** Finds the invariants and properties that are true whatever the system does. */
-import { operandsOf } from '../../engine/term.ts';
+/** Finds the invariants and properties that say little or nothing about what the system does. */
+import { isTemporal } from '../../engine/behaviour.ts';
+import { operandsOf, type Term } from '../../engine/term.ts';
+import { resolveOverride } from '../../spec/behaviourSpec.ts';
 import type { Lint } from '../warnings.ts';
-import { descendants, isBuiltin, withinInstances, type ModelTerms } from './modelTerms.ts';
+import {
+  descendants,
+  isBuiltin,
+  isConjunction,
+  withinInstances,
+  type ModelTerms,
+} from './modelTerms.ts';
 
 export function constantProperties(model: ModelTerms): Lint[] {
   const { invariants, initialProperties, steps, temporal } = model.behaviour;
@@ -17,6 +25,35 @@ export function constantProperties(model: ModelTerms): Lint[] {
     message: `${name} reads no variable, so no behaviour can violate it`,
     fix: 'Check that it refers to the variables, and that the cfg does not replace it.',
   }));
+}
+
+const stateLevel = 1;
+
+/** A PROPERTY applies to whole behaviours, so a state predicate is about their first state. */
+export function statePredicateProperties({ reader: { syntax }, cfg }: ModelTerms): Lint[] {
+  return cfg.properties.flatMap((name): Lint[] => {
+    const named = cfg.invariants.includes(name) ? undefined : syntax.named(name);
+    const definition = named && resolveOverride(syntax, named, cfg);
+    if (definition?.level !== stateLevel) return [];
+    const message = `${name} is a state predicate: as a PROPERTY it was checked only in the initial states`;
+    const fix = 'List it as an INVARIANT, which is checked in all states.';
+    return [{ span: definition.span, property: name, gap: 'initial-states-only', message, fix }];
+  });
+}
+
+/** Finds `P => <>Q`, which was probably meant as `P ~> Q`. */
+export function initialPremises(model: ModelTerms): Lint[] {
+  const find = (term: Term, property: string): Lint[] => {
+    const [premise, conclusion] = operandsOf(term) as [Term, Term];
+    if (isBuiltin(term, '$BoundedForall') || isConjunction(term))
+      return operandsOf(term).flatMap((each) => find(each, property));
+    if (!isBuiltin(term, '=>') || !isBuiltin(conclusion, '<>') || isTemporal(premise)) return [];
+    if (!model.analysis.dependencies(premise).readsState) return [];
+    const message = `this premise in ${property} was evaluated only in the initial states`;
+    const fix = 'If it may become true later, write P ~> Q instead of P => <>Q.';
+    return [{ span: premise.span, property, gap: 'initial-states-only', message, fix }];
+  };
+  return model.behaviour.temporal.flatMap(({ term, name }) => find(term, name));
 }
 
 /** `\E x \in S : P => Q` is true as soon as P is false for one element. */

@@ -11,8 +11,9 @@ export const checkGaps = {
     next: 'Run the check without that flag.',
   },
   'initial-states-only': {
-    meaning: 'A PROPERTY is a state predicate, so it was checked only in the initial states.',
-    next: 'List it under INVARIANT instead.',
+    meaning:
+      'A PROPERTY or its premise is a state predicate, which applies only to the initial states.',
+    next: 'Apply the fix, or accept the gap if only the initial states are meant.',
   },
   'constant-property': {
     meaning: 'An invariant or a property reads no variable, so no behaviour can violate it.',

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { caveatText, cfgWarnings } from '../../../conformance/check/warnings.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 
@@ -38,23 +38,6 @@ function warningsFor(cfg: string, text: readonly string[] = liftModuleLines): st
   writeFileSync(path, text.join('\r\n'));
   return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] }).map(caveatText);
 }
-
-describe('a PROPERTY', () => {
-  it.each(['Always', 'Steps', 'Leads', 'There', 'Unknown'])('%s needs no warning', (name) => {
-    expect(warningsFor(`PROPERTY ${name}`)).toEqual([]);
-  });
-
-  it('that is a state predicate gets a warning, because only initial states are checked', () => {
-    const warning =
-      'Small is a state predicate: as a PROPERTY it was checked only in the initial states';
-    expect(warningsFor('PROPERTIES Always Small')).toEqual([expect.stringContaining(warning)]);
-    expect(warningsFor('INVARIANT Small PROPERTY Small')).toEqual([]);
-  });
-
-  it('that the cfg overrides is judged by its replacement', () => {
-    expect(warningsFor('CONSTANT Small <- Always PROPERTY Small')).toEqual([]);
-  });
-});
 
 it('warns that a VIEW merges states', () => {
   expect(warningsFor('VIEW Low')).toEqual([expect.stringContaining('more than Low may be missed')]);

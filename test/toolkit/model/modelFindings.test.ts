@@ -38,7 +38,8 @@ Fills == <>Full
 Low == n < 2
 NeverFull == ~Full
 Assuming == Init /\ [][Next]_n /\ []Low
-Empty == n = 0
+Empty == n = 0 /\ <<n>> # <<>>
+Recovers == Full => <>Empty
 Positive == Max > 0
 Rests == \E k \in 0..Max : n = k => k > Max
 Overflow == \A k \in {j \in 0..n : j > Max} : k < 0
@@ -97,6 +98,8 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
   it.each([
     ['CONSTANT Max = 3 SPECIFICATION Spec CHECK_DEADLOCK FALSE', ['no-property']],
     [`${usual} PROPERTY Empty`, ['initial-states-only:Empty']],
+    [`${usual} PROPERTY Empty CONSTANT Empty <- Fills`, []],
+    [`${usual} PROPERTY Recovers`, ['initial-states-only:Recovers']],
     [`${usual} Positive`, ['constant-property:Positive']],
     [`${usual} Rests`, ['suspect-formula']],
     [`${usual} Overflow`, ['false-premise:Overflow']],
