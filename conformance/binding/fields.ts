@@ -5,13 +5,14 @@
  */
 import { UsageError } from '../sources/usageError.ts';
 import type { Binding } from './binding.ts';
-import type { RunningBinding } from './runningBinding.ts';
+import type { RuntimeOptions } from '../runtime/runtime.ts';
+import type { OverlapOptions, RunningBinding } from './runningBinding.ts';
 
 /**
  * Returns the list of field names unchanged. A call compiles only if it lists every field of
  * `Fields`.
  */
-const exhaustiveFieldList =
+export const exhaustiveFieldList =
   <Fields>() =>
   <const Name extends string>(
     names: readonly Name[] & ([Exclude<keyof Fields, Name>] extends [never] ? unknown : never),
@@ -55,25 +56,58 @@ const runningFields = exhaustiveFieldList<RunningBinding<unknown>>()([
   'overlap',
 ]);
 
+const nestedFields = {
+  overlap: exhaustiveFieldList<OverlapOptions>()([
+    'except',
+    'strict',
+    'caller',
+    'faults',
+    'timers',
+  ]),
+  deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
+};
+
+export interface UnknownSetting {
+  readonly field: string;
+  readonly text: string;
+}
+
 /**
- * Returns a warning for each unknown field. These are not errors, because a binding may store its
- * own helpers in extra fields.
+ * Lists the fields that have no effect. These are not errors, because a binding may store its own
+ * helpers in extra fields.
  */
-export function unknownFieldWarnings(binding: { readonly name: string }): string[] {
+export function unknownSettings(binding: { readonly name: string }): UnknownSetting[] {
   const isRunning = 'observe' in binding && 'start' in binding;
   const [validFields, otherKindFields] = isRunning
     ? [runningFields, pureFields]
     : [pureFields, runningFields];
-  return Object.keys(binding)
+  const owner = `binding ${binding.name}`;
+  const outer = unknownFields(owner, binding, validFields, (field) =>
+    otherKindFields.includes(field)
+      ? `it applies only to ${isRunning ? 'pure' : 'running'} bindings`
+      : undefined,
+  );
+  const nested = Object.entries(isRunning ? nestedFields : {}).flatMap(([key, fields]) => {
+    const value: unknown = Reflect.get(binding, key);
+    const isObject = typeof value === 'object' && value !== null;
+    return isObject ? unknownFields(`\`${key}\` of ${owner}`, value, fields) : [];
+  });
+  return [...outer, ...nested];
+}
+
+export function unknownFields(
+  owner: string,
+  settings: object,
+  validFields: readonly string[],
+  hintFor: (field: string) => string | undefined = () => undefined,
+): UnknownSetting[] {
+  return Object.keys(settings)
     .filter((field) => !validFields.includes(field))
     .map((field) => {
       const similarField = validFields.find((known) => isSimilar(known, field));
-      const hint = otherKindFields.includes(field)
-        ? `; it applies only to ${isRunning ? 'pure' : 'running'} bindings`
-        : similarField === undefined
-          ? ''
-          : `; did you mean \`${similarField}\`?`;
-      return `binding ${binding.name} has an unknown field \`${field}\`, which is ignored${hint}`;
+      const hint = hintFor(field) ?? (similarField && `did you mean \`${similarField}\`?`);
+      const text = `${owner} has an unknown field \`${field}\`, which is ignored`;
+      return { field, text: hint === undefined ? text : `${text}; ${hint}` };
     });
 }
 

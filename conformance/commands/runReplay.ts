@@ -5,16 +5,15 @@
  */
 import { bindingFiles, type BoundModel } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
-import { exitCodes } from '../verdict/exitCodes.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
 import { scheduleCaseText, scheduleFacts } from '../report/scheduleText.ts';
-import { warningText } from '../report/tlcOutputText.ts';
+import { otherThanGaps } from '../report/tlcOutputText.ts';
 import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { relativeToCwd, formatReplayReport } from '../replay/replayReport.ts';
+import { formatReplayReport, problemsOf, relativeToCwd } from '../replay/replayReport.ts';
 import { groupByCause } from '../replay/causes.ts';
 import { replayBinding } from '../replay/replayBinding.ts';
 import { failureView } from '../replay/failureView.ts';
@@ -91,24 +90,15 @@ async function replayBoundModel(
       flags.exec === undefined ? { binding: boundModel.path } : { exec: flags.exec };
     const origin = { ...originOf(boundModel.files), ...codeOrigin, seed: report.seed };
     return {
-      ...buildOutcome(report, boundModel.path, signal.aborted),
+      exitCode: replayed.exitCode,
+      report,
+      text: formatReplayReport(report),
+      cases: toReportCases(report, boundModel.path),
       page: buildPage(report, origin),
     };
   } finally {
     progress.end();
   }
-}
-
-function buildOutcome(report: ReplayReport, path: string, interrupted: boolean): Outcome {
-  const exitCode = interrupted
-    ? exitCodes.interrupted
-    : report.verdict === 'ok'
-      ? exitCodes.ok
-      : report.verdict === 'violation'
-        ? exitCodes.violation
-        : exitCodes.inconclusive;
-  const text = `${formatReplayReport(report)}${warningText(report.warnings)}`;
-  return { exitCode, report, text, cases: toReportCases(report, path) };
 }
 
 function toReportCases(report: ReplayReport, path: string): ReportCase[] {
@@ -133,7 +123,7 @@ function toReportCases(report: ReplayReport, path: string): ReportCase[] {
     ...(reason !== null && { message: reason }),
   };
   const [first = overallCase, ...others] = failureCases;
-  const { warnings = [] } = report;
+  const warnings = otherThanGaps(report.warnings ?? [], report.gaps);
   return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
 }
 
@@ -152,7 +142,10 @@ function buildPage(report: ReplayReport, origin: FailureOrigin): ReportPage {
       ['steps', String(steps)],
       ['seed', String(seed)],
       ...scheduleFacts(report.schedules, 'schedules'),
-      ...(report.warnings ?? []).map((text): [string, string] => ['warning', text]),
+      ...otherThanGaps(report.warnings ?? [], report.gaps).map((text): [string, string] => [
+        'warning',
+        text,
+      ]),
     ],
     coverage: report.actions.map(({ action, ...row }) => ({
       group: model,
@@ -164,6 +157,6 @@ function buildPage(report: ReplayReport, origin: FailureOrigin): ReportPage {
       const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;
       return { ...failureView(first, { title, repeat: first.repeat }), origin };
     }),
-    problems: report.reason === null ? [] : [report.reason],
+    problems: problemsOf(report),
   };
 }

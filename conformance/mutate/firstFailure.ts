@@ -4,6 +4,7 @@
  * replayed exhaustively; "running" code is stateful and is replayed along paths.
  */
 import type { Failure } from '../replay/failure.ts';
+import { warningsOf } from '../replay/findings.ts';
 import { replay, type ReplayRequest, type ReplayTarget } from '../replay/replay.ts';
 import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
 
@@ -45,12 +46,11 @@ export async function firstFailure(
     throw new Error(`the replay did not end within ${timeoutMs / 1_000} s: ${run.reason}`);
   const failure = run.failures[0]?.failure;
   const isExhaustive = run.phases === undefined && run.histories === undefined;
-  const neverEnabled = run.gaps.filter(({ kind }) => kind === 'never-enabled');
   return {
     failure: failure?.summary ?? run.histories?.problems[0],
     failureDetails: failure,
     inconclusiveReason: isExhaustive ? run.reason : undefined,
     pairs: isExhaustive ? run.paths : 0,
-    warnings: [...run.warning, ...neverEnabled.map(({ text }) => text)],
+    warnings: warningsOf(run),
   };
 }

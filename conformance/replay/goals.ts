@@ -6,6 +6,7 @@ import type { Trace } from '../graph/traces/simulation.ts';
 import { unreachedGoalsText } from '../report/goalText.ts';
 import type { GoalResult } from '../report/schemas/goal.ts';
 import type { Goals, GoalSpec } from '../system/goals.ts';
+import { gap } from '../verdict/findings.ts';
 import type { PathResult } from './driver.ts';
 import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
@@ -43,13 +44,12 @@ export function withGoals(
 ): ShardResult {
   if (goals === undefined || result.verdict !== 'ok') return result;
   if (result.taken !== undefined) goals.visitEdges(graph, result.taken);
-  const hiddenWarnings = goals
-    .namesReading(binding.hidden ?? [])
-    .map(
-      (name) => `the goal ${name} reads a hidden variable, which was not compared with the code`,
-    );
+  const hiddenGaps = goals.namesReading(binding.hidden ?? []).map((name) => {
+    const text = `the goal ${name} reads a hidden variable, which was not compared with the code`;
+    return gap('goal-on-hidden-variable', text, { name });
+  });
   const reachedGoals = goals.results.filter(({ reached }) => reached).map(({ name }) => name);
-  return { ...result, reachedGoals, warning: [result.warning ?? [], hiddenWarnings].flat() };
+  return { ...result, reachedGoals, gaps: [...(result.gaps ?? []), ...hiddenGaps] };
 }
 
 const graphAdvice = 'If the model reaches it, see which actions the code never took.';
@@ -63,17 +63,19 @@ const adviceByMode: Readonly<Record<ReplayMode, string>> = {
   guided: 'If the model reaches it, raise --budget, --steps or --depth.',
 };
 
+export function unreachedGoalAdvice({ mode }: ReplaySettings, shard?: Shard): string {
+  return shard !== undefined && shard.count > 1
+    ? 'Another shard may reach it: compare `goals` in their JSON reports, or use --parallel instead of --shard.'
+    : `Test each goal on the model with bisim check --reach. ${adviceByMode[mode]}`;
+}
+
 /** Names the goals that were not reached, with the next step. Undefined if there are none. */
 export function unreachedGoalsReason(
   goals: readonly GoalResult[] | undefined,
-  { mode }: ReplaySettings,
+  settings: ReplaySettings,
   shard?: Shard,
 ): string | undefined {
   const isPartial = shard !== undefined && shard.count > 1;
   const problem = unreachedGoalsText(isPartial ? 'this shard' : 'the code', goals);
-  if (problem === undefined) return undefined;
-  const next = isPartial
-    ? 'Another shard may reach it: compare `goals` in their JSON reports, or use --parallel instead of --shard.'
-    : `Test each goal on the model with bisim check --reach. ${adviceByMode[mode]}`;
-  return `${problem}\nnext: ${next}`;
+  return problem && `${problem}\nnext: ${unreachedGoalAdvice(settings, shard)}`;
 }

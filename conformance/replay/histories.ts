@@ -10,6 +10,7 @@ import { edgeTours, pathTree } from '../graph/tour.ts';
 import { historyOf, type Operation } from '../history/operation.ts';
 import { checkRunHistory, sampleHistory, violationView } from '../report/historyView.ts';
 import type { HistorySample, HistoryView } from '../report/reportPage.ts';
+import { gap } from '../verdict/findings.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';
 import { type NegativeControl, negativeControl } from './negativeControls.ts';
@@ -123,6 +124,7 @@ class HistoryCheck {
       paths,
       steps: 0,
       failures: [],
+      gaps: this.#historyWithRead ? [] : [gap('histories-not-checked', 'no history has a read')],
       knownBad: failed ? [] : this.#negativeControls(),
       histories: { count, problems, shown: this.#timelines, sample: this.#sample },
     };

@@ -33,6 +33,7 @@ import { withPickedNames } from '../spec/parameterNames.ts';
 import { wrap } from '../spec/wrap.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
+import type { Findings } from '../verdict/findings.ts';
 import { parseSavedFailure, type SavedFailureInfo } from './savedFailure.ts';
 import {
   hashTraces,
@@ -133,6 +134,8 @@ export interface ModelTraces {
   readonly facts: ModelFacts;
   /** For each trace of a saved failure, the forbidden call to make after its last step. */
   readonly probes?: readonly (PackedProbe | undefined)[];
+  /** The findings of the simulation that generated the traces. */
+  readonly findings?: Findings;
   /** A hash of the traces, for the cache keys of results that are computed from them. */
   readonly key: string;
 }
@@ -148,13 +151,18 @@ export async function simulatedTraces(
     throw new UsageError('no-java', 'simulation needs TLC, but Java was not found', installHint);
   }
   const { num, depth, seed } = options;
-  const { traces, facts, key } = await modelBehaviours(files, options, { num, depth, seed });
+  const { traces, facts, findings, key } = await modelBehaviours(files, options, {
+    num,
+    depth,
+    seed,
+  });
   const { variables, values } = traces[0]!;
   const packed = packTraces(values, traces, { variables, labels: [] });
   const { constants, parameterNames, boundedLeaves, warnings = [] } = facts;
   return {
     traces: packed,
     facts: { constants, parameterNames, boundedLeaves, warnings },
+    findings,
     // The spec decides which actions are disabled along the traces, so it is part of the key.
     key: hashParts([hashTraces(packed), key]),
   };

@@ -6,20 +6,23 @@
  * The work is split into shards, which run in separate threads or on separate machines. A negative
  * control (`knownBad` in results) is a deliberately corrupted model that replay must reject.
  *
- * Invariant: a replay passes only if the code took a step, nothing was left undecided, and at least
+ * Invariant: a replay's verdict is concluded from its findings. It passes only if the code took a step, nothing was left undecided, and at least
  * one negative control ran and all were rejected.
  */
+import { boundsOf } from '../check/modelFindings.ts';
 import type { ModelFacts } from '../check/modelGraph.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
-import { untakenActions } from '../report/guidedText.ts';
 import type { GoalResult } from '../report/schemas/goal.ts';
-import { reusedStepsText } from '../report/memoText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
-import { type ActionCoverage, EdgeCoverage, neverEnabledMessage, sumByAction } from './coverage.ts';
+import { readCfg } from '../spec/cfg.ts';
+import { conclude, type Conclusion } from '../verdict/conclude.ts';
+import type { Findings } from '../verdict/findings.ts';
+import { type ActionCoverage, EdgeCoverage, sumByAction } from './coverage.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import { emptyFailure } from './failureText.ts';
 import { withFalseGuards } from './falseGuards.ts';
+import { bindingFactsOf, replayFindings } from './findings.ts';
 import { unreachedGoalsReason } from './goals.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
 import { timeoutAfterBudget } from './guided/walkLimits.ts';
@@ -62,14 +65,8 @@ export interface ReplayRequest extends Omit<PoolOptions, 'onProgress'> {
   readonly onSlowStart?: ((text: string) => void) | undefined;
 }
 
-/** An action that a passing replay has not fully tested. See `actionCoverageProblems`. */
-export interface CoverageGap {
-  readonly action: string;
-  readonly kind: 'never-enabled' | 'never-taken' | 'partly-taken';
-  readonly text: string;
-}
-
-export interface ReplayRun extends MergedResult {
+/** The merged results of all shards, with the coverage that follows from them. */
+export interface Comparison extends MergedResult {
   /**
    * For an adapter (an external program under test), the target's labels also include the values
    * that its actions choose with `\E`.
@@ -78,10 +75,18 @@ export interface ReplayRun extends MergedResult {
   readonly shards: readonly ShardResult[];
   readonly coverage?: EdgeCoverage;
   readonly actions: readonly ActionCoverage[];
-  readonly gaps: readonly CoverageGap[];
   /** Present if there are goals, and the comparison with the model passed. */
   readonly goals?: readonly GoalResult[];
 }
+
+/** `verdict` is what `findings` amount to without a project's policy on gaps. */
+export interface ReplayRun extends Omit<Comparison, 'gaps'> {
+  readonly findings: Findings;
+}
+
+/** A replay has a result for an interruption, and throws its errors. */
+export const replayVerdict = ({ verdict }: Conclusion): ReplayRun['verdict'] =>
+  verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
 
 export async function replay(
   originalTarget: ReplayTarget,
@@ -133,7 +138,10 @@ export async function replay(
   if (run.verdict === 'ok' && request.part === undefined)
     return withUncheckedProperties(run, request);
   const failures = run.failures.map(({ failure }) => failure);
-  const explained = await withFalseGuards(failures, spec.files, { ...spec, signal });
+  // The violation stands even if it cannot be explained.
+  const explained = await withFalseGuards(failures, spec.files, { ...spec, signal }).catch(
+    () => failures,
+  );
   return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
 }
 
@@ -144,22 +152,29 @@ const noControlReason =
 export function mergeResults(
   shards: readonly ShardResult[],
   target: ReplayTarget,
-  request: Pick<ReplayRequest, 'settings' | 'shard' | 'binding' | 'part' | 'defersGoals'>,
+  request: Pick<ReplayRequest, 'settings' | 'shard' | 'binding' | 'part' | 'defersGoals' | 'spec'>,
 ): ReplayRun {
-  const { settings, shard, part, defersGoals } = request;
-  const run = mergeComparisons(shards, target, request);
-  if (settings.goals === undefined || run.verdict !== 'ok' || part !== undefined) return run;
-  const goals = settings.goals.names.map((name) => ({
+  const { settings, shard = singleShard, part, defersGoals = false, spec } = request;
+  const compared = mergeComparisons(shards, target, request);
+  const hasGoals = compared.verdict === 'ok' && part === undefined;
+  const goals = (hasGoals ? settings.goals : undefined)?.names.map((name) => ({
     name,
-    reached: run.reachedGoals?.includes(name) === true,
+    reached: compared.reachedGoals?.includes(name) === true,
   }));
-  const reason = defersGoals ? undefined : unreachedGoalsReason(goals, settings, shard);
-  return { ...run, goals, ...(reason !== undefined && { verdict: 'unknown', reason }) };
+  const comparison = { ...compared, ...(goals && { goals }) };
+  const subject = spec?.files.name ?? 'the model';
+  const bounds = spec === undefined ? '' : boundsOf(readCfg(spec.files.cfg));
+  const findings = replayFindings(comparison, { subject, bounds, settings, shard, defersGoals });
+  const { gaps: _, ...run } = { ...comparison, findings };
+  // A part may have no path to run, which matters only if no other part has one.
+  if (part !== undefined) return run;
+  const reason = run.reason ?? unreachedGoalsReason(defersGoals ? [] : goals, settings, shard);
+  return { ...run, reason, verdict: replayVerdict(conclude(findings)) };
 }
 
 function mergeComparisons(
   ...[shards, target, request]: Parameters<typeof mergeResults>
-): ReplayRun {
+): Comparison {
   const { settings, shard = singleShard, binding, part } = request;
   const total = sumResults(shards);
   const { graph, facts } = target;
@@ -172,17 +187,16 @@ function mergeComparisons(
     (traceActions.length === 0
       ? []
       : sumByAction(actionNames, traceActions, new Set(total.ignored)));
-  const droppedStepsWarning = `a trace ends at its first ignored action; steps not run: ${total.dropped}`;
-  const warning = [
-    ...total.warning,
-    ...(total.dropped > 0 ? [droppedStepsWarning] : []),
-    ...(total.reusedSteps > 0 && total.verdict === 'ok'
-      ? [reusedStepsText(total.reusedSteps)]
-      : []),
-  ];
-  const gaps = total.verdict === 'ok' && target.traces === undefined ? gapsOf(actions, total) : [];
-  const run = { ...total, target, shards, actions, gaps, warning, ...(coverage && { coverage }) };
-  const fail = (reason: string): ReplayRun => ({ ...run, verdict: 'violation', reason });
+  const run = {
+    ...total,
+    binding: total.binding ?? (binding && bindingFactsOf(binding)),
+    target,
+    shards,
+    actions,
+    warning: [...total.warning, total.closeProblem ?? []].flat(),
+    ...(coverage && { coverage }),
+  };
+  const fail = (reason: string): Comparison => ({ ...run, verdict: 'violation', reason });
   const acceptedControls = total.knownBad
     .filter(({ rejected }) => !rejected)
     .map(({ what }) => what);
@@ -194,47 +208,16 @@ function mergeComparisons(
   const emptyReason = emptyRunReason(run, settings, shard);
   if (emptyReason !== undefined) {
     const failures = [{ failure: emptyFailure(emptyReason) }];
-    return { ...run, verdict: 'violation', failures, failureCount: 1, gaps: [] };
+    return { ...run, verdict: 'violation', failures, failureCount: 1 };
   }
   return total.knownBad.length > 0 || settings.firstFailureOnly === true
     ? run
     : fail(noControlReason);
 }
 
-/**
- * The coverage rule of `verify`, for a replay that has passed: pure code must take every edge.
- * Stateful code cannot always be steered to an edge, so it only gets a warning.
- */
-export function edgeCoverageFindings(
-  { verdict, histories, coverage, gaps }: ReplayRun,
-  isPure: boolean,
-): { readonly problem?: string; readonly warning?: string } {
-  if (verdict !== 'ok' || histories !== undefined || coverage === undefined) return {};
-  const uncovered = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
-  if (uncovered <= 0) return {};
-  const untaken = gaps.filter(({ kind }) => kind === 'never-taken').map(({ action }) => action);
-  const detail = untaken.length === 0 ? '' : `; never taken: ${untaken.join(', ')}`;
-  return isPure
-    ? { problem: `${uncovered} edges were not replayed${detail}` }
-    : { warning: `${uncovered} edges were not taken${detail}` };
-}
-
-/**
- * The coverage rule of test suites: an action that was not fully tested is a problem, unless the
- * user lists it in `mayMiss`.
- */
-export function actionCoverageProblems(
-  gaps: readonly CoverageGap[],
-  mayMiss: readonly string[] = [],
-): string[] {
-  return gaps
-    .filter(({ action }) => !mayMiss.includes(action))
-    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
-}
-
 /** Returns the reason why the run checked nothing, or undefined if it checked something. */
 function emptyRunReason(
-  run: ReplayRun,
+  run: Comparison,
   settings: ReplaySettings,
   shard: Shard,
 ): string | undefined {
@@ -258,23 +241,4 @@ function emptyRunReason(
   // One shard of several may have only states without edges.
   if (shard.count > 1) return undefined;
   return mode === 'edges' ? onlyIgnoredEdgesMessage : 'the code took no step of the model';
-}
-
-function gapsOf(actions: readonly ActionCoverage[], { guided }: MergedResult): CoverageGap[] {
-  if (guided !== undefined) {
-    const kind = 'never-taken';
-    return untakenActions(guided).map((action) => ({
-      action,
-      kind,
-      text: `no guided walk took ${action}`,
-    }));
-  }
-  return actions.flatMap(({ action, edges, replayed, ignored }): CoverageGap[] => {
-    if (ignored === true || (edges > 0 && replayed === edges)) return [];
-    if (edges === 0) return [{ action, kind: 'never-enabled', text: neverEnabledMessage(action) }];
-    if (replayed === 0)
-      return [{ action, kind: 'never-taken', text: `${action}: never taken by the code` }];
-    const text = `${action}: ${replayed} of ${edges} edges taken`;
-    return [{ action, kind: 'partly-taken', text }];
-  });
 }

@@ -15,11 +15,17 @@ import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
+import { conclude } from '../verdict/conclude.ts';
+import type { ExitCode } from '../verdict/exitCodes.ts';
+import type { Findings } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { relativeToCwd, buildReplayReport } from './replayReport.ts';
 import { capabilitiesOf, rejectSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
+import { withModelFindings } from './findings.ts';
 import { prepareGoals } from './goals.ts';
 import { loadGuidedModel } from './guided/guidedModel.ts';
 import { walkLimits } from './guided/walkLimits.ts';
@@ -68,6 +74,8 @@ export interface ReplayBindingOptions {
   /** Set to false to run every step, even if the binding's network has `memoizeSteps`. */
   readonly memoizeSteps?: boolean;
   readonly maxFailures?: number;
+  /** Which gaps make the verdict `unknown`. Default: the setting `gaps` of the binding's project. */
+  readonly gaps?: GapPolicy;
   /** The directory in which to save failing traces. */
   readonly save?: string;
   /** Which model checkers check the model and build its graph. Default: `both`. */
@@ -89,6 +97,8 @@ export interface ReplayBindingOptions {
 /** The result of {@link replayBinding}. */
 export interface ReplayOutcome {
   readonly report: ReplayReport;
+  /** The exit code of `bisim replay` for this report. */
+  readonly exitCode: ExitCode;
   /** Indexed by edge of `graph`: 1 if the code took it. */
   readonly taken?: Uint8Array;
   readonly graph?: ModelGraph;
@@ -100,7 +110,7 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 2_048;
 const behaviourCountDefault = 1_000;
 const simulationDepthDefault = 100;
-const cacheFormat = 'replay-3';
+const cacheFormat = 'replay-4';
 
 /** Runs model-based tests of a pure or running binding, like `bisim replay`. */
 export async function replayBinding(
@@ -126,9 +136,10 @@ async function replayWithCache(
   const { binding, files } = bound;
   const { shard = singleShard, jar, onDetail, onWarning, from = process.cwd() } = options;
   const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
+  const policy = options.gaps ?? (await readGapPolicy(dirname(bound.path), from));
   const goals = await prepareGoals(files, options.reach, jar);
   const settings = { ...settingsOf(bound, options), ...(goals && { goals }) };
-  const { target, key, model } = await loadTarget(files, settings.mode, options, {
+  const { target, key, model, modelFindings } = await loadTarget(files, settings.mode, options, {
     jar,
     checker: options.checker,
     timeoutMs,
@@ -161,7 +172,7 @@ async function replayWithCache(
     cacheKey === undefined ? undefined : deserializeResults(await cache.get(cacheKey));
   const spec = { files, cache: folder, ...(jar !== undefined && { jar }) };
   const cachedRun =
-    cachedShards && mergeResults(cachedShards, target, { settings, shard, binding });
+    cachedShards && mergeResults(cachedShards, target, { settings, shard, binding, spec });
   const run = cachedRun
     ? await withUncheckedProperties(cachedRun, { spec, settings })
     : await replay(target, {
@@ -180,7 +191,10 @@ async function replayWithCache(
   const isNewPass = cacheKey !== undefined && cachedShards === undefined && run.verdict === 'ok';
   if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
     await cache.put(cacheKey, serializeResults(run.shards));
+  const findings = withModelFindings(run.findings, modelFindings);
+  const { exitCode } = conclude({ ...findings, isInterrupted: signal.aborted }, policy);
   const report = buildReplayReport(run, {
+    conclusion: conclude(findings, policy),
     bound,
     settings,
     shard,
@@ -192,8 +206,9 @@ async function replayWithCache(
   });
   const { graph, facts } = run.target;
   const traces = run.failures.map(({ trace }) => trace);
-  if (model === undefined) return { report, traces };
-  return { report, traces, taken: run.coverage!.taken, graph: { ...model, graph: graph!, facts } };
+  if (model === undefined) return { report, exitCode, traces };
+  const { taken } = run.coverage!;
+  return { report, exitCode, traces, taken, graph: { ...model, graph: graph!, facts } };
 }
 
 function settingsOf(bound: BoundModel, options: ReplayBindingOptions): ReplaySettings {
@@ -226,7 +241,12 @@ async function loadTarget(
   mode: ReplayMode,
   options: ReplayBindingOptions,
   graphSettings: GraphSettings,
-): Promise<{ target: ReplayTarget; key?: string; model?: ModelGraph }> {
+): Promise<{
+  target: ReplayTarget;
+  key?: string;
+  model?: ModelGraph;
+  modelFindings?: Findings | undefined;
+}> {
   if (mode === 'guided') {
     const guided = await loadGuidedModel(files, graphSettings);
     return { target: { facts: guided.facts, guided } };
@@ -242,10 +262,12 @@ async function loadTarget(
       : simulatedTraces(files, { ...graphSettings, num, depth }));
     // The engine finds the actions that are disabled along simulated behaviours.
     const guided = mode === 'simulation' && { guided: await loadGuidedModel(files, graphSettings) };
-    return { target: { facts: traces.facts, traces, ...guided }, key: traces.key };
+    const target = { facts: traces.facts, traces, ...guided };
+    return { target, key: traces.key, modelFindings: traces.findings };
   }
   const model = await modelGraph(files, graphSettings);
-  return { target: { facts: model.facts, graph: model.graph }, key: model.key, model };
+  const { facts, graph, key, findings } = model;
+  return { target: { facts, graph }, key, model, modelFindings: findings };
 }
 
 /** Returns what `replay` needs in order to check one saved schedule. */

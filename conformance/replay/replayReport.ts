@@ -15,18 +15,21 @@ import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../report/columns.ts';
-import { reachedGoalsLines } from '../report/goalText.ts';
+import { conclusionText } from '../report/conclusionText.ts';
 import { guidedLines } from '../report/guidedText.ts';
-import { scheduleCoverageLines } from '../report/scheduleText.ts';
+import { scheduleCoverageLine } from '../report/scheduleText.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
+import { warningText } from '../report/tlcOutputText.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { shellWord } from '../sources/shellWord.ts';
+import type { Conclusion } from '../verdict/conclude.ts';
 import { groupByCause, type Cause } from './causes.ts';
 import { unnamedAction } from './coverage.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
+import { warningsOf } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
-import type { ReplayRun } from './replay.ts';
+import { type ReplayRun, replayVerdict } from './replay.ts';
 import {
   replaySettings,
   type ReplaySettings,
@@ -38,6 +41,8 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
   /** The binding, which connects the code to the spec, and the model's files. */
   readonly bound: BoundModel;
   readonly settings: ReplaySettings;
+  /** Of the findings of both the model and the replay, under the project's policy. */
+  readonly conclusion: Conclusion;
   /** The shard that the user requested with `--shard`, before it was split between threads. */
   readonly shard: Shard;
   /** The command-line flags that selected the trace files or the simulated behaviours. */
@@ -50,16 +55,17 @@ const uncoveredLabelsMax = 100;
 
 /** Builds the JSON report. */
 export function buildReplayReport(run: ReplayRun, options: ReportOptions): ReplayReport {
-  const { bound, settings, shard } = options;
+  const { bound, settings, shard, conclusion } = options;
+  const { claims, gaps, strict } = conclusion;
   const { coverage, phases, guided, schedules, refusalsSkipped } = run;
   const { graph, facts } = run.target;
-  const neverEnabledWarnings = run.gaps
-    .filter(({ kind }) => kind === 'never-enabled')
-    .map(({ text }) => text);
   return {
     schema: 'bisim.replay.1',
-    verdict: run.verdict,
+    verdict: replayVerdict(conclusion),
     reason: run.reason ?? null,
+    claims,
+    gaps,
+    strict,
     binding: bound.binding.name,
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files.name,
@@ -87,14 +93,7 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     failureCount: run.failureCount,
     failureCounts: [...run.counts],
     knownBad: [...run.knownBad],
-    warnings: [
-      ...(facts.warnings ?? []),
-      ...run.warning,
-      ...neverEnabledWarnings,
-      ...(refusalsSkipped === undefined
-        ? []
-        : [`disabled actions were not tried: ${refusalsSkipped}`]),
-    ],
+    warnings: [...(facts.warnings ?? []), ...warningsOf(run)],
     seconds: options.seconds,
   };
 }
@@ -243,13 +242,16 @@ export function formatReplayReport(report: ReplayReport): string {
     ...actionLines(report),
     ...uncoveredLines(report),
     ...(report.guided === undefined ? [] : guidedLines(report.guided)),
-    ...(report.schedules === undefined ? [] : scheduleCoverageLines(report.schedules)),
-    ...negativeControlLines(report),
-    ...reachedGoalsLines(report.goals),
-    ...(report.reason === null ? [] : [report.reason]),
-    summaryLine(report),
+    ...(report.schedules === undefined ? [] : [scheduleCoverageLine(report.schedules)]),
+    ...problemsOf(report),
   ];
-  return `${lines.join('\n')}\n`;
+  const details = lines.map((line) => `${line}\n`).join('');
+  return `${details}${conclusionText(report)}${summaryLine(report)}\n${warningText(report.warnings, report.gaps)}`;
+}
+
+/** The reason for a violation that has no failure. That for any other verdict is a gap. */
+export function problemsOf({ verdict, reason }: ReplayReport): string[] {
+  return verdict === 'violation' && reason !== null ? [reason] : [];
 }
 
 /**
@@ -358,15 +360,6 @@ function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): 
   const countPhrase =
     untakenCount === 1 ? '1 edge was' : `${formatInteger(untakenCount)} edges were`;
   return [`${countPhrase} not taken${ignoredNote}: ${listed}${ellipsis}`, ''];
-}
-
-function negativeControlLines({ knownBad: controls, verdict }: ReplayReport): string[] {
-  if (verdict !== 'ok' && controls.length === 0) return [];
-  const rejectedCount = controls.filter((each) => each.rejected).length;
-  const lines = controls
-    .filter((each) => !each.rejected)
-    .map(({ what: description }) => `not rejected: ${description}`);
-  return [...lines, `known-bad cases: ${rejectedCount} of ${controls.length} rejected`];
 }
 
 function summaryLine(report: ReplayReport): string {

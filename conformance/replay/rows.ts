@@ -4,18 +4,19 @@
  * one interned value ID per variable (column).
  *
  * If a variable's value is identical (`===`) to its value in the base view, which is that of the
- * state before the step, it is not interned again. Most actions change few variables, so code that
+ * state before the step, and is deeply frozen, it is not interned again. Most actions change few variables, so code that
  * shares structure pays only for those.
  */
 import type { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import { replacementFor, ValueError } from '../value/valueError.ts';
 import type { CodeView } from '../binding/binding.ts';
+import { isDeeplyFrozen } from './pure/seal.ts';
 
 /**
  * The variables that the PlusCal translation adds: each process's program counter and call stack.
  */
-const controlVariables = ['pc', 'stack'];
+export const controlVariables: readonly string[] = ['pc', 'stack'];
 
 /** The view of a variable is not a TLA+ value. */
 export class ViewError extends Error {
@@ -44,6 +45,8 @@ export class RowReader {
   private readonly values: ValueTable;
   private readonly baseView: (CodeView[string] | undefined)[];
   private readonly baseRow: Int32Array;
+  /** 1 for each value of `baseView` that is known not to change in place. */
+  private readonly isBaseFrozen: Uint8Array;
 
   constructor(values: ValueTable, variables: readonly string[], hidden: readonly string[] = []) {
     this.values = values;
@@ -55,6 +58,7 @@ export class RowReader {
       .map((name) => variables.indexOf(name));
     this.visibleNames = visible.map((i) => variables[i] as string);
     this.baseView = new Array<CodeView[string] | undefined>(visible.length).fill(undefined);
+    this.isBaseFrozen = new Uint8Array(visible.length);
     this.baseRow = new Int32Array(variables.length).fill(-1);
   }
 
@@ -70,6 +74,7 @@ export class RowReader {
       const expected = states[offset + column]!;
       baseView[i] = this.values.value(expected);
       baseRow[column] = expected;
+      this.isBaseFrozen[i] = 1;
     }
     this.read(view, outputRow);
     this.useBase(view, outputRow);
@@ -78,7 +83,9 @@ export class RowReader {
   /** Makes a view that was already read, as `row`, the base for later reads. */
   useBase(view: CodeView, row: Int32Array): void {
     for (let i = 0; i < this.visibleNames.length; i += 1) {
-      this.baseView[i] = view[this.visibleNames[i] as string];
+      const value = view[this.visibleNames[i] as string];
+      if (value !== this.baseView[i]) this.isBaseFrozen[i] = 0;
+      this.baseView[i] = value;
       const column = this.columns[i] as number;
       this.baseRow[column] = row[column] as number;
     }
@@ -91,7 +98,7 @@ export class RowReader {
       const name = visibleNames[i] as string;
       const column = columns[i] as number;
       const value = view[name];
-      if (value === baseView[i] && value !== undefined) {
+      if (value === baseView[i] && value !== undefined && this.isFrozen(i)) {
         outputRow[column] = baseRow[column] as number;
         continue;
       }
@@ -103,6 +110,11 @@ export class RowReader {
         throw new ViewError(name, error);
       }
     }
+  }
+
+  /** Sealing a state does not reach an array or a set behind a private field. */
+  private isFrozen(i: number): boolean {
+    return (this.isBaseFrozen[i] ||= Number(isDeeplyFrozen(this.baseView[i]))) === 1;
   }
 
   /**

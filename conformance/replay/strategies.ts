@@ -17,9 +17,11 @@ import type { Path } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Goals } from '../system/goals.ts';
+import { gap } from '../verdict/findings.ts';
 import { type EdgeCoverage, sumByAction, unnamedAction } from './coverage.ts';
 import { capabilitiesOf, driverFor, rejectSimulationIfRefining } from './driver.ts';
 import type { CodeBinding, Driver, Probe } from './driver.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
 import { recordTrace } from './goals.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
 import { guidedWalks } from './guided/guidedWalks.ts';
@@ -29,6 +31,7 @@ import { runNegativeControls } from './negativeControls.ts';
 import { tracePrefix } from './pure/behaviours.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { serializeFailureTrace } from './savedFailure.ts';
+import { overlapOffGap } from './schedules/scheduleGaps.ts';
 import { searchSchedules } from './schedules/searchSchedules.ts';
 import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
 import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
@@ -79,7 +82,8 @@ const edgeStrategy: Strategy = {
   modes: ['edges'],
   title: 'every edge conforms',
   defaultFor: 'pure',
-  run({ graph, binding, options, settings, shard, onProgress }) {
+  async run(context) {
+    const { graph, binding, options, settings, shard, onProgress } = context;
     const driver = driverFor(graph, binding, options);
     if (driver.replayEdges === undefined) {
       throw new UsageError(
@@ -109,9 +113,29 @@ const edgeStrategy: Strategy = {
     const failures = result.failures.map((failure) => ({ failure }));
     const [{ failureCount, reusedSteps = 0 }, { taken }] = [result, driver.coverage];
     const totals = { paths, steps, reusedSteps, failureCount, counts };
-    return { verdict, reason, warning, taken, failures, ...totals };
+    const gaps = warning === undefined ? [] : [gap('indistinct-states', warning)];
+    const edges = { verdict, reason, gaps, taken, failures, ...totals };
+    const carried = verdict === 'ok' ? await failuresOnCarriedStates(context) : [];
+    if (carried.length === 0) return edges;
+    const { counts: _, ...uncounted } = edges;
+    return { ...uncounted, verdict: 'violation', failures: carried, failureCount: carried.length };
   },
 };
+
+const carriedWalks = { steps: 128, depth: 64, maxFailures: 1 };
+
+/**
+ * `decode` assumes that the model's state determines the code's, and `key` that it distinguishes
+ * all states that behave differently. A few walks test that, with the states that the code's own
+ * steps produce. With hidden variables, such a state may match a node to which it does not belong.
+ */
+async function failuresOnCarriedStates(context: ReplayContext): Promise<ShardResult['failures']> {
+  const { graph, binding, options, settings, shard } = context;
+  const takesShortcut = capabilitiesOf(binding).decodes === true || 'key' in binding;
+  if (!takesShortcut || (binding.hidden ?? []).length > 0 || shard.index > 0) return [];
+  const { onProgress: _, ...quiet } = { ...options, ...carriedWalks, seed: settings.seed };
+  return resultOf(await runWalks(driverFor(graph, binding, quiet), quiet)).failures;
+}
 
 export const tourStrategy: Strategy = {
   name: 'tour',
@@ -162,8 +186,12 @@ const walkStrategy: Strategy = {
     const run = await runWalks(driverFor(graph, binding, walkOptions), walkOptions);
     const ranOutOfTime =
       run.verdict === 'ok' && run.steps < steps && run.seconds * 1000 >= budgetMs;
-    const warning = `the walks stopped at their time budget of ${budgetMs / 1000} s; use --steps, or steps in models.json, to run a fixed number`;
-    return { ...resultOf(run), liveness, ...(ranOutOfTime && { warning }) };
+    const text = `the walks stopped at their time budget of ${budgetMs / 1000} s`;
+    return {
+      ...resultOf(run),
+      liveness,
+      gaps: ranOutOfTime ? [gap('replay-time-budget', text)] : [],
+    };
   },
 };
 
@@ -229,7 +257,9 @@ const traceStrategy: Strategy = {
       (n, { trace }, i) => n + trace.length - runnableTraces[i]!.trace.length,
       0,
     );
-    return { ...resultOf(run), failures, traceActions, dropped: droppedSteps, diverged: 0 };
+    const text = 'the code left a trace, which hidden variables allow';
+    const gaps = run.diverged > 0 ? [gap('truncated-trace', text, { count: run.diverged })] : [];
+    return { ...resultOf(run), failures, gaps, traceActions, dropped: droppedSteps, diverged: 0 };
   },
 };
 
@@ -303,7 +333,7 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   const results: ShardResult[] = [];
   for (const strategy of strategiesFor(binding, settings)) {
     const applies = strategy.appliesTo?.(binding) !== false;
-    const result = applies ? await strategy.run(context) : emptyResult;
+    const result = applies ? await strategy.run(context) : skippedResult(binding);
     const { verdict, paths, steps, taken } = result;
     // Each strategy is listed as a phase of the run, even if it was skipped, so that the summary
     // shows what was not tried.
@@ -315,20 +345,10 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   }
   if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
     return sumResults(results);
-  return sumResults([
-    ...results,
-    await negativeControlStrategy.run(context),
-    neverTakenWarnings(context),
-  ]);
+  return sumResults([...results, await negativeControlStrategy.run(context)]);
 }
 
-/**
- * Warns about actions that refining code never took. Refusing an action everywhere is a valid
- * refinement, but rarely what was meant.
- */
-function neverTakenWarnings({ binding, coverage }: ReplayContext): ShardResult {
-  const warning = (capabilitiesOf(binding).refines ? coverage.actions([]) : [])
-    .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
-    .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);
-  return { ...emptyResult, warning };
+/** The result of the search of schedules if it is turned off. An adapter never has one. */
+export function skippedResult(binding: CodeBinding): ShardResult {
+  return { ...emptyResult, gaps: adapterOf(binding) ? [] : [overlapOffGap(binding)] };
 }

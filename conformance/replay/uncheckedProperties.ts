@@ -9,6 +9,7 @@ import { loadProgram, type ModelSource } from '../engine/loadProgram.ts';
 import { readCfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
+import { gap } from '../verdict/findings.ts';
 import type { ReplayRequest, ReplayRun } from './replay.ts';
 
 type Spec = ReplayRequest['spec'];
@@ -21,25 +22,36 @@ export async function propertySource(spec: Spec): Promise<ModelSource | undefine
   return tlc && { module, libraryPaths, cfgText: readCfgText(cfg), jar: { jar: tlc.jar } };
 }
 
-/** Adds a warning that names the unchecked properties, if the run has passed and there are any. */
+/** Adds a gap for each unchecked property, if the run has passed. */
 export async function withUncheckedProperties(
   run: ReplayRun,
   { spec, settings }: Pick<ReplayRequest, 'spec' | 'settings'>,
 ): Promise<ReplayRun> {
   if (spec === undefined || run.verdict !== 'ok' || settings.histories !== undefined) return run;
   const { invariants, properties } = readCfg(spec.files.cfg);
-  const warn = (names: readonly string[], reason: string): ReplayRun => {
-    const text = `not checked for the code: ${[...new Set(names)].join(', ')} (${reason})`;
-    return names.length === 0 ? run : { ...run, warning: [...run.warning, text] };
+  const withGaps = (names: readonly string[], reason: string, accepted?: string): ReplayRun => {
+    const added = [...new Set(names)].map((name) =>
+      gap('property-unchecked-for-code', `not checked for the code: ${name} (${reason})`, {
+        subject: spec.files.name,
+        name,
+        ...(accepted !== undefined && { accepted }),
+      }),
+    );
+    return { ...run, findings: { ...run.findings, gaps: [...run.findings.gaps, ...added] } };
   };
   const all = [...invariants, ...properties];
-  if (settings.mode === 'trace') return warn(all, 'only the given traces were replayed');
+  if (settings.mode === 'trace' || settings.schedules !== undefined)
+    return withGaps(all, 'only the given traces were replayed', 'requested with --trace');
   // Only running code, whose runs have `phases`, is affected by `offers`.
-  if (!settings.offers && run.phases !== undefined)
-    return warn(all, 'the actions that the model disables were not tried');
-  const gap = livenessGap(run);
-  if (gap === undefined) return run;
-  return warn(run.guided?.unchecked ?? (await livenessProperties(spec)) ?? properties, gap);
+  if (!settings.offers && run.phases !== undefined) {
+    const reason = 'the actions that the model disables were not tried';
+    return withGaps(all, reason, 'requested with --no-offers');
+  }
+  const reason = livenessGap(run);
+  if (reason === undefined) return run;
+  const names = run.guided?.unchecked ?? (await livenessProperties(spec)) ?? properties;
+  const isSharded = run.findings.gaps.some(({ id }) => id === 'replay-shard');
+  return withGaps(names, reason, isSharded ? 'requested with --shard' : undefined);
 }
 
 function livenessGap({ coverage, actions, liveness }: ReplayRun): string | undefined {

@@ -7,10 +7,6 @@ import type { GuidedCoverage } from './schemas/guidedCoverage.ts';
 
 const gapsShownMax = 10;
 
-/** The actions that the code implements, but that no walk took. */
-export const untakenActions = ({ actions }: GuidedCoverage): string[] =>
-  actions.filter(({ taken, ignored }) => taken === 0 && !ignored).map(({ action }) => action);
-
 /** For example, "not exhaustive: 9,412 states, 27 of 28 actions, 101 of 120 guards both true and false". */
 export function guidedSummary({ states, actions, guards, branches = [] }: GuidedCoverage): string {
   const takenCount = actions.filter((each) => each.taken > 0).length;

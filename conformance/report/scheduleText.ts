@@ -10,7 +10,6 @@ type ScheduleEvent = ScheduleReport['events'][number];
 const textLengthMax = 110;
 const resultLengthMax = 70;
 const eventsShownMax = 120;
-const pairsShownMax = 12;
 const marks: Readonly<Record<string, string>> = { begin: '┌', return: '└', fault: '✗', crash: '✗' };
 
 /** Draws the lanes side by side, like branches in `git log --graph`. A free column is reused. */
@@ -47,56 +46,37 @@ function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed']
   return `${counted(calls, 'call')} with ${limits.join(' and ')}`;
 }
 
-/** States which bound was completed. The first line is a summary that can stand alone. */
-export function scheduleCoverageLines(coverage: ScheduleCoverage): string[] {
-  const { completed, notExhaustive, states, systematic, sampled, hasPauses } = coverage;
-  const { neverOverlapped, keptApart, keptApartByChoice = [] } = coverage;
-  const list = (pairs: readonly string[]): string =>
-    pairs.slice(0, pairsShownMax).join(', ') +
-    (pairs.length > pairsShownMax ? ` and ${pairs.length - pairsShownMax} more` : '');
+/** The highest bounds that were completed, such as "up to 2 calls with 1 preemption and 0 faults". */
+export function scheduleBoundsText({ completed }: ScheduleCoverage): string {
   const highest = completed.filter((a) => !completed.some((b) => b !== a && isWithin(a, b)));
-  const claim =
-    completed.length > 0
-      ? `exhaustive from ${counted(states, 'state')} up to ${highest.map(boundText).join(', and up to ')}`
-      : `not exhaustive: ${notExhaustive ?? 'the budget ended before the first bound was completed; raise --steps'}`;
-  return [
-    `schedules: ${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`,
-    ...(hasPauses
-      ? []
-      : [
-          'the code never paused, so a call was interrupted only near its start; wrap its store in `runtime.interleave`',
-        ]),
-    ...(neverOverlapped.length > 0 ? [`never overlapped: ${list(neverOverlapped)}`] : []),
-    ...(keptApart.length > 0
-      ? [
-          `never overlapped in conflict with the same first argument, which may be their caller: ${list(keptApart)}; set \`overlap.caller\` in the binding to decide`,
-        ]
-      : []),
-    ...(keptApartByChoice.length > 0
-      ? [
-          `never overlapped with the same choice: ${list(keptApartByChoice)}; set \`overlap.caller\` in the binding to allow that`,
-        ]
-      : []),
-  ];
+  return highest.map((bound) => `up to ${boundText(bound)}`).join(', and ');
 }
 
-/** The coverage as pairs of a label and a value, for the summary of a report. */
+/** States which bound was completed. What the search left out is among the gaps of the report. */
+function scheduleSummary(coverage: ScheduleCoverage): string {
+  const { completed, notExhaustive, states, systematic, sampled } = coverage;
+  const claim =
+    completed.length > 0
+      ? `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`
+      : `not exhaustive: ${notExhaustive ?? 'the budget ended before the first bound was completed; raise --steps'}`;
+  return `${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
+}
+
+export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>
+  `schedules: ${scheduleSummary(coverage)}`;
+
+/** The coverage as a pair of a label and a value, for the summary of a report. */
 export function scheduleFacts(
   coverage: ScheduleCoverage | undefined,
   label: string,
 ): [label: string, value: string][] {
-  const [claim, ...gaps] = coverage === undefined ? [] : scheduleCoverageLines(coverage);
-  if (claim === undefined) return [];
-  return [
-    [label, claim.replace(/^schedules: /, '')],
-    ...gaps.map((gap): [string, string] => [`${label}, not covered`, gap]),
-  ];
+  return coverage === undefined ? [] : [[label, scheduleSummary(coverage)]];
 }
 
 /** The coverage as the message and details of a case that passed. */
 export function scheduleCaseText(coverage: ScheduleCoverage): { message: string; details: string } {
-  const lines = scheduleCoverageLines(coverage);
-  return { message: lines[0]!, details: lines.join('\n') };
+  const line = scheduleCoverageLine(coverage);
+  return { message: line, details: line };
 }
 
 /** Combines the coverage of two shards. A bound is complete only if it is in both. */

@@ -19,6 +19,8 @@ export type Pause =
 export interface Controller {
   /** Resolves when the code may continue. A rejection makes the store call fail. */
   hold(pause: Pause): Promise<void>;
+  /** Reports a store call that has begun without a pause. A lazy one will not pause at all. */
+  noteUnpaused(storeCall: StoreCall, isLazy: boolean): void;
   /** The call whose code is running now. It owns the timers that this code sets. */
   runningCall(): unknown;
   /** Reports that the running code has asked to advance time. */

@@ -38,6 +38,11 @@ export interface InterleaveOptions {
    * use the real clock, and virtual time stands still until they return. Default: false.
    */
   readonly external?: boolean;
+  /**
+   * Whether the objects with methods that the store hands out, such as the clients of a pool, are
+   * wrapped too. Set it to false if their calls must not be interleaved. Default: true.
+   */
+  readonly handles?: boolean;
 }
 
 /** Makes a network deliver packets by itself, in a seeded order. */

@@ -6,7 +6,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
-import type { Controller, Pause } from './controller.ts';
+import type { Controller, Pause, StoreCall } from './controller.ts';
 import { ExternalCalls } from './externalCalls.ts';
 import { currentEnvironment, type Environment, installGlobals } from './globals.ts';
 import { interleave, type InterleaveHost } from './interleave.ts';
@@ -59,6 +59,7 @@ export class SubjectRuntime implements Environment, InterleaveHost {
   /** The first exception from a timer or other callback. */
   private failure: { readonly error: unknown } | undefined;
   private closed = false;
+  private hasBegunAction = false;
 
   constructor(
     private readonly source: RandomSource,
@@ -92,6 +93,10 @@ export class SubjectRuntime implements Environment, InterleaveHost {
 
   get wantsCallSites(): boolean {
     return this.controller?.wantsCallSites === true;
+  }
+
+  get isServingActions(): boolean {
+    return this.hasBegunAction && !this.closed;
   }
 
   /** Whether code still polls with setImmediate although the runtime has settled. */
@@ -129,6 +134,7 @@ export class SubjectRuntime implements Environment, InterleaveHost {
 
   /** Like `run`, but the runtime does not track the result, so no time passes for it. */
   enter<T>(call: () => T, isAction: boolean): T {
+    this.hasBegunAction ||= isAction;
     // A controller may observe the code in the middle of an action that polls.
     if (isAction || this.controller === undefined) this.polling.beginCall(isAction);
     return currentEnvironment.run(this, call);
@@ -212,6 +218,14 @@ export class SubjectRuntime implements Environment, InterleaveHost {
     } finally {
       this.runningStoreCalls -= 1;
     }
+  }
+
+  runOutside<T>(work: () => T): T {
+    return currentEnvironment.run(undefined, work);
+  }
+
+  noteUnpaused(storeCall: StoreCall, isLazy: boolean): void {
+    this.controller?.noteUnpaused(storeCall, isLazy);
   }
 
   private advance(ms: number): Promise<void> {

@@ -8,20 +8,20 @@ import { modelBehaviours, projectModelInputs } from '../check/modelGraph.ts';
 import type { Model } from '../model/project.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { groupByCause } from '../replay/causes.ts';
+import { warningsOf, withModelFindings } from '../replay/findings.ts';
 import { prepareGoals } from '../replay/goals.ts';
 import { loadGuidedModel } from '../replay/guided/guidedModel.ts';
 import { walkLimits } from '../replay/guided/walkLimits.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
-import { edgeCoverageFindings, replay, type ReplayTarget } from '../replay/replay.ts';
+import { replay, type ReplayRun, type ReplayTarget } from '../replay/replay.ts';
 import { packTraces } from '../replay/shards/packedTraces.ts';
 import { replaySettings } from '../replay/shards/shard.ts';
 import { failureView } from '../replay/failureView.ts';
-import { reusedStepsText } from '../report/memoText.ts';
 import type { BehaviourView, HistorySample, HistoryView } from '../report/reportPage.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
 import { verifyOnlyCommand } from '../report/verifyOnly.ts';
 import { UsageError } from '../sources/usageError.ts';
-import type { Findings } from '../verdict/findings.ts';
+import { withSubject, type Findings } from '../verdict/findings.ts';
 
 export interface ReplayTaskContext {
   readonly model: Model;
@@ -36,7 +36,7 @@ export interface ModelReplayResult extends Pick<
   'edges' | 'replayed' | 'reusedSteps' | 'actions' | 'histories' | 'guided' | 'schedules' | 'goals'
 > {
   readonly verdict: 'ok' | 'violation' | 'unknown';
-  readonly findings?: Findings;
+  readonly findings: Findings;
   readonly paths: number;
   readonly seconds: number;
   readonly problems: readonly string[];
@@ -83,14 +83,18 @@ export async function replayModel(
   if (verdict === 'unknown') problems.push(`replay is inconclusive: ${reason ?? ''}`);
   // A negative control that was wrongly accepted is reported by the summary, and not here.
   else if (problems.length === 0 && run.knownBad.length === 0 && reason) problems.push(reason);
+  const untaken = isPure ? untakenEdgesProblem(run) : undefined;
+  if (untaken !== undefined) problems.push(untaken);
+  const findings = withSubject(projectFindings(run, untaken), name);
   // The report gives the total of the reused steps, instead of a warning for each model.
-  const warnings = run.warning.filter((text) => text !== reusedStepsText(run.reusedSteps));
-  if (guided) warnings.push(...run.gaps.map(({ text }) => text));
-  const { problem, warning } = edgeCoverageFindings(run, isPure);
-  if (problem !== undefined) problems.push(problem);
-  if (warning !== undefined) warnings.push(warning);
+  const gaps = findings.gaps.filter(({ id }) => id !== 'memoized-steps');
+  const warnings = [
+    ...warningsOf({ ...run, findings: { ...findings, gaps } }),
+    ...(isPure ? [] : gaps).filter(({ id }) => id === 'untaken-edges').map(({ text }) => text),
+  ];
   return {
     verdict,
+    findings,
     edges: coverage?.taken.length ?? 0,
     replayed: coverage?.replayed ?? 0,
     ...(run.reusedSteps > 0 && { reusedSteps: run.reusedSteps }),
@@ -114,6 +118,36 @@ export async function replayModel(
   };
 }
 
+/** Stateful code cannot always be steered to an edge, but pure code must take every one. */
+function untakenEdgesProblem({
+  verdict,
+  histories,
+  coverage,
+  actions,
+}: ReplayRun): string | undefined {
+  if (verdict !== 'ok' || histories !== undefined || coverage === undefined) return undefined;
+  const count = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
+  if (count <= 0) return undefined;
+  const untaken = actions
+    .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
+    .map(({ action }) => action);
+  const detail = untaken.length === 0 ? '' : `; never taken: ${untaken.join(', ')}`;
+  return `${count} edges were not replayed${detail}`;
+}
+
+/**
+ * Another model may enable an action that this one never does, so such a claim stays without
+ * evidence and without a gap, for the summary to judge.
+ */
+function projectFindings({ findings }: ReplayRun, violation: string | undefined): Findings {
+  return {
+    claims: findings.claims.map((claim) =>
+      claim.kind === 'binding' && violation !== undefined ? { ...claim, violation } : claim,
+    ),
+    gaps: findings.gaps.filter(({ id }) => id !== 'unchecked-action'),
+  };
+}
+
 export async function walkModel(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
   const guided = await loadGuidedModel(...projectModelInputs(taskContext));
   const limits = walkLimits(taskContext.model.row.guided ?? {});
@@ -127,11 +161,15 @@ export async function simulateModel(taskContext: ReplayTaskContext): Promise<Mod
     const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
     throw new UsageError('no-simulation', `${name} does not say what to simulate`, next);
   }
-  const { traces, facts } = await modelBehaviours(...projectModelInputs(taskContext), row.simulate);
+  const { traces, facts, ...simulated } = await modelBehaviours(
+    ...projectModelInputs(taskContext),
+    row.simulate,
+  );
   const { values, variables } = traces[0]!;
   const packedTraces = { traces: packTraces(values, traces, { variables, labels: [] }) };
   const settings = { mode: 'simulation', histories: name } as const;
   const replayed = await replayModel(taskContext, { facts, traces: packedTraces }, settings);
   const warnings = [...(facts.warnings ?? []), ...replayed.warnings];
-  return { ...replayed, seconds: facts.seconds, warnings };
+  const findings = withModelFindings(replayed.findings, simulated.findings);
+  return { ...replayed, findings, seconds: facts.seconds, warnings };
 }

@@ -4,7 +4,7 @@
  * functions on immutable states, and a running binding drives a live system.
  *
  * A suite is never empty. If the model cannot be explored, a single test gives the reason. That
- * test is skipped if Java is missing, and fails otherwise.
+ * test is skipped if Java is missing, unless the project is strict about gaps, and fails otherwise.
  */
 import { dirname, relative } from 'node:path';
 import { describe, it } from 'vitest';
@@ -13,6 +13,7 @@ import { findTlcIfAvailable } from '../check/modelGraph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
+import { exhaustiveFieldList } from '../binding/fields.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
 import { prepareGoals } from '../replay/goals.ts';
@@ -20,6 +21,9 @@ import type { GuidedBudget } from '../replay/guided/walkLimits.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import type { GoalSpec } from '../system/goals.ts';
 import { findStaleFiles, findGeneratedFilesOfSpec } from '../types/staleTypes.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
+import { gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
 import {
@@ -65,7 +69,25 @@ export interface SuiteOptions {
   readonly timeoutMs?: number;
   /** The location against which paths are resolved. Default: the test file. */
   readonly from?: string;
+  /** Which gaps fail the suite. Default: the setting `gaps` of the project. */
+  readonly gaps?: GapPolicy;
 }
+
+const optionNames = exhaustiveFieldList<SuiteOptions>()([
+  'model',
+  'mode',
+  'checker',
+  'guided',
+  'steps',
+  'seed',
+  'histories',
+  'traces',
+  'mayMiss',
+  'reach',
+  'timeoutMs',
+  'from',
+  'gaps',
+]);
 
 const defaultTimeoutMs = 120_000;
 
@@ -82,17 +104,25 @@ export function conformanceSuite<S>(
   describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
     const { model: cfg, traces = [], seed = 1, checker } = options;
-    const traceOptions = { binding, from, seed, timeoutMs: timeout };
-    reportUncheckedHistories(binding, options);
+    const policy = options.gaps ?? (await gapPolicyOf(from));
+    const traceOptions = { binding, from, seed, policy, timeoutMs: timeout };
+    const gaps = [
+      ...unknownOptionGaps('conformanceSuite', options, optionNames),
+      ...reportUncheckedHistories(binding, options),
+    ];
+    const suite = { binding, options, policy, timeoutMs: timeout };
     if (options.mode === 'guided') {
       const location = { path: from, from: dirname(from), ...(cfg !== undefined && { cfg }) };
       if ((await findTlcIfAvailable(undefined)) === undefined)
-        return void it.skip('guided walks (no Java: it is needed to parse the spec)');
+        return registerSkippedTest(
+          'guided walks (no Java: it is needed to parse the spec)',
+          policy,
+        );
       return boundModel(binding, location).then(
         async ({ files }) => {
-          const goals = await suiteGoals(files, options);
+          const goals = await suiteGoals(files, options, policy);
           registerTraceTests(traces, { ...traceOptions, files });
-          registerGuidedTests({ binding, files, options, goals, timeoutMs: timeout });
+          registerGuidedTests({ ...suite, files, goals, findings: { claims: [], gaps } });
         },
         (error: unknown) => registerFailingTest('the model can be read', error),
       );
@@ -111,51 +141,60 @@ export function conformanceSuite<S>(
     const { facts: checkResult, graph, missing: missingReason } = model;
     await registerTypesTests(model.files);
     if (checkResult === undefined)
-      return void it.skip(`${model.name} (${missingReason ?? 'not explored'})`);
+      return registerSkippedTest(`${model.name} (${missingReason ?? 'not explored'})`, policy);
     it(modelTitle(model), () => assertModelPassed(checkResult));
     if (graph === undefined) return void it.skip('replay: skipped unless TLC accepts the model');
     registerTraceTests(traces, { ...traceOptions, files: model.files });
-    const goals = await suiteGoals(model.files, options);
+    const goals = await suiteGoals(model.files, options, policy);
+    const findings = { ...model.findings, gaps: [...model.findings.gaps, ...gaps] };
     registerReplayTests(
       { graph, facts: checkResult },
-      { binding, files: model.files, options, goals, timeoutMs: timeout },
+      { ...suite, files: model.files, goals, findings },
     );
   });
 }
 
 /**
- * Histories are checked only on planned tours, so the `histories` option fails or warns in other
+ * Histories are checked only on planned tours, so the `histories` option fails or is a gap in other
  * modes.
  */
 function reportUncheckedHistories(
   binding: CodeBinding,
   { histories, mode = 'edges' }: SuiteOptions,
-): void {
-  if (histories === undefined) return;
+): Gap[] {
+  if (histories === undefined) return [];
   const next = "Use mode 'tours' and a binding without `refines`, or remove the option.";
   const error = new UsageError('histories', '`histories` needs planned tours', next);
   const { refines, hasImmutableStates } = capabilitiesOf(binding);
   if (mode === 'walk' || mode === 'guided' || refines)
     registerFailingTest('client histories are linearizable', error);
-  // Released versions accepted this combination, so it gives only a warning.
+  // Released versions accepted this combination, so it is only a gap.
   else if (mode === 'edges' && hasImmutableStates)
-    process.stderr.write("warning: `histories` is ignored without mode 'tours'\n");
+    return [gap('histories-not-checked', "`histories` is ignored without mode 'tours'", { next })];
+  return [];
 }
 
 /** If the goals cannot be evaluated, registers a test that says why, and returns undefined. */
 async function suiteGoals(
   files: SpecFiles,
   { reach = [] }: SuiteOptions,
+  policy: GapPolicy,
 ): Promise<GoalSpec | undefined> {
   if (reach.length === 0) return undefined;
   try {
     if ((await findTlcIfAvailable(undefined)) !== undefined)
       return await prepareGoals(files, reach);
-    it.skip('goals (no Java: it is needed to parse the spec)');
+    registerSkippedTest('goals (no Java: it is needed to parse the spec)', policy);
   } catch (error) {
     registerFailingTest('the goals can be evaluated', error);
   }
   return undefined;
+}
+
+function registerSkippedTest(title: string, { strict }: GapPolicy): void {
+  if (strict !== true) return void it.skip(title);
+  const problem = 'this test cannot run, and the project is strict about gaps';
+  registerFailingTest(title, new UsageError('no-java', problem, 'Install Java 11 or newer.'));
 }
 
 function registerFailingTest(title: string, error: unknown): void {

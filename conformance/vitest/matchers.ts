@@ -8,8 +8,10 @@ import type { AnyBinding, AnyRunningBinding } from '../binding/loadBinding.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
 import type { Model as HistoryModel } from '../history/model.ts';
 import type { Operation } from '../history/operation.ts';
+import { withModelFindings } from '../replay/findings.ts';
 import { GraphSystem } from '../system/graphSystem.ts';
 import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
+import { assertConcluded, gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
@@ -52,13 +54,16 @@ async function toConform(
   { model, ...options }: ConformOptions = {},
 ): Promise<MatcherResult> {
   const binding = asBinding(received, 'toConform');
+  const from = testFile();
   const {
     graph,
     facts: checkResult,
     files,
     name,
+    findings: modelFindings,
     missing: missingReason,
   } = await loadModelGraph(binding, model);
+  const policy = await gapPolicyOf(from);
   if (checkResult === undefined)
     throw new ConformanceError(`${name}: ${missingReason ?? 'not explored'}`);
   if (graph === undefined)
@@ -72,6 +77,17 @@ async function toConform(
   const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
   const run = await replayInThisThread({ graph, facts: checkResult }, suite, { settings });
   if (run.failures.every(({ failure }) => failure.kind === 'empty')) assertPassed(run);
+  if (run.verdict === 'ok' && !this.isNot) {
+    const { claims, gaps } = withModelFindings(run.findings, modelFindings);
+    const unknownOptions = unknownOptionGaps('toConform', options, [
+      'model',
+      'mode',
+      'seed',
+      'steps',
+    ]);
+    const findings = { claims, gaps: [...gaps, ...unknownOptions] };
+    assertConcluded(`${binding.name} on ${name}`, findings, policy);
+  }
   const negatedMessage = `${binding.name} conforms to ${name}, and should not`;
   return matcherResult(run.verdict === 'ok' ? undefined : failureText(run), negatedMessage);
 }

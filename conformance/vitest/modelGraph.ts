@@ -14,8 +14,10 @@ import { configSchema, findConfig, loadConfig, type Config } from '../config.ts'
 import type { StateGraph } from '../graph/graph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
+import { otherThanGaps } from '../report/tlcOutputText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
+import type { Findings } from '../verdict/findings.ts';
 import { ConformanceError } from './conformanceError.ts';
 
 export interface ModelGraph {
@@ -30,6 +32,8 @@ export interface ModelGraph {
   /** Present only if the model check passed. */
   readonly graph?: StateGraph;
   readonly missing?: string;
+  /** The claims and gaps of the model's own check. */
+  readonly findings: Findings;
   /** True if the graph was loaded from a recording, and TLC did not run. */
   readonly recorded: boolean;
   /** The name of the model checker, for test titles. */
@@ -77,7 +81,8 @@ async function exploreModel(
     signal: new AbortController().signal,
     checker,
   });
-  for (const warning of exploration.facts?.warnings ?? [])
+  const { findings } = exploration;
+  for (const warning of otherThanGaps(exploration.facts?.warnings ?? [], findings.gaps))
     process.stderr.write(`warning: ${files.name}: ${warning}\n`);
   const { facts: checkResult, missing: missingReason, source, isStale } = exploration;
   // A stale recorded graph is an error, because skipping would silently disable checks that the
@@ -87,6 +92,7 @@ async function exploreModel(
   return {
     name: files.name,
     files,
+    findings,
     recorded: source === 'recording',
     checker: exploration.decidedBy === 'engine' ? 'the engine' : 'TLC',
     ...(checkResult && { facts: checkResult }),

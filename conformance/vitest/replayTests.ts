@@ -4,8 +4,7 @@
  *
  * Tours are paths that together cover every edge of the state graph. A strategy is a way to choose
  * paths, such as tours or random walks, and a part is the share of a replay that one test runs. In
- * a result, `gaps` are the actions and edges that were not covered, and `knownBad` holds the
- * negative controls: corrupted graphs that replay must reject.
+ * a result, `knownBad` holds the negative controls: corrupted graphs that replay must reject.
  */
 import { afterAll, it, type TestContext } from 'vitest';
 import type { ModelFacts } from '../check/modelGraph.ts';
@@ -18,32 +17,52 @@ import { errorText } from '../model/taskError.ts';
 import { groupByCause } from '../replay/causes.ts';
 import { EdgeCoverage, labelText } from '../replay/coverage.ts';
 import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
+import { withModelFindings } from '../replay/findings.ts';
 import { unreachedGoalsReason } from '../replay/goals.ts';
 import { loadGuidedModel } from '../replay/guided/guidedModel.ts';
 import { timeoutAfterBudget, walkLimits } from '../replay/guided/walkLimits.ts';
 import { corruptedGraphs } from '../replay/negativeControls.ts';
-import { actionCoverageProblems, mergeResults, replay } from '../replay/replay.ts';
-import type { CoverageGap, ReplayRequest, ReplayRun, ReplayTarget } from '../replay/replay.ts';
+import { mergeResults, replay } from '../replay/replay.ts';
+import type { ReplayRequest, ReplayRun, ReplayTarget } from '../replay/replay.ts';
 import { closeBinding } from '../replay/running/instance.ts';
 import type { ReplayPart } from '../replay/shards/runShard.ts';
 import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
-import { negativeControlStrategy, strategiesFor, tourStrategy } from '../replay/strategies.ts';
+import {
+  negativeControlStrategy,
+  skippedResult,
+  strategiesFor,
+  tourStrategy,
+} from '../replay/strategies.ts';
 import { toursOf } from '../replay/tours.ts';
 import { withUncheckedProperties } from '../replay/uncheckedProperties.ts';
 import { guidedSummary } from '../report/guidedText.ts';
-import { scheduleCoverageLines } from '../report/scheduleText.ts';
+import { scheduleCoverageLine } from '../report/scheduleText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { conclude } from '../verdict/conclude.ts';
+import { gap, type Findings, type Gap } from '../verdict/findings.ts';
+import type { GapId } from '../verdict/gapKinds.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
+import { assertConcluded } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import type { SuiteOptions } from './conformanceSuite.ts';
 import { historyModelOf, historyText } from './histories.ts';
 
-export interface Suite {
+interface ReplaySubject {
   readonly binding: CodeBinding;
   /** The spec's files, which are used to find the false guard of a failure. */
   readonly files?: SpecFiles | undefined;
+  readonly timeoutMs: number;
+}
+
+interface ConfiguredReplay extends ReplaySubject {
   readonly options: SuiteOptions;
   readonly goals?: ReplaySettings['goals'];
-  readonly timeoutMs: number;
+}
+
+export interface Suite extends ConfiguredReplay {
+  readonly policy: GapPolicy;
+  /** What is known before the replay: the model's findings, and the gaps of the options. */
+  readonly findings: Findings;
 }
 
 type GraphTarget = ReplayTarget & { readonly graph: StateGraph; readonly facts: ModelFacts };
@@ -68,7 +87,7 @@ const specOf = (files: Suite['files']): Pick<ReplayRequest, 'spec'> =>
  */
 export function replayInThisThread(
   target: ReplayTarget,
-  { binding, files, timeoutMs }: Omit<Suite, 'options'>,
+  { binding, files, timeoutMs }: ReplaySubject,
   request: Partial<ReplayRequest> & Pick<ReplayRequest, 'settings'>,
 ): Promise<ReplayRun> {
   const { signal } = new AbortController();
@@ -78,7 +97,12 @@ export function replayInThisThread(
   return replay(target, { ...defaults, ...specOf(files), ...request });
 }
 
-export function suiteSettings({ binding, options, goals, timeoutMs }: Suite): ReplaySettings {
+export function suiteSettings({
+  binding,
+  options,
+  goals,
+  timeoutMs,
+}: ConfiguredReplay): ReplaySettings {
   const { seed, steps, mode = 'edges' } = options;
   if (mode === 'edges' && capabilitiesOf(binding).hasImmutableStates)
     return replaySettings({ mode, goals, maxFailures: edgeFailuresMax });
@@ -117,6 +141,33 @@ export function assertPassed(run: ReplayRun, hint?: string): void {
 
 function failIfAny(text: string): void {
   if (text !== '') throw new ConformanceError(text);
+}
+
+const neverEnabled: GapId = 'unchecked-action';
+const neverTaken: GapId = 'untaken-action';
+const coverageGaps: readonly GapId[] = [neverEnabled, neverTaken, 'untaken-edges'];
+
+/**
+ * Concludes a replay that found no failure. A suite runs unattended, so the `required` gaps fail it
+ * even in a project that is not strict, unless they are accepted or listed in `mayMiss`.
+ */
+function assertCovered(
+  run: ReplayRun,
+  { binding, options: { mayMiss = [] }, policy, findings: known }: Suite,
+  required: readonly GapId[],
+  extra: readonly Gap[] = [],
+): void {
+  const { claims, gaps } = withModelFindings(run.findings, known);
+  const withWaiver = (each: Gap): Gap =>
+    coverageGaps.includes(each.id) && mayMiss.includes(each.name!)
+      ? { ...each, accepted: 'listed in `mayMiss`' }
+      : each;
+  const findings = { claims, gaps: [...gaps, ...extra].map(withWaiver) };
+  const problems = conclude(findings, policy)
+    .gaps.filter(({ id, accepted }) => required.includes(id) && accepted === undefined)
+    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
+  failIfAny(problems.join('\n'));
+  assertConcluded(binding.name, findings, policy);
 }
 
 export function asTestError(error: unknown): ConformanceError {
@@ -175,7 +226,7 @@ export function registerReplayTests(target: GraphTarget, suite: Suite): void {
 /** Every failure of the replay fails exactly one of these tests. */
 function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySettings): void {
   const { graph, facts: modelInfo } = target;
-  const { binding, options, timeoutMs } = suite;
+  const { binding, timeoutMs } = suite;
   const test = sharedRunTests(
     () => replayInThisThread(target, suite, { settings }).then(createWarningPrinter()),
     timeoutMs,
@@ -202,7 +253,7 @@ function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySe
   });
   test('takes every edge, and the model enables every action', (run, { skip }) => {
     if (run.verdict !== 'ok') skip('another test of this suite has failed');
-    failIfAny(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
+    assertCovered(run, suite, coverageGaps);
   });
   registerGoalTests(test, settings);
   for (const [i, { what: description }] of corruptedGraphs(
@@ -229,6 +280,7 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
   const coverage = new EdgeCoverage(graph, binding.ignored);
   const warn = createWarningPrinter();
   let hasTimedOut = false;
+  const historyCheck = new SuiteHistories(options.histories);
   const runPart = async (part: Omit<ReplayPart, 'coverage'>, { signal, skip }: TestContext) => {
     if (hasTimedOut) skip('an earlier test of this suite did not finish');
     // `keepsOpen` leaves the binding open for the next test. `afterAll` closes it.
@@ -247,26 +299,24 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
         void (verdict === 'ok' && histories.push(events));
       const run = await runPart({ ...part, ...(part.paths && { onPath }) }, context);
       assertPassed(run, `seed: ${settings.seed}`);
-      for (const events of histories) assertLinearizable(events, options);
+      for (const events of histories) historyCheck.add(events);
       return run;
     };
     // The two final tests depend on this part, so they run it themselves if a name filter skips its
     // test.
     partRunners.push((context) => (result ??= check(context)));
     const body = async (context: TestContext): Promise<void> => {
-      const { skipped, warning, paths, diverged, schedules } = await (result = check(context));
-      if (schedules !== undefined)
-        await context.annotate(scheduleCoverageLines(schedules).join('\n'));
-      if (skipped === true) context.skip(warning.at(-1));
+      const { skipped, shards, paths, diverged, schedules } = await (result = check(context));
+      if (schedules !== undefined) await context.annotate(scheduleCoverageLine(schedules));
+      if (skipped === true) context.skip(shards[0]!.gaps?.at(-1)?.text);
       if (paths === 0) context.skip(`there is no ${part.strategy.name} to run`);
       if (diverged === paths)
         context.skip('the code left the planned path, which hidden variables allow');
     };
     it(title, body, testTimeout(timeoutMs));
   };
-  const strategies = strategiesFor(binding, settings).filter(
-    (s) => s.appliesTo?.(binding) !== false,
-  );
+  const selected = strategiesFor(binding, settings);
+  const strategies = selected.filter((each) => each.appliesTo?.(binding) !== false);
   const { refines, hasImmutableStates } = capabilitiesOf(binding);
   // Code that only refines the spec can deviate from planned tours, so its tours cannot be listed
   // in advance.
@@ -287,19 +337,16 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
         await part(context).catch(() => context.skip('another test of this suite has failed')),
       );
     runs.push(await runPart({ strategy: negativeControlStrategy }, context));
-    const run = mergeResults(
-      runs.flatMap(({ shards }) => shards),
-      target,
-      { settings, binding, defersGoals: true },
-    );
-    return warn(await withUncheckedProperties(run, { settings, ...specOf(suite.files) }));
+    const results = runs.flatMap(({ shards }) => shards);
+    if (strategies.length < selected.length) results.push(skippedResult(binding));
+    const request = { settings, binding, defersGoals: true, ...specOf(suite.files) };
+    return warn(await withUncheckedProperties(mergeResults(results, target, request), request));
   }, timeoutMs);
   const title = 'the tours take every edge, and the model enables every action';
   test(isPlanned ? title : 'the code takes every action', (run, { skip }) => {
     failIfAny(failureText(run));
-    const isRequired = ({ kind }: CoverageGap): boolean =>
-      kind === 'never-enabled' || (kind === 'never-taken' && !hasImmutableStates);
-    failIfAny(actionCoverageProblems(run.gaps.filter(isRequired), options.mayMiss).join('\n'));
+    const required = hasImmutableStates ? [neverEnabled] : [neverEnabled, neverTaken];
+    if (run.verdict === 'ok') assertCovered(run, suite, required, historyCheck.gaps);
     const untakenEdges = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
     if (isPlanned && untakenEdges > 0)
       skip(`${untakenEdges} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
@@ -309,10 +356,28 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
   afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
 }
 
-function assertLinearizable(events: readonly HistoryEvent[], { histories }: SuiteOptions): void {
-  if (histories === undefined) return;
-  const result = checkLinearizable(historyOf(events), historyModelOf(histories));
-  if (result.verdict !== 'ok') failIfAny(historyText(result));
+/** Checks the client history of each tour. One tour may have none, but not all of them. */
+class SuiteHistories {
+  #resultCount = 0;
+
+  constructor(private readonly model: SuiteOptions['histories']) {}
+
+  get gaps(): Gap[] {
+    if (this.model === undefined || this.#resultCount > 0) return [];
+    const next = "Return each call and its result from the binding's `history`.";
+    return [gap('unchecked-history', 'no tour has a completed client operation', { next })];
+  }
+
+  add(events: readonly HistoryEvent[]): void {
+    if (this.model === undefined) return;
+    const history = historyOf(events);
+    const completed = history.filter(({ status }) => status === 'ok').length;
+    const model = historyModelOf(this.model);
+    if (completed === 0) return;
+    this.#resultCount += completed;
+    const result = checkLinearizable(history, model);
+    if (result.verdict !== 'ok') failIfAny(historyText(result));
+  }
 }
 
 const titleStepsMax = 3;
@@ -362,7 +427,7 @@ export function registerGuidedTests(suite: Suite & { readonly files: SpecFiles }
   });
   test('the walks take every action', (run, { skip }) => {
     if (endedEarly(run)) skip('the walks ended early');
-    failIfAny(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
+    if (run.verdict === 'ok') assertCovered(run, suite, coverageGaps);
   });
   registerGoalTests(test, settings);
   test('the walks reject a corrupted model', (run, { skip }) => {

@@ -19,6 +19,8 @@ import { replaySettings } from '../replay/shards/shard.ts';
 import type { SavedSchedule } from '../report/schemas/schedule.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
+import { assertConcluded, gapPolicyOf } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { testFile } from './testFile.ts';
@@ -59,7 +61,7 @@ export async function replayTrace<S>(
   const from = dirname(path);
   const location = { from, ...(model !== undefined && { cfg: model }) };
   const replay = async ({ binding, files }: BoundModel): Promise<void> => {
-    const check = { binding, files, from: path, seed, timeoutMs };
+    const check = { binding, files, from: path, seed, timeoutMs, policy: await gapPolicyOf(path) };
     const { dropped: droppedCount } = await checkTraceFile(trace, check);
     if (droppedCount > 0)
       throw new ConformanceError('the trace was not run to its end: it has an ignored action');
@@ -92,6 +94,7 @@ export interface TraceCheck {
   /** Seeds the runtime of a deterministic binding. Default: 1. */
   readonly seed?: number;
   readonly timeoutMs: number;
+  readonly policy: GapPolicy;
 }
 
 const memoryMb = 1024;
@@ -142,5 +145,10 @@ export async function checkTraceFile(
   const { target, settings } = await load();
   const run = await replayInThisThread(target, check, { settings, keepsOpen: true });
   assertPassed(run);
+  // A regression test is about its own steps, and not about all that the binding leaves out.
+  const gaps = run.findings.gaps.filter(
+    ({ id, accepted }) => accepted === undefined && id !== 'ignored-action',
+  );
+  assertConcluded(`the trace of ${check.binding.name}`, { ...run.findings, gaps }, check.policy);
   return run;
 }

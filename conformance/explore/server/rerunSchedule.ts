@@ -1,6 +1,7 @@
 // Reruns the schedule of a saved failure on the current code, like `bisim replay --trace`.
 
 import { errorText } from '../../model/taskError.ts';
+import { warningsOf } from '../../replay/findings.ts';
 import { replay } from '../../replay/replay.ts';
 import { scheduleReplay } from '../../replay/replayBinding.ts';
 import type { SavedSchedule } from '../../report/schemas/schedule.ts';
@@ -22,7 +23,7 @@ export async function rerunSchedule(
     const { target, settings } = await scheduleReplay(files, { seed, decisions }, options);
     const run = await replay(target, { path, settings, signal, timeoutMs });
     if (run.verdict === 'ok')
-      return { status: 'passes', note: run.warning.join('\n') || undefined };
+      return { status: 'passes', note: warningsOf(run).join('\n') || undefined };
     const failure = run.failures[0]?.failure;
     if (failure?.schedule === undefined)
       return { status: 'unknown', note: failure?.summary ?? run.reason };

@@ -27,6 +27,13 @@ type OnMatch<S> = (edge: number, result: S, choice: unknown) => void;
 const repeatEvery = 16;
 const repeatFirst = 16;
 
+/**
+ * Sealing does not stop an action from changing a private field of its input, so the input is viewed
+ * again after the first 256 expansions, and then after every 64th.
+ */
+const rereadFirst = 256;
+const rereadEvery = 64;
+
 export class Expansion<S> {
   private readonly context: PureReplayContext<S>;
   private readonly graph: StateGraph;
@@ -78,6 +85,7 @@ export class Expansion<S> {
     this.node = node;
     this.expansionCount += 1;
     const serializedBefore = seal(state) ? undefined : trySerialize(state);
+    const earlierFailures = context.log.total;
     this.groupEdgesByLabel();
     for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
       if (this.ignored[label] === 1) continue;
@@ -94,6 +102,14 @@ export class Expansion<S> {
     }
     this.reportUnmatchedEdges(state);
     if (serializedBefore !== undefined && trySerialize(state)?.equals(serializedBefore) === false)
+      this.reportMutation();
+    else if (context.log.total === earlierFailures) this.checkInputOnSample(state);
+  }
+
+  private checkInputOnSample(state: S): void {
+    const { context, row, expansionCount } = this;
+    if (expansionCount > rereadFirst && expansionCount % rereadEvery !== 0) return;
+    if (context.readRow(state, row, this.location) && !context.matchesNode(row, this.node))
       this.reportMutation();
   }
 

@@ -22,7 +22,7 @@ import { partsOfPlainData } from '../../value/frozen.ts';
 import type { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
 import { FunctionInterner } from './functionInterner.ts';
-import { makeImmutable, seal } from './seal.ts';
+import { isDeeplyFrozen, makeImmutable, seal } from './seal.ts';
 
 /** Replaces a remembered argument that must not match any value. */
 const unknown = Symbol('unknown');
@@ -58,6 +58,7 @@ interface ColumnReader {
 /** Reads the variables that have no declaration, and so are computed every time. */
 class FunctionReader implements ColumnReader {
   private baseValue: unknown = unknown;
+  private isBaseFrozen = false;
   private baseId = -1;
 
   constructor(
@@ -69,10 +70,12 @@ class FunctionReader implements ColumnReader {
   read(state: unknown, row: Int32Array, isBase: boolean): void {
     const { variable } = this;
     const value = variable(state);
-    const isReusable = !isBase && value === this.baseValue;
+    const isReusable =
+      !isBase && value === this.baseValue && (this.isBaseFrozen ||= isDeeplyFrozen(value));
     const id = isReusable ? this.baseId : this.values.intern(value as TlaValue);
     row[this.column] = id;
     if (!isBase) return;
+    this.isBaseFrozen &&= value === this.baseValue;
     this.baseValue = value;
     this.baseId = id;
   }

@@ -38,7 +38,7 @@ const progressEvery = 4096;
 const extraPerKeyMax = 7;
 const extraTotalMax = 10_000;
 const privateFieldsWarning =
-  'code states have #private fields, which replay cannot compare, so some states may have been skipped. Give the binding a `key` that distinguishes them.';
+  'code states have #private fields, which replay cannot compare, so some states may have been skipped without a `key`';
 
 interface Exploration {
   readonly pairs: number;
@@ -117,7 +117,10 @@ class PairReplay<S> {
   private enqueue(node: number, state: S, step: PathEdge | undefined): void {
     let key: string;
     try {
-      key = `${node} ${this.context.binding.key?.(state) ?? contentKey(state)}`;
+      // Any two objects would have the same text.
+      const own: unknown = this.context.binding.key?.(state) ?? undefined;
+      const isText = typeof own !== 'object' && own !== undefined;
+      key = `${node} ${isText ? String(own) : contentKey(own ?? state)}`;
     } catch (error) {
       this.context.reportException(new BindingCallError('key', error), undefined, this.location);
       return;

@@ -2,7 +2,7 @@
  * Deep-freezes ("seals") the states of the code under test. An action that writes to its input then
  * throws at once, instead of corrupting later states.
  */
-import { partsOfPlainData } from '../../value/frozen.ts';
+import { isMarkedFrozen, partsOfPlainData } from '../../value/frozen.ts';
 import { isModelValue } from '../../value/value.ts';
 
 class SealError extends Error {
@@ -20,6 +20,10 @@ function disableMutators(collection: object): void {
     ? ['add', 'delete', 'clear']
     : ['set', 'delete', 'clear'])
     Object.defineProperty(collection, name, property);
+}
+
+function hasDisabledMutators(collection: Set<unknown> | Map<unknown, unknown>): boolean {
+  return collection.clear !== (collection instanceof Set ? Set : Map).prototype.clear;
 }
 
 const depthMax = 500;
@@ -68,7 +72,7 @@ function sealCollection(state: Set<unknown> | Map<unknown, unknown>, depth: numb
   if (Object.isExtensible(state)) disableMutators(state);
   Object.freeze(state);
   // If the code froze the collection itself, its methods cannot be replaced, so it stays mutable.
-  let isSealed = state.clear !== (state instanceof Set ? Set : Map).prototype.clear;
+  let isSealed = hasDisabledMutators(state);
   for (const element of state.values()) isSealed = seal(element, depth + 1) && isSealed;
   if (state instanceof Map)
     for (const key of state.keys()) isSealed = seal(key, depth + 1) && isSealed;
@@ -95,6 +99,19 @@ export function makeImmutable(value: unknown, depth = 0): boolean {
 function hasImmutableParts(value: object, depth: number): boolean {
   if (isModelValue(value)) return true;
   return partsOfPlainData(value)?.every((part) => makeImmutable(part, depth + 1)) === true;
+}
+
+/** Like `makeImmutable`, but freezes nothing: the value may be the code's own mutable buffer. */
+export function isDeeplyFrozen(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  if (isMarkedFrozen(value) || immutableObjects.get(value) === true) return true;
+  if (isModelValue(value)) return true;
+  if (!Object.isFrozen(value) || depth > depthMax) return false;
+  const isCollection = value instanceof Set || value instanceof Map;
+  if (isCollection && !hasDisabledMutators(value)) return false;
+  const isFrozen = partsOfPlainData(value)?.every((part) => isDeeplyFrozen(part, depth + 1));
+  if (isFrozen === true) immutableObjects.set(value, true);
+  return isFrozen === true;
 }
 
 const frozenWriteMessages =

@@ -278,29 +278,49 @@ function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Err
   return new BindingCallError(phase, error, choice);
 }
 
-export async function closeBinding(binding: CodeBinding): Promise<void> {
-  if (!isRunning(binding) || binding.close === undefined) return;
+/** Closes the binding, and returns what went wrong, if anything. */
+async function tryClose(binding: CodeBinding): Promise<string | undefined> {
+  if (!isRunning(binding) || binding.close === undefined) return undefined;
   const limit = new CallTimeLimit(binding.stepMs);
   try {
     await limit.enforce('stop', binding.close());
+    return undefined;
   } catch (error) {
     const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
-    const next = 'close must release shared resources and return within stepMs.';
-    throw new UsageError('close', `close of binding ${binding.name} ${problem}`, next);
+    return `close of binding ${binding.name} ${problem}`;
   } finally {
     limit.end();
   }
 }
 
-/** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */
-export async function runThenClose<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
+export function closeError(problem: string): UsageError {
+  const next = 'close must release shared resources and return within stepMs.';
+  return new UsageError('close', problem, next);
+}
+
+export async function closeBinding(binding: CodeBinding): Promise<void> {
+  const problem = await tryClose(binding);
+  if (problem !== undefined) throw closeError(problem);
+}
+
+/** Like `runThenClose`, but returns a failure of `close`, which must not displace a violation. */
+export async function runThenTryClose<T>(
+  binding: CodeBinding,
+  work: () => Promise<T>,
+): Promise<{ result: T; closeProblem: string | undefined }> {
   let result: T;
   try {
     result = await work();
   } catch (error) {
-    await closeBinding(binding).catch(() => undefined);
+    await tryClose(binding);
     throw error;
   }
-  await closeBinding(binding);
+  return { result, closeProblem: await tryClose(binding) };
+}
+
+/** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */
+export async function runThenClose<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
+  const { result, closeProblem } = await runThenTryClose(binding, work);
+  if (closeProblem !== undefined) throw closeError(closeProblem);
   return result;
 }

@@ -20,6 +20,12 @@ export class ScheduledCall {
   /** The virtual time at which it began. */
   beganAtMs = 0;
   storeCalls = 0;
+  hasPaused = false;
+  awaitedRealIo = false;
+  /** A method of a store's handle whose result could not be paused. */
+  unpausedMethod: string | undefined;
+  /** A store method that had not finished when the call returned. */
+  unawaitedMethod: string | undefined;
   /** Store calls that have been resumed and have not returned yet. */
   runningStoreCalls = 0;
   /** How often it has made its latest store call. Polling makes this grow. */
@@ -111,10 +117,14 @@ export class CallControl implements Controller {
   timeLimitMs = -Infinity;
   private readonly storeCalls = new Map<StoreCall, Omit<HeldPause, 'pause' | 'resume'>>();
 
-  /** `wantsCallSites` also makes it record arguments. `onReturn` is called as each call returns. */
+  /**
+   * `wantsCallSites` also makes it record arguments. `onReturn` is called as each call returns,
+   * and `onUnpaused` for each store call that begins without a pause.
+   */
   constructor(
     readonly wantsCallSites: boolean,
     private readonly onReturn: (call: ScheduledCall) => void,
+    private readonly onUnpaused: (call: ScheduledCall, held: HeldPause) => void,
   ) {}
 
   get isCallWaiting(): boolean {
@@ -132,6 +142,10 @@ export class CallControl implements Controller {
   begin(call: ScheduledCall, start: (onEnded: () => void) => OpenCall): void {
     this.current = call;
     call.open = currentCall.run(call, start, () => {
+      const [storeCall] = call.held.flatMap(({ pause }) =>
+        'storeCall' in pause ? pause.storeCall : [],
+      );
+      call.unawaitedMethod = storeCall?.method;
       this.onReturn(call);
       this.reportProgress();
     });
@@ -172,8 +186,18 @@ export class CallControl implements Controller {
       };
       const held = { pause, resume, ...this.describe(call, pause) };
       call.held.push(held);
+      call.hasPaused = true;
       this.reportProgress();
     });
+  }
+
+  noteUnpaused(storeCall: StoreCall, isLazy: boolean): void {
+    const call = this.runningCall();
+    if (call === undefined) return;
+    if (isLazy) return void (call.unpausedMethod = storeCall.method);
+    const pause = { kind: 'before', storeCall } as const;
+    call.runningStoreCalls += 1;
+    this.onUnpaused(call, { pause, resume: () => undefined, ...this.describe(call, pause) });
   }
 
   /** Resolves to true when a call returns or pauses, or to false after `ms` of real time. */

@@ -51,8 +51,10 @@ export class CallRunner<S> {
     isDetailed: boolean,
   ) {
     this.runtime = session.instance.runtime;
-    this.control = new CallControl(isDetailed, (call) =>
-      this.events.push({ call, type: 'return' }),
+    this.control = new CallControl(
+      isDetailed,
+      (call) => this.events.push({ call, type: 'return' }),
+      (call, held) => this.events.push({ call, type: 'resume', held }),
     );
     if (this.runtime !== undefined) this.runtime.controller = this.control;
   }
@@ -179,6 +181,7 @@ export class CallRunner<S> {
     if (!maySleep && this.open.every(({ held }) => held.length === 0) && episode.owesProgress()) {
       if (!(await this.awaitProgress(this.patienceMs))) throw this.hangError();
       this.hasSeenRealIo ||= !isExternal;
+      for (const call of waiting) call.awaitedRealIo ||= !isExternal;
       return true;
     }
     const awaited = waiting.filter((call) => !call.isBlocked && call !== next?.owner);

@@ -5,7 +5,10 @@
  * A call that threw, crashed or never returned took effect wholly or not at all. The other
  * concessions below hold only while calls overlap, and not in strict mode. They allow for optimistic
  * code, which gives up under contention, and for a guard in the binding that has become outdated.
+ * A read-only call has nothing to give up, so its answer gets none of them. Each concession that an
+ * episode needs becomes a gap of the result.
  */
+import { InjectedFault } from '../../runtime/controller.ts';
 import { edgesOf } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import type { ScheduledCall } from './callControl.ts';
@@ -90,6 +93,49 @@ export class Episode<S> {
     );
   }
 
+  /** The calls whose results need a concession, if the code is now at one of the `matching` ends. */
+  excusedCalls(matching: readonly Position[]): ScheduledCall[] {
+    if (this.isPlain) return [];
+    const { calls } = this;
+    const lenient = calls.map((call) => this.obligationOf(call));
+    const exact = calls.map((call, i) => this.withoutConcession(call, lenient[i]!));
+    const isExplained = (obligations: readonly Obligation[]): boolean =>
+      linearize(this.driver, this.starts, obligations).ends.some((end) =>
+        matching.some(({ node }) => node === end.node),
+      );
+    const suspects = [...calls.keys()].filter((i) => exact[i] !== lenient[i]);
+    if (suspects.length === 0 || isExplained(exact)) return [];
+    const needed = suspects.filter((i) => !isExplained(lenient.with(i, exact[i]!)));
+    return (needed.length > 0 ? needed : suspects).map((i) => calls[i]!);
+  }
+
+  /** The calls that threw something other than the consequence of their own injected fault. */
+  excusedThrowers(): ScheduledCall[] {
+    return this.calls.filter(
+      ({ result, fault }) =>
+        fault === undefined &&
+        result !== undefined &&
+        'error' in result &&
+        !((result.error as Error).cause instanceof InjectedFault),
+    );
+  }
+
+  /** What the call's answer says, taken literally. Returns `lenient` if that is the same. */
+  private withoutConcession(call: ScheduledCall, lenient: Obligation): Obligation {
+    const { result, fault } = call;
+    if (result === undefined || 'error' in result || fault === 'crash') return lenient;
+    const mayStep = result.answer !== false;
+    const mayRefuse = fault !== undefined || this.mayAlwaysRefuse(call);
+    const mayDoNothing = mayStep ? 'never' : mayRefuse ? 'anywhere' : 'if-disabled';
+    const isSame = mayStep === lenient.mayStep && mayDoNothing === lenient.mayDoNothing;
+    return isSame ? lenient : { ...lenient, mayStep, mayDoNothing };
+  }
+
+  /** An enabled label does not imply that one particular choice is enabled. */
+  private mayAlwaysRefuse({ label }: ScheduledCall): boolean {
+    return this.driver.binding.refines === true || this.driver.call(label).choices !== undefined;
+  }
+
   private mayThrow(call: ScheduledCall): boolean {
     if (this.hasFault) return true;
     const rivals = this.rivalsOf(call);
@@ -106,18 +152,14 @@ export class Episode<S> {
     const { answer } = result;
     // Code that catches a failure of its store can only be held to an explicit claim of success.
     if (fault !== undefined && (answer === false || open!.isVoid === true)) return unknown;
-    const rivals = policy.strict ? [] : this.rivalsOf(call);
+    const isQuery = open!.isVoid !== true && policy.isReadOnly(call.label);
+    const rivals = policy.strict || isQuery ? [] : this.rivalsOf(call);
     // The binding decided before the other calls could take effect.
     const isUnconfirmed =
       rivals.length > 0 && (open!.immediate || (call.sawAdvance && call.storeCalls === 0));
     if (answer === false) {
       const mayRefuse =
-        driver.binding.refines === true ||
-        // An enabled label does not imply that this particular choice is enabled.
-        driver.call(call.label).choices !== undefined ||
-        this.hasFault ||
-        isUnconfirmed ||
-        rivals.some(mayHaveWon);
+        this.mayAlwaysRefuse(call) || this.hasFault || isUnconfirmed || rivals.some(mayHaveWon);
       return { ...unknown, mayStep: false, mayDoNothing: mayRefuse ? 'anywhere' : 'if-disabled' };
     }
     // Two calls of one action get no such excuse: if both succeed, that is the classic race.

@@ -29,6 +29,15 @@ export interface Traits {
   /** It has refused after awaiting something, so the code, not a guard in the binding, decided. */
   checksItself: boolean;
   usesStore: boolean;
+  /** It has paused at least once. */
+  pauses: boolean;
+  /** It has awaited something other than a pause or a virtual timer. */
+  awaitsUnpaused: boolean;
+  awaitsRealIo: boolean;
+  /** A method of a store's handle that it calls, and whose result cannot be paused. */
+  unpausedMethod?: string | undefined;
+  /** A store method that it has called without waiting for the result. */
+  unawaitedMethod?: string | undefined;
   /** The longest virtual time for which it has slept. */
   sleepsMs: number;
 }
@@ -57,10 +66,12 @@ export class SchedulePolicy<S> {
   tickMs = Infinity;
   /** Calls wait for something that the runtime does not control, such as a socket or a thread. */
   usesRealIo: boolean;
-  private readonly traitsByAction = new Map<string, Traits>();
+  readonly traitsByAction = new Map<string, Traits>();
   private readonly outcomesByLabel = new Map<number, number[]>();
-  private readonly excluded: ReadonlySet<string>;
+  readonly excluded: ReadonlySet<string>;
   private readonly callerParameters: readonly string[] | undefined;
+  /** The actions that have an edge to another state. */
+  private writingActions: ReadonlySet<string> | undefined;
   private identities: ReadonlySet<number> | undefined;
 
   constructor(private readonly driver: RunningDriver<S>) {
@@ -93,8 +104,15 @@ export class SchedulePolicy<S> {
   traitsOf(label: number): Traits {
     const action = this.actionOf(label);
     if (!this.traitsByAction.has(action)) {
-      const traits = { awaits: false, checksItself: false, usesStore: false, sleepsMs: 0 };
-      this.traitsByAction.set(action, traits);
+      this.traitsByAction.set(action, {
+        awaits: false,
+        checksItself: false,
+        usesStore: false,
+        pauses: false,
+        awaitsUnpaused: false,
+        awaitsRealIo: false,
+        sleepsMs: 0,
+      });
     }
     return this.traitsByAction.get(action)!;
   }
@@ -106,6 +124,22 @@ export class SchedulePolicy<S> {
   /** The labels that a call of `label` may perform. */
   outcomesOf(label: number): readonly number[] {
     return this.outcomesByLabel.get(label)!;
+  }
+
+  /** Whether no outcome of a call ever changes the model's state, so that it only answers. */
+  isReadOnly(label: number): boolean {
+    const writing = (this.writingActions ??= this.findWritingActions());
+    return this.outcomesOf(label).every((each) => !writing.has(this.actionOf(each)));
+  }
+
+  private findWritingActions(): Set<string> {
+    const { nodeCount, edgeOffset, edgeTarget, edgeLabel } = this.driver.graph;
+    const actions = new Set<string>();
+    for (let node = 0; node < nodeCount; node += 1) {
+      for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1)
+        if (edgeTarget[edge] !== node) actions.add(this.actionOf(edgeLabel[edge]!));
+    }
+    return actions;
   }
 
   mayOverlap(label: number): boolean {

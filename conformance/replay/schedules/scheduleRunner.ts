@@ -10,6 +10,7 @@ import { runAsOrigin, setUncaughtErrorDescriber } from '../running/origins.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import type { Session } from '../running/session.ts';
 import { Shrinker, withNotReproducedHint } from '../shrink.ts';
+import { Excuses } from './excuses.ts';
 import { SchedulePolicy } from './policy.ts';
 import { ScheduledRun, type RunOptions, type SearchContext } from './scheduledRun.ts';
 import { scheduleFailure } from './scheduleFailure.ts';
@@ -53,6 +54,7 @@ export class ScheduleRunner<S> {
   calls = 0;
   hasPauses = false;
   hasSeenSocket = false;
+  hasInjectedFault = false;
   /** How many runs ended in a state that could not be compared with the model, by reason. */
   readonly unchecked = new Map<string, number>();
   private hasStopHung = false;
@@ -64,7 +66,7 @@ export class ScheduleRunner<S> {
   constructor(readonly driver: RunningDriver<S>) {
     const policy = new SchedulePolicy(driver);
     const lister = new StepLister(driver, policy);
-    this.context = { driver, policy, lister, overlapped: new Set() };
+    this.context = { driver, policy, lister, overlapped: new Set(), excuses: new Excuses() };
     this.startChoices = Array.from(driver.graph.initial, (node) => {
       const state = Object.entries(driver.locator.state(node));
       const id = `start with ${state.map(([name, value]) => `${name} = ${value}`).join(', ')}`;
@@ -121,6 +123,7 @@ export class ScheduleRunner<S> {
     this.runs += 1;
     if (run?.isSequential === false) this.disturbedRuns += 1;
     this.calls += Math.max(1, run?.callCount ?? 0);
+    this.hasInjectedFault ||= (run?.faults ?? 0) > 0;
     this.hasPauses ||= run?.events.some(({ held }) => held !== undefined) === true;
     if (run?.mismatch !== undefined)
       return { schedule, run, failure: scheduleFailure(context, run, run.mismatch, schedule) };

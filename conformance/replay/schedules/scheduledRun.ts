@@ -13,6 +13,7 @@ import { rejectionOf, type Session } from '../running/session.ts';
 import type { ScheduledCall } from './callControl.ts';
 import { CallRunner, type RunEvent } from './callRunner.ts';
 import { Episode } from './episode.ts';
+import type { Excuses } from './excuses.ts';
 import type { Position } from './linearize.ts';
 import { pairName, type SchedulePolicy } from './policy.ts';
 import { backoffMsOf, checkpointOf, type Move, type StepLister } from './steps.ts';
@@ -24,6 +25,7 @@ export interface SearchContext<S> {
   readonly lister: StepLister<S>;
   /** The pairs of actions that have been open at once. */
   readonly overlapped: Set<string>;
+  readonly excuses: Excuses;
 }
 
 export interface RunOptions {
@@ -62,11 +64,12 @@ export class ScheduledRun<S> {
   readonly rowBefore: Int32Array;
   private readonly runner: CallRunner<S>;
   private preemptions = 0;
-  private faults = 0;
+  faults = 0;
   /** The other legal results of the last episode, which a late effect may still bring about. */
   private lateResults: readonly Position[] = [];
   /** The state before the next move, if it could be observed and no store call was running. */
   private watchedRow: Int32Array | undefined;
+  private watchedEvents = 0;
 
   constructor(
     private readonly context: SearchContext<S>,
@@ -117,7 +120,7 @@ export class ScheduledRun<S> {
         if (call === undefined || call.held.length === 0) continue;
       }
       await ('call' in move ? runner.perform(move) : runner.settle());
-      if (this.options.watchedAction !== undefined) await this.watchMemory(move);
+      if (this.options.watchedAction !== undefined) await this.watchMemory();
       if (runner.open.length === 0 && !(await this.judge())) return;
     }
     if (this.episode.calls.length > 0) await this.judge();
@@ -211,6 +214,7 @@ export class ScheduledRun<S> {
     const { calls } = episode;
     const thrower = episode.unexcusedException();
     if (thrower !== undefined) throw (thrower.result as { error: unknown }).error;
+    this.recordExcuses(episode.excusedThrowers());
     const isBlocked = calls.some(({ isRunning }) => isRunning);
     const { ends, crossesBound } = episode.linearize();
     if (isBlocked && ends.length > 0) return this.giveUp('blocked');
@@ -224,6 +228,7 @@ export class ScheduledRun<S> {
       return false;
     }
     if (episode.isPlain) this.recordPlainCall(calls[0]!, matching);
+    this.recordExcuses(episode.excusedCalls(matching));
     // Otherwise the binding's own bookkeeping, or the clock, may be out of step with the model.
     const isClean =
       matching.some(({ hasEmptySuccess }) => hasEmptySuccess !== true) &&
@@ -234,6 +239,11 @@ export class ScheduledRun<S> {
     this.rowBefore.set(row!);
     this.startEpisode(matching);
     return true;
+  }
+
+  private recordExcuses(calls: readonly ScheduledCall[]): void {
+    const { excuses, policy } = this.context;
+    for (const call of calls) excuses.add(policy.actionOf(call.label), call);
   }
 
   private giveUp(reason: NonNullable<typeof this.unchecked>): false {
@@ -291,8 +301,17 @@ export class ScheduledRun<S> {
     const { driver, policy } = this.context;
     const step = matching[0]!.last?.step;
     if (call.isTaken && matching.length === 1 && step) driver.coverage.cover(step.edge);
-    if (this.options.learnsTraits !== true) return;
     const traits = policy.traitsOf(call.label);
+    // No decision of the policy depends on these, so every run may add to them.
+    const waitsForTime = call.advancesTime || call.sleptMs > 0 || policy.passesTime(call.label);
+    traits.pauses ||= call.hasPaused;
+    traits.unpausedMethod ??= call.unpausedMethod;
+    if (!waitsForTime) {
+      traits.awaitsUnpaused ||= !call.open!.immediate && !call.hasPaused;
+      traits.awaitsRealIo ||= call.awaitedRealIo;
+    }
+    if (!call.advancesTime) traits.unawaitedMethod ??= call.unawaitedMethod;
+    if (this.options.learnsTraits !== true) return;
     const advancedMs = (this.runner.runtime?.clock.now ?? 0) - call.beganAtMs;
     if (advancedMs > 0 && (call.advancesTime || policy.passesTime(call.label)))
       policy.tickMs = Math.min(policy.tickMs, advancedMs);
@@ -303,14 +322,17 @@ export class ScheduledRun<S> {
   }
 
   /** Attributes a change of the state to memory if the watched action made it outside the store. */
-  private async watchMemory(move: Move): Promise<void> {
+  private async watchMemory(): Promise<void> {
     const { policy } = this.context;
     const before = this.watchedRow;
     // The state in the middle of a call need not be a TLA+ value.
     const row = await this.observe().catch(() => undefined);
     const isStoreBusy = this.episode.calls.some(({ runningStoreCalls }) => runningStoreCalls > 0);
     this.watchedRow = isStoreBusy ? undefined : row;
-    const isInStore = move.type === 'resume' && move.held.pause.kind === 'before';
+    const isInStore = this.events
+      .slice(this.watchedEvents)
+      .some(({ type, held }) => type === 'resume' && held!.pause.kind === 'before');
+    this.watchedEvents = this.events.length;
     const call = this.runner.current;
     if (row === undefined || before === undefined || isInStore || call === undefined) return;
     if (policy.actionOf(call.label) !== this.options.watchedAction) return;

@@ -15,6 +15,7 @@ import { ReplayScheduler, type Cost, type Scheduler } from '../../schedule/sched
 import { SystematicSearch } from '../../schedule/systematic.ts';
 import { hashParts } from '../../sources/contentHash.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 import { createCaseRunner } from '../failingCase.ts';
 import { RunningDriver } from '../running/runningDriver.ts';
 import type { ShardFailure, ShardResult } from '../shards/shard.ts';
@@ -23,6 +24,13 @@ import { timeBudgetMs } from '../timeBudget.ts';
 import { pairName } from './policy.ts';
 import { serializeSchedule } from './savedSchedule.ts';
 import type { RunOptions } from './scheduledRun.ts';
+import {
+  excludedActionGaps,
+  runGaps,
+  searchGaps,
+  socketGap,
+  uncontrolledGaps,
+} from './scheduleGaps.ts';
 import { ScheduleRunner, stepCountOf, type RunResult } from './scheduleRunner.ts';
 
 /** The fractions of the budget at which the two orders of the systematic search end. */
@@ -36,13 +44,6 @@ const preemptionsMax = 3;
 const regressionCalls = 2_000;
 /** In real time each blocked call costs a grace period, so after this many the search ends. */
 const blockedRunsMax = 8;
-
-const uncheckedReasons: Readonly<Record<string, string>> = {
-  blocked:
-    'a call or `observe` never returned, as when it waits for a lock, or for the result of a store call that failed',
-  time: 'a call slept for longer than the model allows for',
-  bound: 'the calls passed through a state on the bound of the model',
-};
 
 export async function searchSchedules(context: ReplayContext): Promise<ShardResult> {
   const { graph, binding, options } = context;
@@ -81,11 +82,8 @@ class Search<S> {
       return this.result();
     const avoidsSockets = overlap === undefined && mode !== 'overlap';
     await (avoidsSockets ? runner.watchingSockets(() => this.calibrate()) : this.calibrate());
-    if (runner.hasSeenSocket && !runner.hasPauses) {
-      const warning =
-        'calls were not overlapped, because failures over real sockets may not repeat; set `overlap` in the binding to true or false';
-      return { verdict: 'ok', paths: 0, steps: 0, failures: [], warning, skipped: true };
-    }
+    if (runner.hasSeenSocket && !runner.hasPauses)
+      return { verdict: 'ok', paths: 0, steps: 0, failures: [], gaps: [socketGap], skipped: true };
     if (schedules !== undefined) {
       // A saved schedule is the subject here, so a failure elsewhere must not take its place.
       this.found = undefined;
@@ -213,7 +211,7 @@ class Search<S> {
     if (found !== undefined)
       return { ...counts, verdict: 'violation', failures: [await this.shrunk(found)] };
     const schedules = systematic && this.coverage(systematic);
-    const result = { ...counts, failures: [], schedules, warning: this.collectWarnings() };
+    const result = { ...counts, failures: [], schedules, gaps: this.gaps(schedules) };
     if (driver.isStopped)
       return {
         ...result,
@@ -224,7 +222,7 @@ class Search<S> {
     const isControlled = runner.hasPauses && !runner.context.policy.usesRealIo;
     const reason = systematic && nondeterminismText(systematic);
     return isControlled && reason
-      ? { ...result, verdict: 'unknown', reason }
+      ? { ...result, verdict: 'unknown', reason, isUndecidable: true }
       : { ...result, verdict: 'ok' };
   }
 
@@ -250,7 +248,8 @@ class Search<S> {
     const { driver, policy, overlapped } = runner.context;
     const notExhaustive =
       nondeterminismText(search) ??
-      (driver.binding.deterministic ? undefined : 'the binding is not `deterministic`');
+      (driver.binding.deterministic ? undefined : 'the binding is not `deterministic`') ??
+      uncontrolledGaps(runner)[0]?.text;
     // Without a store there is nothing that could fail.
     const completed = this.bounds
       .slice(0, notExhaustive === undefined ? search.completedCount : 0)
@@ -270,30 +269,14 @@ class Search<S> {
     };
   }
 
-  private collectWarnings(): string[] {
-    const { driver, policy } = this.runner.context;
-    const { excludedByName, memoryColumns } = policy;
-    const warnings = [...this.runner.unchecked].map(
-      ([reason, count]) =>
-        `the final state of ${count} schedule${count > 1 ? 's' : ''} was not checked: ${uncheckedReasons[reason]!}`,
-    );
-    if (this.isOutOfTime && this.runner.calls < this.budget) {
-      warnings.push(
-        `the search of schedules ended after ${this.runner.calls} of ${this.budget} calls, because the code is slow; use --steps, or steps in models.json, to run a fixed number`,
-      );
+  private gaps(coverage: ScheduleCoverage | undefined): Gap[] {
+    const { runner, budget } = this;
+    const gaps = [...runGaps(runner), ...excludedActionGaps(runner.context.policy)];
+    if (this.isOutOfTime && runner.calls < budget) {
+      const text = `the search of schedules ended after ${runner.calls} of ${budget} calls, because the code is slow`;
+      gaps.push(gap('replay-time-budget', text));
     }
-    if (memoryColumns.size > 0) {
-      const names = [...memoryColumns].map((i) => driver.graph.variables[i]!).join(', ');
-      warnings.push(
-        `not compared after a fault, because the code changes them outside its store calls: ${names}; set \`overlap.faults\` in the binding to compare them`,
-      );
-    }
-    if (excludedByName.length > 0) {
-      warnings.push(
-        `not overlapped${policy.usesStore ? ' or given faults' : ''}, because the name suggests a restart or a wait: ${excludedByName.join(', ')}; set \`overlap.except\` in the binding to choose`,
-      );
-    }
-    return warnings;
+    return coverage === undefined ? gaps : [...gaps, ...searchGaps(runner, coverage)];
   }
 }
 

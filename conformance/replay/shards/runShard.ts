@@ -7,7 +7,6 @@
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { unknownFieldWarnings } from '../../binding/fields.ts';
 import { InjectedFault } from '../../runtime/controller.ts';
 import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
@@ -16,6 +15,7 @@ import { capabilitiesOf, modelOptions, type CodeBinding } from '../driver.ts';
 import { shrinkFailure, type RunCase } from '../failingCase.ts';
 import { errorOf, type Failure } from '../failure.ts';
 import { withText } from '../failureText.ts';
+import { bindingFactsOf, bindingGaps } from '../findings.ts';
 import { loadGoals, withGoals } from '../goals.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
 import type { RunnerOptions } from '../runner.ts';
@@ -155,6 +155,8 @@ interface ShardOptions {
   /** `note` explains why the run is slow. */
   readonly onProgress?: (done: number, total?: number, note?: string) => void;
   readonly part?: ReplayPart | undefined;
+  /** Receives a violation as soon as it is known, in case the code then blocks its thread. */
+  readonly onViolation?: (result: ShardResult) => void;
   /** Present if the shard has a thread to itself. */
   readonly uncaught?: UncaughtErrors;
 }
@@ -188,7 +190,14 @@ export async function runShard(
       ...context,
       options: { ...context.options, signal: stopSignal },
     });
-  const result = withGoals(await run(signal), context);
+  const found = withGoals(await run(signal), context);
+  const result = {
+    ...found,
+    gaps: [...bindingGaps(binding), ...(found.gaps ?? [])],
+    binding: bindingFactsOf(binding),
+    ignored: binding.ignored,
+  };
+  if (result.verdict === 'violation') shardOptions.onViolation?.(result);
   const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
   const failures = isShrinkable
     ? await shrinkFirstFailures(context, result.failures)
@@ -203,15 +212,12 @@ export async function runShard(
     ...result,
     failures,
     failureCount: result.failureCount ?? result.failures.length,
-    warning: [
-      ...unknownFieldWarnings(binding),
-      result.warning ?? [],
-      ...startTimes.warnings,
-    ].flat(),
-    ignored: binding.ignored,
+    warning: [result.warning ?? [], ...startTimes.warnings].flat(),
     seconds: (performance.now() - startedAt) / 1000,
   };
-  return withFailures(completeResult, uncaughtFailures);
+  const final = withFailures(completeResult, uncaughtFailures);
+  if (final.verdict === 'violation') shardOptions.onViolation?.(final);
+  return final;
 }
 
 function createContext(

@@ -20,6 +20,9 @@ import { mergeScheduleCoverage } from '../../report/scheduleText.ts';
 import type { SavedSchedule, ScheduleCoverage } from '../../report/schemas/schedule.ts';
 import type { NegativeControl } from '../negativeControls.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
+import type { Gap } from '../../verdict/findings.ts';
+import type { GapId } from '../../verdict/gapKinds.ts';
+import type { BindingFacts } from '../findings.ts';
 import type { PackedProbe, PackedTraces } from './packedTraces.ts';
 
 export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
@@ -143,15 +146,25 @@ export interface ShardFailure {
   readonly resultIndex?: number;
 }
 
-/** The result of a strategy, of a shard, or of several of them. */
+/**
+ * The result of a strategy, of a shard, or of several of them. Its `verdict` says only how the
+ * comparisons ended. That of the replay is concluded from its findings (`findings.ts`).
+ */
 export interface ShardResult {
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string | undefined;
   /** Whether the verdict is unknown because of the time limit. */
   readonly timedOut?: boolean;
-  /** Warnings about what the verdict does not cover. */
+  /** Whether the verdict is unknown for a reason that no limit would remove. */
+  readonly isUndecidable?: boolean;
+  /** What was skipped or excused. These gaps have no subject yet. */
+  readonly gaps?: readonly Gap[] | undefined;
+  readonly binding?: BindingFacts | undefined;
+  /** How the binding's `close` failed, if it did. */
+  readonly closeProblem?: string | undefined;
+  /** Advice that does not concern what was checked. */
   readonly warning?: string | readonly string[] | undefined;
-  /** The strategy declined to check this code, and `warning` says why. */
+  /** The strategy declined to check this code, and its gap says why. */
   readonly skipped?: boolean;
   /** 1 for each edge that the code took. */
   readonly taken?: Uint8Array | undefined;
@@ -199,7 +212,10 @@ type MergedField =
   'reusedSteps' | 'diverged' | 'dropped' | 'failureCount' | 'counts' | 'knownBad' | 'seconds';
 
 export type MergedResult = ShardResult &
-  Required<Pick<ShardResult, MergedField>> & { readonly warning: readonly string[] };
+  Required<Pick<ShardResult, MergedField>> & {
+    readonly warning: readonly string[];
+    readonly gaps: readonly Gap[];
+  };
 
 export function sumResults(results: readonly ShardResult[]): MergedResult {
   const valuesOf = <K extends keyof ShardResult>(key: K): NonNullable<ShardResult[K]>[] =>
@@ -230,6 +246,10 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
     verdict: (['violation', 'unknown'] as const).find((each) => verdicts.includes(each)) ?? 'ok',
     reason: valuesOf('reason')[0],
     timedOut: valuesOf('timedOut').includes(true),
+    isUndecidable: valuesOf('isUndecidable').includes(true),
+    gaps: mergeGaps(valuesOf('gaps').flat()),
+    binding: valuesOf('binding')[0],
+    closeProblem: valuesOf('closeProblem')[0],
     skipped: valuesOf('skipped').includes(true),
     warning: [...new Set(valuesOf('warning').flat())],
     taken: valuesOf('taken').reduce<Uint8Array | undefined>(union, undefined),
@@ -255,6 +275,24 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
     knownBad: [...controls.values()],
     seconds: Math.max(0, ...valuesOf('seconds')),
   };
+}
+
+/** These count events. Any other gap is a fact that every shard may report. */
+const countedGaps: readonly GapId[] = [
+  'excused-error',
+  'excused-refusal',
+  'excused-result',
+  'unchecked-final-state',
+];
+
+function mergeGaps(gaps: readonly Gap[]): Gap[] {
+  const merged = new Map<string, Gap>();
+  for (const each of gaps) {
+    const key = `${each.id} ${each.text}`;
+    const earlierCount = countedGaps.includes(each.id) ? (merged.get(key)?.count ?? 0) : 0;
+    merged.set(key, { ...each, count: each.count + earlierCount });
+  }
+  return [...merged.values()];
 }
 
 function union(a: Uint8Array | undefined, b: Uint8Array): Uint8Array {

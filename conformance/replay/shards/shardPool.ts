@@ -9,8 +9,9 @@ import { findBuiltWorker, WorkerPool } from '../../model/workerPool.ts';
 import { realTimers } from '../../runtime/realTimers.ts';
 import { TimeLimitError, timerMsMax } from '../../sources/watchdog.ts';
 import type { CodeBinding } from '../driver.ts';
+import { errorOf } from '../failure.ts';
 import { adapterOf } from '../exec/adapterDriver.ts';
-import { runThenClose } from '../running/instance.ts';
+import { closeError, runThenTryClose } from '../running/instance.ts';
 import { activityCells, blockedReason, graceMs, ThreadGuard } from '../timeLimit.ts';
 import type { ReplayPart } from './runShard.ts';
 import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
@@ -29,7 +30,8 @@ export interface WorkerShard {
 
 export type ShardMessage =
   | { readonly done: number; readonly total: number | undefined; readonly note: string | undefined }
-  | { readonly activities: readonly string[] };
+  | { readonly activities: readonly string[] }
+  | { readonly violation: ShardResult };
 
 export interface PoolOptions {
   /** The file that exports the binding. Without it, the code runs in this thread. */
@@ -61,6 +63,7 @@ export interface PoolOptions {
 
 const ticksPerTimeout = 10;
 
+/** A violation that a shard has found is returned, whatever fails in any shard afterwards. */
 export async function runShards(
   jobs: readonly ShardJob[],
   options: PoolOptions,
@@ -72,9 +75,16 @@ export async function runShards(
   const run = new ShardRun(jobs, options, worker !== undefined && options.limitsEachCall === true);
   try {
     const results = await (worker === undefined ? run.runInThisThread() : run.runInWorkers(worker));
+    const { closeProblem } = results.find((each) => each.closeProblem !== undefined) ?? {};
+    const hasViolation = results.some(({ verdict }) => verdict === 'violation');
+    if (closeProblem !== undefined && !hasViolation) throw closeError(closeProblem);
     return results.map((result) =>
       result.verdict === 'unknown' && run.isTimedOut ? { ...result, timedOut: true } : result,
     );
+  } catch (error) {
+    const violations = run.violationsDespite(errorOf(error).message);
+    if (violations === undefined) throw error;
+    return violations;
   } finally {
     run.release();
   }
@@ -95,6 +105,8 @@ class ShardRun {
    * shared integer is an index into this list.
    */
   readonly #activitiesByUnfinishedShard: Map<number, readonly string[]>;
+  /** By shard, the latest report of its violation. */
+  readonly #violations = new Map<number, ShardResult>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -137,19 +149,29 @@ class ShardRun {
     this.options.signal.removeEventListener('abort', this.#requestStop);
   }
 
+  /** The results of a run that has ended with `problem`, if a shard had found a violation. */
+  violationsDespite(problem: string): ShardResult[] | undefined {
+    if (this.#violations.size === 0) return undefined;
+    const warning = `after the violation was found: ${problem}`;
+    return this.jobs.map((_, i) => ({ ...(this.#violations.get(i) ?? emptyResult), warning }));
+  }
+
   async runInThisThread(): Promise<ShardResult[]> {
     const { path, isSupervised, keepsOpen, binding: preloaded } = this.options;
     const loaded = preloaded ?? (await loadAnyBinding(path!, this.jobs[0]!.transpiled));
-    const run = (binding: CodeBinding): Promise<ShardResult[]> =>
-      keepsOpen === true && preloaded !== undefined
-        ? this.#runSequentially(binding)
-        : runThenClose(binding, () => this.#runSequentially(binding));
+    const run = async (binding: CodeBinding): Promise<ShardResult[]> => {
+      if (keepsOpen === true && preloaded !== undefined) return this.#runSequentially(binding);
+      const { result, closeProblem } = await runThenTryClose(binding, () =>
+        this.#runSequentially(binding),
+      );
+      return result.map((each) => ({ ...each, closeProblem }));
+    };
     if (isSupervised === true || adapterOf(loaded) !== undefined) return run(loaded);
     const guard = new ThreadGuard(loaded, Math.min(this.options.timeoutMs, timerMsMax));
     try {
       return await guard.run(() => run(guard.binding), this.#remainingMs);
     } catch (error) {
-      if (error instanceof TimeLimitError) return [this.#stoppedResult(error.message)];
+      if (error instanceof TimeLimitError) return this.#stoppedResults(error.message);
       throw error;
     }
   }
@@ -162,6 +184,7 @@ class ShardRun {
       const result = await runShard(job, binding, {
         signal: this.#stopRequest.signal,
         onProgress: (done, total, note) => onProgress?.(i, done, total, note),
+        onViolation: (violation) => this.#violations.set(i, violation),
         part,
       });
       // Stops the adapter's processes and checks how they exit, because race detectors and leak
@@ -192,10 +215,11 @@ class ShardRun {
     const { graph } = this.jobs[0]!;
     const packed = graph && packGraph(graph);
     const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
-      const onMessage = (message: ShardMessage): void =>
-        'activities' in message
-          ? void this.#activitiesByUnfinishedShard.set(i, message.activities)
-          : onProgress?.(i, message.done, message.total, message.note);
+      const onMessage = (message: ShardMessage): void => {
+        if ('activities' in message) this.#activitiesByUnfinishedShard.set(i, message.activities);
+        else if ('violation' in message) this.#violations.set(i, message.violation);
+        else onProgress?.(i, message.done, message.total, message.note);
+      };
       const shard = {
         job: { ...job, graph: undefined },
         graph: packed,
@@ -208,6 +232,7 @@ class ShardRun {
         onMessage,
       });
       this.#activitiesByUnfinishedShard.delete(i);
+      if (result.verdict === 'violation') this.#violations.set(i, result);
       return result;
     };
     try {
@@ -219,16 +244,15 @@ class ShardRun {
           ([i, texts]) => texts[this.#activityCounters[i]![0]!] ?? texts[0],
         ),
       );
-      return [
-        this.#stoppedResult(blockedReason(this.options.timeoutMs, [...activities].join('; '))),
-      ];
+      const activity = [...activities].join('; ');
+      return this.#stoppedResults(blockedReason(this.options.timeoutMs, activity));
     } finally {
       if (pool !== reusedWorkers) await pool.close();
     }
   }
 
-  #stoppedResult(blockedMessage: string): ShardResult {
+  #stoppedResults(blockedMessage: string): ShardResult[] {
     const reason = this.options.signal.aborted ? 'interrupted' : blockedMessage;
-    return { ...emptyResult, verdict: 'unknown', reason };
+    return this.violationsDespite(reason) ?? [{ ...emptyResult, verdict: 'unknown', reason }];
   }
 }

@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
 import { createJobHandler } from '../../model/workerJob.ts';
-import { runThenClose } from '../running/instance.ts';
+import { runThenTryClose } from '../running/instance.ts';
 import { activitiesOf, withActivity } from '../timeLimit.ts';
 import { runShard, UncaughtErrors, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
@@ -35,13 +35,14 @@ export const run = createJobHandler<WorkerShard, ShardResult, ShardMessage>(
       const binding = withActivity(await loadAnyBinding(path, job.transpiled), activityCounters);
       send({ activities: activitiesOf(binding) });
       const unpackedJob = { ...job, graph: graph && unpackGraph(graph) };
-      const shardOptions = { signal, onProgress, uncaught };
-      const result = await runThenClose(binding, () =>
+      const onViolation = (violation: ShardResult): void => send({ violation });
+      const shardOptions = { signal, onProgress, onViolation, uncaught };
+      const { result, closeProblem } = await runThenTryClose(binding, () =>
         runShard(unpackedJob, binding, shardOptions),
       );
       // Node reports unhandled rejections once the microtask queue is empty.
       await setImmediate();
-      return withFailures(result, uncaught.unlocatedFailures());
+      return withFailures({ ...result, closeProblem }, uncaught.unlocatedFailures());
     } finally {
       process.off('uncaughtException', uncaught.add).off('unhandledRejection', uncaught.add);
     }

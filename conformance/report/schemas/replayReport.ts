@@ -5,6 +5,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { goalSchema } from './goal.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
@@ -102,6 +103,7 @@ export const replayReportSchema = z.object({
   explore: exploreField,
   verdict: z.enum(['ok', 'violation', 'unknown']),
   reason: z.string().nullable(),
+  ...conclusionFields,
   binding: z.string(),
   /** The kind of code under test: pure functions, or a stateful (running) instance. */
   subject: z.enum(['pure', 'running']),
@@ -157,7 +159,7 @@ export const replayReportSchema = z.object({
     .optional(),
   /** The negative controls: deliberately wrong cases that the check must reject. */
   knownBad: z.array(z.object({ check: z.string(), what: z.string(), rejected: z.boolean() })),
-  /** The warnings of TLC and SANY about the model. */
+  /** The warnings of TLC and SANY, advice, and the text of the gaps that used to be warnings. */
   warnings: z.array(z.string()).optional(),
   seconds: z.number(),
 });

@@ -1,4 +1,101 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of replay. */
-export const replayGaps = {} as const satisfies GapKindTable;
+export const replayGaps = {
+  'ignored-action': {
+    meaning: 'A binding lists an action in `ignored`, so no code was compared with its steps.',
+    next: 'Bind the action, and remove it from `ignored`.',
+  },
+  'hidden-variable': {
+    meaning: "A binding lists a variable in `hidden`, other than PlusCal's `pc` and `stack`.",
+    next: 'If the code has this state, add it to the view and remove it from `hidden`.',
+  },
+  'unknown-setting': {
+    meaning: 'A binding or a Vitest suite has a field that has no effect.',
+    next: 'Correct the name of the field, or remove it.',
+  },
+  'untaken-action': {
+    meaning: 'The code never took an action that the model enables or that a walk could take.',
+    next: 'Raise the budget, or find out why the code cannot reach or refuses the action.',
+  },
+  'untaken-edges': {
+    meaning: 'The code took only some of the edges of an action.',
+    next: 'Expose hidden variables, bind ignored actions, or give a pure binding `decode`.',
+  },
+  'unchecked-refusals': {
+    meaning: 'The code was not called with the actions that the model disables.',
+    next: 'Replay the model in the default mode, without --no-offers.',
+  },
+  'property-unchecked-for-code': {
+    meaning: "A property of the cfg does not carry over to the code from this replay's steps.",
+    next: 'Replay the whole state graph, with every action bound.',
+  },
+  'goal-on-hidden-variable': {
+    meaning: 'A goal reads a variable that was not compared with the code.',
+    next: 'State the goal in visible variables, or expose the variable.',
+  },
+  'truncated-trace': {
+    meaning: 'The last steps of a trace were not run on the code.',
+    next: 'Bind the ignored actions and expose the hidden variables, or shorten the trace.',
+  },
+  'indistinct-states': {
+    meaning: 'Code states that differ only in private fields may have been taken for one.',
+    next: 'Give the binding a `key` that distinguishes them.',
+  },
+  'memoized-steps': {
+    meaning: 'Steps reused an earlier result. Only a sample tests that they are pure functions.',
+    next: 'Use `verify --tier long`, or remove `memoizeSteps`, to run every step.',
+  },
+  'replay-shard': {
+    meaning: 'Only one shard of a replay ran.',
+    next: 'Run the other shards too.',
+  },
+  'replay-time-budget': {
+    meaning: 'Slow code ended the walks or the search of schedules before their number of steps.',
+    next: 'Use --steps, or `steps` in models.json or the suite, to run a fixed number.',
+  },
+  'histories-not-checked': {
+    meaning: "A check of a binding's client histories had no history, or no read, to compare.",
+    next: "Return each call and its result from the binding's `history`, and replay tours.",
+  },
+  'calls-not-overlapped': {
+    meaning: 'The calls of an action, or all calls, were excluded from the search of schedules.',
+    next: 'Set `overlap` or `overlap.except` in the binding.',
+  },
+  'pair-not-overlapped': {
+    meaning: 'Calls of two actions were never open at once, or never while they conflicted.',
+    next: 'Use a model with at least two callers, or raise --steps.',
+  },
+  'uncontrolled-await': {
+    meaning: 'An action awaits something at which the search of schedules cannot pause it.',
+    next: 'Set `deterministic: true`, and wrap each store in `runtime.interleave`.',
+  },
+  'unawaited-store-call': {
+    meaning: 'An action returned before one of its store calls, which was never made to fail.',
+    next: 'Await the store call, or make the background work an action of the spec.',
+  },
+  'faults-not-injected': {
+    meaning: 'The code has store calls, but none was made to fail.',
+    next: 'Raise `overlap.faults` in the binding, or --steps.',
+  },
+  'excused-error': {
+    meaning: 'An error reached a caller, and was excused because of another call.',
+    next: 'Handle the error in the code, or set `overlap.strict` to get a schedule that shows it.',
+  },
+  'excused-refusal': {
+    meaning: 'A call was refused where the spec allows it, and was excused as contention.',
+    next: 'Retry in the code, or set `overlap.strict` to get a schedule that shows it.',
+  },
+  'excused-result': {
+    meaning: 'A call reported success without its effect, or a refusal with it, and was excused.',
+    next: 'Return true or false from the action, and let the errors of the store reach it.',
+  },
+  'unchecked-final-state': {
+    meaning: 'The state after some schedules could not be compared with the model.',
+    next: 'Let `observe` read the store without waiting for calls, or raise the bounds of the model.',
+  },
+  'variable-unchecked-after-fault': {
+    meaning: 'A variable that the code changes outside its store calls was skipped after faults.',
+    next: 'Set `overlap.faults` in the binding to compare it.',
+  },
+} as const satisfies GapKindTable;

@@ -120,8 +120,8 @@ describe('a lock', () => {
         },
         ...overrides,
       });
-    const { verdict, warning } = await runStrategies(contextOf(lockModel, overSockets(), 1));
-    expect([verdict, warning]).toEqual(['ok', [expect.stringContaining('were not overlapped')]]);
+    const { verdict, gaps } = await runStrategies(contextOf(lockModel, overSockets(), 1));
+    expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'calls-not-overlapped' }]]);
     expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
 

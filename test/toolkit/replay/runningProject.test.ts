@@ -12,7 +12,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { unknownFieldWarnings } from '../../../conformance/binding/fields.ts';
+import { unknownSettings } from '../../../conformance/binding/fields.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { bindingFiles, type BoundModel } from '../../../conformance/model/bindingFiles.ts';
 import {
@@ -235,7 +235,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
 
 it('warns about fields that a binding does not have', () => {
   const binding = { name: 'b', start: 0, observe: 0, subject: 2, decode: 0, stepMs: 1 };
-  expect(unknownFieldWarnings(binding)).toEqual([
+  expect(unknownSettings(binding).map(({ text }) => text)).toEqual([
     'binding b has an unknown field `subject`, which is ignored; did you mean `subjects`?',
     'binding b has an unknown field `decode`, which is ignored; it applies only to pure bindings',
   ]);

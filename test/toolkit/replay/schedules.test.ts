@@ -7,7 +7,7 @@ import { outcome } from '../../../conformance/binding/outcome.ts';
 import { EdgeCoverage } from '../../../conformance/replay/coverage.ts';
 import { searchSchedules } from '../../../conformance/replay/schedules/searchSchedules.ts';
 import { replaySettings, sumResults } from '../../../conformance/replay/shards/shard.ts';
-import { scheduleCoverageLines } from '../../../conformance/report/scheduleText.ts';
+import { scheduleCoverageLine } from '../../../conformance/report/scheduleText.ts';
 import type { Runtime } from '../../../conformance/runtime/runtime.ts';
 
 type Row = Record<string, string | number | boolean>;
@@ -168,7 +168,7 @@ describe('a job with an owner', () => {
   it('claims no bound if the budget ends first', async () => {
     const { schedules } = await search(model, jobActions(true), { steps: 40 });
     expect(schedules!.completed).toEqual([]);
-    expect(scheduleCoverageLines(schedules!)[0]).toMatch(/^schedules: not exhaustive: the budget/);
+    expect(scheduleCoverageLine(schedules!)).toMatch(/^schedules: not exhaustive: the budget/);
   });
 
   it('fails in at least one of several shards', async () => {
@@ -284,8 +284,9 @@ describe('a payment with an outbox', () => {
   it('may leave a variable in memory behind after a fault, unless the binding asks for faults', async () => {
     const Pay: Actions[string] = async ({ db, memory }) =>
       (await db.write({ paid: true }, { paid: false })) && (memory.event = true);
-    const { verdict, warning } = await search(model, { Pay });
-    expect([verdict, warning]).toEqual(['ok', [expect.stringMatching(/not compared .*: event;/)]]);
+    const { verdict, gaps } = await search(model, { Pay });
+    expect(verdict).toBe('ok');
+    expect(gaps).toMatchObject([{ id: 'variable-unchecked-after-fault', name: 'event' }]);
     expect((await search(model, { Pay }, { overlap: { faults: 1 } })).verdict).toBe('violation');
   });
 });
@@ -496,10 +497,10 @@ describe('the choices of an action', () => {
 
   it('are shared by two calls only if the binding names its callers, and the result says so', async () => {
     const choices = { Take: () => ['job'] };
-    const { verdict, schedules } = await search(model, racy, { choices });
+    const { verdict, gaps } = await search(model, racy, { choices });
     expect(verdict).toBe('ok');
-    expect(scheduleCoverageLines(schedules!)).toContainEqual(
-      expect.stringMatching(/same choice.*: Take \|\| Take; set `overlap.caller`/),
+    expect(gaps).toContainEqual(
+      expect.objectContaining({ id: 'pair-not-overlapped', name: 'Take || Take' }),
     );
     const overlap = { caller: 'w' };
     expect((await search(model, racy, { choices, overlap })).verdict).toBe('violation');
@@ -571,8 +572,9 @@ describe('a binding that expects no faults', () => {
   it('may await its calls in `observe`', async () => {
     const Set: Actions[string] = (s) => pending.set(s, s.db.write({ n: 1 })).get(s);
     const observe = async (s: Subject) => (await pending.get(s), { n: s.table.row.n! });
-    const { verdict, warning } = await search(model, { Set }, { observe, steps: 100 });
-    expect([verdict, warning]).toEqual(['ok', [expect.stringMatching(/was not checked/)]]);
+    const { verdict, gaps = [] } = await search(model, { Set }, { observe, steps: 100 });
+    expect(verdict).toBe('ok');
+    expect(gaps.map(({ id }) => id)).toContain('unchecked-final-state');
   });
 
   it('waits `stepMs` only once for a `stop` that hangs after a fault', async () => {

@@ -15,6 +15,7 @@ import { corruptedGraphs } from '../../../conformance/replay/negativeControls.ts
 import { buildReplayReport } from '../../../conformance/replay/replayReport.ts';
 import { packTraces } from '../../../conformance/replay/shards/packedTraces.ts';
 import type { ShardJob } from '../../../conformance/replay/shards/shard.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 import { runShard } from '../../../conformance/replay/shards/runShard.ts';
 
 interface Counter {
@@ -147,7 +148,8 @@ describe('a replay with ignored actions', () => {
     const run = mergeResults(shardResults, target, { settings, binding });
     const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
     const metadata = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
-    return buildReplayReport(run, { bound, settings, ...metadata });
+    const conclusion = conclude(run.findings);
+    return buildReplayReport(run, { bound, settings, conclusion, ...metadata });
   }
 
   it('fails if no edge is left to replay', async () => {

@@ -64,11 +64,10 @@ describe('the lanes of a schedule', () => {
   });
 });
 
-it('lists the pairs that never overlapped among the facts of a report', () => {
+it('states the bound of a search among the facts of a report, and leaves the rest to its gaps', () => {
   const counts = { states: 1, systematic: 2, sampled: 3, hasPauses: true };
   const coverage = { ...counts, completed: [], neverOverlapped: ['A || B'], keptApart: [] };
   expect(scheduleFacts(coverage, 'Schedules')).toEqual([
     ['Schedules', expect.stringMatching(/^not exhaustive/)],
-    ['Schedules, not covered', 'never overlapped: A || B'],
   ]);
 });
