@@ -264,6 +264,8 @@ export interface GeneratedMutants {
   readonly mutants: readonly Mutant[];
   /** The original text of each source file, by path. */
   readonly texts: ReadonlyMap<string, string>;
+  /** The filters of `only` that match no mutant or, without filters, the kinds that have none. */
+  readonly emptyParts: readonly string[];
 }
 
 interface GenerateOptions {
@@ -291,7 +293,13 @@ export async function makeMutants(
     ...mutantsOf('code', code, { root, texts }),
   ];
   const mutants = all.filter((each) => matchesFilter(each, options.only));
-  if (mutants.length > 0) return { mutants, texts };
+  const emptyParts =
+    options.only.length > 0
+      ? options.only.filter((filter) => !all.some((each) => matchesFilter(each, [filter])))
+      : (['spec', 'code'] as const).filter(
+          (kind) => options[kind] && !all.some((each) => each.kind === kind),
+        );
+  if (mutants.length > 0) return { mutants, texts, emptyParts };
   const filterText = options.only.length > 0 ? ` that --only ${options.only.join(', ')} names` : '';
   throw new UsageError(
     'no-mutants',

@@ -14,6 +14,7 @@ import { capabilitiesOf } from '../replay/driver.ts';
 import { Variants } from '../engine/variants.ts';
 import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
 import { runThenClose } from '../replay/running/instance.ts';
@@ -27,7 +28,10 @@ import { parseCfg } from '../spec/cfg.ts';
 import { prepareModel } from '../spec/graphOf.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import { defaultLimits } from '../runtime/limits.ts';
+import { conclude } from '../verdict/conclude.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { applyEdit, diffOf, type Mutant, type MutatedFile, randomSample } from './edit.ts';
+import { mutationFindings } from './findings.ts';
 import { firstFailure, type CodeReplayOptions } from './firstFailure.ts';
 import { CodeJudge, createCodeTarget } from './judge/code.ts';
 import { judgeGeneratedSpec } from './judge/spec.ts';
@@ -48,6 +52,8 @@ interface MutateOptions {
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly cache: boolean;
+  /** Which gaps make the result inconclusive. Default: the `gaps` of the project's config. */
+  readonly gaps?: GapPolicy;
   readonly jar?: string;
   readonly signal: AbortSignal;
   readonly onTotal?: (total: number) => void;
@@ -56,7 +62,7 @@ interface MutateOptions {
   readonly onWarning?: (text: string) => void;
 }
 
-const cacheFormat = 'mutate-6';
+const cacheFormat = 'mutate-7';
 /** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
 const baselineTimeoutMs = defaultLimits.timeoutMs;
 /**
@@ -115,7 +121,8 @@ async function runMutationTests(
   // judged concurrently share that limit; `subjects` below is each mutant's share.
   const { hasImmutableStates, instancesMax = requested.parallel } = capabilitiesOf(binding);
   const options = { ...requested, parallel: Math.min(requested.parallel, instancesMax) };
-  const { mutants: allMutants, texts } = await makeMutants(bound, options);
+  const policy = requested.gaps ?? (await readGapPolicy(dirname(bound.path)));
+  const { mutants: allMutants, texts, emptyParts } = await makeMutants(bound, options);
   const sampledMutants = randomSample(allMutants, max, seed);
   const folder = requested.cache ? cacheFolder('results') : join(temporary, 'cache');
   const cache = new Cache({ folder, ...(onWarning && { warn: onWarning }) });
@@ -144,10 +151,21 @@ async function runMutationTests(
   const count = (verdict: MutantRow['verdict']): number =>
     rows.filter((row) => row.verdict === verdict).length;
   const [killed, holes] = [count('killed'), count('hole')];
-  const verdictWithoutHoles = count('unknown') > 0 || killed === 0 ? 'unknown' : 'ok';
+  const flags = Object.entries({
+    '--spec': !options.code,
+    '--code': !options.spec,
+    '--only': options.only.length > 0,
+    '--max': sampledMutants.length < allMutants.length,
+  }).flatMap(([flag, isGiven]) => (isGiven ? flag : []));
+  const findings = mutationFindings(binding.name, files.name, rows, { flags, emptyParts });
+  const { verdict, claims, gaps, strict } = conclude(
+    { ...findings, isInterrupted: signal.aborted },
+    policy,
+  );
   return {
     schema: 'bisim.mutate.1',
-    verdict: signal.aborted ? 'interrupted' : holes > 0 ? 'violation' : verdictWithoutHoles,
+    // A run that cannot start throws, so these findings have no errors.
+    verdict: verdict as MutateReport['verdict'],
     binding: binding.name,
     model: files.name,
     possible: allMutants.length,
@@ -158,6 +176,9 @@ async function runMutationTests(
     outside: count('outside'),
     score: killed + holes === 0 ? null : killed / (killed + holes),
     mutants: rows,
+    claims,
+    gaps,
+    strict,
     seed,
     seconds: (performance.now() - started) / 1_000,
   };

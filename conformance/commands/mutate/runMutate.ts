@@ -8,7 +8,8 @@
 import { availableParallelism } from 'node:os';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { formatColumns } from '../../report/columns.ts';
-import { exitCodes } from '../../verdict/exitCodes.ts';
+import { conclusionText } from '../../report/conclusionText.ts';
+import { conclude } from '../../verdict/conclude.ts';
 import type { MutantRow, MutateReport } from '../../report/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import { makeProgress, type Progress, type ProgressSink } from '../../report/progress.ts';
@@ -61,13 +62,6 @@ export async function runMutate(
   }
 }
 
-const exitCodeByVerdict: Readonly<Record<MutateReport['verdict'], number>> = {
-  ok: exitCodes.ok,
-  violation: exitCodes.violation,
-  unknown: exitCodes.inconclusive,
-  interrupted: exitCodes.interrupted,
-};
-
 function buildOutcome(report: MutateReport, path: string): Outcome {
   const cases = report.mutants.map((mutant): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = mutant;
@@ -84,7 +78,9 @@ function buildOutcome(report: MutateReport, path: string): Outcome {
       details: `${formatDiff(mutant)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
     };
   });
-  const exitCode = exitCodeByVerdict[report.verdict];
+  const { claims = [], gaps = [], strict } = report;
+  const isInterrupted = report.verdict === 'interrupted';
+  const { exitCode } = conclude({ claims, gaps, isInterrupted }, { strict });
   return { exitCode, report, text: formatReport(report), cases, page: buildPage(report) };
 }
 
@@ -99,6 +95,7 @@ const sectionTitleByVerdict = {
   unknown: 'Could not be judged',
   outside: "Outside the model's bounds: never evaluated in it",
   equivalent: 'Equivalent in this model: no state, step or result differs',
+  invalid: 'Not counted: cannot be parsed or evaluated',
 } as const;
 
 function formatReport(report: MutateReport): string {
@@ -113,10 +110,12 @@ function formatReport(report: MutateReport): string {
     outside,
     mutants,
   } = report;
+  const survivors = Object.entries({ equivalent, "outside the model's bounds": outside })
+    .filter(([, count]) => count > 0)
+    .map(([label, count]) => `; ${count} ${label}`);
   const lines = [
     `${binding} on ${model}: score ${percent(report.score)} (${killed} killed, ${holes} holes)`,
-    `${testedCount} of ${possibleCount} mutants in ${report.seconds.toFixed(1)} s; ${equivalent} equivalent, ${outside} outside the model's bounds`,
-    ...checkerSummary(mutants),
+    `${testedCount} of ${possibleCount} mutants in ${report.seconds.toFixed(1)} s${survivors.join('')}`,
     ...killTable(mutants),
   ];
   for (const [verdict, title] of Object.entries(sectionTitleByVerdict)) {
@@ -132,15 +131,8 @@ function formatReport(report: MutateReport): string {
       );
     }
   }
-  return `${lines.join('\n')}\n`;
-}
-
-/** Reports how many spec mutants each model checker evaluated: TLC, or Bisim's own engine. */
-function checkerSummary(mutants: readonly MutantRow[]): string[] {
-  const countJudgedBy = (checker: MutantRow['judgedBy']): number =>
-    mutants.filter(({ judgedBy }) => judgedBy === checker).length;
-  const [engine, tlc] = [countJudgedBy('engine'), countJudgedBy('tlc')];
-  return engine + tlc === 0 ? [] : [`Spec mutants: ${engine} judged by the engine, ${tlc} by TLC`];
+  const conclusion = conclusionText(report);
+  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
 }
 
 /** Counts the verdicts of each mutation operator. */

@@ -259,7 +259,7 @@ export async function judgeGeneratedSpec(
     return { ...(await judgeByGraph(mutant, baseline)), judgedBy: 'tlc' };
   } catch (error) {
     if (!(error instanceof SpecError)) throw error;
-    return { ...killed('TLC', firstLine(error.message)), judgedBy: 'tlc' };
+    return { ...survived('invalid', firstLine(error.message)), judgedBy: 'tlc' };
   }
 }
 
@@ -315,5 +315,6 @@ function judgeFailedCheck(tlc: TlcResult, original: StateGraph): GeneratedVerdic
   }
   if (verdict === 'unknown' || kind === 'disk' || kind === 'crash')
     throw new Error(`TLC: ${kind} ${message}`);
-  return killed('TLC', message || (kind ?? verdict));
+  // The mutant is not a valid spec, so it says nothing about the properties.
+  return survived('invalid', message || (kind ?? verdict));
 }

@@ -12,11 +12,11 @@ export interface GeneratedVerdict {
    * - `equivalent`: the state graph, or every result of the code on that graph, is unchanged.
    * - `outside`: this model never evaluates the mutated expression.
    * - `hole`: the behaviour changes and no check detects it.
-   * - `invalid`: the mutant does not parse, and is not counted.
+   * - `invalid`: the mutant cannot be parsed or evaluated, and is not counted.
    */
   readonly verdict: 'killed' | 'equivalent' | 'outside' | 'hole' | 'invalid';
   /**
-   * The name of the check that killed the mutant, such as a property, `replay`, `TLC` or `limit`.
+   * The name of the check that killed the mutant, such as a property, `replay` or `limit`.
    * Empty for survivors.
    */
   readonly by: string;

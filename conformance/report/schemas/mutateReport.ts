@@ -1,5 +1,6 @@
 /** The schema of the output of `bisim mutate --json`. */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 
 const count = z.int().nonnegative();
 
@@ -20,11 +21,11 @@ const mutant = z.object({
    * - `equivalent`: it changes no behaviour.
    * - `outside`: the model never runs the mutated part.
    * - `hole`: the model runs it, but no check fails.
-   * - `invalid`: it does not parse.
+   * - `invalid`: it cannot be parsed or evaluated.
    * - `unknown`: it could not be judged.
    */
   verdict: z.enum(['killed', 'equivalent', 'outside', 'hole', 'invalid', 'unknown']),
-  /** The check that killed the mutant: a property, replay, TLC or a limit. Empty for survivors. */
+  /** The check that killed the mutant: a property, replay or a limit. Empty for survivors. */
   by: z.string(),
   reason: z.string(),
   seconds: z.number(),
@@ -53,6 +54,7 @@ export const mutateReportSchema = z.object({
   /** The fraction `killed / (killed + holes)`, or null if both are zero. */
   score: z.number().nullable(),
   mutants: z.array(mutant),
+  ...conclusionFields,
   seed: count,
   seconds: z.number(),
 });

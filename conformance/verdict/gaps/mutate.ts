@@ -1,4 +1,29 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of mutation testing. */
-export const mutateGaps = {} as const satisfies GapKindTable;
+export const mutateGaps = {
+  'unreached-mutant': {
+    meaning: 'The model never runs a mutated part, so no check could detect a bug there.',
+    next: 'Use a model that reaches that part, or delete it.',
+  },
+  'equivalent-mutant': {
+    meaning: 'A mutant behaves like the original in this model, and is not in the score.',
+    next: 'Check whether the mutated part is redundant, or needs larger constants.',
+  },
+  'invalid-mutant': {
+    meaning: 'A mutant cannot be parsed or evaluated, and is not in the score.',
+    next: 'Seed a valid bug in that place by hand, in mutants.json.',
+  },
+  'mutant-reached-limit': {
+    meaning: 'A mutant counts as killed because it reached a limit, not because a check failed.',
+    next: 'Raise --timeout and --memory to see whether it ends.',
+  },
+  'nothing-to-mutate': {
+    meaning: 'The spec, the code or a filter of --only yields no mutant.',
+    next: 'Correct the filter, or move the code into a file of the project that the binding imports.',
+  },
+  'unselected-mutants': {
+    meaning: 'Flags selected only some of the mutants.',
+    next: 'Run bisim mutate without --max, --only, --spec and --code.',
+  },
+} as const satisfies GapKindTable;

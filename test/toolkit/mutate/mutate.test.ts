@@ -157,6 +157,18 @@ const files: Readonly<Record<string, string>> = {
   'test/log.ts': loggingBinding,
   'src/server.ts': serverCode,
   'test/server.ts': serverBinding,
+  'specs/Ring.tla': `---- MODULE Ring ----
+EXTENDS Naturals
+VARIABLE n
+Init == n = 0
+Turn == n' = <<1, 2, 0>>[
+  n + 1]
+Next == Turn
+Small == n < 3
+====`,
+  'specs/Ring.cfg': 'INIT Init NEXT Next INVARIANT Small',
+  'test/ring.ts': `export const ring = { name: 'ring', spec: 'specs/Ring.tla', model: 'specs/Ring.cfg',
+    init: () => ({ n: 0 }), view: (s) => s, actions: { Turn: ({ n }) => ({ n: (n + 1) % 3 }) } };`,
 };
 
 beforeAll(() => {
@@ -237,6 +249,24 @@ describe('mutants of a spec', () => {
       /Holes: behaviour changed, but no check detected it\n {2}drop-update@specs\/Gate.tla:17/,
     );
     expect(cases.filter(({ verdict }) => verdict === 'failed')).toHaveLength(report.holes);
+    expect(report.gaps?.map(({ id, accepted }) => [id, accepted !== undefined])).toEqual([
+      ['unreached-mutant', false],
+      ['equivalent-mutant', true],
+      ['unselected-mutants', true],
+    ]);
+  }, 240_000);
+
+  it('are not killed by a failure to evaluate them', async () => {
+    const only = ['off-by-one@specs/Ring.tla:6', 'Rnig.tla'];
+    const { report, exitCode } = await mutate({ spec: true, only }, undefined, 'test/ring.ts');
+    expect(report).toMatchObject({ killed: 0, mutants: [{ verdict: 'invalid' }] });
+    expect(exitCode).toBe(4);
+    expect(report.gaps?.map(({ id }) => id)).toEqual([
+      'nothing-checked',
+      'nothing-to-mutate',
+      'invalid-mutant',
+      'unselected-mutants',
+    ]);
   }, 240_000);
 });
 
