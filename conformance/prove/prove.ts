@@ -8,6 +8,7 @@ import { locationText } from '../report/proofText.ts';
 import type { ProofProblem, ProofReport } from '../report/schemas/proveReport.ts';
 import { Untranslatable } from '../smt/translation.ts';
 import { withAssumptions } from './loadInput.ts';
+import { searchOtherInstances } from './otherInstances.ts';
 import { separatingAssumptions } from './overlaps.ts';
 import { defaultRlimit, escalatingLimits, firstRlimit, type Hints } from './portfolio.ts';
 import type { Refutation } from './refute.ts';
@@ -85,10 +86,31 @@ async function proveInWidestScope(run: ProofRun): Promise<Proof> {
   const widest = await scopes.widest();
   const proof = await proveInScope(run, widest);
   const mayNarrow = request.mayFixCountedSets && 'fixed' in request.scope && !signal?.aborted;
-  if (!mayNarrow || proof.verdict !== 'undecided' || !widest.scope.translation.countsOpenSets)
-    return proof;
-  const narrower = await proveInScope(run, await scopes.widest({ withoutCounting: true }));
-  return narrower.verdict === 'proved' ? narrower : proof;
+  if (!mayNarrow || proof.verdict === 'refuted') return proof;
+  if (proof.verdict === 'proved') return withOtherInstances(run, widest, proof);
+  if (!widest.scope.translation.countsOpenSets) return proof;
+  const narrowerScope = await scopes.widest({ withoutCounting: true });
+  const narrower = await proveInScope(run, narrowerScope);
+  if (narrower.verdict === 'proved') return withOtherInstances(run, narrowerScope, narrower);
+  return narrower.verdict === 'refuted' ? narrower : proof;
+}
+
+/** Settles for the constants that had to stay fixed only if no other value has a counterexample. */
+async function withOtherInstances(run: ProofRun, scope: WidestScope, proof: Proof): Promise<Proof> {
+  const { instances: otherInstances, failed } = await searchOtherInstances(run, scope);
+  if (otherInstances.length === 0) return proof;
+  const { cached, seconds } = emptyReport(run);
+  if (failed === undefined)
+    return { ...proof, report: { ...proof.report, otherInstances, cached, seconds } };
+  const report = reportOf(run, failed, scope.obstacles);
+  const resized = Object.keys(otherInstances.at(-1)!.constants);
+  for (const { chosenConstants } of report.obligations) chosenConstants?.unshift(...resized);
+  return {
+    verdict: 'refuted',
+    report: { ...report, otherInstances, instance: 'proved' },
+    refutations: failed.refutations,
+    scope: failed.scope,
+  };
 }
 
 async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> {
@@ -107,7 +129,8 @@ async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> 
     instance?.result === 'refuted' && generalProof.result === 'undecided' ? instance : generalProof;
   const report = reportOf(run, decisiveProof, widest.obstacles);
   report.problems.push(...problems);
-  if (decisiveProof === generalProof) report.instance = instance && instanceResult(instance);
+  if (decisiveProof === generalProof)
+    report.instance = generalProof.excludesCfg ? 'excluded' : instance && instanceResult(instance);
   else if (!isSpecialCase)
     report.notes.push('Without the cfg’s overrides of definitions, the result is undecided.');
   return {
@@ -179,11 +202,13 @@ function reportOf(
   const lemmas = translation.lemmas.map(({ name }) => name);
   const constants = translation.constants.map((constant) => {
     const obstacle = obstacles.get(constant.name);
-    if (obstacle === undefined) return constant;
+    const isGeneralizable = !constant.isOpen && run.scopes.openable.includes(constant.name);
+    if (obstacle === undefined)
+      return isGeneralizable ? { ...constant, isGeneralizable } : constant;
     const locationPrefix = obstacle.span
       ? `${locationText(locate(run.request, obstacle.span))}: `
       : '';
-    return { ...constant, reason: locationPrefix + obstacle.message };
+    return { ...constant, isGeneralizable, reason: locationPrefix + obstacle.message };
   });
   const assumed = [...(run.request.assume ?? []), ...translation.assumed];
   const failures = [...run.answers.failures]
@@ -216,15 +241,4 @@ function reportOf(
     unused: unusedCfgEntries(run.request, lemmas),
     notes: [...translation.notes, ...(isUndecided ? [] : failures)],
   };
-}
-
-/**
- * Returns the verdict for an unattended run, such as one in CI. Warnings go unread there, so a
- * proof passes only if the solver also showed that every action can be enabled.
- */
-export function unattendedVerdict(report: ProofReport): 'ok' | 'violation' | 'unknown' {
-  if (report.result === 'undecided') return 'unknown';
-  const answers = report.satisfiability.map(({ answer }) => answer);
-  if (report.result === 'refuted' || answers.includes('unsat')) return 'violation';
-  return answers.includes('unknown') ? 'unknown' : 'ok';
 }

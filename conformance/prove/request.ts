@@ -42,7 +42,10 @@ export interface ProofRequest {
    * instead of first. Suits proofs that are expected to succeed.
    */
   readonly skipInstance?: boolean;
-  /** If counting leaves the proof undecided, tries again with the counted sets fixed. */
+  /**
+   * If counting leaves the proof undecided, tries again with the counted sets fixed. Other values
+   * of the constants that had to stay fixed are then searched for a counterexample.
+   */
   readonly mayFixCountedSets?: boolean;
   /** Does not look for the assumptions that exclude counterexamples with overlapping constants. */
   readonly skipSeparation?: boolean;

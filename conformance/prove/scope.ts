@@ -35,10 +35,16 @@ export class Scopes {
   readonly #request: ProofRequest;
   readonly #signal: AbortSignal | undefined;
   readonly #translated = new Map<string, Scope | Untranslatable>();
+  #openable: readonly string[] | undefined;
 
   constructor(request: ProofRequest, signal?: AbortSignal) {
     this.#signal = signal;
     this.#request = request;
+  }
+
+  /** The entries of the cfg that are worth generalizing. */
+  get openable(): readonly string[] {
+    return (this.#openable ??= openableConstants(this.#request.syntax, this.#request.cfg));
   }
 
   /** A size-limited scope lets open sets overlap as `merges` allows, or else as in the cfg. */
@@ -67,8 +73,8 @@ export class Scopes {
         withoutCounting && !(scope instanceof Untranslatable) && scope.translation.countsOpenSets;
       return isExcluded ? new Untranslatable('counting it for any size is undecided') : scope;
     };
-    const { syntax, cfg, scope: requested } = this.#request;
-    const openable = openableConstants(syntax, cfg);
+    const { cfg, scope: requested } = this.#request;
+    const { openable } = this;
     const named = 'any' in requested ? requested.any : requested.fixed;
     const known = [...new Set([...openable, ...cfg.constants.map(({ name }) => name)])];
     requireKnown(named, known, 'a constant of the cfg');

@@ -42,7 +42,12 @@ async function anySatisfiable(
  * Checks that a hypothesis is satisfiable. A model of a special case (such as small sets) is a
  * model of the scope, but only the scope itself can show `unsat`.
  */
-async function isSatisfiable(run: ProofRun, scope: Scope, check: Satisfiability): Promise<Answer> {
+async function isSatisfiable(
+  run: ProofRun,
+  scope: Scope,
+  check: Satisfiability,
+  onUnsatisfiable: (specialCase: Scope) => void,
+): Promise<Answer> {
   for (const rlimit of run.limits) {
     for await (const specialCase of run.scopes.specialCases(scope)) {
       const matchingCheck = specialCase.translation.satisfiability.find(
@@ -50,6 +55,7 @@ async function isSatisfiable(run: ProofRun, scope: Scope, check: Satisfiability)
       );
       const answer = matchingCheck && (await anySatisfiable(run, matchingCheck, rlimit));
       if (answer === 'sat' || (answer === 'unsat' && specialCase === scope)) return answer;
+      if (answer === 'unsat') onUnsatisfiable(specialCase);
     }
   }
   return 'unknown';
@@ -113,6 +119,8 @@ export class ScopeProof {
   readonly scope: Scope;
   readonly satisfiability: SatisfiabilityReport[] = [];
   readonly problems: ProofProblem[] = [];
+  /** Whether the constants of the cfg were found to violate an assumption. */
+  excludesCfg = false;
   readonly #run: ProofRun;
   readonly #goals: readonly Goal[];
   #isNonVacuous = false;
@@ -159,18 +167,28 @@ export class ScopeProof {
     const { focus, onlyRefutes } = this.#run.request;
     if (focus !== undefined) return this.#discharge(this.#goalsOf(focus));
     if (!onlyRefutes && !(await this.#hasModel('assumptions'))) return;
-    await this.#discharge(
-      this.#goals.filter(({ obligation }) => obligation.kind === 'definedness'),
-    );
-    if (this.#goals.some(isRefuted)) return;
-    await this.#discharge(
-      this.#goals.filter(({ obligation }) => obligation.kind !== 'definedness'),
-    );
+    await this.#dischargeAll();
     if (onlyRefutes || !this.#goals.every(isProved)) return;
     this.#isNonVacuous =
       (await this.#hasModel('init')) &&
       (await this.#hasModel('invariant')) &&
       (await this.#hasModel('action'));
+  }
+
+  /** Like `attempt`, but `proved` means only that there is no counterexample, perhaps vacuously. */
+  async searchForCounterexample(): Promise<ProofReport['result'] | 'excluded'> {
+    const run = this.#run;
+    const check = this.scope.translation.satisfiability.find(({ kind }) => kind === 'assumptions')!;
+    if ((await anySatisfiable(run, check, run.limits[0]!)) === 'unsat') return 'excluded';
+    await this.#dischargeAll();
+    return this.#goals.every(isProved) ? 'proved' : this.result;
+  }
+
+  async #dischargeAll(): Promise<void> {
+    const isDefinedness = ({ obligation }: Goal): boolean => obligation.kind === 'definedness';
+    await this.#discharge(this.#goals.filter(isDefinedness));
+    if (this.#goals.some(isRefuted)) return;
+    await this.#discharge(this.#goals.filter((goal) => !isDefinedness(goal)));
   }
 
   #goalsOf(name: string): Goal[] {
@@ -244,7 +262,12 @@ export class ScopeProof {
     for (const check of this.scope.translation.satisfiability) {
       if (check.kind !== kind) continue;
       this.#reportProgress(`looking for a model of ${check.name}`);
-      const answer = await isSatisfiable(this.#run, this.scope, check);
+      const answer = await isSatisfiable(this.#run, this.scope, check, (specialCase) => {
+        const { open, maxSize } = specialCase;
+        const hasCfgConstants =
+          this.#run.scopes.restoredDefinitions(specialCase).length === open.length;
+        this.excludesCfg ||= kind === 'assumptions' && hasCfgConstants && maxSize === undefined;
+      });
       const location = locate(this.#run.request, check.span);
       reports.push({ kind, name: check.name, location, answer });
     }
@@ -277,6 +300,7 @@ export class ScopeProof {
       goal: obligation.goal,
       location,
       queries: queries.length,
+      ...(obligation.isTrivial === true && { isTrivial: true }),
       seconds,
     };
     if (refutation !== undefined) {

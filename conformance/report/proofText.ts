@@ -5,7 +5,9 @@
 import type { NamedArgument } from '../value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
 import { formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import { conclusionText } from './conclusionText.ts';
 import type { ReportCase } from './outcome.ts';
+import { fixedValue, vacuityGaps } from './proofFindings.ts';
 import type { BehaviourView } from './reportPage.ts';
 import type {
   ObligationReport,
@@ -70,16 +72,10 @@ export function proofSummary(proof: ProofReport): string {
   return proof.result === 'proved' ? `proved ${scopeText(proof)}`.trimEnd() : proof.result;
 }
 
-export function constantText({
-  isOpen,
-  description,
-  reason,
-}: ProofReport['constants'][number]): string {
+export function constantText(constant: ProofReport['constants'][number]): string {
+  const { isOpen, description, reason } = constant;
   if (isOpen) return description;
-  // Removes the spaces that the cfg's parser puts after `{` and before `,` and `}`, except in
-  // strings.
-  const value = description.replaceAll(/("(?:\\.|[^"\\])*")|(?<=\{) | (?=[,}])/g, '$1');
-  return `fixed: ${value}${reason === undefined ? '' : ` (${reason})`}`;
+  return `fixed: ${fixedValue(constant)}${reason === undefined ? '' : ` (${reason})`}`;
 }
 
 export function obligationCounts({ obligations }: ProofReport): string {
@@ -94,35 +90,15 @@ export function obligationCounts({ obligations }: ProofReport): string {
   ].join(', ');
 }
 
-/**
- * Warns about actions that may never be enabled, and about a proof that does not cover the cfg's
- * constants. An action that is never enabled preserves every invariant, so it may hide a mistake in
- * the spec.
- */
-export function proofWarnings({ satisfiability, instance, result }: ProofReport): string[] {
-  const warnings = satisfiability
-    .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
-    .map(({ name, location, answer }) => {
-      const finding = answer === 'unsat' ? 'is never enabled' : 'was not shown to be enabled';
-      return `${locationText(location)}: ${name} ${finding}`;
-    });
-  // `instance` is the result of the proof for the cfg's own constants.
-  if (instance === 'excluded')
-    warnings.push('the cfg’s constants violate an ASSUME, so the result does not cover them');
-  if (instance !== 'refuted' || result !== 'proved') return warnings;
-  return [
-    ...warnings,
-    'the proof holds for the original definitions, but not with the cfg’s overrides',
-  ];
+/** Why a proof may be vacuous in part. */
+export function proofWarnings(proof: ProofReport): string[] {
+  return vacuityGaps(proof).map(({ text }) => text);
 }
 
 /** The texts of the test case for a whole proof. JUnit shows only the details of a passed case. */
-export function proofCaseText(
-  proof: ProofReport,
-): Pick<ReportCase, 'message' | 'details' | 'warnings'> {
+export function proofCaseText(proof: ProofReport): Pick<ReportCase, 'message' | 'details'> {
   const message = proofSummary(proof);
-  const details = [message, ...separationAdvice(proof)].join('\n');
-  return { message, details, warnings: proofWarnings(proof) };
+  return { message, details: [message, ...separationAdvice(proof)].join('\n') };
 }
 
 export function problemText({ message, location, next }: ProofProblem): string {
@@ -228,11 +204,15 @@ function closingLine(report: ProveReport): string {
   if (result !== 'proved') return `${result.toUpperCase()} ${ending}`;
   const implied = properties.length === 0 ? '' : ` and implies ${properties.join(', ')}`;
   const statement = `${invariants.join(' /\\ ')} is inductive${implied} ${scopeText(report)}`;
-  return `${statement.trimEnd()}\nproved ${ending}`;
+  const verdict = report.verdict === 'ok' ? 'proved' : 'INCONCLUSIVE because of its gaps,';
+  return `${statement.trimEnd()}\n${verdict} ${ending}`;
 }
 
 export function proofText(report: ProveReport): string {
-  const { constants, lemmas, obligations, unused, notes, instance, result } = report;
+  const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
+  // Invariants and properties that were not proved are gaps.
+  const unused = report.unused.filter((entry) => !/^(INVARIANT|PROPERTY) /.test(entry));
+  const cleanCount = otherInstances.filter((each) => each.result === 'proved').length;
   const summary = {
     Constants: formatColumns(
       constants.map((each) => [each.name, constantText(each)]),
@@ -244,6 +224,10 @@ export function proofText(report: ProveReport): string {
       instance === 'proved' && result !== 'proved'
         ? ['holds for the cfg’s constants (--finite)']
         : [],
+    'Other values':
+      cleanCount === 0 || result !== 'proved'
+        ? []
+        : [`no counterexample in ${cleanCount} of ${otherInstances.length} further instances`],
     'Not used': unused.length === 0 ? [] : [unused.join(', ')],
     Notes: notes,
   };
@@ -257,10 +241,8 @@ export function proofText(report: ProveReport): string {
     nextSteps(report)
       .map((text) => `next: ${text}`)
       .join('\n'),
-    proofWarnings(report)
-      .map((text) => `WARNING: ${text}`)
-      .join('\n'),
     report.suggestion ? suggestionText(report.suggestion) : suggestionHint(report),
+    conclusionText(report).trimEnd(),
     closingLine(report),
   ];
   return `${paragraphs.filter(Boolean).join('\n\n')}\n`;

@@ -1,8 +1,10 @@
 /** Converts the result of `bisim prove` to the outcome that every reporter consumes. */
 import { basename } from 'node:path';
 import { formatSeconds } from './columns.ts';
-import { exitCodes } from '../verdict/exitCodes.ts';
+import { conclude } from '../verdict/conclude.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
+import { proofFindings } from './proofFindings.ts';
 import {
   failedObligations,
   failureText,
@@ -19,12 +21,6 @@ import {
 import type { BehaviourView } from './reportPage.ts';
 import type { ObligationReport, ProofReport, ProveReport } from './schemas/proveReport.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
-
-const verdicts = {
-  proved: { verdict: 'ok', exitCode: exitCodes.ok },
-  refuted: { verdict: 'violation', exitCode: exitCodes.violation },
-  undecided: { verdict: 'unknown', exitCode: exitCodes.inconclusive },
-} as const;
 
 const caseVerdicts = {
   proved: 'passed',
@@ -93,18 +89,34 @@ export function confirmedCounterexamples(
   });
 }
 
+interface ProveOutcomeOptions {
+  readonly origin?: FailureOrigin;
+  readonly policy?: GapPolicy;
+  /** Whether the user named the properties. */
+  readonly hasPropertyFlag?: boolean;
+}
+
 export function proveOutcome(
   files: { readonly spec: string; readonly cfg: string },
   proof: ProofReport,
-  origin?: FailureOrigin,
+  { origin, policy, hasPropertyFlag }: ProveOutcomeOptions = {},
 ): Outcome {
+  const module = basename(files.spec, '.tla');
+  const findings = proofFindings(proof, {
+    subject: module,
+    scopeReason: 'requested with --any, --fixed or --finite',
+    propertiesReason: hasPropertyFlag === true ? 'requested with --property' : undefined,
+  });
+  const { verdict, exitCode, ...conclusion } = conclude(findings, policy);
   const report: ProveReport = {
     schema: 'bisim.prove.1',
-    ...verdicts[proof.result],
+    // A proof's findings have no errors, and an interrupt ends it by an exception.
+    verdict: verdict as ProveReport['verdict'],
+    exitCode,
     ...files,
     ...proof,
+    ...conclusion,
   };
-  const module = basename(files.spec, '.tla');
   const name = proof.invariants.join(' /\\ ');
   const undecided = proof.obligations.filter(({ status }) => status === 'undecided');
   return {

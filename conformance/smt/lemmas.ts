@@ -128,7 +128,7 @@ export interface Invariant {
   readonly notes: readonly string[];
 }
 
-const typeInvariantName = /Type(OK|Ok|Inv|Invariant|Correct)$/;
+export const typeInvariantName = /Type(OK|Ok|Inv|Invariant|Correct)$/;
 
 export function definitionNamed(reader: TermReader, names: NameResolver, name: string): Closure {
   const operator = reader.named(name);

@@ -21,7 +21,7 @@ import {
 import type { ResultWithConditions, Condition } from './evaluate/definedness.ts';
 import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure } from './evaluate/scope.ts';
-import type { Invariant, LemmaFormula } from './lemmas.ts';
+import { typeInvariantName, type Invariant, type LemmaFormula } from './lemmas.ts';
 import { allOf, and, implies, not } from './logic/operators.ts';
 import { call as applySymbol, FALSE, nextId, TRUE, type Expr } from './logic/expr.ts';
 import { simplifyAssuming } from './logic/rewrite.ts';
@@ -202,6 +202,8 @@ function selectableScript(
 export class Obligations {
   readonly #current: Evaluator;
   readonly #hypotheses: readonly Hypothesis[];
+  /** The state predicates that have simplified to TRUE. */
+  readonly #tautologies = new Set<Closure>();
 
   constructor(
     readonly constants: Constants,
@@ -266,7 +268,14 @@ export class Obligations {
     });
     if (always.length === 0) return stepObligations;
     const queries = this.#validityQueries({ hypotheses: this.#hypotheses }, this.#current, always);
-    return [obligation('implication', undefined, property, queries), ...stepObligations];
+    // The representation of a state satisfies its types by construction.
+    const isTrivial =
+      stepObligations.length === 0 &&
+      !typeInvariantName.test(property.name) &&
+      !this.invariant.types.some(({ name }) => name === property.name) &&
+      always.every((formula) => this.#tautologies.has(formula));
+    const stateObligation = obligation('implication', undefined, property, queries);
+    return [{ ...stateObligation, isTrivial }, ...stepObligations];
   }
 
   satisfiability(assumptionsAt: Span): readonly Satisfiability[] {
@@ -316,6 +325,7 @@ export class Obligations {
   ): Query[] {
     return formulas.flatMap((formula) => {
       const { result, conditions } = this.#evaluateChecked(evaluator, formula);
+      if (result === TRUE && evaluator === this.#current) this.#tautologies.add(formula);
       return [
         ...this.#definednessQueries(premises, conditions),
         ...this.#query(premises, not(result)),

@@ -127,6 +127,8 @@ export interface Obligation {
   readonly span: Span;
   /** The obligation holds if all queries are unsatisfiable. Empty if simplification proved it. */
   readonly queries: readonly Query[];
+  /** Whether the goal is a property that simplifies to TRUE without any hypothesis. */
+  readonly isTrivial?: boolean;
 }
 
 /** A check that a hypothesis is satisfiable, which guards against a vacuous proof. */

@@ -11,16 +11,17 @@ import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { loadInput } from '../prove/loadInput.ts';
-import { unattendedVerdict } from '../prove/prove.ts';
 import type { ProofRequest } from '../prove/request.ts';
 import { defaultProperties } from '../prove/request.ts';
 import type { ProofTools } from '../prove/run.ts';
 import { openSolver } from '../prove/solver/solver.ts';
 import { hintsPath, proveWithStoredHints } from '../prove/storedHints.ts';
+import { proofFindings } from '../report/proofFindings.ts';
 import { proofSummary } from '../report/proofText.ts';
 import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
+import { conclude } from '../verdict/conclude.ts';
 import type { ProofTask, TaskResult } from './task.ts';
 import { emptyResult } from './task.ts';
 
@@ -79,10 +80,15 @@ async function proveWithMutants(
     prover,
     context.record && existsSync(hintsPath(proof.module)),
   );
+  const findings = proofFindings(report, {
+    subject: proof.name,
+    scopeReason: 'not listed under "any" in models.json',
+    needsEveryAction: true,
+  });
   const verifiedProof = {
     name: proof.name,
     room: proof.room,
-    verdict: unattendedVerdict(report),
+    verdict: conclude(findings).verdict as VerifiedProof['verdict'],
     ...report,
   };
   const { mutants, errors } = await judgeEach(
@@ -94,7 +100,7 @@ async function proveWithMutants(
   const line =
     proofSummary(report) +
     (rows.length === 0 ? '' : `; ${killedCount} of ${rows.length} mutants killed`);
-  return { ...emptyResult, proofs: [verifiedProof], mutants, errors, line };
+  return { ...emptyResult, findings, proofs: [verifiedProof], mutants, errors, line };
 }
 
 export function runProof(

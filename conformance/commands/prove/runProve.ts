@@ -2,8 +2,9 @@
 
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { ensureOutputFolder } from '../../check/outFolder.ts';
+import { readGapPolicy } from '../../model/readGapPolicy.ts';
 import { specFiles } from '../../model/specFiles.ts';
 import { loadInput } from '../../prove/loadInput.ts';
 import { defaultProperties, type ProofRequest } from '../../prove/request.ts';
@@ -72,6 +73,7 @@ export async function runProve(
     community: flags.community,
     from: cwd,
   });
+  const policy = await readGapPolicy(dirname(module), cwd);
   const solverProgram = await findSolver({
     solver: flags.solver,
     folders: [root, cwd],
@@ -113,7 +115,11 @@ export async function runProve(
         proof.report.suggestion = await suggest(request, proof, tools);
       }
       const files = { spec: relative(cwd, module), cfg: relative(cwd, cfg) };
-      return proveOutcome(files, proof.report, originOf({ module, cfg, libraryPaths }));
+      return proveOutcome(files, proof.report, {
+        origin: originOf({ module, cfg, libraryPaths }),
+        policy,
+        hasPropertyFlag: flags.property !== undefined,
+      });
     } finally {
       progress.end();
       solver.close();

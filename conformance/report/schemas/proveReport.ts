@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { TlcLocation } from '../../tlc/result.ts';
 import type { NamedArgument, StepText } from '../../value/stepText.ts';
+import { conclusionFields } from './conclusion.ts';
 import { exploreField } from './scenario.ts';
 import { suggestionSchema } from './suggestion.ts';
 
@@ -48,6 +49,8 @@ const obligation = z.object({
   status: z.enum([...result.options, 'skipped']),
   /** The number of solver queries. Zero if simplification proved the obligation. */
   queries: count,
+  /** Set if the goal is a property that is true in every state, whatever the invariant. */
+  isTrivial: z.boolean().optional(),
   reason: z.string().optional(),
   /**
    * The likely reason why the obligation is undecided: quantifiers that form a `cycle` of
@@ -94,6 +97,8 @@ export const proofSchema = z.object({
       name: z.string(),
       isOpen: z.boolean(),
       isRestored: z.boolean().optional(),
+      /** Set for a fixed constant that is more than a name, so that its value limits the claim. */
+      isGeneralizable: z.boolean().optional(),
       description: z.string(),
       reason: z.string().optional(),
     }),
@@ -113,6 +118,8 @@ export const proofSchema = z.object({
    * that they violate an ASSUME.
    */
   instance: z.enum([...result.options, 'excluded']).optional(),
+  /** The other values that were tried for the constants that had to stay fixed. */
+  otherInstances: z.array(z.object({ constants: values, result })).optional(),
   obligations: z.array(obligation),
   satisfiability: z.array(satisfiability),
   /** The problems that prevent a proof, other than failed obligations. */
@@ -135,12 +142,13 @@ export const proofSchema = z.object({
 export const proveReportSchema = z.object({
   schema: z.literal('bisim.prove.1'),
   explore: exploreField,
-  /** `result`, translated to the verdicts that all reports share. */
+  /** Follows `result`, unless the project's policy on gaps makes a proof inconclusive. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   exitCode: z.number().int(),
   spec: z.string(),
   cfg: z.string(),
   ...proofSchema.shape,
+  ...conclusionFields,
 });
 
 export type ProveReport = z.output<typeof proveReportSchema>;

@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)('a successful proof', () => {
     expect(text).toContain(
       'Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows\nproved',
     );
-    expect(text).toMatch(/Not used +PROPERTY Drains, CONSTRAINT Small/);
+    expect(text).toMatch(/Not used +CONSTRAINT Small[^]*\[unproved-property\] .*PROPERTY Drains/);
     expect(await proveAndReport({})).toContain('cached (exit 0)');
   });
 
@@ -86,20 +86,24 @@ Inv == links \subseteq Node \X Node /\ Cardinality(links) <= Cardinality(Node) *
     const { verdict, scope, report } = await proveFor({ fixed: [] });
     expect([verdict, scope?.open]).toEqual(['proved', ['Limit']]);
     expect(report.constants[0]?.reason).toBe('counting it for any size is undecided');
+    expect(report.otherInstances).toHaveLength(7);
     expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
   });
 
-  it('warns of an action that is never enabled', async () => {
+  it('has a gap for an action that is never enabled', async () => {
     expect(await proveAndReport({}, bucketCfg({ next: 'NextOrOverflow' }))).toMatch(
-      /WARNING: .*Overflow is never enabled[^]*exit 0/,
+      /\[action-never-taken\] .*Overflow is never enabled[^]*exit 0/,
     );
   });
 
-  it('warns if the assumptions exclude the cfg’s own constants', async () => {
-    expect(await proveAndReport({}, bucketCfg({ capacity: 0 }))).toMatch(
-      /WARNING: .*violate an ASSUME/,
-    );
-  });
+  it.each([false, true])(
+    'has a gap if the assumptions exclude the cfg’s constants (skipInstance: %s)',
+    async (skipInstance) => {
+      expect(await proveAndReport({ skipInstance }, bucketCfg({ capacity: 0 }))).toMatch(
+        /\[cfg-outside-proof\] .*violate an ASSUME/,
+      );
+    },
+  );
 
   it('claims inductiveness only together with the type invariant that it added', async () => {
     expect(await proveAndReport({ invariants: ['Conserved'] })).toContain(
