@@ -36,7 +36,7 @@ type StoredProofs = Map<string, Record<string, StoredAttempt[]>>;
 export const hintsPath = (module: string): string => `${module.replace(/\.tla$/, '')}.hints.json`;
 
 /** Returns undefined if the file exists but cannot be used. */
-function readProofs(path: string): StoredProofs | undefined {
+export function readProofs(path: string): StoredProofs | undefined {
   if (!existsSync(path)) return new Map();
   try {
     const stats = statSync(path);

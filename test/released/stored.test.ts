@@ -1,0 +1,64 @@
+/** `a6af2f88/` has a sample of each stored format that this release added. */
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { readProofs } from '../../conformance/prove/storedHints.ts';
+import { readSchedule } from '../../conformance/replay/schedules/savedSchedule.ts';
+import { realDisk } from '../../src/platform/disk.ts';
+import { lower } from '../../src/recorded/membershipTrace/lower.ts';
+import { readGroups } from '../../src/recorded/membershipTrace/rawSteps.ts';
+import { latestBatch } from '../../src/storage/items/batchChain.ts';
+import { diskEngine } from '../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../src/storage/items/itemStore.ts';
+import { unpackRecording } from '../process/savedRecording.ts';
+
+const samples = join(import.meta.dirname, 'a6af2f88');
+
+const jsonOf = (name: string): Record<string, unknown> =>
+  JSON.parse(readFileSync(join(samples, name), 'utf8')) as Record<string, unknown>;
+
+// The four batches put a in group 1, b in group 2 and c in group 1, and delete a.
+it('opens an item store with batch receipts, and continues their numbers', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'triad-released-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cpSync(join(samples, 'node'), folder, { recursive: true });
+  const engine = await diskEngine(await realDisk(folder), join(folder, 'items'));
+  const store = await ItemStore.open(engine, { pendingBytesMax: Infinity });
+  const valueOf = (group: number, key: string): string | undefined => {
+    const value = store.get(group, Buffer.from(key));
+    return value && Buffer.from(value).toString();
+  };
+  expect([valueOf(1, 'a'), valueOf(2, 'b'), valueOf(1, 'c')]).toEqual([
+    undefined,
+    'second',
+    'third',
+  ]);
+  expect([store.applied(1), store.applied(2), await latestBatch(engine)]).toEqual([3, 1, 4]);
+  store.apply(2, { first: 2, last: 2, writes: [{ key: 'b', value: 'later' }] });
+  await store.commit();
+  expect(await latestBatch(engine)).toBe(5);
+  await store.close();
+});
+
+// A table with a stream was created, and one item was put, replaced under a condition, and read.
+it('translates every step of a recording of version 2, with the values that writes read', async () => {
+  const folder = unpackRecording(join(samples, 'recording'));
+  const groups = [
+    ...(await readGroups(readdirSync(folder).map((name) => join(folder, name)))).values(),
+  ];
+  expect(groups.flat()).toHaveLength(710);
+  const runs = groups.map((steps) => lower(steps));
+  expect(runs.flatMap(({ untranslated }) => untranslated ?? [])).toEqual([]);
+  expect(runs.flatMap(({ steps }) => steps.map(({ action }) => action))).toContain('Sees');
+});
+
+it.each(['replay.schedule.json', 'fuzz.schedule.json'])('reads every decision of %s', (name) => {
+  const { seed, decisions } = jsonOf(name);
+  expect(readSchedule(name, samples)).toEqual({ seed, decisions });
+});
+
+it('reads every attempt of the hints of a proof', () => {
+  const name = 'GlobalAdmissionProof.hints.json';
+  expect(Object.fromEntries(readProofs(join(samples, name))!)).toEqual(jsonOf(name)['proofs']);
+});
