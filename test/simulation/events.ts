@@ -48,8 +48,6 @@ const isBefore = (a: ScheduledEvent, b: ScheduledEvent): boolean =>
 export type Until = (durationUs: number, isOver?: () => boolean) => Promise<void>;
 
 export class EventQueue {
-  /** The queue whose events are running. Hooks on classes that all simulations share use it. */
-  static running: EventQueue | undefined;
   /** Called after each event and the callbacks that it triggered. */
   afterEach: () => void = () => undefined;
   /** The host of the process that ran last. */
@@ -95,12 +93,9 @@ export class EventQueue {
       isFinished = await new Promise<boolean>((resolve, reject) => {
         setImmediate(() => {
           try {
-            EventQueue.running = this;
             resolve(this.#runBatch(endUs, isOver));
           } catch (error) {
             reject(error);
-          } finally {
-            EventQueue.running = undefined;
           }
         });
       });

@@ -10,6 +10,7 @@ import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import type { NodeData } from '../machine.ts';
 import { ScrubRunner } from '../scrubs.ts';
+import { runSecondRegion } from '../secondRegion.ts';
 import { configOf, SimulatedRegion } from '../simulatedRegion.ts';
 import { DrillContext, usPerSecond, DrillFailure } from './drillContext.ts';
 import type { Drill } from './drillContext.ts';
@@ -37,14 +38,16 @@ async function inSuccessorRegion(
   const context = new DrillContext(region, random, (forUs, isOver) =>
     events.until(events.nowUs + forUs, isOver),
   );
-  try {
-    region.startAll();
-    await drill(context);
-  } finally {
-    region.dispose();
-    original.events.addToDigest(Number.parseInt(events.digest, 16));
-    for (const { message } of region.logLines) original.log(`in another region: ${message}`);
-  }
+  await runSecondRegion(async () => {
+    try {
+      region.startAll();
+      await drill(context);
+    } finally {
+      region.dispose();
+      original.events.addToDigest(Number.parseInt(events.digest, 16));
+      for (const { message } of region.logLines) original.log(`in another region: ${message}`);
+    }
+  });
 }
 
 /** Archives all chosen entries by running a scrub, which does that first. */

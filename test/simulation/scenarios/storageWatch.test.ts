@@ -10,6 +10,8 @@ import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { Overlay } from '../../../src/storage/items/overlay.ts';
 import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import { mixUpDrills } from '../drills/mixUpDrills.ts';
+import { FaultTrial } from '../faultTrial.ts';
 import { StorageWatch } from '../storage/storageWatch.ts';
 
 const limits = { ...defaultLimits, truncateAfterSlots: 1, floorMs: 100, commitMs: 200 };
@@ -41,6 +43,23 @@ afterEach(() => void vi.restoreAllMocks());
 
 it('the storage checks find no violation in a correct region', async () => {
   expect(await firstViolation()).toBeUndefined();
+});
+
+it('the storage checks ignore a second region whose groups have the same numbers', async () => {
+  const trial = new FaultTrial(1, {});
+  const watch = new StorageWatch(trial.region, 1);
+  try {
+    await trial.start();
+    await mixUpDrills.foreignArchive(trial.context);
+    expect(watch.check()).toBeUndefined();
+    const checksBefore = watch.counts['item commits checked']!;
+    await trial.context.advance(3_000_000);
+    expect(watch.check()).toBeUndefined();
+    expect(watch.counts['item commits checked']).toBeGreaterThan(checksBefore);
+  } finally {
+    watch.stop();
+    trial.region.dispose();
+  }
 });
 
 it('finds a write that is missing from a commit', async () => {

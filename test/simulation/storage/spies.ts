@@ -1,6 +1,8 @@
+import { isSecondRegionRunning } from '../secondRegion.ts';
+
 /**
  * Wraps methods for the duration of one simulation run, and collects the violations that the
- * wrappers find.
+ * wrappers find. The wrappers do not see the calls of a second region.
  */
 export class Spies {
   /** The first violation. */
@@ -11,7 +13,11 @@ export class Spies {
 
   wrap<T, K extends keyof T>(owner: T, name: K, wrapper: (original: T[K]) => T[K]): void {
     const original = owner[name];
-    owner[name] = wrapper(original);
+    const wrapped = wrapper(original);
+    owner[name] = function (this: unknown, ...args: unknown[]): unknown {
+      const method = isSecondRegionRunning() ? original : wrapped;
+      return Reflect.apply(method as (...args: unknown[]) => unknown, this, args);
+    } as T[K];
     this.#undoCallbacks.push(() => (owner[name] = original));
   }
 

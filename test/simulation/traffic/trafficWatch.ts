@@ -15,8 +15,8 @@ import { readRequest, readResponse } from '../../../src/services/requests/reques
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { encodeValue } from '../../../src/services/requests/values.ts';
 import { ByteReader } from '../../../src/platform/bytes.ts';
-import { EventQueue } from '../events.ts';
 import type { Tap } from '../network.ts';
+import { isSecondRegionRunning } from '../secondRegion.ts';
 import type { SimulatedProcess } from '../simulatedProcess.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { LeaseFrameChecker } from './leaseFrames.ts';
@@ -209,13 +209,12 @@ export class TrafficWatch {
     const onApplied = (group: number, slot: number, command: Command): void =>
       this.#report(this.#responseChecker.onApplied(group, slot, command));
     const stopRoundTripChecks = watchRoundTrips((failure) => this.#report(failure));
-    const onStepTaken = (step: unknown): void =>
-      this.#responseChecker.onStepTaken(step as AppliedStep);
-    const { events } = this.#region;
+    const onStepTaken = (step: unknown): void => {
+      if (!isSecondRegionRunning()) this.#responseChecker.onStepTaken(step as AppliedStep);
+    };
     // Every chosen command that a replica applies passes through this method.
     Items.prototype.copy = function (this: Items, first, commands) {
-      // Some drills start another region, whose groups have the same numbers.
-      if ((EventQueue.running ?? events) === events)
+      if (!isSecondRegionRunning())
         commands.forEach((command, i) => onApplied(this.group, first + i, command));
       copy.call(this, first, commands);
     };

@@ -15,6 +15,7 @@ import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.t
 import { Items } from '../../../src/services/replica/items.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { guardOf } from '../../../src/storage/placement.ts';
+import { isSecondRegionRunning } from '../secondRegion.ts';
 import type { StepChecker } from '../stepChecker.ts';
 import { ChosenItems } from './chosenItems.ts';
 import { ChosenSteps } from './chosenSteps.ts';
@@ -61,7 +62,7 @@ class TransactionChecker {
    * Runs `action` on the group's steps. Errors are recorded, never thrown into the code under test.
    */
   withGroup(group: number, action: (steps: ChosenSteps) => void): void {
-    if (this.failure !== undefined) return;
+    if (this.failure !== undefined || isSecondRegionRunning()) return;
     const steps =
       this.#stepsByGroup.get(group) ??
       new ChosenSteps(group, this.#chosenItems.baseOf(group), (effectiveStep) =>
