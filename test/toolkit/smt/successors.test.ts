@@ -59,7 +59,7 @@ const modelsWithRecordedGraphs = [
   'scrub/MCScrub-Flip',
   'wal/MCWal-Crash',
   'admission/MCGlobalAdmissionRestart',
-  'admission/MCGlobalAdmissionThree',
+  'admission/MCGlobalAdmissionTwo',
   'detection/MCFailureDetector-Gray',
   'repair/MCRepair-Three',
 ];
