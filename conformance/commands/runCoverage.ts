@@ -1,11 +1,16 @@
 /**
  * Implements `bisim coverage`, which reports how much of each spec the runs of its binding covered.
  */
+import { dirname, resolve } from 'node:path';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { bindingFiles } from '../model/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../report/schemas/coverageReport.ts';
 import { formatColumns, formatInteger } from '../report/columns.ts';
-import { exitCodes } from '../verdict/exitCodes.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
+import { conclusionText } from '../report/conclusionText.ts';
+import { conclude, type Conclusion } from '../verdict/conclude.ts';
+import { mergeFindings } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -25,6 +30,7 @@ export async function runCoverage(
   const { config, trace = [], timeout, memory, ...rest } = flags;
   validateArguments(paths, flags);
   const { signal, cwd: from, environment } = context;
+  const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)), from);
   const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
   const results: BindingCoverage[] = [];
   try {
@@ -52,7 +58,7 @@ export async function runCoverage(
   } finally {
     progress.end();
   }
-  return buildOutcome(results, {
+  return buildOutcome(results, policy, {
     seconds: (performance.now() - startedAt) / 1000,
     aborted: signal.aborted,
   });
@@ -78,29 +84,31 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
 
 function buildOutcome(
   results: readonly BindingCoverage[],
+  policy: GapPolicy,
   { seconds, aborted }: { readonly seconds: number; readonly aborted: boolean },
 ): Outcome {
-  const verdict = (['violation', 'unknown'] as const).find((failing) =>
-    results.some((result) => result.verdict === failing),
-  );
+  const findings = mergeFindings(results.map((each) => each.findings));
+  const { claims, gaps, strict, ...conclusion } = conclude(findings, policy);
   const bindings = results.map(({ covered }) => covered);
   const report: CoverageReport = {
     schema: 'bisim.coverage.1',
-    verdict: verdict ?? 'ok',
+    verdict: reportVerdict(conclusion),
     bindings,
     seconds,
+    claims,
+    gaps,
+    strict,
   };
-  const verdictExitCode =
-    verdict === undefined
-      ? exitCodes.ok
-      : verdict === 'violation'
-        ? exitCodes.violation
-        : exitCodes.inconclusive;
+  const isGap = (problem: string): boolean => gaps.some(({ text }) => text === problem);
+  const shown = bindings.map((each) => ({
+    ...each,
+    problems: each.problems.filter((p) => !isGap(p)),
+  }));
   return {
-    exitCode: aborted ? exitCodes.interrupted : verdictExitCode,
+    exitCode: conclude({ ...findings, isInterrupted: aborted }, policy).exitCode,
     report,
-    text: bindings.map(formatCoverage).join('\n'),
-    cases: results.map(toReportCase),
+    text: shown.map(formatCoverage).join('\n') + conclusionText(report),
+    cases: results.map((result) => toReportCase(result, policy)),
     page: {
       title: 'Coverage of the spec',
       verdict: report.verdict,
@@ -111,12 +119,16 @@ function buildOutcome(
       coverage: bindings.flatMap(({ binding: group, actions }) =>
         actions.map(({ action, edges, reached }) => ({ group, action, edges, reached })),
       ),
-      problems: bindings.flatMap(({ problems }) => problems),
+      problems: shown.flatMap(({ problems }) => problems),
     },
   };
 }
 
-function toReportCase({ covered, verdict }: BindingCoverage): ReportCase {
+const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>
+  verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
+
+function toReportCase({ covered, findings }: BindingCoverage, policy: GapPolicy): ReportCase {
+  const { verdict } = conclude(findings, policy);
   const { binding, model, problems } = covered;
   const [message] = problems;
   return {

@@ -5,12 +5,13 @@
  *
  * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
  */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { recordedBindingFiles } from '../model/bindingFiles.ts';
+import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { specFiles } from '../model/specFiles.ts';
-import { exitCodes, type ExitCode } from '../verdict/exitCodes.ts';
+import { conclusionText } from '../report/conclusionText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
 import type { ReportPage, BehaviourView } from '../report/reportPage.ts';
@@ -36,13 +37,6 @@ interface Context {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
-const exitCodeByVerdict: Readonly<Record<ValidateOutcome['verdict'], ExitCode>> = {
-  ok: exitCodes.ok,
-  violation: exitCodes.violation,
-  error: exitCodes.violation,
-  unknown: exitCodes.inconclusive,
-};
-
 export async function runValidate(
   path: string,
   files: readonly string[],
@@ -53,6 +47,7 @@ export async function runValidate(
   const { timeout, memory, jar, merge } = flags;
   const target = await resolveTarget(path, flags, cwd);
   const options: ValidateOptions = {
+    gaps: await readGapPolicy(dirname(resolve(cwd, path)), cwd),
     merge,
     keepRuns: true,
     from: cwd,
@@ -81,7 +76,7 @@ async function followLog(
   target: ValidationTarget,
   [log, ...others]: readonly string[],
   options: ValidateOptions,
-  { signal, progress: sink, environment = {} }: Context,
+  { progress: sink, environment = {} }: Context,
 ): Promise<Outcome> {
   if (log === undefined || others.length > 0) {
     const advice = 'Name one file, or - for standard input. To merge files, omit --follow.';
@@ -89,9 +84,7 @@ async function followLog(
   }
   const progress = createFollowProgress(log === '-' ? 'stdin' : log, { sink, environment });
   try {
-    const outcome = await followTrace(target, log, { ...options, ...progress });
-    const isInterrupted = signal.aborted && outcome.verdict === 'unknown';
-    return buildOutcome(outcome, target, isInterrupted ? exitCodes.interrupted : undefined);
+    return buildOutcome(await followTrace(target, log, { ...options, ...progress }), target);
   } finally {
     progress.end();
   }
@@ -133,38 +126,32 @@ async function resolveTarget(
   };
 }
 
-function buildOutcome(
-  outcome: ValidateOutcome,
-  { binding, files }: ValidationTarget,
-  exitCode = exitCodeByVerdict[outcome.verdict],
-): Outcome {
-  const report = buildReport(outcome, exitCode);
+function buildOutcome(outcome: ValidateOutcome, { binding, files }: ValidationTarget): Outcome {
+  const report = buildReport(outcome);
   const name = binding?.name ?? outcome.spec;
-  const hasUnrecordedVariables = binding === undefined && outcome.hidden.length > 0;
+  // The notes and problems that are gaps are shown once, among the gaps.
+  const gapTexts = new Set(outcome.gaps.map(({ text }) => text));
+  const otherThanGaps = (texts: readonly string[]): string[] =>
+    texts.filter((text) => !gapTexts.has(text));
+  const problems = otherThanGaps(outcome.problems);
   const lines = [
-    ...outcome.traces.flatMap(traceLines),
-    ...outcome.problems.map((problem) => `problem: ${problem}`),
-    ...(hasUnrecordedVariables
-      ? [`not compared, as no recording names it: ${outcome.hidden.join(', ')}`]
-      : []),
-    ...(report.properties?.length ? [`properties checked: ${report.properties.join(', ')}`] : []),
-    ...(report.uncheckedProperties?.length
-      ? [`temporal properties not checked: ${report.uncheckedProperties.join(', ')}`]
-      : []),
+    ...outcome.traces.flatMap((trace) =>
+      traceLines({ ...trace, notes: otherThanGaps(trace.notes) }),
+    ),
+    ...problems.map((problem) => `problem: ${problem}`),
     ...coverageLines(outcome.coverage),
-    formatSummaryLine(report),
   ];
   return {
     exitCode: report.exitCode,
     report,
-    text: `${lines.join('\n')}\n`,
+    text: `${lines.join('\n')}\n${conclusionText(report)}${formatSummaryLine(report)}\n`,
     cases: outcome.traces.map((trace) => toReportCase(trace, name)),
-    page: buildPage(outcome, name, originOf(files)),
+    page: buildPage({ ...outcome, problems }, name, originOf(files)),
   };
 }
 
-function buildReport(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport {
-  const { matchedSteps, verdict, traces, ...rest } = outcome;
+function buildReport(outcome: ValidateOutcome): ValidateReport {
+  const { matchedSteps, verdict, exitCode, traces, ...rest } = outcome;
   const matchCountByAction = new Map<string, number>();
   for (const { actions } of matchedSteps) {
     for (const action of actions)
@@ -179,6 +166,8 @@ function buildReport(outcome: ValidateOutcome, exitCode: ExitCode): ValidateRepo
     verdict,
     exitCode,
     ...rest,
+    claims: [...rest.claims],
+    gaps: [...rest.gaps],
     problems: [...rest.problems],
     hidden: [...rest.hidden],
     uncheckedProperties: [...(rest.uncheckedProperties ?? [])],
@@ -203,14 +192,15 @@ function formatSummaryLine({
   const engineCount = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
   const checkers = [
     ...(engineCount > 0 ? [`${engineCount} checked by the engine`] : []),
-    tlc === '' ? 'TLC was not run' : `TLC ${tlc}, ${seconds.toFixed(1)} s`,
+    ...(tlc === '' ? [] : [`TLC ${tlc}, ${seconds.toFixed(1)} s`]),
   ];
-  const source = cached ? 'from the cache' : checkers.join(' · ');
   return [
     `${accepted} of ${traces.length} traces accepted`,
     `${matched} of ${events} events`,
-    `${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`,
-    source,
+    ...(knownBad.total === 0
+      ? []
+      : [`${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`]),
+    ...(cached ? ['from the cache'] : checkers),
   ].join(' · ');
 }
 

@@ -19,6 +19,7 @@ import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
 import { defaultLimits } from '../runtime/limits.ts';
 import { Cache } from '../sources/cache.ts';
 import { GraphSystem } from '../system/graphSystem.ts';
+import { gap, withSubject, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
 import { GraphMatch, stepsToRun, observedSteps } from '../validate/graphTrace.ts';
 import { decodeRun } from '../validate/decodeRun.ts';
 import { readTraces } from '../validate/readTraces.ts';
@@ -39,7 +40,7 @@ interface CoverOptions extends ReplayBindingOptions {
 
 export interface BindingCoverage {
   readonly covered: CoveredBinding;
-  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly findings: Findings;
 }
 
 interface CoverageData {
@@ -51,7 +52,9 @@ interface CoverageData {
   /** Where the coverage came from: trace files, or a description of the replay. */
   readonly from: string[];
   readonly problems: string[];
-  verdict: BindingCoverage['verdict'];
+  /** Those of the runs or traces that the coverage came from. */
+  readonly claims: Claim[];
+  readonly gaps: Gap[];
 }
 
 export async function coverBinding(
@@ -68,8 +71,6 @@ export async function coverBinding(
     ignored: boundModel.binding.ignored ?? [],
     recorded: recordedStepCounts,
   });
-  const isEmpty = summary.reached === 0 && recordedStepCounts.size === 0;
-  if (isEmpty && collected.verdict === 'ok') problems.push('no part of the spec was covered');
   const covered = {
     binding: boundModel.binding.name,
     model: boundModel.files.name,
@@ -77,10 +78,33 @@ export async function coverBinding(
     from: sources,
     problems,
   };
-  return {
-    covered,
-    verdict: isEmpty && collected.verdict === 'ok' ? 'violation' : collected.verdict,
-  };
+  return { covered, findings: coverageFindings(covered, collected) };
+}
+
+/** Adds a claim for each action that the runs have not claimed themselves. */
+function coverageFindings(
+  { binding, model: subject, actions, reached }: CoveredBinding,
+  { claims, gaps, recorded }: CoverageData,
+): Findings {
+  const claimed = new Set([...claims, ...gaps].map(({ name }) => name));
+  const actionClaims = actions
+    .filter(({ action, ignored }) => !ignored && !claimed.has(action))
+    .map((each): Claim => {
+      const evidence = Math.max(each.reached, each.recorded);
+      return { kind: 'action', name: each.action, subject, evidence, scope: 'sampled' };
+    });
+  const hasFailed =
+    claims.some(({ violation }) => violation) || gaps.some(({ isFatal }) => isFatal);
+  const isEmpty = reached === 0 && recorded.size === 0 && !hasFailed;
+  const next = 'Pass a run or a trace that takes a step.';
+  const emptyGap = gap('nothing-checked', 'no part of the spec was covered', {
+    name: binding,
+    next,
+  });
+  return withSubject(
+    { claims: [...claims, ...actionClaims], gaps: isEmpty ? [emptyGap, ...gaps] : gaps },
+    subject,
+  );
 }
 
 async function collectFromReplay(
@@ -96,8 +120,11 @@ async function collectFromReplay(
     graph,
   } = await replayBinding(boundModel, { ...rest, ...(mode && { mode }) });
   const model = graph!;
-  const { phases = [] } = report;
-  for (const warning of report.warnings ?? []) options.onWarning?.(`warning: ${warning}`);
+  const { phases = [], claims = [], gaps = [], warnings = [] } = report;
+  for (const warning of warnings) {
+    if (!gaps.some(({ text }) => warning.includes(text)))
+      options.onWarning?.(`warning: ${warning}`);
+  }
   const problems = report.failures.map(({ text }) => text);
   if (report.reason !== null) problems.push(report.reason);
   return {
@@ -108,7 +135,8 @@ async function collectFromReplay(
       `replay of ${phases.length > 1 ? phases.map(({ name }) => `${name}s`).join(', ') : report.mode}`,
     ],
     problems,
-    verdict: report.verdict,
+    claims: [...claims],
+    gaps: [...gaps],
   };
 }
 
@@ -125,7 +153,8 @@ async function collectFromFiles(
     recorded: new Map<string, number>(),
     from: [...options.files],
     problems: [],
-    verdict: 'ok',
+    claims: [],
+    gaps: [],
   };
   const recordingFiles = options.files.filter((file) => isRecording(resolve(cwd, file)));
   const stateTraceFiles = options.files.filter((file) => !recordingFiles.includes(file));
@@ -194,14 +223,22 @@ function addStateTraces(
       recordedStepCounts.set(action, (recordedStepCounts.get(action) ?? 0) + 1);
     }
     const { verdict, matched } = match.result;
-    if (verdict === 'accepted') continue;
-    if (collected.verdict !== 'violation')
-      collected.verdict = verdict === 'rejected' ? 'violation' : verdict;
+    const name = files[i] ?? `${files.at(-1)}#${i + 1}`;
     const problem =
       verdict === 'rejected'
         ? 'is not allowed by the model at that point'
         : 'has too many paths to it';
-    problems.push(`${files[i]!}: state ${matched + 2} ${problem}`);
+    const text = `${name}: state ${matched + 2} ${problem}`;
+    if (verdict !== 'accepted') problems.push(text);
+    if (verdict === 'unknown') collected.gaps.push(gap('unfinished', text, { name }));
+    collected.claims.push({
+      kind: 'trace',
+      name,
+      subject: binding.name,
+      evidence: Math.max(0, matched),
+      scope: 'exhaustive',
+      ...(verdict === 'rejected' && { violation: text }),
+    });
   }
 }
 
@@ -228,8 +265,10 @@ async function addRecordings(
     collected,
     validated: validation,
   });
-  if (validation.verdict === 'ok') return;
-  collected.verdict = validation.verdict === 'violation' ? 'violation' : 'unknown';
+  collected.claims.push(...validation.claims);
+  collected.gaps.push(...validation.gaps);
+  if (validation.verdict === 'error')
+    collected.gaps.push(...validation.problems.map((text) => gap('undecided', text)));
   const rejected = validation.traces.filter(({ verdict }) => verdict !== 'accepted');
   for (const { name, matched, events } of rejected)
     problems.push(`${name}: ${matched} of ${events} events are steps of the spec`);
@@ -250,7 +289,11 @@ async function markRecordedEdges(
     readonly validated: ValidateOutcome;
   },
 ): Promise<void> {
-  const { model, takenEdges, problems } = context.collected;
+  const { model, takenEdges, problems, gaps } = context.collected;
+  const leaveGraph = (name: string, text: string): void => {
+    problems.push(text);
+    gaps.push(gap('beyond-graph', text, { name }));
+  };
   const { graph, facts } = model;
   const rules = bindingRules(boundModel.binding);
   const spec = await loadTargetModel(boundModel, context.options);
@@ -264,7 +307,8 @@ async function markRecordedEdges(
     const trace = { ...mergedTrace, events: sortByMatchOrder(mergedTrace.events, steps) };
     // A run that overrides the constants is not a path in this graph.
     if (trace.constants.size > 0) {
-      problems.push(
+      leaveGraph(
+        trace.name,
         `${trace.name}: it overrides the model's constants, so it adds no graph coverage`,
       );
       continue;
@@ -276,7 +320,8 @@ async function markRecordedEdges(
     const matchedInGraph = Math.max(0, match.result.matched);
     if (matchedInGraph === matched) continue;
     const { file, line } = trace.events[matchedInGraph]!;
-    problems.push(
+    leaveGraph(
+      trace.name,
       `${file}:${line}: from here on the run is beyond the bounds of the model's graph`,
     );
   }

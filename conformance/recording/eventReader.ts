@@ -9,6 +9,8 @@ import { repeatedKeys, repeatedKeyText, withExactValues } from '../value/exactJs
 import { isObject } from '../value/isObject.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
+import type { GapId } from '../verdict/gapKinds.ts';
 import type { ChangeKind, PartChange } from './change.ts';
 import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
 import { assignLanes } from './lanes.ts';
@@ -19,6 +21,7 @@ import type {
   Recording,
   Values,
 } from './recording.ts';
+import { joinRemarks, type Remarks } from './remarks.ts';
 import { parseSpan } from './times.ts';
 import { UnreadFields } from './unreadFields.ts';
 
@@ -89,7 +92,8 @@ export class EventReader {
   #previousEvent: RecordedEvent | undefined;
   #count = 0;
   readonly #unreadFields = new UnreadFields();
-  readonly #notes: string[] = [];
+  readonly #notes: (string | Gap)[] = [];
+  readonly #gapIds = new Set<GapId>();
   readonly #notedTopics = new Set<string>();
   readonly #inconclusiveReasons: string[] = [];
   #line = 0;
@@ -112,12 +116,12 @@ export class EventReader {
     return this.#count;
   }
 
-  get notes(): string[] {
+  get remarks(): Required<Remarks> {
     const { name } = this.#options;
     const malformedLineNotes = this.#malformedLine
       ? [`${name}:${this.#malformedLine.line}: ${this.#malformedLine.reason}`]
       : [];
-    return [...this.#notes, ...malformedLineNotes, ...this.#unreadFields.notes(name)];
+    return joinRemarks([...this.#notes, ...malformedLineNotes, ...this.#unreadFields.gaps(name)]);
   }
 
   lines(texts: Iterable<string>): void {
@@ -184,7 +188,7 @@ export class EventReader {
       constants: this.#constants,
       start: this.#start,
       events: assignLanes(this.#events),
-      notes: this.notes,
+      ...this.remarks,
       // The reasons why validation is inconclusive even if every event conforms.
       doubts: this.#inconclusiveReasons,
     };
@@ -203,17 +207,23 @@ export class EventReader {
     if (this.#notes.length < notesMax) this.#notes.push(text);
   }
 
-  /** Adds a note for only the first line with this topic. */
-  protected noteOnce(topic: string, line: number, text: string): void {
+  /** The first gap of each kind is kept even beyond the limit on notes. */
+  #addGap(id: GapId, line: number, text: string): void {
+    if (this.#notes.length >= notesMax && this.#gapIds.has(id)) return;
+    this.#gapIds.add(id);
+    const file = this.#options.name;
+    this.#notes.push(gap(id, `${file}:${line}: ${text}`, { location: { file, line } }));
+  }
+
+  /** Adds a gap for only the first line with this topic. */
+  protected addGapOnce(id: GapId, topic: string, line: number, text: string): void {
     if (this.#notedTopics.has(topic)) return;
     this.#notedTopics.add(topic);
-    this.addNote(`${this.#options.name}:${line}: ${text}`);
+    this.#addGap(id, line, text);
   }
 
   protected noteTruncated(line: number): void {
-    this.addNote(
-      `${this.#options.name}:${line}: skipped a truncated line, probably left by a crash`,
-    );
+    this.#addGap('truncated-recording', line, 'skipped a truncated line, probably left by a crash');
   }
 
   #failOnMalformedLine(): never {
@@ -235,7 +245,12 @@ export class EventReader {
     for (const repeated of repeatedKeys(text)) {
       const readFields = 'bisim' in json ? headerLineFields : eventFields;
       if (!readFields.includes(repeated.field!))
-        this.noteOnce('repeated', this.#line, `${repeatedKeyText(repeated)}, which is not read`);
+        this.addGapOnce(
+          'ignored-field',
+          'repeated',
+          this.#line,
+          `${repeatedKeyText(repeated)}, which is not read`,
+        );
       else
         throw new UsageError(
           'bad-trace',
@@ -249,7 +264,7 @@ export class EventReader {
   #readHeader(json: Json): void {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
-      this.addNote(`${this.#options.name}:${this.#line}: the recorder stopped here: ${reason}`);
+      this.#addGap('truncated-recording', this.#line, `the recorder stopped here: ${reason}`);
       if (!sizeLimitReason.test(reason) && this.#inconclusiveReasons.length < notesMax)
         this.#inconclusiveReasons.push(
           `${this.#options.name}:${this.#line}: later events were not recorded`,
@@ -279,11 +294,10 @@ export class EventReader {
     if (constants !== undefined) this.#mergeRestartConstants(constants);
     // A crash changes variables, and the event that records it may come after this header, so the
     // header's state cannot be checked.
-    const uncheckedStateNote =
-      state === undefined ? '' : '; the state in this header is not checked';
-    this.addNote(
-      `${this.#options.name}:${this.#line}: the process restarted its recording here${uncheckedStateNote}`,
-    );
+    const text = 'the process restarted its recording here';
+    if (state === undefined) this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
+    else
+      this.#addGap('ignored-field', this.#line, `${text}; the state in this header is not checked`);
   }
 
   #mergeRestartConstants(constants: unknown): void {
@@ -291,8 +305,10 @@ export class EventReader {
     const restartConstants = this.#parseValues(constants, 'constants');
     for (const [name, value] of restartConstants) {
       if (table.intern(this.#constants.get(name) ?? value) !== table.intern(value))
-        this.addNote(
-          `${this.#options.name}:${this.#line}: the constant ${name} differs; using the value from the first header`,
+        this.#addGap(
+          'ignored-field',
+          this.#line,
+          `the constant ${name} differs; using the value from the first header`,
         );
     }
     this.#constants = new Map([...restartConstants, ...this.#constants]);
@@ -316,7 +332,9 @@ export class EventReader {
     if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
     const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${intendedField}\`?`;
-    if (!this.#notes.includes(message)) this.addNote(message);
+    if (this.#notedTopics.has(message)) return;
+    this.#notedTopics.add(message);
+    this.#notes.push(gap('ignored-field', message));
   }
 
   #readEvent(json: Json): void {

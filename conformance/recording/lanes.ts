@@ -7,9 +7,10 @@
  * sequential process orders them.
  */
 import { UsageError } from '../sources/usageError.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { causesOf, type Cause } from './causes.ts';
 import type { RecordedEvent } from './recording.ts';
-import { compareTimes, type Span } from './times.ts';
+import { compareTimes, endsBefore, type Span } from './times.ts';
 
 const hasTimes = ({ span }: RecordedEvent): boolean => span !== undefined;
 
@@ -71,6 +72,31 @@ export function sortByTime(events: readonly RecordedEvent[]): readonly RecordedE
     cursors[nextLane]! += 1;
   }
   return ordered;
+}
+
+/**
+ * Finds the events that `order` puts after a later line of their process, although their times do
+ * not require it. That is right for concurrent calls, but not for a sequential process whose times
+ * overlap only because they have a margin for clock skew.
+ */
+export function reorderedLines(order: readonly RecordedEvent[]): Gap[] {
+  const lastLines = new Map<string, RecordedEvent>();
+  let first: readonly [RecordedEvent, RecordedEvent] | undefined;
+  let count = 0;
+  for (const event of order) {
+    if (event.span === undefined) continue;
+    const key = `${event.file}\n${event.process}`;
+    const later = lastLines.get(key);
+    if (later === undefined || later.clock < event.clock) lastLines.set(key, event);
+    else if (!endsBefore(later.span!, event.span)) {
+      first ??= [event, later];
+      count += 1;
+    }
+  }
+  if (first === undefined) return [];
+  const [{ file, line, process }, later] = first;
+  const text = `${file}:${line}: this event of ${process} was matched after line ${later.line}, as their times overlap`;
+  return [gap('reordered-process', text, { count, location: { file, line } })];
 }
 
 function throwCycleError(waiting: readonly RecordedEvent[]): never {

@@ -35,7 +35,10 @@ export interface MappedHeader {
 
 type MappedItem = MappedEvent | { readonly header: MappedHeader } | undefined | null;
 
-/** Nothing (the line is skipped), an event, header fields, or an iterable of these. */
+/**
+ * An event, header fields, or an iterable of these. Null or an empty array skips a line on purpose.
+ * Undefined skips it too, but is reported as a gap.
+ */
 export type MappedLine = MappedItem | Iterable<MappedItem>;
 
 /**
@@ -53,17 +56,27 @@ export interface MappingModule {
   readonly map: LogMapping;
   readonly header?: unknown;
   readonly end?: (() => MappedLine) | undefined;
+  /** The names of its other exports, one of which may be a misnamed `header` or `end`. */
+  readonly unreadExports?: readonly string[];
 }
+
+const interopExports = ['__esModule', 'module.exports'];
 
 /** Loads a new instance of the mapping, which shares no variables with earlier ones. */
 export async function loadMapping(path: string): Promise<MappingModule> {
   const exported: unknown = await loadModule(path, { alwaysTranspile: true });
   // CommonJS modules export the function itself.
-  const { default: map = exported, header, end } = (exported ?? {}) as Record<string, unknown>;
+  const {
+    default: map = exported,
+    header,
+    end,
+    ...others
+  } = (exported ?? {}) as Record<string, unknown>;
   const next = 'Write `export default (text) => ({ action: … })`. See docs/bisim/logs.md.';
   if (typeof map !== 'function')
     throw new UsageError('mapping', `the default export of ${path} is not a function`, next);
   if (end !== undefined && typeof end !== 'function')
     throw new UsageError('mapping', `the export \`end\` of ${path} is not a function`, next);
-  return { path, map: map as LogMapping, header, end: end as MappingModule['end'] };
+  const unreadExports = Object.keys(others).filter((name) => !interopExports.includes(name));
+  return { path, map: map as LogMapping, header, end: end as MappingModule['end'], unreadExports };
 }

@@ -10,6 +10,7 @@ import { createContext, Script, type Context } from 'node:vm';
 import { UsageError } from '../sources/usageError.ts';
 import { repeatedKeys, repeatedKeyText } from '../value/exactJson.ts';
 import { isModelValue } from '../value/value.ts';
+import { gap } from '../verdict/findings.ts';
 import type { Change } from './change.ts';
 import { BadValueError } from './decodeValue.ts';
 import {
@@ -22,11 +23,12 @@ import {
 } from './eventReader.ts';
 import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Recording } from './recording.ts';
+import { joinRemarks } from './remarks.ts';
 
 type Json = Record<string, unknown>;
 
 const mappingHint =
-  'Correct the mapping, or return nothing to skip such lines. See docs/bisim/logs.md.';
+  'Correct the mapping, or return null to skip such lines. See docs/bisim/logs.md.';
 const mappedEventFields = [...eventFields, 'line'];
 const depthMax = 200;
 
@@ -46,6 +48,9 @@ export class MappedReader extends EventReader {
   /** Starts at 1 so that the exported header is attributed to the first line. */
   #line = 1;
   #linesRead = 0;
+  /** The lines for which the mapping returned undefined, as it does if no pattern matches. */
+  readonly #unmapped = { count: 0, first: 0 };
+  /** The lines that it skipped on purpose. */
   #linesSkipped = 0;
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
@@ -82,10 +87,15 @@ export class MappedReader extends EventReader {
     this.#line += 1;
     if (text.trim() === '') return;
     const position = { file: this.#file, line: this.#line };
-    const items = this.#callMapping(() => this.#mapping.map(text, position), text);
+    let result: MappedLine;
+    const items = this.#callMapping(() => (result = this.#mapping.map(text, position)), text);
     this.#linesRead += 1;
-    if (items.length === 0) this.#linesSkipped += 1;
-    else this.#noteRepeatedKey(text);
+    if (items.length > 0) this.#noteRepeatedKey(text);
+    else if (result === null || Array.isArray(result)) this.#linesSkipped += 1;
+    else {
+      this.#unmapped.count += 1;
+      this.#unmapped.first ||= this.#line;
+    }
     for (const item of items) this.#addItem(item, text);
   }
 
@@ -99,7 +109,8 @@ export class MappedReader extends EventReader {
       return; // The line is not JSON.
     }
     if (repeated !== undefined && isCompleteJsonObject(json))
-      this.noteOnce(
+      this.addGapOnce(
+        'ignored-field',
         'repeated',
         this.#line,
         `${repeatedKeyText(repeated)}; JSON.parse keeps only its last value`,
@@ -119,7 +130,8 @@ export class MappedReader extends EventReader {
     const restored = written.at(side === 'begin' ? 0 : -1);
     if (restored !== undefined) event[side] = { '#bigint': restored };
     else
-      this.noteOnce(
+      this.addGapOnce(
+        'rounded-time',
         'rounded',
         this.#line,
         `the mapping's \`${side}\` is a number beyond 2^53, so the order of nearby events may be lost; return a bigint`,
@@ -146,13 +158,26 @@ export class MappedReader extends EventReader {
     if (end !== undefined)
       this.#runWithTimeout(() => this.#callMapping(end).forEach((item) => this.#addItem(item)));
     this.#emitHeader();
+    // These decide the gaps, which are cached with the verdict.
+    this.#hash?.update(JSON.stringify([this.#unmapped, this.#mapping.unreadExports]));
   }
 
   override recording(): Recording {
     const recording = super.recording();
-    if (this.#linesSkipped === 0) return recording;
-    const note = `${this.#file}: the mapping returned nothing for ${this.#linesSkipped} of ${this.#linesRead} lines`;
-    return { ...recording, notes: [...recording.notes, note] };
+    const [file, { count, first: line }] = [this.#file, this.#unmapped];
+    const textFor = (what: string, lines: number): string =>
+      `${file}: the mapping ${what} ${lines} of ${this.#linesRead} lines`;
+    const skipped = this.#linesSkipped === 0 ? [] : [textFor('skipped', this.#linesSkipped)];
+    const next = `Map line ${line} and those like it, or return null if they do not matter.`;
+    const details = { next, location: { file, line } };
+    const unmapped =
+      count === 0 ? [] : [gap('unmapped-lines', textFor('returned nothing for', count), details)];
+    const unread = (this.#mapping.unreadExports ?? []).map((name) =>
+      gap('ignored-field', `${basename(this.#mapping.path)}: the export ${name} is not read`, {
+        next: 'A mapping exports only its default function, `header` and `end`.',
+      }),
+    );
+    return { ...recording, ...joinRemarks([recording, ...skipped, ...unmapped, ...unread]) };
   }
 
   override fail(message: string): never {

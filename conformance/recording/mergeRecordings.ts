@@ -11,16 +11,17 @@
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { ValueTable } from '../value/table.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { sortByTime } from './lanes.ts';
 import type { Recording, RecordedEvent, RecordedStart, Values } from './recording.ts';
+import { joinRemarks, type Remarks } from './remarks.ts';
 
 /** One run, with its events in the order in which they are checked. */
-export interface MergedTrace {
+export interface MergedTrace extends Remarks {
   readonly name: string;
   readonly constants: Values;
   readonly starts: readonly RecordedStart[];
   readonly events: readonly RecordedEvent[];
-  readonly notes: readonly string[];
   /** Notes to show only if the run is rejected. */
   readonly rejectionNotes?: readonly string[];
   /** Reasons why validation is inconclusive even if every event conforms. */
@@ -47,11 +48,8 @@ export function mergeRecordings(
 function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const [first] = recordings;
   const events = recordings.flatMap((each) => each.events);
-  const notes = [...recordings.flatMap((each) => each.notes), ...unreadArguments(events)];
-  const inconclusiveReasons = [
-    ...recordings.flatMap((each) => each.doubts ?? []),
-    ...vacuityWarnings(events),
-  ];
+  const remarks = joinRemarks([...recordings, ...unreadArguments(events)]);
+  const inconclusiveReasons = recordings.flatMap((each) => each.doubts ?? []);
   const starts = recordings.flatMap(({ start }) => (start === undefined ? [] : [start]));
   const constants = constantsOf(recordings);
   const isTimed = recordings.some(({ events }) => events.some(({ span }) => span !== undefined));
@@ -62,51 +60,57 @@ function mergeRun(recordings: readonly Recording[]): MergedTrace {
       constants,
       starts,
       events: ordered,
-      notes,
+      ...remarks,
       doubts: inconclusiveReasons,
     };
   }
   assertDistinct(recordings);
   const name = first!.run ?? recordings.map(({ file }) => file).join(' + ');
-  notes.push(...unknownSenders(recordings, events));
+  const { notes, gaps } = joinRemarks([remarks, ...unknownSenders(recordings, events)]);
   const ordered = isTimed ? sortByTime(events) : events.sort(byClock);
-  return { name, constants, starts, events: ordered, notes, doubts: inconclusiveReasons };
+  const allGaps = [...gaps, ...missingOrder(name, recordings)];
+  const doubts = inconclusiveReasons;
+  return { name, constants, starts, events: ordered, notes, gaps: allGaps, doubts };
 }
 
-/** An event without an action and without changes matches any step of any spec. */
-const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =>
-  actions.length > 0 || (changed !== undefined && (changed.size > 0 || !partial));
+const hasOrder = ({ span, heard, heardFrom = {}, jumped }: RecordedEvent): boolean =>
+  span !== undefined ||
+  jumped === true ||
+  Boolean(heard?.length) ||
+  Object.keys(heardFrom).length > 0;
+
+function missingOrder(name: string, recordings: readonly Recording[]): Gap[] {
+  const active = recordings.filter(({ events }) => events.length > 0);
+  if (active.length < 2 || active.some(({ events }) => events.some(hasOrder))) return [];
+  return [
+    gap('unordered-processes', `${name}: no time or message orders its ${active.length} files`),
+  ];
+}
 
 const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
   actions.length === 0 && (args[0]?.size ?? 0) > 0;
 
-function vacuityWarnings(events: readonly RecordedEvent[]): string[] {
-  const [first] = events;
-  if (first === undefined || events.some(constrainsStep)) return [];
-  return [`${first.file}: no event names an action or a change: nothing was checked`];
-}
-
-export function unreadArguments(events: readonly RecordedEvent[]): string[] {
+export function unreadArguments(events: readonly RecordedEvent[]): Gap[] {
   const first = events.find(hasUnreadArguments);
   if (first === undefined) return [];
-  return [`${first.file}:${first.line}: arguments without an action are not compared`];
+  const text = `${first.file}:${first.line}: arguments without an action are not compared`;
+  return [gap('ignored-field', text, { next: 'Record the action with its arguments.' })];
 }
 
 /**
- * Reports the senders of received messages (`heardFrom`) that have no recording. These are notes
+ * Reports the senders of received messages (`heardFrom`) that have no recording. These are gaps
  * rather than errors, because a process may send messages without recording.
  */
-function unknownSenders(
-  recordings: readonly Recording[],
-  events: readonly RecordedEvent[],
-): string[] {
+function unknownSenders(recordings: readonly Recording[], events: readonly RecordedEvent[]): Gap[] {
   const known = new Set([...recordings, ...events].map(({ process }) => process));
   return events.flatMap(({ file, line, heardFrom = {} }) => {
     const unrecorded = Object.keys(heardFrom).filter((name) => !known.has(name));
     for (const name of unrecorded) known.add(name);
-    return unrecorded.map(
-      (name) =>
+    return unrecorded.map((name) =>
+      gap(
+        'unordered-processes',
         `${file}:${line}: process ${name} has no recording, so its earlier events impose no order`,
+      ),
     );
   });
 }

@@ -3,6 +3,7 @@
  */
 import type { TlaValue } from '../value/value.ts';
 import type { PartChange } from './change.ts';
+import type { Remarks } from './remarks.ts';
 import type { Span } from './times.ts';
 
 /**
@@ -65,7 +66,7 @@ export interface RecordedStart {
   readonly isSnapshot?: boolean;
 }
 
-export interface Recording {
+export interface Recording extends Remarks {
   readonly file: string;
   readonly process: string;
   /** The name that the recordings of all processes of one run share. */
@@ -74,8 +75,6 @@ export interface Recording {
   readonly constants: Values;
   readonly start: RecordedStart | undefined;
   readonly events: readonly RecordedEvent[];
-  /** Remarks for the user, for example that a line was truncated or that the recorder stopped. */
-  readonly notes: readonly string[];
   /** Reasons why validation is inconclusive even if every event conforms. */
   readonly doubts?: readonly string[];
 }

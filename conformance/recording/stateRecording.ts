@@ -7,10 +7,12 @@ import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { isModelValue } from '../value/value.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { integerMax } from './decodeValue.ts';
 import { encodeValue, type JsonValue } from './encodeValue.ts';
 import type { EventReader } from './eventReader.ts';
 import type { RecordedChange, Recording, Values } from './recording.ts';
+import { joinRemarks } from './remarks.ts';
 import { UnreadFields } from './unreadFields.ts';
 
 /** `declared` names the spec's constants, which the trace's `params` may override. */
@@ -46,8 +48,8 @@ export function stateRecording(
   });
   const start = { file, line: 0, values: stateAt(0) };
   const constants = constantsOf(trace, declared);
-  const notes = notesOf(trace, file, constants);
-  return { file, process: file, run: undefined, constants, start, events, notes };
+  const remarks = joinRemarks(gapsOf(trace, file, constants));
+  return { file, process: file, run: undefined, constants, start, events, ...remarks };
 }
 
 /**
@@ -80,7 +82,7 @@ export function mappedStateRecording(
   return {
     ...recording,
     events: recording.events.map((event) => ({ ...event, hasSpareArgs })),
-    notes: [...recording.notes, ...notesOf(trace, recording.file, constants)],
+    ...joinRemarks([recording, ...gapsOf(trace, recording.file, constants)]),
   };
 }
 
@@ -106,11 +108,14 @@ function constantsOf({ params }: NamedTrace, declared: readonly string[]): Value
   return constants;
 }
 
-function notesOf({ loop, params }: NamedTrace, file: string, constants: Values): string[] {
+function gapsOf({ loop, params }: NamedTrace, file: string, constants: Values): Gap[] {
   const unreadFields = new UnreadFields();
   unreadFields.add(Object.fromEntries(params ?? []), [...constants.keys()], ' (params)');
-  const notes = loop === undefined ? [] : [`${file}: only its steps are checked, not its loop`];
-  return [...notes, ...unreadFields.notes(file)];
+  const next = 'Check liveness on the model, with bisim check.';
+  const loopGap = gap('ignored-field', `${file}: only its steps are checked, not its loop`, {
+    next,
+  });
+  return [...(loop === undefined ? [] : [loopGap]), ...unreadFields.gaps(file)];
 }
 
 function assertIntegersFitTlc(value: TlaValue, at: string): void {

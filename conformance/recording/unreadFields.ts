@@ -2,6 +2,8 @@
  * Collects the names of the fields in a recording that the reader ignores, to report them to the
  * user. A misplaced or misspelt field would otherwise silently weaken the check.
  */
+import { gap, type Gap } from '../verdict/findings.ts';
+
 const namesMax = 50;
 const nameLengthMax = 60;
 
@@ -20,9 +22,14 @@ export class UnreadFields {
     }
   }
 
-  notes(file: string): string[] {
+  gaps(file: string): Gap[] {
     if (this.#names.size === 0) return [];
     const more = this.#hasMore ? ' and others' : '';
-    return [`${file}: fields that were not read: ${[...this.#names].join(', ')}${more}`];
+    return [
+      gap(
+        'ignored-field',
+        `${file}: fields that were not read: ${[...this.#names].join(', ')}${more}`,
+      ),
+    ];
   }
 }

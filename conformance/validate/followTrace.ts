@@ -13,10 +13,12 @@ import { LineOrder } from '../recording/lineOrder.ts';
 import { createReader, LineSplitter } from '../recording/readRecording.ts';
 import { unreadArguments } from '../recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
+import { joinRemarks } from '../recording/remarks.ts';
 import { formatInteger } from '../report/columns.ts';
 import { isLive, makeProgress, type ProgressOptions } from '../report/progress.ts';
 import { detectSpecialEncoding } from '../sources/textEncoding.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { Gap } from '../verdict/findings.ts';
 import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
 import { mappingPath, traceFormat } from './readTraces.ts';
 import type { ValidationTarget, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
@@ -85,7 +87,7 @@ class Follower {
   readonly #readController = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #shownNotes = new Set<string>();
-  #unreadArgumentsNote: string | undefined;
+  #unreadArguments: Gap | undefined;
   #phase: 'waiting' | 'checking' | 'decided' = 'waiting';
   #acceptedCount = 0;
   /** Why reading stopped before the end of the input, unless the validator stopped it. */
@@ -217,7 +219,7 @@ class Follower {
         `${file}:${line}: this event ended before an earlier line began. ${withoutFollowAdvice}`,
       );
     this.#order.add(event);
-    this.#unreadArgumentsNote ??= unreadArguments([event])[0];
+    this.#unreadArguments ??= unreadArguments([event])[0];
     if (this.#validator.push(event)) {
       this.#acceptedCount += 1;
       return;
@@ -229,7 +231,7 @@ class Follower {
   }
 
   #showProgress(): void {
-    for (const note of this.#reader.notes) {
+    for (const note of this.#reader.remarks.notes) {
       if (this.#shownNotes.has(note) || this.#shownNotes.size >= shownNotesMax) continue;
       this.#shownNotes.add(note);
       this.#options.onNote?.(note);
@@ -239,21 +241,16 @@ class Follower {
 
   #outcome(): ValidateOutcome {
     const recording = this.#phase === 'waiting' ? undefined : this.#reader.recording();
-    const notes = recording?.notes ?? this.#reader.notes;
-    const outcome = this.#validator.outcome({
-      notes: notes.concat(this.#unreadArgumentsNote ?? []),
-      doubts: recording?.doubts ?? [],
-    });
-    const problem = this.#mayHaveOtherOrder
+    const unread = this.#unreadArguments === undefined ? [] : [this.#unreadArguments];
+    const unfinished = this.#mayHaveOtherOrder
       ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollowAdvice}`
       : this.#unfinishedReason;
-    if (problem === undefined) return outcome;
-    return {
-      ...outcome,
-      verdict: 'unknown',
-      traces: outcome.traces.map((trace) => ({ ...trace, verdict: 'unknown' })),
-      problems: [...outcome.problems, problem],
-    };
+    return this.#validator.outcome({
+      ...joinRemarks([recording ?? this.#reader.remarks, ...unread]),
+      doubts: recording?.doubts ?? [],
+      unfinished,
+      isInterrupted: this.#options.signal?.aborted === true && unfinished !== undefined,
+    });
   }
 }
 

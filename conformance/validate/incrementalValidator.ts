@@ -8,7 +8,9 @@ import type { Limits } from '../engine/runYielding.ts';
 import { withinLazyBudget } from '../engine/value/budget.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
+import { joinRemarks, type Remarks } from '../recording/remarks.ts';
 import { ActionError, FailedAssertion, type State } from '../system/transitionSystem.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { corruptedStepsMax, type TlcLimits } from './batch.ts';
 import { RunDecoder } from './decodeRun.ts';
 import { explainEvent, explainStart, type StuckSearch } from './explain.ts';
@@ -21,10 +23,12 @@ import { TracePlan, type ResolvedEvent } from './tracePlan.ts';
 import {
   limitsOf,
   modelInconclusiveReasons,
-  describeModel,
+  describeFindings,
+  namedAfter,
   loadTargetModel,
   targetRules,
-  snapshotNotes,
+  snapshotGaps,
+  traceVerdict,
   type ValidationTarget,
   type ValidatedTrace,
   type ValidateOptions,
@@ -32,13 +36,14 @@ import {
 } from './validateTraces.ts';
 import {
   boundedControlNote,
+  concludeValidation,
   describeSpecError,
+  doubtGaps,
   engineReason,
   silentLimitText,
   specUsageError,
   unmatchedText,
-  vacuousText,
-  verdictOf,
+  vacuityOf,
 } from './verdict.ts';
 import { rejectedRun } from './rejectedRun.ts';
 
@@ -83,6 +88,13 @@ function groupByUnrecorded(candidates: readonly Candidate[]): (readonly Candidat
   return [...groups.values()];
 }
 
+/** What the reader of a log knows about the run. */
+interface RunEnding extends Partial<Remarks>, Pick<MergedTrace, 'doubts'> {
+  /** Why the events so far do not decide the run, even if one of them was rejected. */
+  readonly unfinished?: string | undefined;
+  readonly isInterrupted?: boolean;
+}
+
 export class IncrementalValidator {
   readonly modelValues: ReadonlySet<string>;
   readonly #limits: TlcLimits & Limits;
@@ -92,7 +104,7 @@ export class IncrementalValidator {
   #runModel!: RunModel;
   #decoder: RunDecoder | undefined;
   #name = '';
-  #notes: readonly string[] = [];
+  #gaps: readonly Gap[] = [];
   #candidates: readonly Candidate[] = [];
   /** Whether the candidates are all the states that the spec can be in. A rejection requires it. */
   #isComplete = true;
@@ -129,7 +141,7 @@ export class IncrementalValidator {
     const [name, constants] = [run.name, decoder.constants];
     const starts = run.starts.map((start) => decoder.start(start));
     this.#name = name;
-    this.#notes = snapshotNotes(starts);
+    this.#gaps = snapshotGaps(starts);
     this.#constants = constants;
     this.plan.plan([{ name, constants, starts, events: [], notes: [] }]);
     for (const { values } of starts) this.#observe(values.keys());
@@ -212,7 +224,8 @@ export class IncrementalValidator {
     );
     this.#negativeControls.rejected = Number(matches.length === 0);
     this.#negativeControls.total = 1;
-    if (stepper.isTruncated) this.#notes = [...this.#notes, boundedControlNote];
+    if (stepper.isTruncated)
+      this.#gaps = [...this.#gaps, gap('bounded-control', boundedControlNote)];
   }
 
   #stopAtSilentLimit(event: RecordedEvent): void {
@@ -274,48 +287,46 @@ export class IncrementalValidator {
     this.#undecidedReason = `${location}: ${engineReason(error)} Validate the finished file instead, which can also use TLC.`;
   }
 
-  /**
-   * Returns the outcome as if the run ended here. `doubts` are the log reader's reasons why the
-   * verdict cannot be `accepted`. The outcome's `knownBad` counts the negative controls: corrupted
-   * copies of an event, which must be rejected.
-   */
-  outcome({
-    notes = [],
-    doubts = [],
-  }: Partial<Pick<MergedTrace, 'notes' | 'doubts'>> = {}): ValidateOutcome {
-    const [name, events, rejection] = [this.#name, this.#eventCount, this.#rejection];
-    const isVacuous = this.#isChecking && events > 0 && !this.#hasConstrainedSpec;
-    const inconclusiveReasons = [
-      ...(this.#undecidedReason === undefined ? [] : [this.#undecidedReason]),
-      ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
-      ...modelInconclusiveReasons(this.plan.model),
+  /** Returns the outcome as if the run ended here. */
+  outcome({ unfinished, isInterrupted, doubts = [], ...read }: RunEnding = {}): ValidateOutcome {
+    const { target, plan, options } = this;
+    const [name, events] = [this.#name, this.#eventCount];
+    const rejection = this.#rejection && withSilentMax(this.#rejection, plan.rules);
+    const rejectionNotes = rejection ? this.#decoder!.rejectionNotes : [];
+    const remarks = joinRemarks([{ notes: [], ...read }, ...rejectionNotes, ...this.#gaps]);
+    const hasEnded = this.#isChecking && unfinished === undefined;
+    const gaps = [
+      ...doubtGaps(name, {
+        unfinished: [this.#undecidedReason, unfinished],
+        undecided: [...doubts, ...modelInconclusiveReasons(plan.model)],
+        vacuous: hasEnded ? vacuityOf(name, events, this.#hasConstrainedSpec) : undefined,
+      }),
+      ...namedAfter(name, remarks.gaps),
     ];
-    const isRejected = rejection !== undefined || (this.#isChecking && events === 0);
+    const violation = unfinished === undefined ? rejection : undefined;
+    const counts = { name, events, matched: this.#matchedCount };
     const trace: ValidatedTrace = {
-      name,
-      verdict: isRejected ? 'rejected' : inconclusiveReasons.length > 0 ? 'unknown' : 'accepted',
-      events,
-      matched: this.#matchedCount,
-      notes: [...notes, ...(rejection ? this.#decoder!.rejectionNotes : []), ...this.#notes],
-      ...(rejection && { rejection: withSilentMax(rejection, this.plan.rules) }),
-      ...(rejection && this.options.keepRuns && { run: rejectedRun(this.#constants) }),
+      ...counts,
+      verdict: traceVerdict(violation, gaps),
+      notes: remarks.notes,
+      ...(rejection && { rejection }),
+      ...(rejection && options.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
-    const results = { traces: [trace], knownBad: { ...this.#negativeControls } };
-    const { verdict, problems } = this.#isChecking
-      ? verdictOf({ ...results, interruption: undefined })
-      : ({ verdict: isRejected ? 'violation' : 'unknown', problems: [] } as const);
-    return {
-      verdict,
-      ...describeModel(this.target, this.plan),
-      ...results,
-      problems: [...problems, ...inconclusiveReasons],
+    const knownBad = { ...this.#negativeControls };
+    const findings = describeFindings(
+      { target, plan, options, counter: this.#coverage },
+      { traces: [{ ...counts, ...(violation && { rejection: violation }) }], knownBad, gaps },
+    );
+    const rest = {
+      traces: [trace],
+      knownBad,
       matchedSteps: [],
-      coverage: this.#coverage.coverage(),
       cached: false,
       seconds: 0,
       tlc: '',
     };
+    return concludeValidation({ ...findings, ...rest, isInterrupted }, options.gaps);
   }
 }
 

@@ -2,7 +2,9 @@
 // for the parts that it covers.
 
 import { patternOf, type Pattern } from '../recording/pattern.ts';
-import type { ResolvedEvent, TracePlan } from './tracePlan.ts';
+import type { RecordedEvent } from '../recording/recording.ts';
+import { canonicalText } from '../value/table.ts';
+import { anyActionNumber, type ResolvedEvent, type TracePlan } from './tracePlan.ts';
 
 /** The actions, variables and arguments that the matched events of all traces recorded. */
 export interface TraceCoverage {
@@ -20,8 +22,6 @@ export interface TraceCoverage {
   /** The arguments that were recorded, out of all that the named actions take. */
   readonly arguments: { readonly recorded: number; readonly total: number };
 }
-
-const namesMax = 12;
 
 function matchesAnything(pattern: Pattern): boolean {
   if (pattern.kind === 'has') return pattern.elements.length === 0;
@@ -56,6 +56,16 @@ export class CoverageCounter {
   readonly #actions = new Map<string, number>();
   readonly #variables: { variable: string; whole: number; partly: number }[];
   readonly #arguments = { recorded: 0, total: 0 };
+  /** For each action, whether each parameter was recorded or implied by the recorded state. */
+  readonly #isArgumentKnown = new Map<string, Map<string, boolean>>();
+  /** The one value that each variable has had so far. Undefined once anything has happened. */
+  #constantValues: Map<string, string> | undefined = new Map();
+  events = 0;
+  /** The events that may be a step of any action. */
+  unnamedEvents = 0;
+  /** Those of them that give no value either. */
+  unconstrainedEvents = 0;
+  firstUnconstrained: RecordedEvent | undefined;
 
   constructor(private readonly plan: TracePlan) {
     this.#variables = plan.spec.declarations.variables.map((variable) => ({
@@ -65,17 +75,61 @@ export class CoverageCounter {
     }));
   }
 
+  /** Whether stuttering explains all events, of which there are several. */
+  get isConstant(): boolean {
+    return this.events > 1 && this.#constantValues !== undefined;
+  }
+
   add(event: ResolvedEvent): void {
-    for (const { action, args } of event.steps) {
-      const name = this.plan.model.actions.at(action)?.name;
-      if (name !== undefined) this.#actions.set(name, (this.#actions.get(name) ?? 0) + 1);
-      this.#arguments.total += args.length;
-      this.#arguments.recorded += args.filter((each) => each && !matchesAnything(each)).length;
-    }
+    this.events += 1;
+    let [comparedCount, wholeCount] = [0, 0];
     for (const [i, counts] of this.#variables.entries()) {
       const extent = comparedExtent(event, counts.variable, i);
-      if (extent !== undefined) counts[extent] += 1;
+      if (extent === undefined) continue;
+      counts[extent] += 1;
+      comparedCount += 1;
+      if (extent === 'whole') wholeCount += 1;
     }
+    for (const step of event.steps) this.#addStep(step, wholeCount === this.#variables.length);
+    if (this.#constantValues !== undefined) this.#noteValues(event.event, this.#constantValues);
+    if (event.steps[0]?.action !== anyActionNumber) return;
+    this.unnamedEvents += 1;
+    if (comparedCount > 0) return;
+    this.unconstrainedEvents += 1;
+    this.firstUnconstrained ??= event.event;
+  }
+
+  #addStep({ action, args }: ResolvedEvent['steps'][number], isStateKnown: boolean): void {
+    const { name, params = [] } = this.plan.model.actions.at(action) ?? {};
+    if (name === undefined) return;
+    this.#constantValues = undefined;
+    this.#actions.set(name, (this.#actions.get(name) ?? 0) + 1);
+    const isKnown = this.#isArgumentKnown.get(name) ?? new Map<string, boolean>();
+    this.#isArgumentKnown.set(name, isKnown);
+    for (const [i, param] of params.entries()) {
+      const isRecorded = args[i] !== undefined && !matchesAnything(args[i]);
+      this.#arguments.total += 1;
+      if (isRecorded) this.#arguments.recorded += 1;
+      isKnown.set(param, isRecorded || isStateKnown || isKnown.get(param) === true);
+    }
+  }
+
+  #noteValues({ changed }: RecordedEvent, values: Map<string, string>): void {
+    for (const [name, change] of changed ?? []) {
+      const text = change.kind === 'is' ? canonicalText(change.value) : undefined;
+      if (text !== undefined && (values.get(name) ?? text) === text) values.set(name, text);
+      else this.#constantValues = undefined;
+    }
+  }
+
+  /** The parameters of each matched action that no event gave. */
+  unrecordedArguments(): (readonly [action: string, params: string[]])[] {
+    return [...this.#isArgumentKnown]
+      .map(
+        ([action, isKnown]) =>
+          [action, [...isKnown.keys()].filter((p) => !isKnown.get(p))] as const,
+      )
+      .filter(([, params]) => params.length > 0);
   }
 
   coverage(): TraceCoverage {
@@ -92,18 +146,13 @@ export class CoverageCounter {
 export function coverageLines(coverage: TraceCoverage | undefined): string[] {
   if (coverage === undefined) return [];
   const { actions, variables, arguments: args } = coverage;
-  const unmatchedActions = actions
-    .filter(({ matched }) => matched === 0)
-    .map(({ action }) => action);
+  const matchedActions = actions.filter(({ matched }) => matched > 0);
   const comparedVariables = variables.filter(({ whole, partly }) => whole + partly > 0);
   const partlyComparedCount = comparedVariables.filter(({ whole }) => whole === 0).length;
   const counts = [
-    `${actions.length - unmatchedActions.length} of ${actions.length} actions`,
+    `${matchedActions.length} of ${actions.length} actions`,
     `${comparedVariables.length} of ${variables.length} variables${partlyComparedCount > 0 ? ` (${partlyComparedCount} only in part)` : ''}`,
     ...(args.total > 0 ? [`${args.recorded} of ${args.total} arguments`] : []),
   ];
-  const moreSuffix =
-    unmatchedActions.length > namesMax ? ` and ${unmatchedActions.length - namesMax} more` : '';
-  const unmatchedLine = `actions without a matched event: ${unmatchedActions.slice(0, namesMax).join(', ')}${moreSuffix}`;
-  return [`covered: ${counts.join(', ')}`, ...(unmatchedActions.length > 0 ? [unmatchedLine] : [])];
+  return [`covered: ${counts.join(', ')}`];
 }

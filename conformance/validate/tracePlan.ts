@@ -15,11 +15,13 @@ import type {
   RecordedEvent,
   Values,
 } from '../recording/recording.ts';
+import { joinRemarks } from '../recording/remarks.ts';
 import { UnreadFields } from '../recording/unreadFields.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
 import { entriesOf, type TlaValue } from '../value/value.ts';
+import { gap } from '../verdict/findings.ts';
 import type { LoadedModel } from './loadModel.ts';
 import { RecordedStrings, encodePattern, patternText, tlaText } from './tlaText.ts';
 import { noneName } from './tools.ts';
@@ -265,12 +267,13 @@ export class TracePlan {
       : this.#hidden;
     const events = trace.events.map((event) => this.#planEvent(this.#resolveEvent(event, hidden)));
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
-    const notes = [
-      ...trace.notes,
-      ...this.#unreadPicks(events).notes(trace.name),
-      ...(hiddenOnlyHere && [`not compared, as this run never names it: ${hiddenOnlyHere}`]),
-    ];
-    return { trace: { ...trace, notes }, start, snapshot, constants, events };
+    const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
+    const remarks = joinRemarks([
+      trace,
+      ...this.#unreadPicks(events).gaps(trace.name),
+      ...(hiddenOnlyHere === '' ? [] : [gap('unrecorded-variable', hiddenText)]),
+    ]);
+    return { trace: { ...trace, ...remarks }, start, snapshot, constants, events };
   }
 
   /**

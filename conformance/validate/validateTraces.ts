@@ -11,12 +11,17 @@ import type { RecordedSpec } from '../binding/recordedSpec.ts';
 import type { Allowance } from '../engine/value/budget.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../model/specFiles.ts';
+import { reorderedLines } from '../recording/lanes.ts';
+import { joinRemarks, type Remarks } from '../recording/remarks.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { checkBinding } from '../binding/binding.ts';
 import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { UnsupportedConjunct } from '../spec/requirements.ts';
 import type { JarOptions } from '../tlc/jar.ts';
+import type { ExitCode } from '../verdict/exitCodes.ts';
+import { gap, mergeFindings, type Claim, type Gap } from '../verdict/findings.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import type { TlcLimits } from './batch.ts';
 import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
@@ -25,9 +30,18 @@ import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
 import { readTraces } from './readTraces.ts';
 import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
+import { ignoredActionsOf, specFindings } from './specFindings.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
 import { argumentTexts, TracePlan, unrecordedVariables, type TraceRules } from './tracePlan.ts';
-import { specUsageError, vacuousText, verdictOf, type TraceResult } from './verdict.ts';
+import {
+  concludeValidation,
+  doubtGaps,
+  specUsageError,
+  traceFindings,
+  vacuityOf,
+  type TraceResult,
+  type ValidationFindings,
+} from './verdict.ts';
 import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 
 /** Options for {@link validateTraces}. */
@@ -54,6 +68,8 @@ export interface ValidateOptions {
   readonly keepRuns?: boolean;
   /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
   readonly skipProperties?: boolean | readonly string[];
+  /** Which gaps make the verdict `unknown`. Default: only the fatal ones. */
+  readonly gaps?: GapPolicy;
   /** The base directory for relative paths in reports. */
   readonly from?: string;
   readonly onProgress?: (text: string) => void;
@@ -87,6 +103,12 @@ export interface ValidatedTrace {
 /** The result of {@link validateTraces}. */
 export interface ValidateOutcome {
   readonly verdict: 'ok' | 'violation' | 'unknown' | 'error';
+  readonly exitCode: ExitCode;
+  /** The traces, and the properties and actions of the spec. */
+  readonly claims: readonly Claim[];
+  readonly gaps: readonly Gap[];
+  /** Whether every gap that is not accepted makes the verdict `unknown`. */
+  readonly strict: boolean;
   readonly spec: string;
   readonly cfg: string;
   readonly traces: readonly ValidatedTrace[];
@@ -111,7 +133,7 @@ export interface ValidateOutcome {
 }
 
 /** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
-const cacheFormatVersion = 'validate-outcome-9';
+const cacheFormatVersion = 'validate-outcome-10';
 const timeoutMsDefault = 600_000;
 /** Keeps this process and TLC together within 1 GB for 10,000 events. */
 const memoryMbDefault = 768;
@@ -226,29 +248,31 @@ export async function validateTraces(
       'types',
       'value',
       'graph',
+      'verdict',
     ),
     model.key,
-    JSON.stringify(rules),
+    JSON.stringify([rules, ignoredActionsOf(target.binding), options.skipProperties]),
+    `${target.files.name} ${target.binding === undefined}`,
     `${options.explain} ${options.keepRuns}`,
     loadedTraces.key,
   ]);
-  const cached = (await options.cache?.getJson(key)) as ValidateOutcome | undefined;
-  if (cached !== undefined) return { ...cached, cached: true };
-  const outcome = await runValidators(
+  const cached = (await options.cache?.getJson(key)) as ValidationFindings | undefined;
+  if (cached !== undefined) return concludeValidation({ ...cached, cached: true }, options.gaps);
+  const found = await runValidators(
     target,
     new TracePlan(model, rules),
     loadedTraces.traces.map((trace) => decodeRun(model, rules.composed, trace)),
     options,
   );
   const isFinished =
-    outcome.verdict !== 'error' && outcome.traces.every(({ verdict }) => verdict !== 'unknown');
+    !found.errors?.length && found.traces.every(({ verdict }) => verdict !== 'unknown');
   if (
     options.cache &&
     isFinished &&
     (await isModelCacheable(modelSourceOf(target, options), model))
   )
-    await options.cache.putJson(key, outcome);
-  return outcome;
+    await options.cache.putJson(key, found);
+  return concludeValidation(found, options.gaps);
 }
 
 /**
@@ -282,7 +306,7 @@ async function runValidators(
   plan: TracePlan,
   recorded: readonly MergedTrace[],
   options: ValidateOptions,
-): Promise<ValidateOutcome> {
+): Promise<ValidationFindings> {
   const { model } = plan;
   const plannedTraces = plan.plan(recorded);
   const validatorOptions = {
@@ -307,9 +331,9 @@ async function runValidators(
   // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
-  const reasonsByTrace = results.map((each) => inconclusiveReasons(plan, each));
+  const remarksByTrace = results.map((each) => remarksOn(plan, each));
   const traces = results.map((each, i) => ({
-    ...toValidatedTrace(each, plan.rules, reasonsByTrace[i]!.length > 0),
+    ...toValidatedTrace(each, plan.rules, remarksByTrace[i]!),
     ...(options.keepRuns &&
       each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
@@ -318,16 +342,16 @@ async function runValidators(
     rejected: rejected + engine.knownBad.rejected,
     total: total + engine.knownBad.total,
   };
-  const interruption = results.some(({ judgedBy }) => judgedBy)
-    ? undefined
-    : results.find(({ undecidedReason }) => undecidedReason)?.undecidedReason;
-  const { verdict, problems } = verdictOf({ traces, knownBad: negativeControls, interruption });
+  const counter = new CoverageCounter(plan);
+  const matchedSteps = listMatches(results, counter);
+  const gaps = remarksByTrace.flatMap((each) => each.gaps);
   return {
-    verdict,
-    problems: [...new Set([...problems, ...reasonsByTrace.flat()])],
-    ...describeModel(target, plan),
+    ...describeFindings(
+      { target, plan, counter, options },
+      { traces, knownBad: negativeControls, gaps },
+    ),
     traces,
-    ...summarizeMatches(plan, results),
+    matchedSteps,
     knownBad: negativeControls,
     cached: false,
     seconds: tlc.runs.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
@@ -335,19 +359,33 @@ async function runValidators(
   };
 }
 
-/** Lists the reasons why the trace cannot be accepted even if all of its events match. */
-function inconclusiveReasons(
-  plan: TracePlan,
-  { trace: { trace, events }, undecidedReason, specError }: TraceResult,
-): string[] {
-  const { name, doubts: readerDoubts = [] } = trace;
-  const isVacuous = events.length > 0 && !events.some((event) => constrainsSpec(plan, event));
-  return [
-    ...modelInconclusiveReasons(plan.model),
-    ...[undecidedReason, specError?.message].filter((each) => each !== undefined),
-    ...(isVacuous && readerDoubts.length === 0 ? [vacuousText(name)] : readerDoubts),
-  ];
+/** A fatal gap among the result keeps the trace from being accepted even if all events match. */
+function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
+  const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
+  const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
+  const { notes, gaps } = joinRemarks([
+    planned.trace,
+    ...(rejection ? rejectionNotes : []),
+    ...snapshotGaps(starts),
+    ...(note === undefined ? [] : [note]),
+    ...(controlNote === undefined ? [] : [gap('bounded-control', controlNote)]),
+  ]);
+  const isMatched = matched === events.length;
+  const isConstraining = planned.events.some((event) => constrainsSpec(plan, event));
+  const doubtful = doubtGaps(name, {
+    unfinished: [undecidedReason],
+    undecided: [...modelInconclusiveReasons(plan.model), result.specError?.message, ...doubts],
+    vacuous: vacuityOf(name, events.length, isConstraining),
+  });
+  // No trace passes by default, whatever kept a validator from explaining its result.
+  if (!isMatched && rejection === undefined && doubtful.length === 0)
+    doubtful.push(...doubtGaps(name, { unfinished: [`${name}: the search was stopped`] }));
+  const reordered = isMatched ? reorderedLines(planned.events.map(({ event }) => event)) : [];
+  return { notes, gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered])] };
 }
+
+export const namedAfter = (name: string, gaps: readonly Gap[]): Gap[] =>
+  gaps.map((each) => ({ ...each, name }));
 
 export const modelInconclusiveReasons = ({ unsupported }: LoadedModel): string[] =>
   unsupported.filter(({ isEssential }) => isEssential).map(unsupportedText);
@@ -359,37 +397,53 @@ function unsupportedText({ source, name, span }: UnsupportedConjunct): string {
 }
 
 function toValidatedTrace(
-  result: TraceResult,
+  { trace: { trace }, matched, rejection, judgedBy }: TraceResult,
   rules: TraceRules,
-  isInconclusive: boolean,
+  { notes, gaps }: Required<Remarks>,
 ): ValidatedTrace {
-  const { trace, matched, note, controlNote, rejection, judgedBy } = result;
-  const { name, events, notes, rejectionNotes = [], starts } = trace.trace;
-  // A trace without events was not checked, and never passes.
-  const isRejected = rejection !== undefined || events.length === 0;
-  const isAccepted = matched === events.length && !isInconclusive;
   return {
-    name,
-    verdict: isRejected ? 'rejected' : isAccepted ? 'accepted' : 'unknown',
-    events: events.length,
+    name: trace.name,
+    verdict: traceVerdict(rejection, gaps),
+    events: trace.events.length,
     matched: Math.max(0, matched),
-    notes: [
-      ...notes,
-      ...(rejection ? rejectionNotes : []),
-      ...snapshotNotes(starts),
-      ...[note, controlNote].filter((each) => each !== undefined),
-    ],
+    notes,
     ...(rejection && { rejection: withSilentMax(rejection, rules) }),
     ...(judgedBy && { judgedBy }),
   };
 }
 
-export const snapshotNotes = (starts: MergedTrace['starts']): string[] =>
-  starts.some(({ isSnapshot }) => isSnapshot)
-    ? ['it starts from a snapshot, which is not checked against the initial predicate']
-    : [];
+export function traceVerdict(
+  rejection: Rejection | undefined,
+  gaps: readonly Gap[],
+): ValidatedTrace['verdict'] {
+  if (rejection !== undefined) return 'rejected';
+  return gaps.some(({ isFatal }) => isFatal) ? 'unknown' : 'accepted';
+}
 
-export function describeModel(
+export function snapshotGaps(starts: MergedTrace['starts']): Gap[] {
+  if (!starts.some(({ isSnapshot }) => isSnapshot)) return [];
+  const text = 'it starts from a snapshot, which is not checked against the initial predicate';
+  return [gap('snapshot-start', text, { accepted: 'declared with "snapshot" in its header' })];
+}
+
+/** The part of an outcome that does not depend on how its traces were matched. */
+export function describeFindings(
+  input: Parameters<typeof specFindings>[0],
+  matched: Omit<Parameters<typeof traceFindings>[0], 'subject'>,
+): Omit<ValidationFindings, 'traces' | 'matchedSteps' | 'knownBad' | 'cached' | 'seconds' | 'tlc'> {
+  const { target, plan, counter } = input;
+  const { problems, ...ofTraces } = traceFindings({ ...matched, subject: target.files.name });
+  // Runs that were cut short leave most of the spec uncovered, which needs no second explanation.
+  const isComplete = problems.length === 0 && !matched.traces.some(({ rejection }) => rejection);
+  return {
+    ...mergeFindings(isComplete ? [ofTraces, specFindings(input)] : [ofTraces]),
+    problems,
+    ...describeModel(target, plan),
+    coverage: counter.coverage(),
+  };
+}
+
+function describeModel(
   target: ValidationTarget,
   { model, hidden }: TracePlan,
 ): Pick<ValidateOutcome, 'spec' | 'cfg' | 'properties' | 'uncheckedProperties' | 'hidden'> {
@@ -402,11 +456,7 @@ export function describeModel(
   };
 }
 
-function summarizeMatches(
-  plan: TracePlan,
-  results: readonly TraceResult[],
-): Pick<ValidateOutcome, 'matchedSteps' | 'coverage'> {
-  const counter = new CoverageCounter(plan);
+function listMatches(results: readonly TraceResult[], counter: CoverageCounter): MatchedStep[] {
   const matchedSteps: MatchedStep[] = [];
   for (const { trace, matched } of results) {
     for (const each of trace.events.slice(0, Math.max(0, matched))) {
@@ -421,5 +471,5 @@ function summarizeMatches(
       counter.add(each);
     }
   }
-  return { matchedSteps, coverage: counter.coverage() };
+  return matchedSteps;
 }

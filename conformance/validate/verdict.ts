@@ -1,5 +1,5 @@
 /**
- * Derives the overall verdict of a validation from the results of its traces.
+ * Turns the results of a validation's traces into findings, and concludes them.
  *
  * Invariant: The verdict is `ok` only if at least one event was checked, every trace was accepted,
  * and every corrupted copy was rejected.
@@ -8,9 +8,14 @@ import type { EvaluationError } from '../engine/errors.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
 import { exceptionMessage, type Diagnostic } from '../sources/diagnostic.ts';
 import { UsageError } from '../sources/usageError.ts';
-import type { Rejection } from './rejection.ts';
+import { conclude } from '../verdict/conclude.ts';
+import { gap, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
+import type { GapId } from '../verdict/gapKinds.ts';
+import type { GapPolicy } from '../verdict/gapPolicy.ts';
+import { rejectionLine, type Rejection } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import type { RejectedRun } from './rejectedRun.ts';
+import type { ValidatedTrace, ValidateOutcome } from './validateTraces.ts';
 
 /** The result of checking one trace with the engine or TLC. */
 export interface TraceResult {
@@ -78,52 +83,83 @@ export const unmatchedText = ({ file, line }: RecordedEvent, reason: string): st
 export const boundedControlNote =
   'it allows so many silent steps that its corrupted copy was rejected only for a bounded number of them';
 
-export const vacuousText = (trace: string): string =>
-  `${trace}: no event names an action or a value of the spec: nothing was checked`;
+/** The reasons why the trace cannot be accepted even if all of its events match. */
+export interface Doubts {
+  /** Why the search ended without a verdict. */
+  readonly unfinished?: readonly (string | undefined)[];
+  /** What no search could decide, such as an error in the spec or events that were lost. */
+  readonly undecided?: readonly (string | undefined)[];
+  /** Why no event was compared. */
+  readonly vacuous?: string | undefined;
+}
 
-interface VerdictInput {
-  readonly traces: readonly {
-    readonly name: string;
-    readonly verdict: 'accepted' | 'rejected' | 'unknown';
-    readonly events: number;
-  }[];
+export function doubtGaps(
+  name: string,
+  { unfinished = [], undecided = [], vacuous }: Doubts,
+): Gap[] {
+  const gapsOf = (id: GapId, texts: readonly (string | undefined)[], details = {}): Gap[] =>
+    texts.flatMap((text) => (text === undefined ? [] : gap(id, text, { name, ...details })));
+  return [
+    ...gapsOf('unfinished', unfinished),
+    ...gapsOf('undecided', undecided, { next: 'Correct that, and validate the run again.' }),
+    ...gapsOf('unchecked-trace', [vacuous]),
+  ];
+}
+
+/** Why a trace says nothing about the spec, if that is so. */
+export function vacuityOf(
+  name: string,
+  events: number,
+  isConstraining: boolean,
+): string | undefined {
+  if (events === 0) return `${name}: no events: nothing was checked`;
+  if (isConstraining) return undefined;
+  return `${name}: no event names an action or a value of the spec: nothing was checked`;
+}
+
+/** What a validation found, before a policy is applied. This is what the cache stores. */
+export type ValidationFindings = Omit<ValidateOutcome, 'verdict' | 'exitCode' | 'strict'> &
+  Pick<Findings, 'errors' | 'isInterrupted'>;
+
+export function concludeValidation(
+  { errors, isInterrupted, ...found }: ValidationFindings,
+  policy: GapPolicy = {},
+): ValidateOutcome {
+  const { verdict, ...conclusion } = conclude({ ...found, errors, isInterrupted }, policy);
+  return { ...found, ...conclusion, verdict: verdict === 'interrupted' ? 'unknown' : verdict };
+}
+
+interface TraceFindingsInput {
+  readonly subject: string;
+  readonly traces: readonly Pick<ValidatedTrace, 'name' | 'events' | 'matched' | 'rejection'>[];
   /** The negative controls: corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
-  /** Why TLC was stopped before it finished. */
-  readonly interruption: string | undefined;
+  readonly gaps: readonly Gap[];
 }
 
-interface Verdict {
-  readonly verdict: 'ok' | 'violation' | 'unknown' | 'error';
-  readonly problems: readonly string[];
-}
-
-export function verdictOf({
+/** Claims each trace, and that the check can fail. `problems` are the reasons against a pass. */
+export function traceFindings({
+  subject,
   traces,
-  knownBad: negativeControls,
-  interruption,
-}: VerdictInput): Verdict {
-  const problems = traces
-    .filter(({ events }) => events === 0)
-    .map(({ name }) => `${name}: no events: nothing was checked`);
-  if (traces.length === 0) problems.push('no traces: nothing was checked');
-  if (interruption !== undefined) problems.push(interruption);
-  const hasNoEvents = traces.every(({ events }) => events === 0);
-  const isControlAccepted =
-    interruption === undefined &&
-    !hasNoEvents &&
-    negativeControls.rejected < Math.max(1, negativeControls.total);
-  if (isControlAccepted) {
-    problems.push(
-      'a corrupted copy of a trace was not rejected, so this check cannot detect violations',
-    );
-    return { verdict: 'error', problems };
-  }
-  const hasFailedTrace = traces.some(
-    ({ verdict, events }) => verdict === 'rejected' || events === 0,
-  );
-  if (hasFailedTrace || traces.length === 0) return { verdict: 'violation', problems };
-  const isInconclusive =
-    interruption !== undefined || traces.some(({ verdict }) => verdict === 'unknown');
-  return { verdict: isInconclusive ? 'unknown' : 'ok', problems };
+  knownBad: { rejected, total },
+  gaps,
+}: TraceFindingsInput): Findings & Pick<ValidateOutcome, 'problems'> {
+  const claims = traces.map(({ name, matched, rejection }): Claim => {
+    const violation = rejection && { violation: rejectionLine(rejection) };
+    return { kind: 'trace', name, subject, evidence: matched, scope: 'exhaustive', ...violation };
+  });
+  const problems = [...new Set(gaps.filter(({ isFatal }) => isFatal).map(({ text }) => text))];
+  // A search that was stopped may not have come to its controls.
+  const needsControl = problems.length === 0 && !traces.some(({ rejection }) => rejection);
+  const isControlAccepted = rejected < Math.max(needsControl && traces.length > 0 ? 1 : 0, total);
+  const control = { kind: 'control', name: 'corrupted copies', subject, scope: 'sampled' } as const;
+  return {
+    claims: [...claims, { ...control, evidence: isControlAccepted ? 0 : rejected }],
+    gaps: gaps.map((each) => ({ ...each, subject })),
+    errors: isControlAccepted ? ['evaluation'] : [],
+    problems: isControlAccepted ? [...problems, acceptedControlText] : problems,
+  };
 }
+
+const acceptedControlText =
+  'a corrupted copy of a trace was not rejected, so this check cannot detect violations';

@@ -10,6 +10,7 @@ import { WorkerPool, resolveWorkerPath } from '../model/workerPool.ts';
 import { encodeValue, type JsonValue } from '../recording/encodeValue.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
+import { gap, type Claim, type Gap } from '../verdict/findings.ts';
 import type { Judged } from './createOracle.ts';
 
 /** A step that no action of the spec allows. */
@@ -49,6 +50,10 @@ export interface StepWatch<S> {
   readonly refused: number;
   /** Number of steps that were skipped, timed out or could not be evaluated. */
   readonly undecided: number;
+  /** That the program's steps are steps of the spec, with the checked steps as its evidence. */
+  readonly claims: readonly Claim[];
+  /** Says if steps were undecided, none was checked, or monitoring has stopped. */
+  readonly gaps: readonly Gap[];
   close(): Promise<void>;
 }
 
@@ -85,6 +90,8 @@ class StepMonitor<S> implements StepWatch<S> {
   #nextSampleMs = 0;
   /** The number of consecutive checks that failed with an error. */
   #consecutiveFailures = 0;
+  #firstRefusal: string | undefined;
+  #error: Error | undefined;
   seen = 0;
   judged = 0;
   refused = 0;
@@ -109,6 +116,28 @@ class StepMonitor<S> implements StepWatch<S> {
     });
   }
 
+  get claims(): Claim[] {
+    const [subject, violation] = [this.#binding.spec, this.#firstRefusal];
+    const claim = { kind: 'trace', name: 'steps', subject, scope: 'sampled' } as const;
+    return [{ ...claim, evidence: this.judged, ...(violation && { violation }) }];
+  }
+
+  get gaps(): Gap[] {
+    const details = { subject: this.#binding.spec, name: 'steps' };
+    const gaps: Gap[] = [];
+    if (this.#error !== undefined) {
+      const next = 'Correct the view or the spec, and start a new monitor.';
+      gaps.push(
+        gap('undecided', `monitoring stopped: ${String(this.#error)}`, { ...details, next }),
+      );
+    } else if (this.judged === 0) gaps.push(gap('unchecked-trace', 'no step was checked', details));
+    if (this.undecided > 0)
+      gaps.push(
+        gap('undecided-step', 'a step got no verdict', { ...details, count: this.undecided }),
+      );
+    return gaps;
+  }
+
   see(before: S, after: S): void {
     this.seen += 1;
     if (this.#isBusy || this.#isStopped || performance.now() < this.#nextSampleMs) return;
@@ -125,6 +154,7 @@ class StepMonitor<S> implements StepWatch<S> {
     else this.judged += 1;
     if (refused === undefined) return;
     this.refused += 1;
+    this.#firstRefusal ??= refused.message.split('\n', 1)[0];
     onRefused(refused);
   }
 
@@ -152,6 +182,7 @@ class StepMonitor<S> implements StepWatch<S> {
   #stop(error: Error): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.#error = error;
     void this.close();
     try {
       this.#options.onEnded?.(error);

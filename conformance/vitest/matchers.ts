@@ -17,7 +17,7 @@ import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayInThisThread, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
-import { traceFailure, traceSteps } from './traceSteps.ts';
+import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
 
 /** Options for the `toConform` matcher. */
 export interface ConformOptions {
@@ -93,11 +93,13 @@ async function toConform(
 }
 
 async function toBeBehaviorOf(
+  this: MatcherState,
   received: unknown,
   bindingArgument: unknown,
   options: { readonly model?: string } = {},
 ): Promise<MatcherResult> {
   const binding = asBinding(bindingArgument, 'toBeBehaviorOf');
+  const from = testFile();
   const {
     graph,
     facts: checkResult,
@@ -113,10 +115,21 @@ async function toBeBehaviorOf(
   const system = new GraphSystem(graph, checkResult.parameterNames);
   const steps = traceSteps(received, system);
   const negatedMessage = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
-  return matcherResult(await traceFailure(steps, system, { binding, files }), negatedMessage);
+  const failure = await traceFailure(steps, system, { binding, files });
+  if (failure === undefined && !this.isNot) {
+    const { claims, gaps } = stepFindings(steps, name);
+    const unknownOptions = unknownOptionGaps('toBeBehaviorOf', options, ['model']);
+    const findings = { claims, gaps: [...gaps, ...unknownOptions] };
+    assertConcluded(`a trace of ${name}`, findings, await gapPolicyOf(from));
+  }
+  return matcherResult(failure, negatedMessage);
 }
 
-function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'): MatcherResult {
+function toBeLinearizable(
+  this: MatcherState,
+  received: unknown,
+  model: string | HistoryModel = 'kv',
+): MatcherResult {
   if (!Array.isArray(received)) {
     throw new ConformanceError('expected a history: an array of operations (bisim/history)');
   }
@@ -125,6 +138,14 @@ function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'
     throw new ConformanceError('the history has no operations: nothing was checked');
   const result = checkLinearizable(history, historyModelOf(model), { gaps: {} });
   if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
+  if (result.verdict === 'ok' && result.gaps.length > 0 && !this.isNot) {
+    // This matcher is synchronous, but reading the project's policy is not.
+    const from = testFile();
+    const title = `a history of ${history.length} operations`;
+    const check = async (): Promise<void> =>
+      void assertConcluded(title, result, await gapPolicyOf(from));
+    if (!afterTestPasses(this, check)) assertConcluded(title, result, {});
+  }
   const negatedMessage = `the history of ${history.length} operations is linearizable, and should not be`;
   return matcherResult(result.verdict === 'ok' ? undefined : historyText(result), negatedMessage);
 }
@@ -177,16 +198,17 @@ export function registerMatchers(): void {
   });
 }
 
-function afterTestPasses({ task }: MatcherState, check: () => void): void {
+/** Returns false if the check cannot be scheduled. */
+function afterTestPasses({ task }: MatcherState, check: () => void | Promise<void>): boolean {
   // Vitest cannot tell which of several concurrent tests called `expect`.
-  if (task === undefined || task.concurrent === true) return;
+  if (task === undefined || task.concurrent === true) return false;
   try {
-    task.context.onTestFinished(() => {
-      if (task.result?.state === 'pass') check();
-    });
+    task.context.onTestFinished(() => (task.result?.state === 'pass' ? check() : undefined));
+    return true;
   } catch {
     // The matcher was called inside an `onTestFinished` hook, where Vitest does not accept further
     // hooks.
+    return false;
   }
 }
 

@@ -20,6 +20,8 @@ import { stepsMaxDefault } from '../validate/matchTrace.ts';
 import { falseGuardLine } from '../validate/rejection.ts';
 import type { TraceRules } from '../validate/tracePlan.ts';
 import { diagnoseRuns, bindingRules } from '../validate/validateTraces.ts';
+import { sameValue } from '../history/interner.ts';
+import { gap, type Findings } from '../verdict/findings.ts';
 import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
@@ -58,6 +60,31 @@ export async function traceFailure(
       ? ['the spec allows this step, but the bounds of the model do not']
       : []),
   ].join('\n');
+}
+
+/** What the steps establish once they have matched the model. */
+export function stepFindings(steps: readonly ObservedStep[], subject: string): Findings {
+  const evidence = steps.filter(constrainsAnything).length;
+  const fields = new Set(steps.flatMap((step) => Object.keys(step)));
+  const gaps = [...fields]
+    .filter((name) => !['action', 'args', 'state'].includes(name))
+    .map((name) => gap('ignored-field', `the field ${name} of a step is not read`, { name }));
+  if (evidence < steps.length)
+    gaps.push(
+      gap('unconstrained-event', 'a step matches any step', { count: steps.length - evidence }),
+    );
+  if (steps.some(({ action, args = {} }) => action === undefined && Object.keys(args).length > 0))
+    gaps.push(
+      gap('ignored-field', 'arguments without an action are not compared', { name: 'args' }),
+    );
+  const isConstant = ({ action, state }: ObservedStep): boolean =>
+    action === undefined && sameValue(state, steps[0]!.state);
+  if (steps.length > 1 && steps.every(isConstant))
+    gaps.push(gap('constant-state', 'no step names an action or changes a value'));
+  return {
+    claims: [{ kind: 'trace', name: 'steps', subject, evidence, scope: 'exhaustive' }],
+    gaps,
+  };
 }
 
 /**

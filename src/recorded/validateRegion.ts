@@ -46,6 +46,8 @@ async function translateFolder(folder: string): Promise<LoweredGroup[]> {
   }
 }
 
+const inconclusiveExitCode = 4;
+
 interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems'> {
   readonly exitCode: number | null;
   readonly output: string;
@@ -162,7 +164,9 @@ export async function validateRegion(
   // purpose).
   const problems = runs.flatMap(({ exitCode, traces, problems: runProblems }) => {
     const isExplained = traces.length === 0 || traces.some(({ verdict }) => verdict !== 'accepted');
-    return exitCode === 0 || isExplained
+    // A strict project around the recordings makes any gap exit with 4, which is not triad's policy.
+    const isOnlyStrict = exitCode === inconclusiveExitCode && runProblems.length === 0;
+    return exitCode === 0 || isExplained || isOnlyStrict
       ? []
       : [`the validator exited with ${exitCode}`, ...runProblems];
   });

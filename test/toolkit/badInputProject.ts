@@ -60,7 +60,7 @@ const files = {
   'it\'s a "dir"/Register.cfg': toyFiles['specs/MCRegister.cfg'],
   'it\'s a "dir"/history.jsonl':
     '{"process":"c1","op":"put","key":"k","value":1,"result":null,"invoke":1,"return":2,"status":"ok"}\n' +
-    '{"process":1,"op":"get","key":"absent","result":null,"invoke":8,"return":9,"status":"ok"}\n',
+    '{"process":1,"op":"get","key":"k","result":1,"invoke":8,"return":9,"status":"ok"}\n',
   'test/endless.ts': `export const endless = {
   name: 'endless', spec: 'specs/Endless.tla', model: 'specs/Endless.cfg',
   init: () => ({ count: 0 }), view: (s: { count: number }) => s,

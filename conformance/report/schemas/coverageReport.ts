@@ -4,6 +4,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 
 const count = z.number().int().nonnegative();
 
@@ -52,10 +53,11 @@ const coveredBinding = z.object({
 
 export const coverageReportSchema = z.object({
   schema: z.literal('bisim.coverage.1'),
-  /** `violation` means that a run or a trace failed, or that nothing was reached at all. */
+  /** `violation` means that a run or a trace failed. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
   bindings: z.array(coveredBinding),
   seconds: z.number(),
+  ...conclusionFields,
 });
 
 export type CoverageReport = z.output<typeof coverageReportSchema>;

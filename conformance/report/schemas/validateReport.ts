@@ -5,6 +5,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import { conclusionFields } from './conclusion.ts';
 import { conjunctSchema as conjunct } from './conjunct.ts';
 import { exploreField } from './scenario.ts';
 
@@ -116,6 +117,7 @@ export const validateReportSchema = z.object({
   /** The time that TLC took. */
   seconds: z.number(),
   tlc: z.string(),
+  ...conclusionFields,
 });
 
 export type ValidateReport = z.output<typeof validateReportSchema>;

@@ -7,7 +7,7 @@ export const historyGaps = {
     next: 'Record the result as the model expects it, or use a model that compares it.',
   },
   'ignored-field': {
-    meaning: 'A history has a field that is not read, which may be a misspelling.',
+    meaning: 'A history or a recording has a field that is not read, such as a misspelled one.',
     next: 'Rename the field if it matters, and otherwise remove it.',
   },
   'ignored-record': {

@@ -1,4 +1,65 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of trace validation. */
-export const validateGaps = {} as const satisfies GapKindTable;
+export const validateGaps = {
+  'unmapped-lines': {
+    meaning: 'A mapping returned undefined for lines of a log.',
+    next: 'Map those lines to events, or return null for the ones that do not matter.',
+  },
+  'truncated-recording': {
+    meaning: 'A recording lacks events, because a line was cut off or the recorder was full.',
+    next: 'Close the recorder before the program ends, or raise its maxBytes.',
+  },
+  'rounded-time': {
+    meaning: 'A mapping rounded a timestamp, so nearby events count as concurrent.',
+    next: 'Return begin and end as bigints.',
+  },
+  'unordered-processes': {
+    meaning: 'Nothing orders the events of some processes, so any interleaving is accepted.',
+    next: 'Record every process, with begin and end or with heardFrom.',
+  },
+  'reordered-process': {
+    meaning: 'A run is accepted with lines of one process out of order, as their times overlap.',
+    next: 'If the process is sequential, record times that do not overlap.',
+  },
+  'snapshot-start': {
+    meaning: 'A run starts from a recorded state, which is not checked against Init.',
+    next: 'Record the run from its start.',
+  },
+  'unconstrained-event': {
+    meaning: 'An event names no action and no value, so it matches any step.',
+    next: 'Record the action or the changed variables of every event.',
+  },
+  'constant-state': {
+    meaning: 'No event names an action and no recorded value changes, so stuttering explains all.',
+    next: 'Check that the recorded values follow the state of the program.',
+  },
+  'unrecorded-variable': {
+    meaning: 'No event gives the value of a variable, so it can be anything that the spec allows.',
+    next: 'Record the variable in "changed", or list it in the "hidden" of a binding.',
+  },
+  'unrecorded-argument': {
+    meaning: 'No event gives an argument of an action, so any value is tried.',
+    next: 'Record the argument in "args".',
+  },
+  'silent-action': {
+    meaning: 'An action may occur unrecorded, and can then explain a missing or wrong event.',
+    next: 'Record the action wherever it occurs, and remove it from the silent ones.',
+  },
+  'skipped-property': {
+    meaning: 'An invariant or a property of the cfg was not checked on the runs.',
+    next: 'Stop skipping it, or check the runs with a cfg that has larger bounds.',
+  },
+  'bounded-control': {
+    meaning: 'The corrupted copy of a run was rejected only for a bounded number of silent steps.',
+    next: 'State how many silent steps an event may need, with --max-silent or silentMax.',
+  },
+  'undecided-step': {
+    meaning: 'A monitor sampled a step, but skipped it or could not evaluate it in time.',
+    next: 'Make the view total, or make the spec faster to evaluate.',
+  },
+  'beyond-graph': {
+    meaning: "A recorded run leaves the model's graph, so the rest of it adds no coverage.",
+    next: 'Record runs within the constants and constraints of the model.',
+  },
+} as const satisfies GapKindTable;

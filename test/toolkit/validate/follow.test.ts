@@ -135,7 +135,7 @@ describe.skipIf(!hasJava)('following a log', () => {
 
   it.each([
     ['valid events', 'ok', [ask, grant]],
-    ['no events', 'violation', []],
+    ['no events', 'unknown', []],
     ['events that constrain nothing', 'unknown', [{}]],
     ['a recorder that failed', 'unknown', [ask, { bisim: 'stopped', reason: 'disk full' }]],
     ['overlapping events that fit', 'ok', [withTimes(ask, 1, 5), withTimes(grant, 2, 6)]],

@@ -296,7 +296,6 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     });
     expect(coverageLines(coverage)).toEqual([
       'covered: 2 of 9 actions, 1 of 5 variables (1 only in part), 1 of 2 arguments',
-      'actions without a matched event: Lead, Write, Ping, Ship, Lose, Trim, Broken',
     ]);
   });
 

@@ -312,8 +312,7 @@ describe.skipIf(!hasJava)('validate', () => {
   it('fails if nothing was checked', async () => {
     const none = recordings.write('none', [header]);
     const outcome = await validateFiles([none]);
-    expect(outcome.verdict).toBe('violation');
-    expect(outcome.problems.join()).toContain('no events');
+    expect(outcome).toMatchObject({ exitCode: 4, gaps: [{ id: 'unchecked-trace' }] });
     await expect(validateFiles([])).rejects.toThrow('no trace is named');
   });
 });

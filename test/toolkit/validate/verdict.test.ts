@@ -4,60 +4,49 @@
  * prove that it can detect violations.
  */
 import { describe, expect, it } from 'vitest';
-import { rejectionLines } from '../../../conformance/validate/rejection.ts';
-import { verdictOf } from '../../../conformance/validate/verdict.ts';
+import { bareRejection, rejectionLines } from '../../../conformance/validate/rejection.ts';
+import { doubtGaps, traceFindings, vacuityOf } from '../../../conformance/validate/verdict.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 
-const accepted = { name: 'a', verdict: 'accepted', events: 3 } as const;
-const knownBad = { rejected: 1, total: 1 };
+type Input = Parameters<typeof traceFindings>[0];
+
+const accepted = { name: 'a', events: 3, matched: 3 };
+const rejected = { name: 'r', events: 3, matched: 1, rejection: bareRejection() };
+
+function verdictOf(input: Partial<Input>): string {
+  const defaults = {
+    subject: 'M',
+    traces: [accepted],
+    knownBad: { rejected: 1, total: 1 },
+    gaps: [],
+  };
+  return conclude(traceFindings({ ...defaults, ...input })).verdict;
+}
 
 describe('the verdict of a validation', () => {
   it('is ok if all traces were accepted and their corrupted copies were rejected', () => {
-    expect(verdictOf({ traces: [accepted], knownBad, interruption: undefined })).toEqual({
-      verdict: 'ok',
-      problems: [],
-    });
+    expect(verdictOf({})).toBe('ok');
   });
 
-  it('is an error if a corrupted copy was accepted, or none was run', () => {
-    for (const failedControls of [
-      { rejected: 0, total: 1 },
-      { rejected: 2, total: 3 },
-      { rejected: 0, total: 0 },
-    ]) {
-      const { verdict, problems } = verdictOf({
-        traces: [accepted],
-        knownBad: failedControls,
-        interruption: undefined,
-      });
-      expect(verdict).toBe('error');
-      expect(problems.join()).toContain('cannot detect violations');
-    }
+  it.each([
+    { rejected: 0, total: 1 },
+    { rejected: 2, total: 3 },
+    { rejected: 0, total: 0 },
+  ])('is an error if a corrupted copy was accepted, or none was run', (knownBad) => {
+    expect(verdictOf({ knownBad })).toBe('error');
   });
 
-  it('is a violation if nothing was checked', () => {
-    const noControls = { rejected: 0, total: 0 };
-    const empty = { name: 'e', verdict: 'rejected', events: 0 } as const;
-    expect(verdictOf({ traces: [], knownBad: noControls, interruption: undefined }).verdict).toBe(
-      'violation',
-    );
-    expect(verdictOf({ traces: [empty], knownBad: noControls, interruption: undefined })).toEqual({
-      verdict: 'violation',
-      problems: ['e: no events: nothing was checked'],
-    });
-    expect(
-      verdictOf({ traces: [accepted, empty], knownBad, interruption: undefined }).verdict,
-    ).toBe('violation');
+  it('is unknown if there is no trace, or one has no events', () => {
+    expect(verdictOf({ traces: [], knownBad: { rejected: 0, total: 0 } })).toBe('unknown');
+    const traces = [accepted, { name: 'e', events: 0, matched: 0 }];
+    const gaps = doubtGaps('e', { vacuous: vacuityOf('e', 0, false) });
+    expect(verdictOf({ traces, gaps })).toBe('unknown');
   });
 
-  it('is unknown if a limit was reached, unless a trace was already rejected', () => {
-    const unknown = { name: 'u', verdict: 'unknown', events: 3 } as const;
-    const rejected = { name: 'r', verdict: 'rejected', events: 3 } as const;
-    expect(
-      verdictOf({ traces: [accepted, unknown], knownBad, interruption: 'timeout' }).verdict,
-    ).toBe('unknown');
-    expect(
-      verdictOf({ traces: [rejected, unknown], knownBad, interruption: 'timeout' }).verdict,
-    ).toBe('violation');
+  it('is unknown if a limit was reached, unless a trace was rejected', () => {
+    const gaps = doubtGaps('a', { unfinished: ['timeout'] });
+    expect(verdictOf({ gaps })).toBe('unknown');
+    expect(verdictOf({ traces: [accepted, rejected], gaps })).toBe('violation');
   });
 });
 

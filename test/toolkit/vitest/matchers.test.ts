@@ -219,6 +219,7 @@ describe('toBeLinearizable', () => {
 
   it('never accepts an empty history, and refuses an unknown model', () => {
     expect(() => expect([]).toBeLinearizable()).toThrow('nothing was checked');
+    expect(() => expect([put]).toBeLinearizable()).toThrow('[unchecked-history]');
     expect(() => expect([]).not.toBeLinearizable()).toThrow('nothing was checked');
     expect(() => expect([put]).toBeLinearizable('kw')).toThrow('unknown history model kw');
   });

@@ -1,0 +1,122 @@
+/**
+ * What accepted traces establish about the spec. Its properties and actions are claims, and whatever
+ * the recordings leave for the spec to choose is a gap.
+ */
+import { gap, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
+import type { CoverageCounter } from './traceCoverage.ts';
+import type { TracePlan } from './tracePlan.ts';
+import type { ValidateOptions, ValidationTarget } from './validateTraces.ts';
+
+interface SpecFindingsInput {
+  readonly target: ValidationTarget;
+  readonly plan: TracePlan;
+  readonly counter: CoverageCounter;
+  readonly options: ValidateOptions;
+}
+
+export function specFindings(input: SpecFindingsInput): Findings {
+  const subject = input.target.files.name;
+  const parts = [propertyFindings(input), actionFindings(input)];
+  return {
+    claims: parts.flatMap(({ claims }) =>
+      claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),
+    ),
+    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input)].map((each) => ({
+      ...each,
+      subject,
+    })),
+  };
+}
+
+interface Part {
+  readonly claims: readonly Pick<Claim, 'kind' | 'name' | 'evidence'>[];
+  readonly gaps: readonly Gap[];
+}
+
+function propertyFindings({ target, plan, counter, options }: SpecFindingsInput): Part {
+  const { required, unsupported, cfg } = plan.model;
+  const unchecked = new Set(unsupported.map(({ name }) => name));
+  const checked = new Set(required.map(({ name }) => name).filter((name) => !unchecked.has(name)));
+  const skip = options.skipProperties ?? target.binding?.skipProperties ?? false;
+  const all = [...cfg.invariants, ...cfg.properties];
+  const skipped = typeof skip === 'boolean' ? (skip ? all : []) : skip;
+  const flag = skip === true ? '--no-properties' : '--skip-property';
+  const accepted =
+    options.skipProperties === undefined ? 'skipped by the binding' : `requested with ${flag}`;
+  const next = 'Write it as a conjunction of []P and [][A]_v, or skip it with --skip-property.';
+  return {
+    claims: [...checked].map((name) => ({ kind: 'property', name, evidence: counter.events })),
+    gaps: [
+      ...[...unchecked].map((name) =>
+        gap('unchecked-property', `the temporal property ${name} is not checked`, { name, next }),
+      ),
+      ...skipped.map((name) => gap('skipped-property', `${name} is skipped`, { name, accepted })),
+    ],
+  };
+}
+
+function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInput): Part {
+  const { silent } = plan.rules;
+  const { actions } = counter.coverage();
+  const ignored = ignoredActionsOf(binding);
+  // An event without a name may have been a step of any action.
+  const claimed = actions.filter(
+    ({ action, matched }) =>
+      matched > 0 || (counter.unnamedEvents === 0 && !silent.includes(action)),
+  );
+  const isAllSilent = actions.every(({ action }) => silent.includes(action));
+  const silentGaps = silent.map((name) => {
+    const isRecorded = actions.some(({ action, matched }) => action === name && matched > 0);
+    if (isRecorded || isAllSilent) {
+      const reason = isRecorded ? 'although events name it' : 'like every other action';
+      return gap('silent-action', `${name} may occur unrecorded, ${reason}`, { name });
+    }
+    const accepted = binding ? 'silent in the binding' : 'requested with --silent';
+    return gap('silent-action', `${name} may occur unrecorded`, { name, accepted });
+  });
+  const unmatchedGaps = claimed
+    .filter(({ matched }) => matched === 0)
+    .map(({ action: name }) =>
+      gap('unchecked-action', `no event is a step of ${name}`, {
+        name,
+        next: 'Record a run in which the action is taken.',
+        ...(ignored.includes(name) && { accepted: 'ignored by the binding' }),
+      }),
+    );
+  return {
+    claims: claimed.map(({ action, matched }) => ({
+      kind: 'action',
+      name: action,
+      evidence: matched,
+    })),
+    gaps: [...unmatchedGaps, ...silentGaps],
+  };
+}
+
+export function ignoredActionsOf(binding: ValidationTarget['binding']): readonly string[] {
+  return (binding && 'ignored' in binding && binding.ignored) || [];
+}
+
+function valueGaps({ target: { binding }, counter }: SpecFindingsInput): Gap[] {
+  const gaps = counter
+    .coverage()
+    .variables.filter(({ whole, partly }) => whole + partly === 0)
+    .map(({ variable: name }) =>
+      gap('unrecorded-variable', `no event gives the value of ${name}`, {
+        name,
+        ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
+      }),
+    );
+  for (const [name, params] of counter.unrecordedArguments())
+    gaps.push(
+      gap('unrecorded-argument', `no event of ${name} gives ${params.join(', ')}`, { name }),
+    );
+  const { unconstrainedEvents: count, firstUnconstrained: first } = counter;
+  if (first !== undefined) {
+    const text = `an event matches any step, first at ${first.file}:${first.line}`;
+    gaps.push(gap('unconstrained-event', text, { count }));
+  }
+  if (counter.isConstant)
+    gaps.push(gap('constant-state', 'no event names an action or changes a recorded value'));
+  return gaps;
+}

@@ -1,0 +1,138 @@
+// Whatever an accepted recording leaves unchecked is a gap, and a complete recording has none.
+
+import { writeFileSync } from 'node:fs';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runValidate } from '../../../conformance/commands/runValidate.ts';
+import { specFiles } from '../../../conformance/model/specFiles.ts';
+import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
+import { Cache } from '../../../conformance/sources/cache.ts';
+import {
+  validateTraces,
+  type ValidateOptions,
+  type ValidateOutcome,
+} from '../../../conformance/validate/validateTraces.ts';
+import { hasJava } from '../tlcPresent.ts';
+import { header, Recordings, type Line } from './voting.ts';
+
+const recordings = new Recordings();
+afterAll(() => recordings.remove());
+const from = recordings.folder;
+const cache = new Cache({ folder: recordings.path('cache') });
+
+writeFileSync(
+  recordings.path('Held.tla'),
+  `---- MODULE Held ----
+VARIABLE holder
+Init == holder = "nobody"
+Take(c) == holder = "nobody" /\\ holder' = c
+Release == holder # "nobody" /\\ holder' = "nobody"
+Next == (\\E c \\in {"ann", "bob"} : Take(c)) \\/ Release
+Known == holder \\in {"nobody", "ann", "bob"}
+====
+`,
+);
+writeFileSync(recordings.path('Held.cfg'), 'INIT Init\nNEXT Next\nINVARIANT Known\n');
+
+async function validate(
+  paths: readonly string[],
+  { silent = [], ...options }: ValidateOptions & { silent?: string[] } = {},
+): Promise<ValidateOutcome> {
+  const files = await specFiles({ spec: recordings.path('Held.tla'), from });
+  return validateTraces({ files, silent }, paths, { from, cache, ...options });
+}
+
+const run = (...lines: Line[]): string[] => [recordings.write('run', [header, ...lines])];
+const openGaps = ({ gaps }: ValidateOutcome): string[] =>
+  gaps.filter(({ accepted }) => accepted === undefined).map(({ id }) => id);
+
+const take = { action: 'Take', args: { c: 'ann' }, changed: { holder: 'ann' } };
+const release = { action: 'Release', changed: { holder: 'nobody' } };
+
+describe.skipIf(!hasJava)('an accepted run', () => {
+  it('establishes its trace, properties and actions, also from the cache', async () => {
+    for (const cached of [false, true]) {
+      const outcome = await validate(run(take, release), { gaps: { strict: true } });
+      expect(outcome).toMatchObject({ verdict: 'ok', gaps: [], cached });
+      expect(outcome.claims.map(({ name, evidence }) => `${name} ${evidence}`)).toEqual([
+        'run 2',
+        'corrupted copies 1',
+        'Known 2',
+        'Take 1',
+        'Release 1',
+      ]);
+    }
+  });
+
+  const still = { changed: { holder: 'nobody' } };
+  it.each<[string, Line[], string[]?]>([
+    ['unchecked-action', [take]],
+    ['ignored-field', [{ ...take, holder: 'bob' }, release]],
+    ['unrecorded-variable', [{ action: 'Take', args: { c: 'ann' } }, { action: 'Release' }]],
+    ['unrecorded-argument', [{ action: 'Take' }, release]],
+    ['unconstrained-event', [take, {}, take]],
+    ['constant-state', [still, still]],
+    ['silent-action', [take, release, release], ['Take']],
+    [
+      'truncated-recording',
+      [take, release, { bisim: 'stopped', reason: 'the recording reached its limit of 9 bytes' }],
+    ],
+    [
+      'reordered-process',
+      [
+        { ...release, begin: 5, end: 15 },
+        { ...take, begin: 7, end: 17 },
+      ],
+    ],
+  ])('has the gap %s, which a strict policy refuses', async (id, lines, silent = []) => {
+    const outcome = await validate(run(...lines), { silent });
+    expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
+    expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  });
+
+  it('has a gap if nothing orders its files', async () => {
+    const files = [release, take].map((line, i) =>
+      recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
+    );
+    expect(openGaps(await validate(files, { merge: true }))).toEqual(['unordered-processes']);
+  });
+
+  it('lists what was explicitly left out as accepted', async () => {
+    const options = { silent: ['Release'], skipProperties: ['Known'], gaps: { strict: true } };
+    const { verdict, gaps } = await validate(run(take, take), options);
+    expect([verdict, gaps.map(({ id }) => id)]).toEqual([
+      'ok',
+      ['skipped-property', 'silent-action'],
+    ]);
+  });
+
+  it.each([
+    ['undefined', '', ['unmapped-lines']],
+    ['null', '', []],
+    ['null', 'export const flush = () => [];', ['ignored-field']],
+  ])('of a log whose mapping skips with %s %s', async (skip, rest, expected) => {
+    const log = recordings.write('log', [take, { noise: 1 }, release]);
+    const map = recordings.path('map.mjs');
+    writeFileSync(
+      map,
+      `export default (t) => t.includes('noise') ? ${skip} : JSON.parse(t);${rest}`,
+    );
+    expect(openGaps(await validate([log], { map }))).toEqual(expected);
+  });
+
+  it('is reported with each gap once', async () => {
+    const context = {
+      signal: new AbortController().signal,
+      cwd: from,
+      progress: { write: () => true },
+    };
+    const files = run({ ...take, extra: 1 }, release);
+    const { text, report } = await runValidate(
+      'Held.tla',
+      files,
+      { cache: false, merge: false },
+      context,
+    );
+    expect(text.split('`extra`')).toHaveLength(2);
+    expect(validateReportSchema.parse(report).gaps).toHaveLength(1);
+  });
+});
