@@ -16,7 +16,7 @@ import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const isLong = process.env['BISIM_LONG'] === '1';
-const [numRuns, timeoutMs] = isLong ? [10_000, 3_600_000] : [40, 180_000];
+const [numRuns, timeoutMs] = isLong ? [10_000, 3_600_000] : [15, 180_000];
 
 const names = [
   'k',

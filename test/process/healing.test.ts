@@ -3,7 +3,7 @@
  * replace them while it keeps serving, and lose no acknowledged write. A member that is down is
  * first replaced by a log replica, which stores no items, on the node l1.
  *
- * A few rounds run by default, and BISIM_LONG=1 wipes 200 disks.
+ * One round runs by default, and BISIM_LONG=1 wipes 200 disks.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,7 +14,7 @@ import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const rounds = isLong ? 20 : 2;
+const rounds = isLong ? 20 : 1;
 /** The run is divided into slices, so that each has a short history of its own to check. */
 const slices = Array.from({ length: isLong ? 10 : 1 }, (_, i) => i + 1);
 const limitMs = 900_000;

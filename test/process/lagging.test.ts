@@ -14,8 +14,9 @@ import { waitForMembers, memberOn } from './members.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong } from '../tier.ts';
 
-const missedBytes = (process.env['BISIM_LONG'] === '1' ? 240 : 24) << 20;
+const missedBytes = (isLong ? 240 : 24) << 20;
 const limitMs = 600_000;
 const nodes = ['n1', 'n2', 'n3'];
 /** A member that has caught up may still lag by this many slots, which are in flight under load. */
@@ -40,7 +41,7 @@ afterAll(async () => {
 });
 
 describe('a member that is far behind', () => {
-  it.each(['follows', 'leads'])(
+  it.each(isLong ? ['follows', 'leads'] : ['leads'])(
     'catches up after being partitioned while it %s',
     { timeout: limitMs },
     async (role) => {

@@ -14,6 +14,7 @@ import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
+import { rowsOfTier } from '../tier.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 /** The run is divided into slices, so that each has a short history of its own to check. */
@@ -80,7 +81,7 @@ const scenarios: Readonly<Record<string, (leader: string, workload: Workload) =>
   },
 };
 
-describe.each(Object.entries(scenarios))(
+describe.each(rowsOfTier(Object.entries(scenarios), 2))(
   'a network partition %s',
   { timeout: limitMs },
   (name, runScenario) => {

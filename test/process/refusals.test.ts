@@ -28,6 +28,7 @@ import { canMount } from './badDisk.ts';
 import { contentOf } from './contentOf.ts';
 import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
+import { eachOfTier } from '../eachOfTier.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 const limitMs = 180_000;
@@ -213,7 +214,7 @@ describe('triad dev', () => {
     expect(contentOf(folder)).toEqual(before);
   });
 
-  it.each([
+  eachOfTier([
     ['--groups', '0'],
     ['--groups', '-1'],
     ['--groups', 'x'],

@@ -21,6 +21,7 @@ import { buildMutant } from './mutantBuild.ts';
 import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
+import { isLong } from '../tier.ts';
 
 const limitMs = 180_000;
 const waitTimeoutMs = 30_000;
@@ -80,7 +81,7 @@ describe('a scrub', { timeout: limitMs }, () => {
     try {
       const workload = startWorkload({ client: region.client, name: 'scrub' });
       await workload.nextWrite();
-      for (let round = 0; round < 3; round += 1) {
+      for (let round = 0; round < (isLong ? 3 : 1); round += 1) {
         const report = await runScrub(region);
         expect(verdicts(report), formatScrubReport(report)).toEqual(['equal', 'equal']);
         expect(report.groups.every(({ copies }) => copies.length === 3)).toBe(true);

@@ -44,7 +44,12 @@ it(
   'a leader hands over on SIGTERM: every call is answered, and the next leader need not wait for a lease',
   { timeout: isLong ? 900_000 : 180_000 },
   async () => {
-    const workload = startWorkload({ client: region.client, name: 'ended', clients: 4, restMs: 5 });
+    const workload = startWorkload({
+      client: region.client,
+      name: 'ended',
+      clients: 4,
+      restMs: isLong ? 5 : 20,
+    });
     let handoverCount = 0;
     for (let round = 0; round < rounds; round += 1) {
       await workload.nextWrite();

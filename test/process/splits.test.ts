@@ -19,7 +19,7 @@ import { startWorkload } from './workload.ts';
 import { longestWriteMs } from './writePauses.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const [splits, operations] = isLong ? [20, 50_000] : [4, 1_000];
+const [splits, operations] = isLong ? [20, 50_000] : [4, 400];
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 

@@ -93,7 +93,8 @@ it.each(runs)(
       wait: (us) => setTimeout(us / 1_000),
       fail: (reason) => failures.push(reason),
     });
-    const [killAt, endAt] = [random.between(100, 300), 500];
+    const endAt = isLong ? 500 : 200;
+    const killAt = random.between(0.2 * endAt, 0.6 * endAt);
     let calls = 0;
     const runClient = async (): Promise<void> => {
       while ((calls += 1) < endAt) {

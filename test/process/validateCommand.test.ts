@@ -11,6 +11,7 @@ import type { RegionReport } from '../../src/recorded/regionReport.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
 import { startProcessRegion } from './processRegion.ts';
+import { isLong } from '../tier.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
@@ -22,16 +23,21 @@ function validate(name: string): { exit: number | null; output: string } {
   return { exit: status, output: stdout + stderr };
 }
 
-it.skipIf(!hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 }, async () => {
-  const record = join(folder, 'run');
-  const region = await startProcessRegion({ groups: 1, record });
-  await region.client.put('k', 'v');
-  await region.close();
-  const { exit, output } = validate('run');
-  expect(exit, output).toBe(0);
-  expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
-  expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
-});
+// gamedayRecord.test.ts validates a new recording in every tier.
+it.runIf(hasJava && isLong)(
+  'accepts what triad dev --record wrote',
+  { timeout: 300_000 },
+  async () => {
+    const record = join(folder, 'run');
+    const region = await startProcessRegion({ groups: 1, record });
+    await region.client.put('k', 'v');
+    await region.close();
+    const { exit, output } = validate('run');
+    expect(exit, output).toBe(0);
+    expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+    expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
+  },
+);
 
 it('explains which folder to pass if it finds no recordings', () => {
   mkdirSync(join(folder, 'empty'));

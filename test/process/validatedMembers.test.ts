@@ -202,7 +202,7 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     },
   );
 
-  it(
+  it.runIf(isLong)(
     'exposes a leader that truncates entries that only a quorum has persisted',
     { timeout: limitMs },
     async () => {

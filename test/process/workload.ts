@@ -35,7 +35,7 @@ export interface WorkloadOptions {
 const keyCount = 6;
 
 export function startWorkload(options: WorkloadOptions): Workload {
-  const { client, name: prefix, clients = 8, restMs = isLong ? 0 : 25 } = options;
+  const { client, name: prefix, clients = 8, restMs = isLong ? 0 : 100 } = options;
   const keys = Array.from({ length: keyCount }, (_, i) => `${prefix}-${i}`);
   const history: Operation[] = [];
   let isStopped = false;

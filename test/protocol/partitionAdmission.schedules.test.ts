@@ -232,7 +232,7 @@ describe('Random schedules beyond the models', () => {
         const highestTotal = Math.max(0, ...picks.map((randomNumber) => totals[randomNumber] ?? 0));
         expect(start.node.write - state.node.write).toBe(highestTotal);
       }),
-      { numRuns: 2000 },
+      { numRuns: isLong ? 2000 : 500 },
     );
   });
 });

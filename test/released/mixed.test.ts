@@ -89,7 +89,7 @@ it.for(isLong ? everyPair : [[firstRelease, currentBuild] as const])(
       // Each client uses its own keys. Otherwise a `putIf` that another write overtakes during a
       // failover would have an unknown outcome.
       const workloads = ['a', 'b', 'c'].map((name) =>
-        startWorkload({ client, name, clients: 1, restMs: 20 }),
+        startWorkload({ client, name, clients: 1, restMs: isLong ? 20 : 100 }),
       );
       const visitedCombinations = await rollingRestart({
         region,

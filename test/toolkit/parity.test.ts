@@ -136,6 +136,7 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Raise', 'not enabled in the code'],
     appliesTo: [...replayingEntries, 'explore'],
+    long: true,
   },
   {
     title: 'code that throws',
@@ -198,6 +199,7 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: ['the goal AtBottom is not an operator of Dial'],
     appliesTo: ['check', ...goalEntries],
+    long: true,
   },
   {
     title: 'edges that the code cannot reach',
@@ -227,6 +229,7 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: [/TLC only|not given to the engine/],
     appliesTo: ['check', ...goalEntries],
+    long: true,
   },
   {
     title: 'a deadlock',
@@ -245,6 +248,7 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: ['AtRest', 'initial state'],
     appliesTo: searchingEntries,
+    long: true,
   },
   {
     title: 'a premise that never holds',
@@ -282,6 +286,7 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Low'],
     appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
+    long: true,
   },
   {
     title: 'an override within a module, which applies inside an invariant',
@@ -327,6 +332,7 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
     appliesTo: allEntries,
+    long: true,
   },
 ];
 

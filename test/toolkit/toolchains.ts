@@ -2,6 +2,7 @@
 // missing.
 
 import { spawnSync } from 'node:child_process';
+import { isLong } from '../tier.ts';
 
 const versionCommands = {
   go: ['go', 'version'],
@@ -14,6 +15,10 @@ export function hasToolchain(language: keyof typeof versionCommands): boolean {
   const [program, argument] = versionCommands[language];
   return spawnSync(program, [argument], { stdio: 'ignore' }).status === 0;
 }
+
+/** Only the long tier builds the examples in Rust and Java. */
+export const runsExamplesIn = (language: keyof typeof versionCommands): boolean =>
+  (isLong || language === 'go' || language === 'python') && hasToolchain(language);
 
 /** The example adapters run too briefly to benefit from compiler optimization. */
 export const noOptimizationEnvironment: Readonly<Record<string, string>> = {

@@ -21,6 +21,7 @@ import type { Disk } from '../../../src/platform/disk.ts';
 import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 import { tear } from './tear.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const region = threeNodes({ leaseMs: 300, driftMs: 10 }, 1);
 const parent = configuredGroupsMax + 1;
@@ -332,7 +333,7 @@ describe('a group that splits', () => {
     });
   });
 
-  it.each([1, 2, 3])(
+  eachOfTier([1, 2, 3])(
     'creates its child after the logs of %i nodes have lost their tails',
     async (tornCount) => {
       const durable = await newDurableStates();

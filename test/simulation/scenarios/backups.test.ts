@@ -15,6 +15,7 @@ import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import { VersionHistory } from '../versionHistory.ts';
+import { rowsOfTier } from '../../tier.ts';
 
 const restoreCount = process.env['BISIM_LONG'] === '1' ? 200 : 8;
 
@@ -160,7 +161,7 @@ async function failArchiveRequests(
   objects.times = objects.baseTimes;
 }
 
-it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
+it.each(rowsOfTier(['n1', 'n2', 1, 'n3', 0.3, 0.2], 2))(
   'restores to the time of writes that were waiting to be archived during a failure (failed node or archive failure rate: %s)',
   (nodeOrFailureRate) =>
     withRegionFixture(async (fixture) => {

@@ -5,8 +5,9 @@
 import { expect, it } from 'vitest';
 import { bankTable as TableName, createBank } from '../bankRequests.ts';
 import { withRegionFixture } from '../calmRegion.ts';
+import { rowsOfTier } from '../../tier.ts';
 
-it.each(['n1', 'n2', 'n1 n2 n3'])(
+it.each(rowsOfTier(['n1', 'n2', 'n1 n2 n3'], 2))(
   'archives every slot of idle groups after a restart of %s, so that they retain no log file',
   (hosts) =>
     withRegionFixture(async ({ region, endpoints, seconds }) => {

@@ -11,6 +11,7 @@ import { bankTable as TableName, booking } from '../bankRequests.ts';
 import { withRegionFixture } from '../calmRegion.ts';
 import type { RegionFixture } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -49,7 +50,7 @@ function setClocksAfter({ endpoints, first }: RegionFixture, fromMs: number, day
   for (const endpoint of endpoints.all) endpoint.aheadMs = aheadMs;
 }
 
-it.each([
+eachOfTier([
   { requested: undefined, backupDays: 35, days: 35 },
   { requested: 7, backupDays: 35, days: 7 },
   { requested: 7, backupDays: 3, days: 3 },

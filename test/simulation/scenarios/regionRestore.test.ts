@@ -184,7 +184,7 @@ describe('a region that is lost during transfers, with clock skew', () => {
 
   const offsetsMs = process.env['BISIM_LONG']
     ? Array.from({ length: 60 }, (_, i) => 53 * i)
-    : [1_000, 1_730];
+    : [1_730];
   it.each(offsetsMs)(
     'restores complete transactions and a matching index at %i ms into the transfers',
     async (offsetMs) => {

@@ -13,6 +13,7 @@ import { repeatFault } from '../faultTrial.ts';
 import type { FaultTrial } from '../faultTrial.ts';
 import { ScrubRunner } from '../scrubs.ts';
 import { storageNodes } from '../simulatedRegion.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const roundCount = (longRounds: number): number =>
@@ -128,7 +129,7 @@ it(
 );
 
 describe('a partition', { timeout }, () => {
-  it.each([
+  eachOfTier([
     ['that isolates the leader', 'isolate', leaseMs],
     ['that drops messages from the leader', 'mute', leaseMs],
     ['that drops messages to the leader', 'deafen', leaseMs],

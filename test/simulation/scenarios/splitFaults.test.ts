@@ -8,6 +8,7 @@ import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { bankTable as TableName, booking, createBank } from '../bankRequests.ts';
 import { withRegionFixture } from '../calmRegion.ts';
 import type { RegionFixture } from '../calmRegion.ts';
+import { rowsOfTier } from '../../tier.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 
@@ -33,7 +34,7 @@ const expectItemsSurvive = (
     expect(await scan()).toMatchObject({ Count: 30 });
   });
 
-it.each(nodes)(
+it.each(rowsOfTier(nodes, 2))(
   'splits while %s is down, and that node later forms a quorum when another fails',
   (node) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {
@@ -70,7 +71,7 @@ it('a member that missed a split is replaced in the child group before it is rep
     region.start(downNode);
   }));
 
-it.each([4, 8, 12, 16, 20, 24, 28])(
+it.each(rowsOfTier([4, 8, 12, 16, 20, 24, 28], 3))(
   'recovers when all nodes lose power %i ms into a split',
   (delayMs) =>
     expectItemsSurvive(async ({ region, seconds }, split) => {

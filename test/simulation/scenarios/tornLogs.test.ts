@@ -14,6 +14,7 @@ import { withRegionFixture } from '../calmRegion.ts';
 import type { RegionFixture } from '../calmRegion.ts';
 import type { Machine } from '../machine.ts';
 import { storageNodes } from '../simulatedRegion.ts';
+import { rowsOfTier } from '../../tier.ts';
 
 const countQuarantined = ({ region }: RegionFixture): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
@@ -131,7 +132,7 @@ async function restartWithTornLog(
 const followersOf = ({ region }: FaultTrial): readonly string[] =>
   storageNodes.filter((node) => node !== region.leader);
 
-it.each([1_000, 2_000])(
+it.each(rowsOfTier([2_000, 1_000], 2))(
   'readmits a follower with a torn log under the same leader, pausing for only one election, with a lease of %i ms',
   async (leaseMs) => {
     const rounds = await repeatFault(

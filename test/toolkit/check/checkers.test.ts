@@ -16,6 +16,7 @@ import { getJar } from '../../../conformance/tlc/jar.ts';
 import { resultWithoutTlc } from '../../../conformance/tlc/result.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const files = { module: join(folder, 'Grid.tla'), cfg: join(folder, 'Grid.cfg'), libraryPaths: [] };
@@ -68,7 +69,7 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(tlc.secondOpinion?.status).toBe('off');
   });
 
-  it.each(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
+  eachOfTier(['INVARIANT Near', 'PROPERTY Still', 'CHECK_DEADLOCK TRUE'])(
     'announce a violation of %s, and report the counterexample of TLC’s own search',
     async (cfg) => {
       const announced: unknown[] = [];
@@ -187,7 +188,7 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     expect(parameterNames['Look']).toEqual(['s']);
   });
 
-  it.each([
+  eachOfTier([
     '',
     'CONSTRAINT Near',
     'ACTION_CONSTRAINT Near',

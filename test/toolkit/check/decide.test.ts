@@ -9,6 +9,7 @@ import { checkModel, type CheckOptions } from '../../../conformance/check/checkM
 import { inferTypes } from '../../../conformance/types/typesOf.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 /** Whether the jar is a stable release, which lacks features of the rolling 1.8 builds. */
@@ -98,7 +99,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     },
   );
 
-  it.each([
+  eachOfTier([
     'Compared',
     'Member',
     'Outside',
@@ -147,7 +148,7 @@ describe.skipIf(!hasStableTlc)('checkModel', { timeout: 120_000 }, () => {
     },
   );
 
-  it.each([
+  eachOfTier([
     [
       'INVARIANT Misspelt',
       "Dial.cfg:2:11: the cfg's INVARIANT names Misspelt, which Dial does not define",

@@ -22,6 +22,7 @@ import { packageVersion } from '../../../conformance/sources/packageVersion.ts';
 import { shells } from '../../../conformance/commands/completionScript.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { assertBuildIsFresh } from '../toyProject.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -121,7 +122,7 @@ describe('init', () => {
     expect(existsSync(join(directory, '.gitignore'))).toBe(true);
   });
 
-  it.each([
+  eachOfTier([
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],

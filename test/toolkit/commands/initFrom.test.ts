@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasJava } from '../tlcPresent.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'bisim-init-from-'));
@@ -110,7 +111,7 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     expect(read('grown/tla/models.json')).toBe(after);
   });
 
-  it.each([
+  eachOfTier([
     [['--from', 'Missing.tla'], 'there is no TLA+ module'],
     [['--from', '../elsewhere/Counter.tla', '--fuzz'], '--from cannot be combined with --fuzz'],
     [['--config', 'Counter.cfg'], '--config needs --from'],

@@ -10,7 +10,7 @@ import { adapterExamples, type Language } from '../../../conformance/commands/in
 import { commandWords } from '../../../conformance/replay/exec/commandWords.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
-import { hasToolchain, noOptimizationEnvironment } from '../toolchains.ts';
+import { runsExamplesIn, noOptimizationEnvironment } from '../toolchains.ts';
 import { ToyProject } from '../toyProject.ts';
 
 /** Each bug lets the holder of the lock request it again. */
@@ -35,7 +35,7 @@ function emptyProject(): ToyProject {
 
 describe('init --language', () => {
   for (const language of Object.keys(bugs) as Language[]) {
-    it.skipIf(!hasJava || !hasToolchain(language))(
+    it.skipIf(!hasJava || !runsExamplesIn(language))(
       `writes an example in ${language} that conforms, and that catches a bug`,
       { timeout: 600_000 },
       async () => {

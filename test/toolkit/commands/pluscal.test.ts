@@ -12,6 +12,7 @@ import { compareTranslations } from '../../../conformance/sources/pluscal.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { assertBuildIsFresh } from '../toyProject.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -204,7 +205,7 @@ export default defineRunningBinding<{ x: number }>({ ${commonFields}
     expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
   });
 
-  it.each([
+  eachOfTier([
     ['pure', pureBinding, 'edges'],
     ['pure', pureBinding, 'tours'],
     ['pure', pureBinding, 'simulation'],

@@ -19,7 +19,7 @@ const expressionsPerRun = 300;
 /**
  * TLC stops at the first expression that it cannot evaluate, so each of those needs its own run.
  */
-const failingExpressionsMax = isLong ? 20 : 3;
+const failingExpressionsMax = isLong ? 20 : 1;
 const timeout = 300_000 * runs;
 const { writeModule } = createSpecFolder();
 

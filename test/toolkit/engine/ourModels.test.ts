@@ -29,7 +29,7 @@ const { explore } = requireBuilt('./explore.js') as typeof Explore;
 const { loadProgram } = requireBuilt('./loadProgram.js') as typeof Load;
 
 /**
- * Returns the smallest model of the fast tier. Without BISIM_LONG=1, only that model of a directory
+ * Returns the smallest model of the fast tier. Without BISIM_LONG=1, only that model of one directory
  * is searched, because `verify` already compares the states that the engine and TLC find. This test
  * adds steps and depth.
  */
@@ -42,7 +42,7 @@ function smallestFastModel(rows: readonly Model[]): Model[] {
 
 const directories = isLong
   ? readdirSync(specs).filter((directory) => existsSync(join(specs, directory, 'models.json')))
-  : ['admission', 'membership', 'replication'];
+  : ['admission'];
 const models = directories.flatMap((directory) => {
   const text = readFileSync(join(specs, directory, 'models.json'), 'utf8');
   const { models: rows } = JSON.parse(text) as { readonly models: readonly Model[] };

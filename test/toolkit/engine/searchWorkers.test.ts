@@ -20,6 +20,7 @@ import { model, type Value } from '../../../conformance/engine/value/value.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const { writeModule } = createSpecFolder();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -103,7 +104,7 @@ async function expectEnded(threads: readonly Worker[]): Promise<void> {
 }
 
 describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed}`, () => {
-  it.each([
+  eachOfTier([
     'INVARIANT Bounded PROPERTY Monotonic CONSTRAINT Sparse ACTION_CONSTRAINT Calm',
     'VIEW Blurred INVARIANT Bounded PROPERTY Monotonic',
     'SYMMETRY Alike INVARIANT Bounded PROPERTY Monotonic',
@@ -125,7 +126,7 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     expect(outcome).toMatchObject({ verdict, distinct, generated, depth });
   });
 
-  it.each([
+  eachOfTier([
     ['an invariant', 'INVARIANT Early', {}, { property: 'Early' }],
     ['an action property', 'PROPERTY Frozen', {}, { property: 'Frozen' }],
     ['a deadlock', '', { checkDeadlock: true }, { verdict: 'deadlock' }],

@@ -13,6 +13,7 @@ import { hasJava, testJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 import { failingFiles } from './failingProject.ts';
 import { startExplorer } from './server.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 interface FailureCase {
   readonly command: string;
@@ -100,7 +101,7 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       return words;
     }
 
-    it.each(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
+    eachOfTier(cases)('$command', async ({ command, levels, panelTexts, codeLevel }) => {
       const { positionals, values } = parseArgs({
         args: await printedExploreArgs(command),
         options: { exec: { type: 'string' } },

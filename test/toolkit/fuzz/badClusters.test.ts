@@ -7,6 +7,7 @@ import { fuzzCluster, type FuzzClusterOptions } from '../../../conformance/fuzz/
 import type { FuzzReport } from '../../../conformance/report/schemas/fuzzReport.ts';
 import { assertBuildIsFresh, ToyProject, waitForExit } from '../toyProject.ts';
 import { primaryBackup } from './toyClusters.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const toy = new ToyProject({
   'adapter.mjs': readFileSync(new URL('faultyAdapter.mjs', import.meta.url), 'utf8'),
@@ -58,7 +59,7 @@ describe('an adapter', () => {
     expect(reason).toMatch(/nondeterministic.*after event 3/);
   });
 
-  it.each([
+  eachOfTier([
     ['greeting', /greeting .* is invalid:\n.*"timer"/],
     ['replay', /is an adapter for bisim replay --exec/],
     ['garbage', /reply is invalid: it is not JSON. It sent: {"view":/],
@@ -132,7 +133,7 @@ describe('a TypeScript node', () => {
     expect(failure?.summary).toMatch(/^node a ended its thread/);
   });
 
-  it.each([
+  eachOfTier([
     ['a timer', "setTimeout(() => { throw new Error('late'); }, 0);"],
     ['a promise', "void Promise.reject(new Error('late'));"],
     ['a microtask', "queueMicrotask(() => { throw new Error('late'); });"],

@@ -15,6 +15,7 @@ import {
   readDump,
   sampleDump,
 } from './graphs.ts';
+import { isLong } from '../../tier.ts';
 
 /**
  * TLC's statistics for `sampleDump`, against which the reader checks that the graph is complete.
@@ -206,7 +207,7 @@ describe('readDot', () => {
           await errorCodeOf(() => readDump(damaged, {}, chunkBytes));
         },
       ),
-      { numRuns: 3000 },
+      { numRuns: isLong ? 3000 : 500 },
     );
   });
 

@@ -31,7 +31,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'bisim-spec-'));
 afterAll(() => rmSync(cwd, { recursive: true }));
 const { signal } = new AbortController();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
-const runs = process.env['BISIM_LONG'] === '1' ? 10_000 : 200;
+const runs = process.env['BISIM_LONG'] === '1' ? 10_000 : 100;
 
 /**
  * Writes a history of successful, non-overlapping operations, unless a line overrides those

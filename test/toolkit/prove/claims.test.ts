@@ -17,6 +17,7 @@ import { proveReportSchema } from '../../../conformance/report/schemas/proveRepo
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const tla = String.raw;
 
@@ -88,7 +89,7 @@ const proveGoal = async (...args: Parameters<typeof requestFor>): Promise<Proof>
   prove(await requestFor(...args), { solver });
 
 describe.skipIf(!hasJava)('constants that no ASSUME separates', () => {
-  it.each([
+  eachOfTier([
     ['Disjoint', ['A', 'B'], tla`A \cap B = {}`],
     ['Pairs', ['A', 'B'], tla`A \cap B = {}`],
     ['NoNil', ['A', 'B'], tla`Nil \notin A`],

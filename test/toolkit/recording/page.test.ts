@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../../conformance/commands/init/exampleFiles.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
+import { noOptimizationEnvironment } from '../toolchains.ts';
 import { ToyProject } from '../toyProject.ts';
 
 const manualPage = readFileSync(
@@ -49,9 +50,11 @@ describe.each(languages)('the writer in $language', ({ language, file, command, 
       const name = file.replace(/\..*/, '');
       const recording = `runs/${name}.ndjson`;
       const validate = ['validate', 'specs/Lock.tla', recording, '--json'];
+      // Go's build cache then has the standard library from the other tests.
+      const env = { ...process.env, ...noOptimizationEnvironment };
       const runProgram = (text: string): void => {
         project.write({ [file]: text });
-        execFileSync(program, [...args, file], { cwd: project.root, stdio: 'pipe' });
+        execFileSync(program, [...args, file], { cwd: project.root, stdio: 'pipe', env });
       };
       runProgram(`${writer}\n${usage}`);
       const validRun = await runInProcess(project, validate);

@@ -16,6 +16,7 @@ import {
   toyModel,
 } from '../toyProject.ts';
 import { ToyProject } from '../toyProject.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const originalBinding = toyFiles['test/register.ts'];
@@ -77,7 +78,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     expect(stderr).toMatch(/time limit .* while .*register\.ts was loaded/);
   });
 
-  it.each([
+  eachOfTier([
     ['verify', 'action', []],
     ['verify', 'load', []],
     ['mutate', 'view', ['test/register.ts', ...cfg, '--spec', '--max', '1']],

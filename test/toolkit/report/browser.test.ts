@@ -14,6 +14,7 @@ import type { Outcome } from '../../../conformance/report/outcome.ts';
 import { executablePath, launchChromium, noBrowserMessage, seriousFindings } from './chromium.ts';
 import { fullOutcome } from './pages.ts';
 import { largeOutcome } from './verifyReports.ts';
+import { isLong } from '../../tier.ts';
 
 const reportsFolder = fileURLToPath(new URL('../../../reports', import.meta.url));
 const sections = [
@@ -220,7 +221,10 @@ describe.skipIf(executablePath === undefined)(
         '</style></title></iframe><iframe src="javascript:alert(1)">',
         '<!--',
         '&lt;img src=x onerror=alert(1)&gt;',
-        ...fc.sample(fc.string({ unit: 'binary', maxLength: 30 }), { numRuns: 4, seed: 4 }),
+        ...fc.sample(fc.string({ unit: 'binary', maxLength: 30 }), {
+          numRuns: isLong ? 4 : 1,
+          seed: 4,
+        }),
       ];
       for (const payload of payloads) {
         const page = await openReport(fullOutcome(payload));

@@ -106,7 +106,7 @@ describe('the report', () => {
         for (const outcome of [fullOutcome(payload), largeOutcome(2, payload)])
           expect(stripAllowedTags(await htmlReport(outcome))).not.toMatch(/[<"]/);
       }),
-      { numRuns: process.env['BISIM_LONG'] ? 2_000 : 60 },
+      { numRuns: process.env['BISIM_LONG'] ? 2_000 : 20 },
     );
   }, 600_000);
 

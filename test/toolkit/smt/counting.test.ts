@@ -16,6 +16,7 @@ import {
   translationOf,
   type ParsedModule,
 } from './harness.ts';
+import { rowsOfTier } from '../../tier.ts';
 
 const tla = String.raw;
 
@@ -141,7 +142,7 @@ describe.skipIf(!hasJava)('counting', () => {
     return results;
   };
 
-  for (const statement of statements) {
+  for (const statement of rowsOfTier(statements, 2)) {
     const [valid, invalid] = ['$1', '$2'].map((part) => statement.replace(/«(.*?)\|(.*?)»/g, part));
     const [validCfg, invalidCfg] = [declare(valid!), declare(invalid!)];
     it(`proves ${valid}`, async () => {

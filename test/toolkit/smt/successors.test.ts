@@ -65,7 +65,7 @@ const modelsWithRecordedGraphs = [
 ];
 
 describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
-  it.each(isLong ? modelsWithRecordedGraphs : modelsWithRecordedGraphs.slice(0, 3))(
+  it.each(isLong ? modelsWithRecordedGraphs : modelsWithRecordedGraphs.slice(0, 1))(
     'have the recorded edges of %s',
     async (model) => {
       const cfgPath = join(specs, `${model}.cfg`);
@@ -93,7 +93,7 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
   );
 
   it.each(seeds(5))('follow instances and overrides, with BISIM_SEED=%i', async (seed) => {
-    const randomModules = generate(seed, isLong ? 50 : 10, generateModule);
+    const randomModules = generate(seed, isLong ? 50 : 5, generateModule);
     const { modules, cfg } = modelOf(randomModules);
     modules['Typed'] = [
       'EXTENDS Root',

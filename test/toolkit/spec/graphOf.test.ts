@@ -17,6 +17,7 @@ import { prepareModel, simulate, stateGraph } from '../../../conformance/spec/gr
 import { modelValue } from '../../../conformance/value/value.ts';
 import { hasJava, specs } from '../tlcPresent.ts';
 import { createSpecFolder } from './specFolder.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 // `tiny` tunes the JVM for short runs.
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
@@ -83,7 +84,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     ]);
   });
 
-  it.each([
+  eachOfTier([
     [
       'ProcessNext',
       [
@@ -155,7 +156,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     await expect(run).rejects.toMatchObject({ code: 'no-actions' });
   });
 
-  it.each([
+  eachOfTier([
     [votingModule, votingCfg],
     [example('lock/Lock.tla'), example('lock/Lock.cfg')],
     [example('twoPhase/TwoPhase.tla'), example('twoPhase/TwoPhase.cfg')],

@@ -19,6 +19,7 @@ import {
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { validateIncrementally } from './voting.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 const { folder, writeModule } = createSpecFolder();
 
@@ -206,7 +207,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
   });
 
-  it.each([
+  eachOfTier([
     [
       'a wrong value',
       runs.tooHigh,

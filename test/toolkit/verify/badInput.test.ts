@@ -14,6 +14,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../conformance/tlc/jar.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { waitForExit, assertBuildIsFresh, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
+import { eachOfTier } from '../../eachOfTier.ts';
 
 let jar = '';
 beforeAll(async () => {
@@ -268,7 +269,7 @@ describe('a run that is stopped', () => {
 describe('Ctrl-C during the first download of TLC', () => {
   const model = ['--config', 'specs/MCRegister.cfg'];
 
-  it.each([
+  eachOfTier([
     ['verify', []],
     ['replay', ['test/register.ts', ...model]],
     ['types', ['specs/Register.tla', ...model]],
