@@ -144,7 +144,11 @@ class Accounting {
         gaps.push(gap('no-rules', `no rule judges ${unread.join(', ')} in the view`));
       return;
     }
-    for (const name of rules.names) this.claim('rule', name, this.totals.observations);
+    const { runs, observations } = this.totals;
+    for (const name of rules.names)
+      this.claim('rule', name, rules.initialOnly.includes(name) ? runs : observations);
+    for (const name of rules.initialOnly)
+      gaps.push(gap('initial-states-only', `${name} was checked only at the start`, { name }));
     const unread = fields.filter((field) => !rules.fields.includes(field));
     const hint = unread.length === 0 ? '' : ` No rule reads its fields ${unread.join(', ')}.`;
     const next = `Add the missing fields to the view, under exactly these names.${hint}`;
@@ -323,7 +327,6 @@ class Accounting {
         'the handler `reconnect` was never called, because no connection can break',
         "Use a 'fifo' network with loss or restarts, or remove the handler.",
       );
-    if (this.result.setup.nodes.hasUnfiredTimers?.())
-      this.gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
+    this.gaps.push(...(this.result.setup.nodes.gaps?.() ?? []));
   }
 }

@@ -8,6 +8,7 @@ import { Random } from '../runtime/random.ts';
 import { nextTurn } from '../runtime/realTimers.ts';
 import { SubjectRuntime } from '../runtime/subjectRuntime.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import type { ClientReply, Cluster } from './cluster.ts';
 import { copyView } from './copyView.ts';
 import { descriptionSchema, NodeError, nodesMax, protocolVersion } from './protocol.ts';
@@ -43,6 +44,7 @@ export class LocalNodes implements Nodes {
   private starts = 0;
   private hasLeftTimers = false;
   private hasTimePassed = false;
+  private hasUsedDisk = false;
   private messages: unknown[] = [];
   private sent: SentMessage[] = [];
   private answers: ClientAnswer[] = [];
@@ -88,8 +90,13 @@ export class LocalNodes implements Nodes {
     }
   }
 
-  hasUnfiredTimers(): boolean {
-    return this.hasLeftTimers && !this.hasTimePassed;
+  gaps(): Gap[] {
+    const gaps: Gap[] = [];
+    if (this.hasLeftTimers && !this.hasTimePassed)
+      gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
+    if (this.hasUsedDisk && this.cluster.restarts === undefined)
+      gaps.push(gap('no-restarts', 'the nodes write to their disks, but never restart'));
+    return gaps;
   }
 
   async close(): Promise<void> {
@@ -120,6 +127,7 @@ export class LocalNodes implements Nodes {
     const { runtime, node } = host;
     this.hasLeftTimers ||= runtime.clock.next !== undefined;
     this.hasTimePassed ||= runtime.clock.now > epochMs;
+    this.hasUsedDisk ||= host.disk.size > 0;
     host.isStopped = true;
     this.stoppedRuntimes.add(runtime);
     try {

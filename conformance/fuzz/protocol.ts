@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { isObject } from '../value/isObject.ts';
+import type { Gap } from '../verdict/findings.ts';
 import type { View } from './rules.ts';
 
 export const protocolVersion = 1;
@@ -98,8 +99,8 @@ export interface Nodes {
   readonly description: Description;
   /** Throws `NodeError` if the nodes crash, hang or break the protocol. A reset then revives them. */
   request(request: ResetRequest | NodeRequest): Reply | Promise<Reply>;
-  /** Whether nodes have set virtual timers, although their clocks advanced in no run. */
-  hasUnfiredTimers?(): boolean;
+  /** What the nodes used in their runs, but the cluster's settings leave untested. */
+  gaps?(): Gap[];
   close(): Promise<void>;
 }
 

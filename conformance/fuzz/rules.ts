@@ -30,6 +30,8 @@ export interface Rules {
   readonly names: readonly string[];
   /** The rules and goals that are not evaluated, because the view lacks these fields. */
   readonly skipped: readonly { readonly name: string; readonly fields: readonly string[] }[];
+  /** The state predicates that the cfg lists under PROPERTIES, which apply only to the first state. */
+  readonly initialOnly: readonly string[];
   /** The names in `skipped` that are goals. */
   readonly skippedGoals: readonly string[];
   /** The fields of the views that the checked rules select by name. */

@@ -72,7 +72,7 @@ function watched(nodes: Nodes, { cells, fatal }: FuzzJob): Nodes {
       const subject = isReset ? 'the stop function of a node' : `node ${request.node}`;
       throw new NodeError(known.kind, `${subject} ${known.problem}`);
     },
-    hasUnfiredTimers: () => nodes.hasUnfiredTimers?.() === true,
+    gaps: () => nodes.gaps?.() ?? [],
     // After a fatal request, stopping the nodes might cost this thread too.
     close: () => (fatal.length > 0 ? Promise.resolve() : watch(() => nodes.close())),
   };

@@ -22,7 +22,7 @@ import {
 import { clusterTable } from './fuzzText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { harnessTable } from './harnessText.ts';
-import { proofSummary, proofWarnings } from './proofText.ts';
+import { proofSummary } from './proofText.ts';
 import {
   cacheNoteOf,
   checksByCluster,
@@ -277,19 +277,15 @@ export function unusedAcceptanceText(key: string): string {
 }
 
 function warningList(report: VerifyReport): string {
-  const { models, proofs = [], combinations = [], unusedAcceptances = [] } = report;
-  const proofEntries = proofs
-    .filter(({ verdict }) => verdict === 'ok')
-    .map((proof) => ({ name: proof.name, warnings: proofWarnings(proof) }));
+  const { models, combinations = [], unusedAcceptances = [] } = report;
   const combinationEntries = combinations.map((each) => ({
     ...each,
     warnings: combinationsWarnings(each),
   }));
-  const lines = [...models, ...proofEntries, ...combinationEntries].flatMap(
-    ({ name, warnings = [] }) =>
-      warningsBesideGaps(warnings, report).map(
-        (text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`,
-      ),
+  const lines = [...models, ...combinationEntries].flatMap(({ name, warnings = [] }) =>
+    warningsBesideGaps(warnings, report).map(
+      (text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`,
+    ),
   );
   lines.push(...unusedAcceptances.map((key) => `- ${unusedAcceptanceText(key)}`));
   return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');

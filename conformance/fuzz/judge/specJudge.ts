@@ -31,6 +31,7 @@ type State = (Value | undefined)[];
 export class SpecJudge implements Rules {
   readonly names: readonly string[];
   readonly skipped: Rules['skipped'];
+  readonly initialOnly: readonly string[];
   readonly skippedGoals: readonly string[];
   readonly fields: readonly string[];
   readonly readsAcknowledged: boolean;
@@ -50,6 +51,7 @@ export class SpecJudge implements Rules {
   ) {
     const { start, step, variables } = spec;
     this.names = [...new Set([...start.rules, ...step.rules].map(({ name }) => name))];
+    this.initialOnly = this.names.filter((rule) => !step.rules.some(({ name }) => name === rule));
     this.skipped = spec.skipped;
     this.skippedGoals = spec.skippedGoals;
     this.fields = spec.fields;

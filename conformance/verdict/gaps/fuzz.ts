@@ -66,6 +66,10 @@ export const fuzzGaps = {
     meaning: 'Nodes set timers of their own, but their clock never advanced.',
     next: "Set `tickMs`, or call runtime.nextTimer() in one of the cluster's timers.",
   },
+  'no-restarts': {
+    meaning: 'Nodes persist their state, but the cluster does not say whether they restart.',
+    next: 'Set `restarts` to true, or to false if recovery is not to be tested.',
+  },
   'inapplicable-event': {
     meaning: 'Events of a saved schedule no longer apply, and were left out.',
     next: 'Check that the schedule still reaches the situation for which it was saved.',

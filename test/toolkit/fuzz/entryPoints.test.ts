@@ -50,15 +50,16 @@ describe('bisim fuzz', () => {
     ]);
   });
 
-  it('shows the failure and the waiver in every reporter', () => {
+  it('shows the failure and the waiver in the reporters', () => {
     expect(found.exitCode, found.stderr).toBe(1);
     expect(fuzzReportSchema.parse(JSON.parse(read('json'))).waivers).toEqual([
       { name: 'crash', runs: 0 },
     ]);
-    for (const text of [found.stdout, read('junit'), read('github'), read('html')]) {
+    for (const text of [found.stdout, read('junit'), read('github'), read('html')])
       expect(text).toContain('history is not linearizable');
+    // GitHub annotates only the gaps that are not accepted.
+    for (const text of [found.stdout, read('junit'), read('html')])
       expect(text).toContain('requested with --waive (never applied)');
-    }
     expect(read('html')).toContain('class="lane-arrow');
   });
 
@@ -100,10 +101,11 @@ describe('bisim verify', () => {
       { name: 'stale', verdict: 'violation', seed: 5 },
     ]);
     expect(report.skipped).toMatchObject([{ what: 'soak' }]);
-    for (const text of [result.stdout, read('junit'), read('github'), read('html')]) {
+    for (const text of [result.stdout, read('junit'), read('github'), read('html')])
       expect(text).toContain('history is not linearizable');
+    // GitHub annotates only the gaps that are not accepted.
+    for (const text of [result.stdout, read('junit'), read('html')])
       expect(text).toContain('an old bug (never applied)');
-    }
     expect(read('junit')).toMatch(/<testsuites [^>]*failures="1" errors="0"/);
     expect(printedCommand('explore', result)).toHaveLength(2);
     const again = await toy.run([...printedCommand('again', result), '--json']);

@@ -7,8 +7,12 @@ import { hasJava } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 import { primaryBackup, type Replica, type ToyCluster } from './toyClusters.ts';
 
-const { read: _, ...withoutReads } = primaryBackup();
-const { write: __, ...withoutWrites } = primaryBackup();
+function without(key: keyof ToyCluster): ToyCluster {
+  const cluster = primaryBackup();
+  Reflect.deleteProperty(cluster, key);
+  return cluster;
+}
+const withoutReads = without('read');
 
 const run = (cluster: ToyCluster, options: FuzzClusterOptions = {}): Promise<FuzzReport> =>
   fuzzCluster({ cluster }, { steps: 1_000, depth: 60, gaps: {}, ...options });
@@ -34,8 +38,9 @@ it.each<[string, string, ToyCluster]>([
 
 it.each<[string, ToyCluster]>([
   ['no-rules', withFields({ view: ({ applied }) => ({ applied, size: applied.length }) })],
+  ['no-restarts', without('restarts')],
   ['no-convergence-check', withFields({ view: misnamedView })],
-  ['no-history-check:linearizability', withoutWrites],
+  ['no-history-check:linearizability', without('write')],
   [
     'no-history-check:linearizability',
     { ...withoutReads, view: ({ applied }) => ({ applied: applied.join() }) },
@@ -98,15 +103,17 @@ Ahead == \A n \in Nodes : Len(node[n].applied) <= Size
 Grows == [][Size' >= Size]_node
 Open == \A n \in Nodes : ~node[n].closed
 Forgotten == Size < 2
+Misplaced == Size < 3
 ====`,
-    'Own.cfg': 'INVARIANTS Ahead Open PROPERTY Grows',
+    'Own.cfg': 'INVARIANTS Ahead Open PROPERTIES Grows Misplaced',
   });
   afterAll(() => toy.remove());
 
-  it('have gaps for an unlisted rule, missing goals and a constant field', async () => {
+  it('have gaps for a misplaced and an unlisted rule, missing goals and a constant field', async () => {
     const cluster = withFields({ view: ({ applied }) => ({ applied, closed: false }) });
     const report = await run(cluster, { from: toy.root, rules: './Own.tla' });
     expect(keysOf(report)).toEqual([
+      'initial-states-only:Misplaced',
       'unlisted-rule:Forgotten',
       'no-goals',
       'constant-field:closed',

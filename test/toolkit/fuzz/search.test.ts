@@ -191,6 +191,7 @@ describe('a failure that follows a waived one', () => {
       name: 'fake',
       names: ['Known', 'Effect', 'Other'],
       skipped: [],
+      initialOnly: [],
       skippedGoals: [],
       fields: ['count'],
       readsAcknowledged: false,
