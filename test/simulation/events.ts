@@ -48,6 +48,8 @@ const isBefore = (a: ScheduledEvent, b: ScheduledEvent): boolean =>
 export type Until = (durationUs: number, isOver?: () => boolean) => Promise<void>;
 
 export class EventQueue {
+  /** The queue whose events are running, if any. */
+  static running: EventQueue | undefined;
   /** Called after each event and the callbacks that it triggered. */
   afterEach: () => void = () => undefined;
   /** The host of the process that ran last. */
@@ -93,9 +95,12 @@ export class EventQueue {
       isFinished = await new Promise<boolean>((resolve, reject) => {
         setImmediate(() => {
           try {
+            EventQueue.running = this;
             resolve(this.#runBatch(endUs, isOver));
           } catch (error) {
             reject(error);
+          } finally {
+            EventQueue.running = undefined;
           }
         });
       });
