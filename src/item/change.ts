@@ -16,6 +16,7 @@ import {
   applyUpdate,
   updateTooLargeMessage,
 } from './expressions/applyUpdate.ts';
+import type { WriteLimit } from './capacityUnits.ts';
 import { evaluateCondition } from './expressions/evaluate.ts';
 import type { Condition, Update } from './expressions/tree.ts';
 import { bytesWithLocalEntries, checkIndexedItem, checkIndexedResult } from './indexChecks.ts';
@@ -124,13 +125,18 @@ interface ChangeJson {
   readonly condition?: Condition;
   readonly values?: string;
   readonly isBlind?: true;
+  /** Leaders of earlier releases ignore this field. */
+  readonly limit?: WriteLimit;
 }
 
-/**
- * Encodes a change for the leader. Set `isBlind` for a blind write, whose caller does not need the
- * previous item.
- */
-export function encodeChange(change: Change, { isBlind = false } = {}): string {
+export interface EncodingOptions {
+  /** Set for a blind write, whose caller does not need the previous item. */
+  readonly isBlind?: boolean;
+  readonly limit?: WriteLimit | undefined;
+}
+
+/** Encodes a change for the leader. */
+export function encodeChange(change: Change, { isBlind, limit }: EncodingOptions = {}): string {
   const { condition, values, indexing, version } = change;
   const json: ChangeJson = {
     ...(indexing !== undefined && { indexing }),
@@ -139,7 +145,8 @@ export function encodeChange(change: Change, { isBlind = false } = {}): string {
     ...(change.kind === 'update' && { key: encodeStoredItem(change.key), update: change.update }),
     ...(condition !== undefined && { condition }),
     ...(values.size > 0 && { values: encodeStoredItem(values) }),
-    ...(isBlind && { isBlind }),
+    ...(isBlind === true && { isBlind }),
+    ...(limit !== undefined && { limit }),
   };
   return JSON.stringify(json);
 }
@@ -297,6 +304,13 @@ export interface PreparedChange {
    */
   readonly isPlain: boolean;
   readonly indexing: Indexing | undefined;
+  readonly limit: WriteLimit | undefined;
+}
+
+function checkLimit({ table, global, charged }: WriteLimit): void {
+  const amounts = [table, charged, ...global.map(([, units]) => units)];
+  if (!amounts.every((units) => Number.isSafeInteger(units) && units >= 0))
+    throw new Error('invalid item change: a limit is not a number of units');
 }
 
 /**
@@ -306,7 +320,8 @@ export interface PreparedChange {
 export function prepareChange(text: string, key: string): PreparedChange {
   const json = JSON.parse(text) as ChangeOrMultiWriteJson;
   const decision = createDecision(json, key);
-  const { isBlind = false, update, condition, indexing, several: multiWrite } = json;
+  const { isBlind = false, update, condition, indexing, limit, several: multiWrite } = json;
+  if (limit !== undefined) checkLimit(limit);
   const isPlain = isBlind && (update ?? condition ?? indexing ?? multiWrite) === undefined;
-  return { decision, isBlind, isPlain, indexing };
+  return { decision, isBlind, isPlain, indexing, limit };
 }

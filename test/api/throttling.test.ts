@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
+import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { ApiResponse, StartedEndpoint } from './startedEndpoint.ts';
 
@@ -66,7 +67,8 @@ it('gives a new table 300 seconds of burst capacity, then throttles it as AWS do
 it('returns the throttled items of a batch as unprocessed, and fails a batch that is throttled entirely', async () => {
   await createProvisionedTable('first', 1);
   await createProvisionedTable('second', 1);
-  await exhaustWriteCapacity('first');
+  // This write overdraws the capacity for more than a minute.
+  await send('PutItem', { TableName: 'first', Item: itemOf('large', 400_000) });
   const writesOf = (k: string) => [{ PutRequest: { Item: itemOf(k) } }];
   const mixedBatch = { RequestItems: { first: writesOf('a'), second: writesOf('a') } };
   const written = await send('BatchWriteItem', mixedBatch);
@@ -103,6 +105,51 @@ it('charges an update for the whole item, even if the response does not include 
   // Each update consumes 30 of the remaining 270 units.
   expect(served).toBeGreaterThanOrEqual(9);
   expect(served).toBeLessThanOrEqual(12);
+});
+
+it.each([
+  ['DeleteItem', { Key: { k: { S: 'a' } } }],
+  ['PutItem', { Item: itemOf('a') }],
+])('charges a plain %s for the larger item that it replaces', async (operation, request) => {
+  const TableName = `replaced-by-${operation}`;
+  await createProvisionedTable(TableName, 1);
+  // This write and the next each cost 196 of the 300 available units.
+  await send('PutItem', { TableName, Item: itemOf('a', 200_000) });
+  expect((await send(operation, { TableName, ...request })).status).toBe(200);
+  const { json } = await send('PutItem', { TableName, Item: itemOf('b') });
+  expect(json['__type']).toMatch('ProvisionedThroughputExceededException');
+});
+
+it('charges a write afterwards if a leader of an earlier release ignores its limit', async () => {
+  const TableName = 'upgrading';
+  await createProvisionedTable(TableName, 1);
+  await send('PutItem', { TableName, Item: itemOf('a', 200_000) });
+  const change = Reflect.get(ItemClient.prototype, 'change');
+  const spy = vi.spyOn(ItemClient.prototype, 'change');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: ItemClient, key, text, ...rest) {
+    const withoutLimit = { ...(JSON.parse(text) as object), limit: undefined };
+    return change.call(this, key, JSON.stringify(withoutLimit), ...rest);
+  });
+  expect((await send('DeleteItem', { TableName, Key: { k: { S: 'a' } } })).status).toBe(200);
+  expect((await send('PutItem', { TableName, Item: itemOf('b') })).status).toBe(400);
+});
+
+it('applies none of the concurrent writes that it throttles, and overdraws by one at most', async () => {
+  const TableName = 'crowded';
+  await createProvisionedTable(TableName, 1);
+  const startMs = performance.now();
+  await send('PutItem', { TableName, Item: itemOf('a', 102_000) });
+  const Key = { k: { S: 'a' } };
+  const ExpressionAttributeValues = { ':one': { N: '1' } };
+  const update = { TableName, Key, UpdateExpression: 'ADD n :one', ExpressionAttributeValues };
+  const responses = await Promise.all(Array.from({ length: 20 }, () => send('UpdateItem', update)));
+  const served = responses.filter(({ status }) => status === 200).length;
+  // Each write costs 100 units. The table has its burst, its refill, and one second of credit.
+  const units = 301 + (performance.now() - startMs) / 1_000;
+  expect(100 * (1 + served)).toBeLessThanOrEqual(units + 100);
+  const { json } = await send('GetItem', { TableName, Key, ConsistentRead: true });
+  expect(json['Item']).toMatchObject({ n: { N: `${served}` } });
 });
 
 it('does not throttle an on-demand table under a typical test load', async () => {

@@ -1,20 +1,8 @@
-/**
- * Computes and reports consumed capacity as AWS does: a fixed number of bytes per unit, rounded up.
- */
+/** Adds up consumed capacity, and reports it as AWS does. */
+import { noIndexUnits, toBreakdown } from '../../item/capacityUnits.ts';
+import type { Units, UnitsByIndex } from '../../item/capacityUnits.ts';
 import type { Json } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
-
-const bytesPerReadUnit = 4096;
-const bytesPerWriteUnit = 1024;
-
-export const readUnits = (bytes: number, isConsistent: boolean): number =>
-  Math.max(1, Math.ceil(bytes / bytesPerReadUnit)) * (isConsistent ? 1 : 0.5);
-
-export const writeUnits = (bytes: number): number =>
-  Math.max(1, Math.ceil(bytes / bytesPerWriteUnit));
-
-/** Vector indexes are metered in bytes, with a minimum of one write unit's size. */
-export const vectorBytes = (bytes: number): number => Math.max(bytesPerWriteUnit, bytes);
 
 export type CapacityDetail = 'INDEXES' | 'TOTAL' | 'NONE' | undefined;
 
@@ -23,34 +11,6 @@ export const requestedCapacityDetail = (params: Parameters): CapacityDetail =>
 
 export const shouldReportCapacity = (detail: CapacityDetail): boolean =>
   detail !== undefined && detail !== 'NONE';
-
-type UnitsByIndex = ReadonlyMap<string, number>;
-
-interface UnitsBreakdown {
-  readonly table: number;
-  readonly local: UnitsByIndex;
-  readonly global: UnitsByIndex;
-  /**
-   * The consumption of vector indexes. It is in bytes, so it is never included in a total of units.
-   */
-  readonly vector?: UnitsByIndex;
-}
-
-/** Consumed capacity. A plain number means that only the table consumed any, not its indexes. */
-export type Units = number | UnitsBreakdown;
-
-const noIndexUnits: UnitsByIndex = new Map();
-const toBreakdown = (units: Units): UnitsBreakdown =>
-  typeof units === 'number' ? { table: units, local: noIndexUnits, global: noIndexUnits } : units;
-
-/**
- * The units charged to the table, including its local indexes. Global indexes have their own
- * capacity.
- */
-export function unitsOfTable(units: Units): number {
-  const { table, local } = toBreakdown(units);
-  return [...local.values()].reduce((sum, amount) => sum + amount, table);
-}
 
 function sumByIndex(a = noIndexUnits, b = noIndexUnits): UnitsByIndex {
   const names = new Set([...a.keys(), ...b.keys()]);

@@ -7,6 +7,8 @@
  * Invariant: a consistent read is an ordinary local read, made after this region has learned every
  * value that was chosen before the read began.
  */
+import { exceedsLimit, unitsOfWrite } from '../../item/capacityUnits.ts';
+import type { WriteLimit } from '../../item/capacityUnits.ts';
 import { evaluateChange } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
 import { decodeStoredItem, encodeStoredItem } from '../../item/storedText.ts';
@@ -88,6 +90,7 @@ interface StrongChange {
   readonly table: Replica;
   readonly key: string;
   readonly change: Change;
+  readonly limit: WriteLimit | undefined;
 }
 
 /**
@@ -95,12 +98,12 @@ interface StrongChange {
  * form as the leader's: `seen` is the item against which the write was evaluated.
  */
 export function applyStrongChange(context: Context, options: StrongChange): Promise<ChangeResult> {
+  const { change, limit } = options;
   const decide = (storedItem: string | null): string | null | undefined => {
-    const outcome = evaluateChange(
-      options.change,
-      storedItem === null ? undefined : decodeStoredItem(storedItem),
-    );
+    const before = storedItem === null ? undefined : decodeStoredItem(storedItem);
+    const outcome = evaluateChange(change, before);
     if (outcome.kind === 'conditionFailed') return undefined;
+    if (exceedsLimit(unitsOfWrite(change.indexing, before, outcome.item), limit)) return undefined;
     return outcome.item === undefined ? null : encodeStoredItem(outcome.item);
   };
   return enqueueWrite(context, options.key, async () => {
@@ -112,10 +115,8 @@ export function applyStrongChange(context: Context, options: StrongChange): Prom
     );
     if (transitionalStatus(table) !== undefined) throw resourceNotFound();
     try {
-      return {
-        isDone: true,
-        seen: await proposerOf(context, table, keySuffix(options.key)).write(decide),
-      };
+      const seen = await proposerOf(context, table, keySuffix(options.key)).write(decide);
+      return { isDone: seen === undefined || decide(seen) !== undefined, seen };
     } catch (error) {
       throw error instanceof Contended ? replicatedWriteConflict() : error;
     }

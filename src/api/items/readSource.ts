@@ -22,7 +22,7 @@ import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { itemKeyPrefix, partitionPrefix } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
-import type { Units } from '../capacity/capacity.ts';
+import type { Units } from '../../item/capacityUnits.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { entryKey, projectedNames } from '../indexes/indexing.ts';
 import { keySchemaMismatch } from '../input/limits.ts';

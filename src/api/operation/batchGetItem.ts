@@ -5,11 +5,8 @@ import { attributesBytes } from '../../item/size.ts';
 import { decodeStoredItem } from '../../item/storedText.ts';
 import { equalAttributes } from '../../item/value.ts';
 import type { Attributes } from '../../item/value.ts';
-import {
-  consumedCapacityByTable,
-  readUnits,
-  requestedCapacityDetail,
-} from '../capacity/capacity.ts';
+import { readUnits } from '../../item/capacityUnits.ts';
+import { consumedCapacityByTable, requestedCapacityDetail } from '../capacity/capacity.ts';
 import type { Context, Operation } from '../context.ts';
 import { ApiError, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
@@ -72,7 +69,32 @@ interface TableReadResult {
   readonly throttlingError?: ApiError | undefined;
 }
 
-type ItemReadResult = string | null | ApiError;
+interface ItemRead {
+  readonly item: Attributes | undefined;
+  readonly bytes: number;
+  readonly units: number;
+  /** Charges the item if it fits into the response, and refunds it otherwise. */
+  readonly complete: (isReturned: boolean) => void;
+}
+
+async function readItem(
+  { items }: Context,
+  meter: Meter,
+  key: string,
+  isConsistent: boolean,
+): Promise<ItemRead> {
+  const request = { group: items.groupOf(key), units: readUnits(0, isConsistent) };
+  const text = await meter.pay(request, (charge) =>
+    items.get(key, !isConsistent, request.group, charge),
+  );
+  const item = text === null ? undefined : decodeStoredItem(text);
+  const bytes = item === undefined ? 0 : attributesBytes(item);
+  const units = readUnits(bytes, isConsistent);
+  await meter.settle(units);
+  const complete: ItemRead['complete'] = (isReturned) =>
+    isReturned ? meter.completeRequest(request, units) : meter.refund();
+  return { item, bytes, units, complete };
+}
 
 /** `bytesLeft` is the space that remains in the response. */
 async function readTable(
@@ -83,15 +105,9 @@ async function readTable(
   const { name, keys, isConsistent, paths } = tableRead;
   const table = await context.tables.get(name);
   const storedKeys = keys.map((key) => keyOf(table, key).text);
-  const meters = keys.map((key) => new Meter(context, { table, kind: 'read', key }));
-  const minUnits = readUnits(0, isConsistent);
-  const read = (key: string, meter: Meter): Promise<ItemReadResult> => {
-    const group = context.items.groupOf(key);
-    return meter
-      .pay({ group, units: minUnits }, (charge) =>
-        context.items.get(key, !isConsistent, group, charge),
-      )
-      .catch(rethrowUnlessThrottled);
+  const read = (index: number): Promise<ItemRead | ApiError> => {
+    const meter = new Meter(context, { table, kind: 'read', key: keys[index] });
+    return readItem(context, meter, storedKeys[index]!, isConsistent).catch(rethrowUnlessThrottled);
   };
   const items: Json[] = [];
   const unprocessed: Attributes[] = [];
@@ -102,23 +118,22 @@ async function readTable(
     // In a strongly consistent global table, first learn the latest values from other regions.
     if (isConsistent && isStrong(table))
       await Promise.all(batch.map((key) => learnItem(context, table, key)));
-    const texts = await Promise.all(batch.map((key, i) => read(key, meters[batchStart + i]!)));
-    for (const [i, text] of texts.entries()) {
-      if (text instanceof ApiError) {
-        throttlingError ??= text;
+    const results = await Promise.all(batch.map((_, i) => read(batchStart + i)));
+    for (const [i, result] of results.entries()) {
+      if (result instanceof ApiError) {
+        throttlingError ??= result;
         unprocessed.push(keys[batchStart + i]!);
         continue;
       }
-      const item = text === null ? undefined : decodeStoredItem(text);
-      const size = item === undefined ? 0 : attributesBytes(item);
-      if (bytes + size > bytesLeft) {
+      if (bytes + result.bytes > bytesLeft) {
+        for (const each of results.slice(i)) if (!(each instanceof ApiError)) each.complete(false);
         unprocessed.push(...keys.slice(batchStart + i));
         return { items, units, bytes, unprocessed };
       }
-      bytes += size;
-      const itemUnits = readUnits(size, isConsistent);
-      meters[batchStart + i]!.chargeExcess(context.items.groupOf(batch[i]!), itemUnits - minUnits);
-      units += itemUnits;
+      result.complete(true);
+      bytes += result.bytes;
+      units += result.units;
+      const { item } = result;
       if (item) items.push(attributesToJson(paths === undefined ? item : projectItem(item, paths)));
     }
   }

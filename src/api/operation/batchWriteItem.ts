@@ -6,7 +6,7 @@ import {
   consumedCapacityByTable,
   requestedCapacityDetail,
 } from '../capacity/capacity.ts';
-import type { Units } from '../capacity/capacity.ts';
+import type { Units } from '../../item/capacityUnits.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';

@@ -2,7 +2,8 @@ import { projectItem } from '../../item/expressions/project.ts';
 import { attributesToJson, parseAttributeMap } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { decodeStoredItem } from '../../item/storedText.ts';
-import { consumedCapacity, readUnits, requestedCapacityDetail } from '../capacity/capacity.ts';
+import { readUnits } from '../../item/capacityUnits.ts';
+import { consumedCapacity, requestedCapacityDetail } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import {
   checkExpressions,
@@ -29,15 +30,16 @@ export const getItem: Operation = async (input, context) => {
   // In a strongly consistent global table, first learn the latest value from the other regions.
   if (isConsistent && isStrong(table)) await learnItem(context, table, storedKey);
   const group = context.items.groupOf(storedKey);
-  const minUnits = readUnits(0, isConsistent);
+  const request = { group, units: readUnits(0, isConsistent) };
   const meter = new Meter(context, { table, kind: 'read', key });
-  const stored = await meter.pay({ group, units: minUnits }, (charge) =>
+  const stored = await meter.pay(request, (charge) =>
     context.items.get(storedKey, !isConsistent, group, charge),
   );
   const item = stored === null ? undefined : decodeStoredItem(stored);
   const bytes = item === undefined ? 0 : attributesBytes(item);
   const units = readUnits(bytes, isConsistent);
-  meter.chargeExcess(group, units - minUnits);
+  if (units > request.units) await meter.settle(units);
+  meter.completeRequest(request, units);
   const returnedItem = item && paths ? projectItem(item, paths) : item;
   return {
     ...(returnedItem && { Item: attributesToJson(returnedItem) }),

@@ -5,11 +5,8 @@ import { attributesToJson, parseAttributeValue } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import type { Attributes } from '../../item/value.ts';
 import { toFloat32, vectorToList, unpackVector } from '../../item/vectors.ts';
-import {
-  shouldReportCapacity,
-  vectorBytes,
-  requestedCapacityDetail,
-} from '../capacity/capacity.ts';
+import { vectorBytes } from '../../item/capacityUnits.ts';
+import { shouldReportCapacity, requestedCapacityDetail } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import {

@@ -4,14 +4,16 @@ import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { isSuccessfulRead, readAtomically } from '../../services/transactions/readAtomically.ts';
 import type { ReadAnswer } from '../../services/transactions/readAtomically.ts';
-import { consumedCapacityByTable, readUnits } from '../capacity/capacity.ts';
+import { readUnits } from '../../item/capacityUnits.ts';
+import { consumedCapacityByTable } from '../capacity/capacity.ts';
 import type { CapacityDetail } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { transactionCancelled, transactionConflict, transactionTooLarge } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { transactionBytesMax } from '../input/limits.ts';
-import { unitsByTable, resolveMembers, chargeMembers } from './members.ts';
-import type { MemberRequest, TransactionMember, ChargedMember } from './members.ts';
+import { unitsByTable, resolveMembers } from './members.ts';
+import type { MemberRequest, TransactionMember } from './members.ts';
+import { TransactionMeter } from './transactionMeter.ts';
 
 export interface TransactionRead {
   readonly key: string;
@@ -24,8 +26,9 @@ export const transactionReadUnits = (bytes: number): number => 2 * readUnits(byt
 
 function cancellationReason(
   { transactions }: Context,
-  { table, key, onThrottled }: TransactionMember & ChargedMember,
+  { table, key }: TransactionMember,
   answer: ReadAnswer,
+  onThrottled: () => ApiError,
 ): ApiError | undefined {
   // `seen` means that the item was read. For a `locked` item, `by` is the transaction that holds
   // it.
@@ -40,23 +43,27 @@ export async function runReadTransaction(
   requests: readonly MemberRequest<TransactionRead>[],
   capacityLevel: CapacityDetail,
 ): Promise<Json> {
-  const chargeOptions = { kind: 'read', minUnitsOf: () => transactionReadUnits(0) } as const;
-  const members = await chargeMembers(
-    context,
-    await resolveMembers(context, requests),
-    chargeOptions,
-  );
+  const members = await resolveMembers(context, requests);
+  const minUnits = members.map(() => transactionReadUnits(0));
+  const meter = new TransactionMeter(context, members, 'read', minUnits);
+  await meter.admit();
   // `toll` is the name of the capacity charge on the wire.
-  const reads = members.map(({ key, charge }) => ({ key, toll: charge }));
+  const reads = meter.partitionCharges().map((toll, i) => ({ key: members[i]!.key, toll }));
   const answers = await readAtomically(context.transactions.steps, reads);
-  if (!answers.every(isSuccessfulRead))
+  if (!answers.every(isSuccessfulRead)) {
+    if (answers.some(({ is }) => is === 'throttled')) meter.refund();
+    else meter.complete(minUnits);
     throw transactionCancelled(
-      answers.map((answer, i) => cancellationReason(context, members[i]!, answer)),
+      answers.map((answer, i) =>
+        cancellationReason(context, members[i]!, answer, () => meter.recordThrottled(i)),
+      ),
     );
+  }
   const items = answers.map(({ value }) => (value === null ? undefined : decodeStoredItem(value)));
   const sizes = items.map((item) => (item === undefined ? 0 : attributesBytes(item)));
   const units = sizes.map(transactionReadUnits);
-  for (const [i, { settle }] of members.entries()) settle(units[i]!);
+  await meter.settle(units);
+  meter.complete(units);
   if (sizes.reduce((sum, bytes) => sum + bytes) > transactionBytesMax) throw transactionTooLarge();
   const projectedItems = items.map((item, i) => item && members[i]!.project(item));
   return {

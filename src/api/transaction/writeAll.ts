@@ -15,17 +15,13 @@ import type {
   WriteRequest,
   WritePart,
 } from '../../services/transactions/coordinator.ts';
+import type { CapacityCharge } from '../../services/admission/capacityCharge.ts';
 import type { Vote } from '../../services/transactions/steps.ts';
 import { startStopwatch } from '../../platform/age.ts';
-import {
-  consumedCapacityByTable,
-  transactionalUnits,
-  shouldReportCapacity,
-  unitsOfTable,
-  requestedCapacityDetail,
-  writeUnits,
-} from '../capacity/capacity.ts';
-import type { Units, CapacityDetail } from '../capacity/capacity.ts';
+import { unitsOfTable, unitsOfWrite, writeUnits } from '../../item/capacityUnits.ts';
+import { consumedCapacityByTable, transactionalUnits, shouldReportCapacity, requestedCapacityDetail } from '../capacity/capacity.ts';
+import type { Units } from '../../item/capacityUnits.ts';
+import type { CapacityDetail } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import {
   ApiError,
@@ -39,15 +35,16 @@ import {
   validation,
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { chargeIndexes, needsIndexCharges } from '../capacity/indexCharges.ts';
-import { unitsOfWrite } from '../capacity/indexUnits.ts';
+import { needsIndexCharges } from '../capacity/writeMeter.ts';
+import { indexingOf } from '../indexes/indexing.ts';
 import { collectionMetricsByTable, wantsCollectionMetrics } from '../items/itemCollection.ts';
-import { Meter, rethrowUnlessThrottled } from '../capacity/metering.ts';
+import { Meter, minimumUnits, rethrowUnlessThrottled } from '../capacity/metering.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { transactionBytesMax } from '../input/limits.ts';
-import { unitsByTable, resolveMembers, chargeMembers } from './members.ts';
-import type { MemberRequest, TransactionMember, ChargedMember } from './members.ts';
+import { unitsByTable, resolveMembers } from './members.ts';
+import type { MemberRequest, TransactionMember } from './members.ts';
 import { transactionReadUnits } from './readAll.ts';
+import { TransactionMeter } from './transactionMeter.ts';
 
 export interface TransactionWrite {
   readonly key: string;
@@ -61,7 +58,7 @@ export interface TransactionWrite {
   readonly attributes: Attributes;
 }
 
-type ChargedWrite = TransactionMember<TransactionWrite> & ChargedMember;
+type Write = TransactionMember<TransactionWrite>;
 
 const itemBytes = ({ change }: TransactionWrite): number =>
   change.kind === 'put' ? attributesBytes(change.item) : 0;
@@ -96,7 +93,8 @@ function idempotentRequestOf(input: Parameters): WriteRequest['request'] {
 
 function toWritePart(
   context: Context,
-  { table, key, change, isCheck, returnsOldOnFailure, charge }: ChargedWrite,
+  { table, key, change, isCheck, returnsOldOnFailure }: Write,
+  charge: CapacityCharge | undefined,
   capacityLevel: CapacityDetail,
 ): WritePart {
   // The capacity that indexes consume depends on the old item.
@@ -118,24 +116,27 @@ function toWritePart(
 type NewAndOldItem = readonly [after: Attributes | undefined, before: Attributes | undefined];
 
 /** Returns undefined if the group did not return the old item, or if nothing is written. */
-function newAndOldItemOf({ change, isCheck }: ChargedWrite, vote: Vote): NewAndOldItem | undefined {
+function newAndOldItemOf({ change, isCheck }: Write, vote: Vote): NewAndOldItem | undefined {
   if (vote.is !== 'yes' || vote.seen === undefined || isCheck) return undefined;
   const before = decodeOldItem(vote.seen);
   const outcome = evaluateChange(change, before, { isDone: true });
   return [outcome.kind === 'changed' ? outcome.item : before, before];
 }
 
-function unitsOf(write: ChargedWrite, vote: Vote): Units {
-  const images = newAndOldItemOf(write, vote);
-  if (images === undefined) return 2 * writeUnits('bytes' in vote ? vote.bytes : 0);
+const minUnitsOf = (write: TransactionWrite): number => 2 * writeUnits(itemBytes(write));
+
+function unitsOf(write: Write, vote: Vote, images: NewAndOldItem | undefined): Units {
+  if (images === undefined)
+    return Math.max(minUnitsOf(write), 2 * writeUnits('bytes' in vote ? vote.bytes : 0));
   const [after, before] = images;
-  return transactionalUnits(unitsOfWrite(write.table, before, after));
+  return transactionalUnits(unitsOfWrite(indexingOf(write.table, write.key, 0), before, after));
 }
 
 function cancellationReason(
   { transactions }: Context,
-  write: ChargedWrite,
+  write: Write,
   vote: Vote,
+  onThrottled: () => ApiError,
 ): ApiError | undefined {
   switch (vote.is) {
     case 'yes':
@@ -149,7 +150,7 @@ function cancellationReason(
     case 'invalid':
       return validation(vote.why);
     case 'throttled':
-      return write.onThrottled();
+      return onThrottled();
     case 'locked':
       transactions.sweep.reportLock({ table: write.table.name, key: write.key }, vote.by);
       return transactionConflict();
@@ -160,8 +161,9 @@ function cancellationReason(
 
 function cancellationError(
   context: Context,
-  writes: readonly ChargedWrite[],
+  writes: readonly Write[],
   votes: readonly Vote[],
+  meter: TransactionMeter,
 ): ApiError {
   // A `late` vote means that the transaction's timestamp is older than the item's. That is internal
   // to the protocol, so it is reported only if no other item failed.
@@ -170,7 +172,7 @@ function cancellationError(
     votes.map((vote, i) =>
       hasOtherFailure && vote.is === 'late'
         ? undefined
-        : cancellationReason(context, writes[i]!, vote),
+        : cancellationReason(context, writes[i]!, vote, () => meter.recordThrottled(i)),
     ),
   );
 }
@@ -202,7 +204,7 @@ async function chargeForRetry(
   // table's capacity goes unused. Taking tokens may have to wait, so it is done once per table, for
   // all tables concurrently.
   await Promise.all(
-    [...meters.values()].map((each) => each.checkNotOverdrawn().catch(rethrowUnlessThrottled)),
+    [...meters.values()].map((each) => each.admit(minimumUnits).then(() => each.refund(), rethrowUnlessThrottled)),
   );
   return consumedCapacityByTable(capacityLevel, unitsByTable(writes, units), 'ReadCapacityUnits');
 }
@@ -231,14 +233,15 @@ async function rethrowUnlessCompleted(
 async function admitWrites(
   context: Context,
   members: readonly TransactionMember<TransactionWrite>[],
-): Promise<readonly ChargedWrite[]> {
+): Promise<TransactionMeter> {
   const bytes = members.reduce(
     (sum, each) => sum + itemBytes(each) + attributesBytes(each.change.values),
     0,
   );
   if (bytes > transactionBytesMax) throw transactionTooLarge();
-  const minUnitsOf = (write: TransactionWrite): number => 2 * writeUnits(itemBytes(write));
-  return chargeMembers(context, members, { kind: 'write', minUnitsOf });
+  const meter = new TransactionMeter(context, members, 'write', members.map(minUnitsOf));
+  await meter.admit();
+  return meter;
 }
 
 /** Returns the response fields for consumed capacity and item collection metrics. */
@@ -251,34 +254,40 @@ export async function runWriteTransaction(
   const capacityLevel = requestedCapacityDetail(input);
   const ignoreIfCompleted = (error: unknown): Promise<undefined> =>
     rethrowUnlessCompleted(context, input, error);
-  const members = await resolveMembers(context, requests).catch(ignoreIfCompleted);
-  if (members === undefined) return {};
-  const writes = await admitWrites(context, members).catch(ignoreIfCompleted);
-  if (writes === undefined) return chargeForRetry(context, members, capacityLevel);
+  const writes = await resolveMembers(context, requests).catch(ignoreIfCompleted);
+  if (writes === undefined) return {};
+  const meter = await admitWrites(context, writes).catch(ignoreIfCompleted);
+  if (meter === undefined) return chargeForRetry(context, writes, capacityLevel);
+  const charges = meter.partitionCharges();
+  let units: readonly Units[] = [];
+  let images: readonly (NewAndOldItem | undefined)[] = [];
+  const measure = (votes: readonly Vote[]): readonly Units[] => {
+    images = writes.map((write, i) => newAndOldItemOf(write, votes[i]!));
+    return writes.map((write, i) => unitsOf(write, votes[i]!, images[i]));
+  };
   const outcome = await context.transactions.coordinator.write({
-    parts: writes.map((write) => toWritePart(context, write, capacityLevel)),
+    parts: writes.map((write, i) => toWritePart(context, write, charges[i], capacityLevel)),
     request: idempotentRequestOf(input),
     ageMs,
+    beforeCommit: (votes) => meter.settle((units = measure(votes))),
   });
   if (!('votes' in outcome)) {
-    for (const { meter } of writes) meter.refund();
+    meter.refund();
     rejectTokenConflict(outcome);
     return chargeForRetry(context, writes, capacityLevel);
   }
-  const units = writes.map((write, i) => unitsOf(write, outcome.votes[i]!));
-  for (const [i, { settle }] of writes.entries()) settle(unitsOfTable(units[i]!));
-  if (outcome.is === 'cancelled') throw cancellationError(context, writes, outcome.votes);
+  if (outcome.is === 'cancelled') {
+    // A cancelled transaction is charged too, unless it was throttled, but not to global indexes.
+    const isThrottled = outcome.votes.some(({ is }) => is === 'throttled');
+    units = measure(outcome.votes).map((each) => (isThrottled ? 0 : unitsOfTable(each)));
+    await meter.settle(units);
+    meter.complete(units);
+    throw cancellationError(context, writes, outcome.votes, meter);
+  }
+  meter.complete(units, images.map((each) => each ?? []));
   // Wake the workers that update global indexes and replicate to other regions.
   for (const { table, key } of writes) if (table.global !== undefined) context.feed.wake(key);
   for (const { table } of writes) context.regions.wake(table);
-  for (const [i, write] of writes.entries())
-    if (needsIndexCharges(context, write.table))
-      chargeIndexes(
-        context,
-        write.table,
-        units[i]!,
-        newAndOldItemOf(write, outcome.votes[i]!) ?? [],
-      );
   const modifications = writes.filter(({ isCheck }) => !isCheck);
   return {
     ...(shouldReportCapacity(capacityLevel) &&

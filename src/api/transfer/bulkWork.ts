@@ -10,7 +10,7 @@ import { attributesToJson, parseAttributeMap } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
 import { sleep } from '../../platform/clock.ts';
 import { archiveOf } from '../backup/backups.ts';
-import { writeUnits } from '../capacity/capacity.ts';
+import { writeUnits } from '../../item/capacityUnits.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';

@@ -9,7 +9,7 @@ import type { KeyValue } from '../../item/keyText.ts';
 import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { distanceMeasures, unpackVector } from '../../item/vectors.ts';
-import { readUnits } from '../capacity/capacity.ts';
+import { readUnits } from '../../item/capacityUnits.ts';
 import type { Context } from '../context.ts';
 import { RangeMeter } from '../capacity/metering.ts';
 import { ReadSource } from '../items/readSource.ts';
@@ -53,7 +53,7 @@ async function* readEntryPages(
     for (;;) {
       // Reads are strongly consistent, so a search never sees older data than an earlier search
       // did.
-      const page = await meter.range({
+      const page = await meter.rangeToEnd({
         ...range,
         from,
         isEventual: false,
@@ -93,6 +93,6 @@ export async function findNearest(
       nearest.splice(topK);
     }
   }
-  meter.settle(readUnits(vectorBytes, false));
+  await meter.settle(readUnits(vectorBytes, false));
   return { found: nearest, bytes: vectorBytes };
 }

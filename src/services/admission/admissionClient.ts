@@ -4,10 +4,12 @@
  * that serves it. A token is a thousandth of a capacity unit. The flag `isHeld` of a charge says
  * whether it is enforced or only counted.
  *
- * Invariant: All capacity that a request turns out to have consumed is charged, either with that
- * request or with the next one.
+ * Invariant: All capacity that a request turns out to have consumed is charged to its table, as in
+ * specs/admission/Settlement.tla. A node measures the requests whose charges it enforces. Any other
+ * cost reaches its partition with the next request.
  */
 import type { Kind } from '../../protocol/partitionAdmission.ts';
+import type { Payment } from '../../protocol/settlement.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { HashRing } from './hashRing.ts';
 import { partitionMax, tokensPerUnit } from './limits.ts';
@@ -41,14 +43,6 @@ export class Throttled extends Error {
   }
 }
 
-/** A request that was sent to a partition. */
-export interface SentRequest {
-  readonly group: number;
-  /** The capacity units that the table paid for the request. */
-  readonly units: number;
-  readonly charge: CapacityCharge;
-}
-
 /** A rate that a table or index is known to support, in units per second. */
 export type ReachedRate = Pick<Payer, 'id' | 'kind' | 'units'>;
 
@@ -75,6 +69,7 @@ export function parseBucketName(bucket: string): Pick<Payer, 'id' | 'kind'> {
   return { id, kind: kind === 'read' ? kind : 'write' };
 }
 
+export const toTokens = (units: number): number => Math.round(units * tokensPerUnit);
 const toMilliUnits = (units: number): number => Math.ceil(units * 1_000);
 /** A server that did not respond is skipped for this long. */
 const serverBackoffMs = 5_000;
@@ -108,7 +103,7 @@ export class AdmissionClient {
 
   /** Takes tokens from the table, and returns the charge for the partition. Throws `Throttled`. */
   take(payer: Payer, units: number): CapacityCharge | Promise<CapacityCharge> {
-    const cost = Math.round(units * tokensPerUnit);
+    const cost = toTokens(units);
     const result = this.#tokensOf(payer).take(cost);
     return typeof result === 'string'
       ? this.#createCharge(payer, cost, result)
@@ -127,13 +122,23 @@ export class AdmissionClient {
     return { cost, share, isHeld: true };
   }
 
-  /** Returns a charge that the partition only counts, for use when throttling is off. */
-  createUnenforcedCharge(group: number, kind: Kind, units: number): CapacityCharge {
-    return this.includeDebt(group, kind, {
-      cost: Math.round(units * tokensPerUnit),
-      share: 0,
-      isHeld: false,
-    });
+  /** Reserves credit for an admitted request, if any is free. */
+  reserve(payer: Payer, payment: Payment): Payment {
+    return this.#tokensOf(payer).reserve(payment);
+  }
+
+  /** Raises an admitted request's charges to `units`. Throws `Throttled`. */
+  async settle(payer: Payer, payment: Payment, units: number): Promise<Payment> {
+    const cost = toTokens(units);
+    const result = await this.#tokensOf(payer).settle(payment, cost);
+    if (result === 'throttled') throw new Throttled('table');
+    return { paid: cost, credit: payment.credit };
+  }
+
+  /** Ends an admitted request. `units` is what it consumed, and 0 if it was not served. */
+  complete(payer: Payer, payment: Payment, units: number): void {
+    const cost = toTokens(units);
+    if (cost !== payment.paid || payment.credit > 0) this.#tokensOf(payer).complete(payment, cost);
   }
 
   /** Measures a table's consumption when throttling is off. */
@@ -176,35 +181,16 @@ export class AdmissionClient {
     return { ...capacityCharge, cost: capacityCharge.cost + debt };
   }
 
-  /**
-   * Handles a request that its partition did not serve: refunds the table's tokens, and restores
-   * the debt that the charge included.
-   */
-  refund(payer: Payer, { group, units, charge: capacityCharge }: SentRequest): void {
-    const cost = Math.round(units * tokensPerUnit);
-    this.#addGroupDebt(group, payer.kind, capacityCharge.cost - cost);
-    this.#tokensOf(payer).refund(cost);
-  }
-
-  #addGroupDebt(group: number, kind: Kind, cost: number): void {
+  /** Records tokens that the next request to a group must carry, since its node did not see them. */
+  addGroupDebt(group: number, kind: Kind, cost: number): void {
     const debts = this.#debts[kind];
     if (cost > 0) debts.set(group, (debts.get(group) ?? 0) + cost);
   }
 
-  /** Records that a request consumed `units` more than it paid for. */
-  addDebt(payer: Payer, group: number, units: number): void {
-    if (units <= 0) return;
-    this.measure(payer, units);
-    const cost = Math.round(units * tokensPerUnit);
-    this.#addGroupDebt(group, payer.kind, cost);
-    if (this.#options.isEnforced) this.#tokensOf(payer).addDebt(cost);
-  }
-
-  /** Charges the table or index for consumption that no request carries to a partition. */
+  /** Charges the table or index for work that was done without being admitted. */
   charge(payer: Payer, units: number): void {
     this.measure(payer, units);
-    if (this.#options.isEnforced && units > 0)
-      this.#tokensOf(payer).charge(Math.round(units * tokensPerUnit));
+    if (this.#options.isEnforced && units > 0) this.#tokensOf(payer).addDebt(toTokens(units));
   }
 
   #tokensOf({ id, kind, units, isOnDemand }: Payer): TableTokens {

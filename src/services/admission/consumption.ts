@@ -173,11 +173,16 @@ export class Consumption {
   }
 
   /** Records a request that was admitted. */
-  recordAdmitted({ group, key, kind, cost, others: otherReplicaCount = 0 }: MeteredRequest): void {
+  recordAdmitted(request: MeteredRequest): void {
+    this.recordSettled(request);
+    this.#recordKeyHash(request.group, request.key);
+  }
+
+  /** Records what an admitted request cost in addition. */
+  recordSettled({ group, key, kind, cost, others: otherReplicaCount = 0 }: MeteredRequest): void {
     const counters = this.#countersOf(group, tableOfKey(key));
     counters.recordAdmitted(kind, cost, this.#second);
     if (otherReplicaCount > 0) this.#recordOtherReplicaReads(group, otherReplicaCount * cost);
-    this.#recordKeyHash(group, key);
   }
 
   /** Records a request that its partition throttled. */

@@ -1,7 +1,8 @@
 /**
  * Runs the `PartitionAdmission` protocol on a storage node, driven by incoming requests.
  *
- * Invariant: Buckets change only through the actions of src/protocol/partitionAdmission.ts.
+ * Invariant: Buckets change only through the actions of src/protocol/partitionAdmission.ts, and
+ * debt only through those of src/protocol/settlement.ts.
  *
  * An action reads and changes only one partition's buckets and the node's bucket. Each partition
  * therefore has its own protocol state, into which the node's bucket is copied when needed, so that
@@ -28,6 +29,8 @@ import type {
   Tokens,
   WriteTotal,
 } from '../../protocol/partitionAdmission.ts';
+import * as settlement from '../../protocol/settlement.ts';
+import type { Account } from '../../protocol/settlement.ts';
 import {
   partitionLimits,
   nodeLimits,
@@ -68,8 +71,8 @@ interface Partition {
   share: Tokens;
   /** The last tick in which a request carried at least the current share. */
   readonly shareSeenTick: Record<Kind, number>;
-  /** The debt in tokens: the part of admitted requests' costs that exceeded a full bucket. */
-  readonly debt: Record<Kind, number>;
+  /** A partition gives no credit and no refunds, so it owes at most the cost of one request. */
+  readonly accounts: Record<Kind, Account>;
 }
 
 const noTokens: Tokens = { read: 0, write: 0 };
@@ -187,7 +190,7 @@ export class PartitionBuckets {
       tick,
       share,
       shareSeenTick: { read: 0, write: 0 },
-      debt: { read: 0, write: 0 },
+      accounts: { read: settlement.init(), write: settlement.init() },
     };
     // A bucket that gets its first share starts full, like that of a new partition.
     const isFirstShare = existing === undefined || existing.share[kind] === 0;
@@ -208,12 +211,31 @@ export class PartitionBuckets {
     const { partition: name, kind } = request;
     this.#repayOverElapsedTime(partition);
     const tick = this.#tick;
-    if (!this.#repayDebt(partition, name, kind, tick)) return 'throttled';
+    this.#repayDebt(partition, name, kind, tick);
+    const admitted = settlement.admit(partition.accounts[kind], request.cost);
+    if (admitted === undefined) return 'throttled';
     const bucketCapacity = partition.setup.led[name]!.limits.allocatedCap[kind];
     const cost = Math.min(request.cost, bucketCapacity);
     const outcome = this.#charge(partition, { partition: name, kind, cost }, tick);
-    if (outcome !== 'throttled') partition.debt[kind] += request.cost - cost;
+    if (outcome !== 'throttled')
+      partition.accounts[kind] = settlement.repay(admitted.account, cost)!;
     return outcome;
+  }
+
+  /**
+   * Raises the charges of an admitted request from `paid` to `request.cost`. Returns false if the
+   * request is throttled, which needs other requests to have been charged since it was admitted.
+   */
+  settle(request: AdmissionRequest, paid: number): boolean {
+    const partition = this.#partitionOf(request);
+    const { partition: name, kind, cost } = request;
+    // Time that passed before the debt arose must not repay it.
+    this.#currentState(partition);
+    this.#repayDebt(partition, name, kind, this.#tick);
+    const before = { account: partition.accounts[kind], payment: { paid, credit: 0 } };
+    const step = settlement.settle(before, cost);
+    if (step !== undefined) partition.accounts[kind] = step.account;
+    return step !== undefined;
   }
 
   #charge(
@@ -241,32 +263,25 @@ export class PartitionBuckets {
    * short one.
    */
   #repayOverElapsedTime(partition: Partition): void {
-    const { debt, setup } = partition;
-    while (debt.read + debt.write > 0 && partition.tick + ticksPerSecond < this.#tick) {
-      const [debtBefore, tick] = [debt.read + debt.write, partition.tick + ticksPerSecond];
+    const { accounts, setup } = partition;
+    while (totalDebt(accounts) > 0 && partition.tick + ticksPerSecond < this.#tick) {
+      const [debtBefore, tick] = [totalDebt(accounts), partition.tick + ticksPerSecond];
       for (const name of Object.keys(setup.led))
         for (const kind of ['read', 'write'] as const) this.#repayDebt(partition, name, kind, tick);
-      if (debt.read + debt.write === debtBefore) return;
+      if (totalDebt(accounts) === debtBefore) return;
     }
   }
 
-  /**
-   * Repays the debt of an earlier large request before the next is served. Returns false if debt
-   * remains.
-   */
-  #repayDebt(partition: Partition, name: string, kind: Kind, tick: number): boolean {
-    const { debt, setup } = partition;
+  /** Repays as much of the debt of earlier requests as the buckets cover. */
+  #repayDebt(partition: Partition, name: string, kind: Kind, tick: number): void {
+    const { accounts, setup } = partition;
     const bucketCapacity = setup.led[name]!.limits.allocatedCap[kind];
-    while (debt[kind] > 0) {
+    while (accounts[kind].debt > 0) {
       const { allocated } = this.#stateAt(partition, tick);
-      const coveredByAllocation = Math.min(debt[kind], allocated[name]![kind]);
-      const cost =
-        coveredByAllocation > 0 ? coveredByAllocation : Math.min(debt[kind], bucketCapacity);
-      if (this.#charge(partition, { partition: name, kind, cost }, tick) === 'throttled')
-        return false;
-      debt[kind] -= cost;
+      const cost = Math.min(accounts[kind].debt, allocated[name]![kind] || bucketCapacity);
+      if (this.#charge(partition, { partition: name, kind, cost }, tick) === 'throttled') return;
+      accounts[kind] = settlement.repay(accounts[kind], cost)!;
     }
-    return true;
   }
 
   /** The tokens that a partition has saved for bursts. */
@@ -329,6 +344,8 @@ const initialTotal = ({ term, total }: WriteTotal): WriteTotal => ({
   term,
   total: Math.max(0, total - partitionMax.write * tokensPerUnit),
 });
+
+const totalDebt = ({ read, write }: Partition['accounts']): number => read.debt + write.debt;
 
 const isSameList = (a: readonly string[], b: readonly string[]): boolean =>
   a === b || (a.length === b.length && a.every((each, i) => each === b[i]));

@@ -5,6 +5,7 @@
  * Invariant: A token server and its routers (endpoints) derive the same limits from a rate.
  */
 import type { Setup } from '../../protocol/globalAdmission.ts';
+import type { Setup as AccountSetup } from '../../protocol/settlement.ts';
 import type { Kind } from '../../protocol/partitionAdmission.ts';
 import { burstSeconds, tokensPerUnit } from './limits.ts';
 
@@ -47,4 +48,9 @@ export function setupOf({ units, isOnDemand }: TableRate): Setup {
     // A router has a new name each time it starts, so its request numbers can start from 0.
     lastNumber: 0,
   };
+}
+
+/** A router's credit, and the refunds that it keeps, are each one second of the table's rate. */
+export function accountSetupOf({ rate }: Setup): AccountSetup {
+  return { creditMax: rate * 1_000, refundMax: rate * 1_000 };
 }

@@ -24,7 +24,7 @@ import type { TablePartition } from '../../storage/placement.ts';
 import { readRange } from '../../storage/rangeText.ts';
 import { Throttled } from '../admission/admissionClient.ts';
 import type { CapacityCharge } from '../admission/capacityCharge.ts';
-import { decodeWrittenUnits } from '../admission/writtenUnits.ts';
+import { decodeWrittenUnits } from '../admission/measuredUnits.ts';
 import { randomName } from '../../platform/random.ts';
 import { GroupGone, Unavailable } from './client.ts';
 import type { Client } from './client.ts';

@@ -44,6 +44,8 @@ export interface WriteRequest {
   readonly request: { readonly token: string; readonly content: string } | undefined;
   /** Returns an upper bound on the time since the request arrived. */
   readonly ageMs: () => number;
+  /** Called once every item has voted yes. If it throws, the transaction is cancelled. */
+  readonly beforeCommit?: (votes: readonly Vote[]) => Promise<void>;
 }
 
 export type TransactionOutcome =
@@ -169,7 +171,7 @@ export class Coordinator {
     return { is: 'repeated' };
   }
 
-  async #run(transactionId: Holder, { parts }: WriteRequest): Promise<TransactionOutcome> {
+  async #run(transactionId: Holder, { parts, beforeCommit }: WriteRequest): Promise<TransactionOutcome> {
     let votes: readonly Vote[];
     try {
       votes = await Promise.all(parts.map((part) => this.#prepare(transactionId, part)));
@@ -178,6 +180,11 @@ export class Coordinator {
       throw error;
     }
     if (votes.every(({ is: voteKind }) => voteKind === 'yes')) {
+      await beforeCommit?.(votes).catch(async (error: unknown) => {
+        this.counts.cancelled += 1;
+        await this.recover({ ...transactionId, parts }).catch(leaveToSweeper);
+        throw error;
+      });
       await this.#commit(transactionId, parts);
       return { is: 'committed', votes };
     }

@@ -32,7 +32,7 @@ beforeEach(() => {
 
 /**
  * Sends 500 one-unit requests in 5 s, and returns how many the table admits. `partitionResponse` says
- * whether the partition (group 1) then serves or rejects them.
+ * whether the partition then serves or rejects them.
  */
 async function countAdmitted(
   table: Payer,
@@ -40,9 +40,9 @@ async function countAdmitted(
 ): Promise<number> {
   let admittedCount = 0;
   const request = async (): Promise<void> => {
-    const charge = admission.includeDebt(1, 'write', await admission.take(table, 1));
+    const charge = await admission.take(table, 1);
     admittedCount += 1;
-    if (partitionResponse === 'refuses') admission.refund(table, { group: 1, units: 1, charge });
+    admission.complete(table, { paid: charge.cost, credit: 0 }, partitionResponse === 'serves' ? 1 : 0);
   };
   for (let i = 0; i < 500; i += 1) {
     request().catch(() => undefined);
@@ -56,12 +56,11 @@ it('refunds a table exactly what it paid for requests that a partition rejects',
   expect(await countAdmitted(onDemandTable, 'serves')).toBeLessThan(110);
 });
 
-it('keeps the unpaid cost owed to a partition until a request that carries the charge is served', async () => {
-  admission.addDebt(onDemandTable, 1, 9);
-  await countAdmitted(onDemandTable, 'refuses');
-  expect([1, 2].map(() => admission.createUnenforcedCharge(1, 'write', 1).cost)).toEqual([
-    10_000, 1_000,
-  ]);
+it('adds the cost that a partition did not measure to its next charge, once', () => {
+  admission.addGroupDebt(1, 'write', 9_000);
+  const charge = { cost: 1_000, share: 0, isHeld: false };
+  const costs = [2, 1, 1].map((group) => admission.includeDebt(group, 'write', charge).cost);
+  expect(costs).toEqual([1_000, 10_000, 1_000]);
 });
 
 it('admits more for an on-demand table once its warm throughput is raised', async () => {

@@ -144,3 +144,13 @@ it('handles charges for many partitions in constant time each', () => {
     }
   expect(acknowledged).toBe(2 * count);
 });
+
+it('lets concurrent reads overdraw a partition by one of them at most', () => {
+  const buckets = bucketsAt({ nowMs: 0 });
+  const read = { partition: 'p', term: 1, followers: [], kind: 'read', share: 3_000 } as const;
+  const outcomes = Array.from({ length: 100 }, () => buckets.admit({ ...read, cost: 1_000 }));
+  expect(outcomes).not.toContain('throttled');
+  const served = outcomes.filter(() => buckets.settle({ ...read, cost: 256_000 }, 1_000));
+  // After the admissions, 2,900 units pay for 11 reads, and the twelfth overdraws the partition.
+  expect(served).toHaveLength(12);
+});

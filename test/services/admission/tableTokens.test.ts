@@ -11,6 +11,7 @@ import type { TableRate } from '../../../src/services/admission/tableLimits.ts';
 import { TableTokens } from '../../../src/services/admission/tableTokens.ts';
 import type { AdmissionResult } from '../../../src/services/admission/tableTokens.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
+import { isLong } from '../../tier.ts';
 
 const tokensPerUnit = 1_000;
 
@@ -44,7 +45,9 @@ class Cluster {
 
 const provisioned = { units: 100, isOnDemand: false };
 
-it('keeps 8 routers with a skewed load within the bound of the spec in every window of ten minutes', async () => {
+it('keeps 8 routers with a skewed load within the bound of the spec in every window', async () => {
+  // The burst capacity lasts for 150 seconds.
+  const seconds = isLong ? 600 : 200;
   const cluster = new Cluster(provisioned, 8);
   const { clock, routers } = cluster;
   const random = new SeededRandom(3);
@@ -55,7 +58,7 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
     throttled: 0,
     serverUnreachable: 0,
   };
-  for (let atMs = 0; atMs < 600_000; atMs += stepMs) {
+  for (let atMs = 0; atMs < seconds * 1_000; atMs += stepMs) {
     admitted.push(0);
     // The load is three times the rate, and one router sends half of it.
     for (let i = 0; i < 15; i += 1) {
@@ -82,7 +85,7 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
   expect(highestExcess).toBeLessThanOrEqual(boundUnits);
   expect(counts.serverUnreachable).toBe(0);
   // The table's whole capacity is served: its burst, plus its rate for the entire run.
-  const capacity = bucketCap / tokensPerUnit + 600 * rate;
+  const capacity = bucketCap / tokensPerUnit + seconds * rate;
   expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
   expect(counts.admitted).toBeLessThanOrEqual(capacity + 1);
 });
@@ -170,6 +173,44 @@ it('charges a request’s extra cost before admitting the next request', async (
   expect(await take()).toBe('throttled');
   await cluster.clock.advance(20_000);
   expect(await take()).toBe('admitted');
+});
+
+/** Admits 100 reads at once, which each turn out to cost 100 units. Returns the units served. */
+async function readConcurrently({ clock, routers }: Cluster): Promise<number> {
+  const router = routers[0]!;
+  const payment = { paid: tokensPerUnit, credit: 0 };
+  const read = async (): Promise<number> => {
+    if ((await router.take(payment.paid)) === 'throttled') return 0;
+    await new Promise<void>((resolve) => clock.after(50, resolve));
+    if ((await router.settle(payment, 100 * tokensPerUnit)) !== 'throttled') return 100;
+    router.complete(payment, 0);
+    return 0;
+  };
+  const reads = Array.from({ length: 100 }, read);
+  await clock.advance(500);
+  return (await Promise.all(reads)).reduce((sum, units) => sum + units);
+}
+
+describe('concurrent requests whose costs are known only afterwards', () => {
+  it('overdraw a table by one request at most', async () => {
+    const served = await readConcurrently(new Cluster({ units: 1, isOnDemand: false }, 1));
+    expect(served).toBeGreaterThanOrEqual(200);
+    expect(served).toBeLessThanOrEqual(400);
+  });
+
+  it('are all served by a table that has the capacity', async () => {
+    expect(await readConcurrently(new Cluster(provisioned, 1))).toBe(10_000);
+  });
+
+  it('get one burst in all if no server responds at first', async () => {
+    const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+    cluster.server = undefined;
+    const whileDown = await readConcurrently(cluster);
+    cluster.server = cluster.newServer('second');
+    await cluster.clock.advance(2_000);
+    expect(whileDown).toBeGreaterThanOrEqual(200);
+    expect(whileDown + (await readConcurrently(cluster))).toBeLessThanOrEqual(400);
+  });
 });
 
 it('throttles at once when a large table has no tokens, and never delays a request for long', async () => {

@@ -1,7 +1,8 @@
 /**
  * Admission control on a storage node: the token buckets of the partitions that it serves, the
  * table-level buckets that it hosts, and the bucket reports that nodes exchange. A request's
- * capacity charge is the number of capacity units that its endpoint asks the node to deduct.
+ * capacity charge is the least that it can cost. If the charge is enforced, the node measures what
+ * the request really costs, and charges the rest before it responds.
  *
  * Invariants:
  * - A request without a capacity charge is served as if there were no admission control.
@@ -13,13 +14,16 @@ import type { Clock } from '../../../platform/clock.ts';
 import { randomName } from '../../../platform/random.ts';
 import { Consumption } from '../../admission/consumption.ts';
 import { PartitionBuckets } from '../../admission/partitionBuckets.ts';
+import type { AdmissionRequest } from '../../admission/partitionBuckets.ts';
 import { TableBuckets } from '../../admission/tableBuckets.ts';
 import { decodeTokenRequest, parseValidJson } from '../../admission/tokenCodec.ts';
-import { parseBucketName } from '../../admission/admissionClient.ts';
+import { measureRead } from '../../admission/measuredUnits.ts';
+import { parseBucketName, toTokens } from '../../admission/admissionClient.ts';
 import { chargeProbeKey } from '../../admission/capacityCharge.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Request } from '../../requests/requestCodec.ts';
+import type { StepOf } from '../../transactions/steps.ts';
 import type { CapacityCharge } from '../../admission/capacityCharge.ts';
 
 /**
@@ -61,8 +65,30 @@ interface ChargedOperation {
   readonly others?: number;
 }
 
+/** The items of one transaction in one partition. They pay as one request. */
+interface TransactionCosts {
+  readonly capacityCharge: CapacityCharge;
+  /** The sums, in tokens, of the charges that its steps carried and of their measured costs. */
+  carried: number;
+  measured: number;
+}
+
+/** Reports the cost of a step in units, which is computed only if it is needed. */
+type SettleStep = (measure: () => number) => void;
+
+const skipSettling: SettleStep = () => undefined;
+/** The steps of a transaction arrive together, so only the latest transactions are remembered. */
+const transactionsMax = 4_096;
+
 /** Exceeds the number of rounds in any epoch, so that epoch and round combine into one term. */
 const roundsPerEpoch = 2 ** 32;
+
+/**
+ * Splits are decided by the load that the leader sees. All storage replicas serve eventually
+ * consistent reads, so the leader counts each such read for the others too.
+ */
+const otherReadersOf = ({ stateWithoutLeases: state }: Replica, isEventual: boolean): number =>
+  state.phase === 'leader' && isEventual ? state.group.storage.length - 1 : 0;
 
 export class NodeAdmission {
   readonly consumption: Consumption;
@@ -74,6 +100,8 @@ export class NodeAdmission {
    * epoch.
    */
   readonly #followerNodesCache = new WeakMap<readonly string[], readonly string[]>();
+  /** By group and timestamp. */
+  readonly #transactions = new Map<string, TransactionCosts>();
 
   constructor(options: NodeAdmissionOptions) {
     const nowMs = (): number => options.clock.nowMs();
@@ -111,28 +139,95 @@ export class NodeAdmission {
     if (!isLeader && !isEventual) return true;
     // Here, tokens are the idempotency tokens of writes. A known one means that this is a retry.
     if ('token' in op && calls.tokens.slotOf(op.token) !== undefined) return true;
-    // Splits are decided by the load that the leader sees. All storage replicas serve eventually
-    // consistent reads, so the leader counts each such read for the others too.
-    const otherReplicaCount =
-      isLeader && isEventual ? stateWithoutLeases.group.storage.length - 1 : 0;
-    return this.charge(replica, {
+    return this.#admit(replica, {
       key,
       capacityCharge,
-      others: otherReplicaCount,
+      others: otherReadersOf(replica, isEventual),
       kind: 'token' in op ? 'write' : 'read',
     });
   }
 
-  /** Returns false if the partition is throttled. */
-  charge(
+  /** Charges the rest of an admitted read that found `items`. Returns false if it is throttled. */
+  settleRead(
+    { key, op, charge }: Request,
     replica: Replica,
-    { key, kind, capacityCharge, others: otherReplicaCount }: ChargedOperation,
+    items: readonly (string | null)[],
   ): boolean {
-    // `share` is the partition's allocated rate, in thousandths of a capacity unit per second.
-    const { cost, isHeld: isEnforced, share } = capacityCharge;
-    const isLeader = replica.stateWithoutLeases.phase === 'leader';
-    const usage = { group: replica.group, key, kind, cost, others: otherReplicaCount } as const;
-    if (isEnforced && !this.#tryConsume(replica, { kind, cost, share: share / 1_000 }, isLeader)) {
+    const isEventual = 'isEventual' in op && op.isEventual;
+    const others = otherReadersOf(replica, isEventual);
+    const operation = { key, kind: 'read', capacityCharge: charge!, others } as const;
+    const cost = toTokens(measureRead(items, !isEventual));
+    return this.#settle(replica, operation, charge!.cost, cost);
+  }
+
+  /**
+   * Charges the rest of a write that was admitted in this turn of the event loop, and so can always
+   * settle. `charged` is the units that all its attempts have carried, if there were several.
+   */
+  settleWrite(
+    { key, charge }: Request,
+    replica: Replica,
+    units: number,
+    charged: number | undefined,
+  ): void {
+    const paid = Math.max(charge!.cost, toTokens(charged ?? 0));
+    this.#settle(replica, { key, kind: 'write', capacityCharge: charge! }, paid, toTokens(units));
+  }
+
+  /**
+   * Charges a step of a transaction. Returns undefined if it is throttled. Otherwise the caller
+   * executes the step, and at once reports its cost to the returned function.
+   */
+  chargeStep(replica: Replica, step: StepOf<'read' | 'prepare'>): SettleStep | undefined {
+    // The wire format calls a step's capacity charge `toll`.
+    const { key, toll } = step;
+    const kind = step.is === 'read' ? 'read' : 'write';
+    // A read step does not name its transaction, whose 4 MB cost less than a partition's ceiling.
+    const id = step.is === 'prepare' ? `${replica.group} ${step.stamp}` : undefined;
+    const earlier = id === undefined ? undefined : this.#transactions.get(id);
+    if (earlier !== undefined) {
+      const isPaid = this.#addCosts(replica, { key, kind }, earlier, { carried: toll?.cost ?? 0 });
+      if (!isPaid) return undefined;
+    } else if (toll === undefined) return skipSettling;
+    else if (!this.#admit(replica, { key, kind, capacityCharge: toll })) return undefined;
+    else if (!toll.isHeld) return skipSettling;
+    const costs = earlier ?? { capacityCharge: toll!, carried: toll!.cost, measured: 0 };
+    if (id !== undefined && earlier === undefined) this.#remember(id, costs);
+    return (measure) =>
+      void this.#addCosts(replica, { key, kind }, costs, { measured: toTokens(measure()) });
+  }
+
+  #remember(id: string, costs: TransactionCosts): void {
+    if (this.#transactions.size >= transactionsMax)
+      this.#transactions.delete(this.#transactions.keys().next().value!);
+    this.#transactions.set(id, costs);
+  }
+
+  /** Returns false, and adds nothing, if the partition is throttled. */
+  #addCosts(
+    replica: Replica,
+    { key, kind }: Pick<ChargedOperation, 'key' | 'kind'>,
+    costs: TransactionCosts,
+    { carried = 0, measured = 0 }: { readonly carried?: number; readonly measured?: number },
+  ): boolean {
+    const paid = Math.max(costs.carried, costs.measured);
+    const cost = Math.max(costs.carried + carried, costs.measured + measured);
+    const operation = { key, kind, capacityCharge: costs.capacityCharge };
+    if (!this.#settle(replica, operation, paid, cost)) return false;
+    costs.carried += carried;
+    costs.measured += measured;
+    return true;
+  }
+
+  /** Returns false if the partition is throttled. */
+  #admit(replica: Replica, operation: ChargedOperation): boolean {
+    const { key, kind, capacityCharge, others } = operation;
+    const { cost, isHeld: isEnforced } = capacityCharge;
+    const usage = { group: replica.group, key, kind, cost, others } as const;
+    if (
+      isEnforced &&
+      this.#partitions.admit(this.#requestOf(replica, operation, cost)) === 'throttled'
+    ) {
       this.consumption.recordThrottled(usage);
       return false;
     }
@@ -140,28 +235,38 @@ export class NodeAdmission {
     return true;
   }
 
-  #tryConsume(
+  /** Raises an operation's charges from `paid` to `cost` tokens. Returns false if it is throttled. */
+  #settle(replica: Replica, operation: ChargedOperation, paid: number, cost: number): boolean {
+    if (cost <= paid) return true;
+    const { key, kind, others } = operation;
+    const usage = { group: replica.group, key, kind, cost: cost - paid, others } as const;
+    const isPaid = this.#partitions.settle(this.#requestOf(replica, operation, cost), paid);
+    if (isPaid) this.consumption.recordSettled(usage);
+    else this.consumption.recordThrottled(usage);
+    return isPaid;
+  }
+
+  #requestOf(
     { group, stateWithoutLeases }: Replica,
-    request: { readonly kind: 'read' | 'write'; readonly cost: number; readonly share: number },
-    isLeader: boolean,
-  ): boolean {
-    const { ballot } = stateWithoutLeases;
-    const { storage } = stateWithoutLeases.group;
+    { kind, capacityCharge }: ChargedOperation,
+    cost: number,
+  ): AdmissionRequest {
+    const { ballot, phase } = stateWithoutLeases;
+    // The charge has the partition's allocated rate in thousandths of a capacity unit per second.
+    const share = capacityCharge.share / 1_000;
+    if (phase === 'leader')
+      return {
+        partition: `${group}`,
+        term: ballot.epoch * roundsPerEpoch + ballot.round,
+        followers: this.#followersOf(group, stateWithoutLeases.group),
+        kind,
+        cost,
+        share,
+      };
     // A follower serves eventually consistent reads from a bucket of its own, with an equal part of
     // the partition's share.
-    const bucket = isLeader
-      ? {
-          partition: `${group}`,
-          term: ballot.epoch * roundsPerEpoch + ballot.round,
-          followers: this.#followersOf(group, stateWithoutLeases.group),
-        }
-      : {
-          partition: `${group} copy`,
-          term: 0,
-          followers: [],
-          share: request.share / storage.length,
-        };
-    return this.#partitions.admit({ ...request, ...bucket }) !== 'throttled';
+    const followerShare = share / stateWithoutLeases.group.storage.length;
+    return { partition: `${group} copy`, term: 0, followers: [], kind, cost, share: followerShare };
   }
 
   #followersOf(

@@ -23,7 +23,7 @@ import { nodeOf } from '../../region/replicaNames.ts';
 import type { CallResult } from '../../replica/calls.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { droppedLine } from '../../requests/knownNodes.ts';
-import { isItemOp } from '../../requests/itemRequests.ts';
+import { isItemOp, readPage } from '../../requests/itemRequests.ts';
 import type { ItemOp, RangeOp } from '../../requests/itemRequests.ts';
 import { readRequest, timeGroup } from '../../requests/requestCodec.ts';
 import type {
@@ -74,7 +74,7 @@ export interface RequestHandlerOptions {
   readonly responses: ResponseBatcher;
   readonly admission: Pick<
     NodeAdmission,
-    'admits' | 'charge' | 'answerTokenRequest' | 'consumption' | 'forget'
+    'admits' | 'settleRead' | 'settleWrite' | 'chargeStep' | 'answerTokenRequest' | 'consumption' | 'forget'
   >;
   /** Checks for a clock jump. Call it before relying on a lease. */
   readonly checkClock: () => void;
@@ -234,8 +234,10 @@ export class RequestHandler {
       return respond(wrongGroupResponse(calls.range));
     // Only writes have an idempotency token. They are charged below, after the other checks.
     if (!('token' in op) && !admission.admits(request, replica)) return respond(throttledResponse);
-    if (op.kind === 'item') return calls.read(key, op.isEventual, respond);
-    if (op.kind === 'range') return this.#serveRange(replica, key, op, respond);
+    if (op.kind === 'item')
+      return calls.read(key, op.isEventual, this.#settleFirst(request, replica, respond));
+    if (op.kind === 'range')
+      return this.#serveRange(replica, key, op, this.#settleFirst(request, replica, respond));
     if (!('token' in op)) return;
     const reason = state.phase === 'leader' ? this.#whyWriteRejected(replica, op, key) : undefined;
     if (reason !== undefined || isBusy() || state.waiting.length >= writesInFlightMax)
@@ -252,8 +254,29 @@ export class RequestHandler {
             admission,
             whyNoGrowth: this.#options.whyNoGrowth(replica),
           })
-        : planWrite(op, { key, firstAttemptMs, calls, isCharged: request.charge !== undefined });
+        : planWrite(op, {
+            key,
+            firstAttemptMs,
+            calls,
+            isCharged: request.charge !== undefined,
+            settle:
+              request.charge?.isHeld === true
+                ? (units, charged) => admission.settleWrite(request, replica, units, charged)
+                : undefined,
+          });
     calls.put(call, (result) => respond(toResponse(result)));
+  }
+
+  /** Withholds the result of a read whose full cost the partition cannot pay. */
+  #settleFirst(request: Request, replica: Replica, respond: Respond): Respond {
+    if (request.charge?.isHeld !== true) return respond;
+    return (result) => {
+      const { status, value } = result;
+      if (status !== 'ok') return respond(result);
+      const items = request.op.kind === 'range' ? readPage(value ?? '-').items : [value];
+      const isPaid = this.#options.admission.settleRead(request, replica, items);
+      respond(isPaid ? result : throttledResponse);
+    };
   }
 
   #whyWriteRejected(replica: Replica, op: Write, key: string): string | undefined {

@@ -8,11 +8,15 @@
  * - If none of them writes, no entry is logged and the batch is a strongly consistent read.
  */
 import { channel } from 'node:diagnostics_channel';
+import { unitsOfTable, unitsOfWrite, writeUnits } from '../../../item/capacityUnits.ts';
+import { decodeChange, evaluateChange } from '../../../item/change.ts';
+import { decodeStoredItem } from '../../../item/storedText.ts';
 import type { Decide } from '../../../protocol/replication/calls.ts';
 import { valueIn } from '../../../protocol/replication/commandLog.ts';
 import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
 import { rangeKey } from '../../../storage/placement.ts';
+import { measureRead } from '../../admission/measuredUnits.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Draft } from '../../transactions/draft.ts';
 import { executeItemStep } from '../../transactions/itemSteps.ts';
@@ -20,7 +24,7 @@ import type { StepContext } from '../../transactions/itemSteps.ts';
 import { executeLedgerStep } from '../../transactions/ledgerSteps.ts';
 import { parseSteps } from '../../transactions/parseSteps.ts';
 import { stepsKey } from '../../transactions/steps.ts';
-import type { Answer, Step } from '../../transactions/steps.ts';
+import type { Answer, Step, StepOf } from '../../transactions/steps.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
 import { stepAddsData } from './growth.ts';
 import { ownsKey } from './keyOwnership.ts';
@@ -43,7 +47,7 @@ const retryAnswer: Answer = { is: 'again' };
 export interface StepsContext {
   readonly firstAttemptMs: number | undefined;
   readonly replica: Replica;
-  readonly admission: Pick<NodeAdmission, 'charge'>;
+  readonly admission: Pick<NodeAdmission, 'chargeStep'>;
   /** Why steps that add data are rejected, if they are. */
   readonly whyNoGrowth?: string | undefined;
 }
@@ -71,6 +75,20 @@ function mayBeWrittenSince(log: CommandLog, slot: number, key: string): boolean 
   return log.slice(slot + 1).some((command) => valueIn(command, key) !== undefined);
 }
 
+/** A transaction pays twice for each item, and once for its entries in local indexes. */
+function unitsOfStep(step: StepOf<'read' | 'prepare'>, answer: Answer, draft: Draft): number {
+  if (answer.is === 'seen') return 2 * measureRead([answer.value], true);
+  if (step.is !== 'prepare' || !('bytes' in answer)) return 0;
+  const itemUnits = writeUnits(answer.bytes);
+  const { indexing } = step.shape;
+  if (answer.is !== 'yes' || step.isCheck || !indexing?.local.length) return 2 * itemUnits;
+  const stored = draft.get(step.key);
+  const before = stored === null ? undefined : decodeStoredItem(stored);
+  const outcome = evaluateChange(decodeChange(step.change), before);
+  const after = outcome.kind === 'changed' ? outcome.item : before;
+  return itemUnits + unitsOfTable(unitsOfWrite(indexing, before, after));
+}
+
 function applyStep(step: Step, execution: StepContext, context: StepsContext): Answer {
   const { replica, admission, whyNoGrowth } = context;
   // A `mark` step writes a dummy key, so that the caller learns a slot after all earlier writes.
@@ -83,12 +101,12 @@ function applyStep(step: Step, execution: StepContext, context: StepsContext): A
   const range = execution.draft.get(rangeKey);
   if (!ownsKey(replica.calls.rangeIn(range), key)) return { is: 'moved', range: range! };
   if (whyNoGrowth !== undefined && stepAddsData(step)) return { is: 'broken', why: whyNoGrowth };
-  // The wire format calls a step's capacity charge `toll`.
-  const capacityCharge = 'toll' in step ? step.toll : undefined;
-  const kind = step.is === 'read' ? 'read' : 'write';
-  if (capacityCharge !== undefined && !admission.charge(replica, { key, kind, capacityCharge }))
-    return { is: 'throttled' };
-  return executeItemStep(step, execution);
+  if (step.is !== 'read' && step.is !== 'prepare') return executeItemStep(step, execution);
+  const settle = admission.chargeStep(replica, step);
+  if (settle === undefined) return { is: 'throttled' };
+  const answer = executeItemStep(step, execution);
+  settle(() => unitsOfStep(step, answer, execution.draft));
+  return answer;
 }
 
 function tryApplyStep(step: Step, execution: StepContext, context: StepsContext): Answer {

@@ -5,6 +5,7 @@
  * Invariant: no write touches a key that belongs to another group, or that a transaction has
  * locked.
  */
+import { exceedsLimit, toBreakdown, unitsOfTable } from '../../../item/capacityUnits.ts';
 import { prepareChange } from '../../../item/change.ts';
 import type { FenceLookup } from '../../../item/change.ts';
 import type { Decide } from '../../../protocol/replication/calls.ts';
@@ -12,7 +13,7 @@ import type { Range } from '../../../protocol/split.ts';
 import { fenceOf, rangeKey } from '../../../storage/placement.ts';
 import { rangeText } from '../../../storage/rangeText.ts';
 import { Malformed } from '../../../platform/bytes.ts';
-import { encodeWrittenUnits } from '../../admission/writtenUnits.ts';
+import { encodeWrittenUnits, measureWrite } from '../../admission/measuredUnits.ts';
 import { buildReplicationWrites } from '../../global/copies.ts';
 import type { CallResult, CallTracker, PutCall } from '../../replica/calls.ts';
 import type { Request, Response } from '../../requests/requestCodec.ts';
@@ -39,6 +40,11 @@ export interface WriteContext {
   readonly calls: CallTracker;
   /** Whether the request carried a capacity charge. */
   readonly isCharged: boolean;
+  /**
+   * Charges the partition the rest of the write's cost, `units` in all, of which earlier attempts
+   * and this one have paid `charged`. Undefined unless the request's charge is enforced.
+   */
+  readonly settle: ((units: number, charged: number | undefined) => void) | undefined;
 }
 
 /**
@@ -77,16 +83,18 @@ function fenceLookup(lookUp: Lookup): FenceLookup {
  * Plans an item change. The response is normally the previous item, or '' if there was none.
  *
  * For a blind write, whose client does not need the previous item, the response is instead the
- * capacity units consumed. They are included only if the write is charged and its cost depends on
- * the previous item.
+ * capacity units consumed, if the write is charged. A plain write reads the previous item for this
+ * purpose only if its charge is enforced.
  */
 function planChange(
   { token, change }: Extract<Write, { kind: 'change' }>,
-  { key, firstAttemptMs, calls, isCharged }: WriteContext,
+  { key, firstAttemptMs, calls, isCharged, settle }: WriteContext,
 ): WritePlan {
-  const { decision, isBlind, isPlain, indexing } = parseClientInput(() =>
-    prepareChange(change, key),
-  );
+  const prepared = parseClientInput(() => prepareChange(change, key));
+  const { decision, isBlind, indexing, limit } = prepared;
+  const isEnforced = settle !== undefined || limit !== undefined;
+  const isPlain = prepared.isPlain && !isEnforced;
+  const reportsUnits = isBlind && isCharged && !isPlain;
   let touchesOtherGroup = false;
   let lockHolder: Holder | undefined;
   const decide: Decide = (current, slot, lookUp) => {
@@ -96,13 +104,23 @@ function planChange(
     const guard = readGuardIfPresent(key, lookUp);
     lockHolder = guard?.holder;
     const outcome = decision(current, slot, fenceLookup(lookUp));
-    if (outcome === undefined) return undefined;
+    if (outcome === undefined) {
+      // A failed condition is charged by the size of the existing item.
+      settle?.(unitsOfTable(measureWrite(undefined, current, null)), limit?.charged);
+      return undefined;
+    }
     const { value, also: extraWrites = [] } = outcome;
     const guardWrites = guard === undefined ? [] : guardWritesForPlainWrite(key, guard, value);
     touchesOtherGroup = extraWrites.some((each) => !ownsKey(range, each.key));
     if (touchesOtherGroup || guardWrites === undefined) return undefined;
-    const consumedUnits =
-      isBlind && isCharged && !isPlain ? encodeWrittenUnits(current, value) : null;
+    const units =
+      isEnforced || reportsUnits
+        ? measureWrite(isEnforced ? indexing : undefined, current, value)
+        : 0;
+    // The endpoint gets the current item, computes the same cost, and retries once that is paid.
+    if (exceedsLimit(units, limit)) return undefined;
+    settle?.(unitsOfTable(units), limit?.charged);
+    const consumedUnits = reportsUnits ? encodeWrittenUnits(toBreakdown(units).table) : null;
     const replicationWrites = buildReplicationWrites(key, { indexing, value }, lookUp);
     return {
       value,
