@@ -43,7 +43,10 @@ function simulateTable(isThrottled: boolean, settings: Partial<Table> = {}) {
   const write = async (units: number, seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       const meter = new Meter(context, { table, kind: 'write' });
-      meter.admit(units).then(() => meter.complete(units), () => undefined);
+      meter.admit(units).then(
+        () => meter.complete(units),
+        () => undefined,
+      );
       new Meter(context, { table, index: table.global![0]!, kind: 'write' }).charge(1.5 * units);
       await clock.advance(1_000);
     }

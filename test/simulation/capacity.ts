@@ -1,27 +1,31 @@
 /**
- * Overloads a provisioned table through several endpoints, and checks what they served against the
- * admission specs. The cost of each request is computed here from its item sizes. A token server
- * holds the table's token bucket, and grants tokens (1,000 per capacity unit) to the endpoints.
+ * Overloads a provisioned table with concurrent clients on several endpoints, and checks what they
+ * served against the admission specs. The cost of each request comes from capacityRequests.ts. A
+ * token server holds the table's token bucket, and grants tokens (1,000 per capacity unit) to the
+ * endpoints.
  *
- * - `WindowInv` of GlobalAdmission bounds the table, in every window of time.
- * - `CapWindowInv` of PartitionAdmission bounds its partitions.
- * - `Spend` takes a request's whole cost from granted tokens: after refunds, an endpoint has paid
- *   exactly for what it served, and has paid no more than it was granted.
+ * - Each request pays exactly its cost, and a throttled one pays nothing.
+ * - `DebtInv` of Settlement bounds what an endpoint serves beyond the tokens that it was granted.
+ * - `WindowInv` of GlobalAdmission bounds the table in every window of time, and `CapWindowInv` of
+ *   PartitionAdmission its partitions, each plus Settlement's `Overdraft`.
+ * - Without faults, the nodes have charged their partitions at least the cost of what was served.
  * - A table's bucket pays for each grant and refills at the provisioned rate, also when its token
  *   server restarts or another one takes over.
  */
-import type { Kind } from '../../src/protocol/partitionAdmission.ts';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { AdmissionClient, Payer } from '../../src/services/admission/admissionClient.ts';
 import type { TokenResponse } from '../../src/services/admission/tableBuckets.ts';
 import {
   decodeTokenRequest,
   decodeTokenResponse,
 } from '../../src/services/admission/tokenCodec.ts';
-import type { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
 import { faultFreeTimes } from './calmRegion.ts';
+import { accounts, CapacityClient, TableName, tableOf } from './capacityRequests.ts';
+import type { Account, Cost, Request } from './capacityRequests.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
 import { SeededRandom } from './seededRandom.ts';
-import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
+import type { EndpointResponse } from './simulatedEndpoint.ts';
 import { SimulatedRegion } from './simulatedRegion.ts';
 
 /** DynamoDB's documented limits. They are repeated here so that a change in `src` is noticed. */
@@ -30,12 +34,17 @@ const partitionUnits = { read: 3_000, write: 1_000 };
 const tokenLifetimeSeconds = 4;
 /** The spec's `RestartBudget`: the number of restarts that may begin with a full bucket. */
 const restartBudget = 1;
+/** Settlement's `CreditMax` and `RefundMax`, in seconds of the table's rate. */
+const creditSeconds = 1;
+const refundSeconds = 1;
 /** Clocks are read in whole milliseconds. */
 const roundingUs = 3_000;
 
 interface Load {
   /** Provisioned units per second, for reads and for writes. */
   readonly units: number;
+  /** The same for a global index. If set, the table also has a local index. */
+  readonly indexUnits?: number;
   /** Item sizes in KB. */
   readonly sizes: readonly number[];
   readonly meanPauseUs: number;
@@ -46,48 +55,48 @@ interface Load {
    * The minimum number of units that must be served: half of what the bounds allow, if demand
    * exceeds that.
    */
-  readonly servedMin: Partial<Record<Kind, number>>;
+  readonly servedMin: Cost;
 }
 
-const tableExhaustingLoad = {
-  units: 1,
-  sizes: [1, 3, 9],
-  meanPauseUs: 15_000,
-  durationUs: 3_000_000,
+const tableExhaustingLoad: Load = {
+  units: 3,
+  sizes: [1, 3, 9, 20],
+  meanPauseUs: 40_000,
+  durationUs: 1_500_000,
   restarts: 0,
-  servedMin: { read: 150, write: 150 },
+  servedMin: { 'table write': 450 },
 };
-const partitionExceedingLoad = {
+const partitionExceedingLoad: Load = {
   ...tableExhaustingLoad,
   units: 600,
   sizes: [1, 60, 200],
-  meanPauseUs: 80_000,
-  servedMin: { write: 2_000 },
+  meanPauseUs: 200_000,
+  durationUs: 3_000_000,
+  servedMin: { 'table write': 2_000 },
 };
+/** Seeds start at 1. The first tier runs the first load. */
 const loads: readonly Load[] = [
-  tableExhaustingLoad,
+  { ...tableExhaustingLoad, restarts: 1 },
   partitionExceedingLoad,
+  { ...tableExhaustingLoad, units: 20, indexUnits: 2, servedMin: { 'index write': 300 } },
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
-  { ...tableExhaustingLoad, durationUs: 4_000_000, restarts: 2, servedMin: {} },
-  partitionExceedingLoad,
+  {
+    ...{ units: 1, sizes: [1, 9], meanPauseUs: 100_000, durationUs: 4_000_000 },
+    ...{ restarts: 2, servedMin: {} },
+  },
+  { ...tableExhaustingLoad, units: 1, sizes: [1, 3, 16], servedMin: { 'table read': 150 } },
 ];
 
-const TableName = 'limited';
 const endpointCount = 3;
-const itemsPerSize = 3;
+const clientsPerEndpoint = 4;
 const limitUs = 120_000_000;
-const throttlingErrors = ['ProvisionedThroughputExceeded', 'Throttling', 'TransactionCanceled'];
 
-interface Request {
-  readonly operation: string;
-  readonly body: object;
-  readonly kind: Kind;
-  /** The cost in capacity units, if the request is served. */
-  readonly cost: (response: Readonly<Record<string, unknown>>) => number;
-}
+const rateOf = ({ units, indexUnits = 0 }: Load, account: Account): number =>
+  account.startsWith('table') ? units : indexUnits;
 
 interface ServedRequest {
-  readonly kind: Kind;
+  readonly host: string;
+  readonly account: Account;
   readonly units: number;
   readonly fromUs: number;
   readonly untilUs: number;
@@ -99,115 +108,45 @@ export interface CapacityResult {
   readonly throttled: number;
   /** How many times an endpoint got its tokens from a different server than before. */
   readonly serverChanges: number;
+  readonly blindWritesOverLargerItems: number;
+  /** The requests whose cost no client can know, since a node was killed or no reply came. */
+  readonly unjudged: number;
 }
 
-const entriesForTable = (byTable: unknown): readonly unknown[] =>
-  (byTable as Record<string, unknown[]> | undefined)?.[TableName] ?? [];
+/** The tokens that one request has paid, net of refunds, by the name of the bucket. */
+type Payments = Map<string, number>;
 
-/** An item's key determines its size, so an overwrite costs the same as the first write. */
-function randomRequest(random: SeededRandom, { sizes }: Load): Request {
-  const kb = random.pick(sizes);
-  const keyOf = (index: number): object => ({ k: { S: `${kb}-${index}` } });
-  const value = { S: 'x'.repeat(kb * 1_024 - 50) };
-  const itemOf = (index: number): object => ({ ...keyOf(index), v: value });
-  const Key = keyOf(random.below(itemsPerSize));
-  const indexes = Array.from({ length: random.between(2, itemsPerSize) }, (_, index) => index);
-  const readUnits = (item: unknown): number => (item === undefined ? 1 : Math.ceil(kb / 4));
-  const write = (operation: string, body: object, units: number): Request => ({
-    ...{ operation, body, kind: 'write' },
-    cost: () => units,
-  });
-  const requests: readonly (() => Request)[] = [
-    () => write('PutItem', { TableName, Item: itemOf(0) }, kb),
-    () => {
-      const puts = indexes.map((index) => ({ Put: { TableName, Item: itemOf(index) } }));
-      return write('TransactWriteItems', { TransactItems: puts }, 2 * kb * indexes.length);
-    },
-    () => {
-      const values = { ExpressionAttributeValues: { ':v': value } };
-      return write('UpdateItem', { TableName, Key, UpdateExpression: 'SET v = :v', ...values }, kb);
-    },
-    () => ({
-      ...write('DeleteItem', { TableName, Key, ReturnValues: 'ALL_OLD' }, kb),
-      cost: ({ Attributes }) => (Attributes === undefined ? 1 : kb),
-    }),
-    () => {
-      const puts = indexes.map((index) => ({ PutRequest: { Item: itemOf(index) } }));
-      return {
-        ...write('BatchWriteItem', { RequestItems: { [TableName]: puts } }, kb),
-        cost: ({ UnprocessedItems }) =>
-          kb * (puts.length - entriesForTable(UnprocessedItems).length),
-      };
-    },
-    () => ({
-      ...{ operation: 'BatchGetItem', kind: 'read' },
-      body: { RequestItems: { [TableName]: { Keys: indexes.map(keyOf), ConsistentRead: true } } },
-      cost: ({ Responses, UnprocessedKeys }) => {
-        const unprocessedKeys =
-          (UnprocessedKeys as Record<string, { Keys: unknown[] }>)[TableName]?.Keys ?? [];
-        const found = entriesForTable(Responses).length;
-        return found * Math.ceil(kb / 4) + (indexes.length - unprocessedKeys.length - found);
-      },
-    }),
-    () => ({
-      ...{ operation: 'Scan', body: { TableName, Limit: 2, ConsistentRead: true }, kind: 'read' },
-      cost: ({ Items }) => {
-        const found = (Items as { k: { S: string } }[]).map(({ k }) => parseInt(k.S));
-        return Math.max(1, Math.ceil(found.reduce((sum, each) => sum + each, 0) / 4));
-      },
-    }),
-    () => ({
-      ...{ operation: 'GetItem', body: { TableName, Key, ConsistentRead: true }, kind: 'read' },
-      cost: ({ Item }) => readUnits(Item),
-    }),
-    () => ({
-      ...{ operation: 'GetItem', body: { TableName, Key }, kind: 'read' },
-      cost: ({ Item }) => readUnits(Item) / 2,
-    }),
-    () => ({
-      ...{ operation: 'Query', kind: 'read' },
-      body: {
-        ...{ TableName, ConsistentRead: true, KeyConditionExpression: 'k = :k' },
-        ExpressionAttributeValues: { ':k': { S: `${kb}-0` } },
-      },
-      cost: ({ Items }) => readUnits((Items as unknown[])[0]),
-    }),
-    () => ({
-      ...{ operation: 'TransactGetItems', kind: 'read' },
-      body: { TransactItems: indexes.map((index) => ({ Get: { TableName, Key: keyOf(index) } })) },
-      cost: ({ Responses }) =>
-        (Responses as { Item?: unknown }[]).reduce((sum, { Item }) => sum + 2 * readUnits(Item), 0),
-    }),
-  ];
-  return random.pick(requests)();
-}
-
-/** Returns a function that reports how many units the endpoint has paid so far, net of refunds. */
-function watchPayments(admission: AdmissionClient): () => number {
-  let paid = 0;
+/** Adds each payment of an endpoint to those of the request in whose context it is made. */
+function watchPayments(admission: AdmissionClient, context: AsyncLocalStorage<Payments>): void {
+  const add = ({ kind, id }: Payer, tokens: number): void => {
+    const [payments, bucket] = [context.getStore()!, `${kind} ${id}`];
+    payments.set(bucket, (payments.get(bucket) ?? 0) + tokens);
+  };
   const take = admission.take.bind(admission);
-  const addDebt = admission.addDebt.bind(admission);
-  const refund = admission.refund.bind(admission);
+  const settle = admission.settle.bind(admission);
+  const complete = admission.complete.bind(admission);
   admission.take = async (payer, units) => {
     const charge = await take(payer, units);
-    paid += units;
+    add(payer, charge.cost);
     return charge;
   };
-  admission.addDebt = (payer, group, units) => {
-    paid += Math.max(0, units);
-    addDebt(payer, group, units);
+  admission.settle = async (payer, payment, units) => {
+    const settled = await settle(payer, payment, units);
+    add(payer, settled.paid - payment.paid);
+    return settled;
   };
-  admission.refund = (payer, sentRequest) => {
-    paid -= sentRequest.units;
-    refund(payer, sentRequest);
+  admission.complete = (payer, payment, units) => {
+    add(payer, units * 1_000 - payment.paid);
+    complete(payer, payment, units);
   };
-  return () => paid;
 }
 
 /** Records and checks the grants that the endpoints receive from the token servers. */
 class GrantWatch {
-  /** The units granted so far, by endpoint host. */
+  /** The units granted so far, by endpoint host and bucket. */
   readonly units = new Map<string, number>();
+  /** The provisioned units per second, by bucket. */
+  readonly rates = new Map<string, number>();
   /** The token server that responded last. */
   server: string | undefined;
   serverChanges = 0;
@@ -215,11 +154,9 @@ class GrantWatch {
   /** The last response for each host and bucket, and the time of its request. */
   readonly #lastResponses = new Map<string, { answer: TokenResponse; requestedUs: number }>();
   readonly #region: SimulatedRegion;
-  readonly #rate: number;
 
-  constructor(region: SimulatedRegion, { units }: Load) {
+  constructor(region: SimulatedRegion) {
     this.#region = region;
-    this.#rate = units;
     const clientOn = region.clientOn.bind(region);
     region.clientOn = (host, ...rest) => {
       const simulatedClient = clientOn(host, ...rest);
@@ -230,23 +167,25 @@ class GrantWatch {
         const [request, answer] = [decodeTokenRequest(key), decodeTokenResponse(text ?? null)];
         if (request === undefined || answer === undefined) return text;
         this.server = node;
-        this.units.set(host, (this.units.get(host) ?? 0) + answer.tokens / 1_000);
-        this.#check(`${request.bucket} as ${host} sees it`, answer, requestedUs);
+        const name = `${host} ${request.bucket}`;
+        this.units.set(name, (this.units.get(name) ?? 0) + answer.tokens / 1_000);
+        this.#check(request.bucket, host, answer, requestedUs);
         return text;
       };
       return simulatedClient;
     };
   }
 
-  #check(bucket: string, answer: TokenResponse, requestedUs: number): void {
+  #check(name: string, host: string, answer: TokenResponse, requestedUs: number): void {
+    const [bucket, rate] = [`${name} as ${host} sees it`, this.rates.get(name)!];
     const previous = this.#lastResponses.get(bucket);
     this.#lastResponses.set(bucket, { answer, requestedUs });
-    let allowed = this.#rate * burstSeconds;
+    let allowed = rate * burstSeconds;
     if (previous !== undefined) {
       // `run` identifies a server process, and `left` is the tokens remaining in its bucket.
       if (previous.answer.run !== answer.run) this.serverChanges += 1;
       const seconds = (this.#region.events.nowUs - previous.requestedUs + roundingUs) / 1e6;
-      allowed = Math.min(allowed, previous.answer.left! / 1_000 + this.#rate * seconds);
+      allowed = Math.min(allowed, previous.answer.left! / 1_000 + rate * seconds);
     }
     const balance = (answer.left! + answer.tokens) / 1_000;
     if (!(balance <= allowed))
@@ -271,124 +210,223 @@ function greatestExcess(served: readonly ServedRequest[], rate: number): number 
   return greatest;
 }
 
+const totalUnits = (served: readonly ServedRequest[]): number =>
+  served.reduce((sum, each) => sum + each.units, 0);
+const largestUnits = (served: readonly ServedRequest[]): number =>
+  Math.max(0, ...served.map((each) => each.units));
+
 function violatedBound(
   allServed: readonly ServedRequest[],
-  { units, restarts, servedMin }: Load,
+  load: Load,
   partitions: number,
 ): string | undefined {
-  for (const kind of ['read', 'write'] as const) {
-    const served = allServed.filter((each) => each.kind === kind);
-    const total = served.reduce((sum, each) => sum + each.units, 0);
-    if (total < (servedMin[kind] ?? 0)) return `only ${total} ${kind} units were served`;
-    // The specs know a request's cost in advance, whereas an endpoint pays part of it afterwards.
-    const debt = endpointCount * Math.max(0, ...served.map((each) => each.units));
-    const ceiling = partitions * partitionUnits[kind];
-    const seconds = (1 + Math.min(restarts, restartBudget)) * burstSeconds + tokenLifetimeSeconds;
-    const bounds = [
-      { name: 'WindowInv', rate: units, burst: units * seconds },
-      { name: 'CapWindowInv', rate: ceiling, burst: ceiling },
+  for (const account of accounts) {
+    const served = allServed.filter((each) => each.account === account);
+    const [total, costMax, units] = [
+      totalUnits(served),
+      largestUnits(served),
+      rateOf(load, account),
     ];
-    for (const { name, rate, burst } of bounds) {
+    if (total < (load.servedMin[account] ?? 0)) return `only ${total} ${account} units were served`;
+    const overdraft = costMax + units * (creditSeconds + refundSeconds);
+    const ceiling = partitions * partitionUnits[account.endsWith('read') ? 'read' : 'write'];
+    const bursts = 1 + Math.min(load.restarts, restartBudget);
+    const seconds = bursts * burstSeconds + tokenLifetimeSeconds;
+    const bounds = [
+      { name: 'WindowInv', rate: units, allowed: units * seconds + endpointCount * overdraft },
+      { name: 'CapWindowInv', rate: ceiling, allowed: ceiling + partitions * costMax },
+    ];
+    for (const { name, rate, allowed } of bounds) {
       const excess = Math.round(greatestExcess(served, rate));
-      if (excess > burst + debt)
-        return `${name} does not hold: ${excess} ${kind} units above ${rate} a second were served, and ${burst + debt} are allowed`;
+      if (excess > allowed)
+        return `${name} does not hold: ${excess} ${account} units above ${rate} a second were served, and ${allowed} are allowed`;
     }
   }
   return undefined;
 }
 
-/**
- * If `isEnforced` is false, the endpoints throttle nothing,
- * which the bounds must detect.
- */
-export async function overloadTable(seed: number, isEnforced = true): Promise<CapacityResult> {
-  const random = new SeededRandom(seed);
-  const load = loads[seed % loads.length]!;
-  const region = new SimulatedRegion(seed, faultFreeTimes);
-  const { events } = region;
-  const grants = new GrantWatch(region, load);
-  const grantedByHost = grants.units;
-  const hosts = clientHosts.slice(0, endpointCount);
-  const endpoints = new Endpoints({ region, random, hosts, hasDedicatedGroups: true });
-  const served: ServedRequest[] = [];
-  let [throttled, partitions] = [0, 0];
+const isThrottled = ({ error, json }: EndpointResponse): boolean =>
+  error !== undefined &&
+  (error === 'ProvisionedThroughputExceeded' ||
+    JSON.stringify(json['CancellationReasons'] ?? '').includes('ProvisionedThroughputExceeded'));
 
-  // Each endpoint serves one request at a time, so its payments belong to that request.
-  const sendRequests = async (endpoint: SimulatedEndpoint, endUs: number): Promise<void> => {
-    const paid = watchPayments(endpoint.context.admission!);
-    const host = hosts[endpoints.all.indexOf(endpoint)]!;
-    const largestPayment = { read: 0, write: 0 };
-    while (events.nowUs < endUs) {
-      const { operation, body, kind, cost } = randomRequest(random, load);
-      const [fromUs, paidBefore] = [events.nowUs, paid()];
-      const { error, json } = await endpoint.ask(operation, body);
-      const units = error === undefined ? cost(json) : 0;
-      if (error === undefined) served.push({ kind, units, fromUs, untilUs: events.nowUs });
-      else if (throttlingErrors.includes(error)) throttled += 1;
-      else if (error !== 'TransactionConflict') endpoints.expectTransient(operation, error, json);
-      const payment = paid() - paidBefore;
-      // A write that reached a partition and conflicted with a transaction is also charged.
-      const isExact = error === undefined && entriesForTable(json['UnprocessedItems']).length === 0;
-      if (isEnforced && (payment < units || (isExact && payment > units)))
-        endpoints.fail(
-          `${operation} (${error ?? 'served'}) costs ${units} units, but the table paid ${payment}`,
-        );
-      // The endpoint may still be in debt for one request of each kind.
-      largestPayment[kind] = Math.max(largestPayment[kind], payment);
-      const allowed = (grantedByHost.get(host) ?? 0) + largestPayment.read + largestPayment.write;
-      if (isEnforced && paid() > allowed)
-        endpoints.fail(
-          `${host} has spent ${paid()} units, but was granted ${grantedByHost.get(host)}`,
-        );
-      await endpoints.wait(random.exponential(load.meanPauseUs));
+class Overload {
+  readonly #load: Load;
+  readonly #isEnforced: boolean;
+  readonly #random: SeededRandom;
+  readonly #region: SimulatedRegion;
+  readonly #grants: GrantWatch;
+  readonly #endpoints: Endpoints;
+  readonly #clients: readonly CapacityClient[];
+  readonly #payments = new AsyncLocalStorage<Payments>();
+  /** The name of each account's bucket at the token servers. */
+  readonly #buckets = new Map<Account, string>();
+  readonly #served: ServedRequest[] = [];
+  readonly #counts = { served: 0, throttled: 0, unjudged: 0 };
+  #partitions = 0;
+  #lastKillUs = -1;
+
+  constructor(seed: number, isEnforced: boolean) {
+    const load = (this.#load = loads[(seed + loads.length - 1) % loads.length]!);
+    const random = (this.#random = new SeededRandom(seed));
+    const region = (this.#region = new SimulatedRegion(seed, faultFreeTimes));
+    this.#isEnforced = isEnforced;
+    this.#grants = new GrantWatch(region);
+    const hosts = clientHosts.slice(0, endpointCount);
+    this.#endpoints = new Endpoints({ region, random, hosts, hasDedicatedGroups: true });
+    const options = { random, sizes: load.sizes, hasIndexes: load.indexUnits !== undefined };
+    this.#clients = Array.from(
+      { length: endpointCount * clientsPerEndpoint },
+      (_, i) => new CapacityClient(`client ${i}`, options),
+    );
+  }
+
+  async run(): Promise<CapacityResult> {
+    const [region, endpoints, grants] = [this.#region, this.#endpoints, this.#grants];
+    try {
+      region.startAll();
+      region.startControlPlanes();
+      for (const endpoint of endpoints.all)
+        endpoint.extraOptions = () => ({ admission: { isEnforced: this.#isEnforced } });
+      endpoints.start();
+      endpoints.run(() => this.#createTable().then(() => this.#sendLoad()));
+      const isOver = (): boolean => endpoints.running === 0 || endpoints.failure !== undefined;
+      await region.events.until(limitUs, isOver);
+      const failure =
+        region.failure ??
+        endpoints.failure ??
+        grants.failure ??
+        (endpoints.running > 0 ? 'a request is not answered' : undefined) ??
+        violatedBound(this.#served, this.#load, this.#partitions) ??
+        this.#undercharged();
+      const blindWritesOverLargerItems = this.#clients.reduce(
+        (sum, client) => sum + client.blindWritesOverLargerItems,
+        0,
+      );
+      const { serverChanges } = grants;
+      return { failure, ...this.#counts, serverChanges, blindWritesOverLargerItems };
+    } finally {
+      this.#payments.disable();
+      region.dispose();
     }
-  };
+  }
 
-  const restartServers = async (): Promise<void> => {
-    for (let restartsLeft = load.restarts; restartsLeft > 0; restartsLeft -= 1) {
-      await endpoints.wait(load.durationUs / (load.restarts + 1));
-      const { server } = grants;
-      if (server === undefined) continue;
-      region.kill(server);
-      region.startIn(random.pick([1, 300_000]), server);
-    }
-  };
-
-  try {
-    region.startAll();
-    region.startControlPlanes();
-    for (const endpoint of endpoints.all)
-      endpoint.extraOptions = () => ({ admission: { isEnforced } });
-    endpoints.start();
-    endpoints.run(async () => {
-      await endpoints.askUntilDone('CreateTable', tableOf(load), {
-        alreadyDoneError: 'ResourceInUse',
-      });
-      const { tables, items } = endpoints.all[0]!.context;
-      partitions = items.groupsOf((await tables.findWhenCreated(TableName))!.id).length;
-      const endUs = events.nowUs + load.durationUs;
-      endpoints.run(restartServers);
-      await Promise.all(endpoints.all.map((endpoint) => sendRequests(endpoint, endUs)));
+  async #createTable(): Promise<void> {
+    const [load, endpoints] = [this.#load, this.#endpoints];
+    await endpoints.askUntilDone('CreateTable', tableOf(load.units, load.indexUnits), {
+      alreadyDoneError: 'ResourceInUse',
     });
-    await events.until(limitUs, () => endpoints.running === 0 || endpoints.failure !== undefined);
-    const unfinished = endpoints.running > 0 ? 'a request is not answered' : undefined;
-    const failure =
-      region.failure ??
-      endpoints.failure ??
-      grants.failure ??
-      unfinished ??
-      violatedBound(served, load, partitions);
-    return { failure, served: served.length, throttled, serverChanges: grants.serverChanges };
-  } finally {
-    region.dispose();
+    const { tables, items } = endpoints.all[0]!.context;
+    const table = (await tables.findWhenCreated(TableName))!;
+    this.#partitions = items.groupsOf(table.id).length;
+    for (const account of accounts) {
+      const [payer, kind] = account.split(' ');
+      const bucket = `${kind} ${payer === 'table' ? table.id : table.global?.[0]?.id}`;
+      this.#buckets.set(account, bucket);
+      this.#grants.rates.set(bucket, rateOf(load, account));
+    }
+    for (const { context } of endpoints.all) watchPayments(context.admission!, this.#payments);
+  }
+
+  async #sendLoad(): Promise<void> {
+    const [clients, endpoints, { events }] = [this.#clients, this.#endpoints, this.#region];
+    for (const volley of clients[0]!.volleys.keys())
+      await Promise.all(clients.map((client, i) => this.#send(i, client.volleys[volley]!())));
+    const endUs = events.nowUs + this.#load.durationUs;
+    endpoints.run(() => this.#restartServers());
+    const sendUntilEnd = async (client: CapacityClient, i: number): Promise<void> => {
+      // The last request follows the last restart, so that it needs tokens from the new server.
+      for (let isLast = false; !isLast;) {
+        await endpoints.wait(this.#random.exponential(this.#load.meanPauseUs));
+        isLast = events.nowUs >= endUs;
+        await this.#send(i, client.next());
+      }
+    };
+    await Promise.all(clients.map(sendUntilEnd));
+  }
+
+  async #restartServers(): Promise<void> {
+    const { restarts, durationUs } = this.#load;
+    for (let restartsLeft = restarts; restartsLeft > 0; restartsLeft -= 1) {
+      await this.#endpoints.wait(durationUs / (restarts + 1));
+      const { server } = this.#grants;
+      if (server === undefined) continue;
+      this.#lastKillUs = this.#region.events.nowUs;
+      this.#region.kill(server);
+      this.#region.startIn(this.#random.pick([1, 300_000]), server);
+    }
+  }
+
+  /** Sends a client's request to its endpoint, and checks what it paid. */
+  async #send(client: number, request: Request): Promise<void> {
+    const { operation, body, expectedError, onServed } = request;
+    const [endpoints, { events }] = [this.#endpoints, this.#region];
+    const [endpoint, host] = [
+      endpoints.all[client % endpointCount]!,
+      clientHosts[client % endpointCount]!,
+    ];
+    const [fromUs, payments] = [events.nowUs, new Map<string, number>()];
+    const response = await this.#payments.run(payments, () => endpoint.ask(operation, body));
+    const { error, json } = response;
+    const isServed = error === expectedError && !isThrottled(response);
+    if (!isServed && !isThrottled(response)) {
+      endpoints.expectTransient(operation, error ?? 'none', json);
+      this.#clients[client]!.forgetItems();
+      this.#counts.unjudged += 1;
+      return;
+    }
+    this.#counts[isServed ? 'served' : 'throttled'] += 1;
+    const cost = isServed ? onServed(json) : {};
+    const paidOf = (account: Account): number =>
+      (payments.get(this.#buckets.get(account)!) ?? 0) / 1_000;
+    const wrong = accounts.find((account) => paidOf(account) !== (cost[account] ?? 0));
+    // A new leader recognizes a retried write, but no longer has the item that it replaced.
+    const mayHaveLostReply = isServed && fromUs <= this.#lastKillUs && wrong?.endsWith('write');
+    if (mayHaveLostReply === true) {
+      this.#counts.unjudged += 1;
+      return;
+    }
+    if (wrong !== undefined && this.#isEnforced)
+      endpoints.fail(
+        `${operation} (${error ?? 'served'}) of client ${client} at ${host} costs ${cost[wrong] ?? 0} ${wrong} units, but paid ${paidOf(wrong)}`,
+      );
+    for (const account of accounts) {
+      const units = cost[account] ?? 0;
+      if (units === 0) continue;
+      this.#served.push({ host, account, units, fromUs, untilUs: events.nowUs });
+      if (this.#isEnforced) this.#checkDebt(host, account);
+    }
+  }
+
+  #checkDebt(host: string, account: Account): void {
+    const served = this.#served.filter((each) => each.host === host && each.account === account);
+    const granted = this.#grants.units.get(`${host} ${this.#buckets.get(account)}`) ?? 0;
+    const debtMax = largestUnits(served) + creditSeconds * rateOf(this.#load, account);
+    if (totalUnits(served) - granted > debtMax)
+      this.#endpoints.fail(
+        `DebtInv does not hold: ${host} has served ${totalUnits(served)} ${account} units, but was granted ${granted} and may owe ${debtMax}`,
+      );
+  }
+
+  /** A node that restarts forgets its totals, so this checks only runs without restarts. */
+  #undercharged(): string | undefined {
+    if (this.#lastKillUs >= 0) return undefined;
+    const totals = [...this.#region.machines.values()].flatMap(
+      ({ node }) => node?.admission.consumption.all ?? [],
+    );
+    for (const account of ['table read', 'table write', 'index read'] as const) {
+      const kind = account === 'table write' ? 'write' : 'read';
+      const charged = totals
+        .filter(({ table }) => `${kind} ${table}` === this.#buckets.get(account))
+        .reduce((sum, { units }) => sum + units[kind], 0);
+      const served = totalUnits(this.#served.filter((each) => each.account === account));
+      if (this.#isEnforced && charged < served)
+        return `${served} ${account} units were served, but the partitions were charged ${charged}`;
+    }
+    return undefined;
   }
 }
 
-function tableOf({ units }: Load): object {
-  return {
-    TableName,
-    AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
-    KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-    ProvisionedThroughput: { ReadCapacityUnits: units, WriteCapacityUnits: units },
-  };
-}
+/** If `isEnforced` is false, the endpoints throttle nothing, which the bounds must detect. */
+export const overloadTable = (seed: number, isEnforced = true): Promise<CapacityResult> =>
+  new Overload(seed, isEnforced).run();

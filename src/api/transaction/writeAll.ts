@@ -19,7 +19,12 @@ import type { CapacityCharge } from '../../services/admission/capacityCharge.ts'
 import type { Vote } from '../../services/transactions/steps.ts';
 import { startStopwatch } from '../../platform/age.ts';
 import { unitsOfTable, unitsOfWrite, writeUnits } from '../../item/capacityUnits.ts';
-import { consumedCapacityByTable, transactionalUnits, shouldReportCapacity, requestedCapacityDetail } from '../capacity/capacity.ts';
+import {
+  consumedCapacityByTable,
+  transactionalUnits,
+  shouldReportCapacity,
+  requestedCapacityDetail,
+} from '../capacity/capacity.ts';
 import type { Units } from '../../item/capacityUnits.ts';
 import type { CapacityDetail } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
@@ -204,7 +209,9 @@ async function chargeForRetry(
   // table's capacity goes unused. Taking tokens may have to wait, so it is done once per table, for
   // all tables concurrently.
   await Promise.all(
-    [...meters.values()].map((each) => each.admit(minimumUnits).then(() => each.refund(), rethrowUnlessThrottled)),
+    [...meters.values()].map((each) =>
+      each.admit(minimumUnits).then(() => each.refund(), rethrowUnlessThrottled),
+    ),
   );
   return consumedCapacityByTable(capacityLevel, unitsByTable(writes, units), 'ReadCapacityUnits');
 }
@@ -284,7 +291,10 @@ export async function runWriteTransaction(
     meter.complete(units);
     throw cancellationError(context, writes, outcome.votes, meter);
   }
-  meter.complete(units, images.map((each) => each ?? []));
+  meter.complete(
+    units,
+    images.map((each) => each ?? []),
+  );
   // Wake the workers that update global indexes and replicate to other regions.
   for (const { table, key } of writes) if (table.global !== undefined) context.feed.wake(key);
   for (const { table } of writes) context.regions.wake(table);

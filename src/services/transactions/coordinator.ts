@@ -171,7 +171,10 @@ export class Coordinator {
     return { is: 'repeated' };
   }
 
-  async #run(transactionId: Holder, { parts, beforeCommit }: WriteRequest): Promise<TransactionOutcome> {
+  async #run(
+    transactionId: Holder,
+    { parts, beforeCommit }: WriteRequest,
+  ): Promise<TransactionOutcome> {
     let votes: readonly Vote[];
     try {
       votes = await Promise.all(parts.map((part) => this.#prepare(transactionId, part)));

@@ -42,7 +42,11 @@ async function countAdmitted(
   const request = async (): Promise<void> => {
     const charge = await admission.take(table, 1);
     admittedCount += 1;
-    admission.complete(table, { paid: charge.cost, credit: 0 }, partitionResponse === 'serves' ? 1 : 0);
+    admission.complete(
+      table,
+      { paid: charge.cost, credit: 0 },
+      partitionResponse === 'serves' ? 1 : 0,
+    );
   };
   for (let i = 0; i < 500; i += 1) {
     request().catch(() => undefined);

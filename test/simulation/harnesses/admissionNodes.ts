@@ -6,27 +6,36 @@ import { defineHarness, type HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
 
 async function runOverload(seed: number, isEnforced = true): Promise<HarnessRun> {
-  const { failure, served, throttled, serverChanges } = await overloadTable(seed, isEnforced);
+  const result = await overloadTable(seed, isEnforced);
+  const { failure, served, throttled, serverChanges, unjudged } = result;
   return {
     failure,
     counts: {
       'requests served': served,
       'requests throttled': throttled,
       'token server changes': serverChanges,
+      'blind writes over larger items': result.blindWritesOverLargerItems,
     },
+    skipped: unjudged > 0 ? { 'requests whose cost no client can know': unjudged } : undefined,
   };
 }
+
+const goals = [
+  'requests served',
+  'requests throttled',
+  'token server changes',
+  'blind writes over larger items',
+];
 
 export const harness = defineHarness({
   run: runOverload,
   // Negative controls: with throttling switched off, the run must fail.
   controls: {
-    'a table that is not throttled': () => runOverload(0, false),
-    'a partition that is not throttled': () => runOverload(1, false),
+    'a table that is not throttled': () => runOverload(5, false),
+    'a partition that is not throttled': () => runOverload(2, false),
   },
-  // The counters that must be above zero, which shows that the runs exercised these cases.
-  required: ['requests served', 'requests throttled', 'token server changes'],
-  first: { tours: 0, seeds: 1, required: ['requests served', 'requests throttled'] },
-  fast: { tours: 0, seeds: 4 },
+  required: goals,
+  first: { tours: 0, seeds: 1, required: goals },
+  fast: { tours: 0, seeds: 5 },
   long: { tours: 0, seeds: 200 },
 });

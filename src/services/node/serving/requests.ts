@@ -74,7 +74,13 @@ export interface RequestHandlerOptions {
   readonly responses: ResponseBatcher;
   readonly admission: Pick<
     NodeAdmission,
-    'admits' | 'settleRead' | 'settleWrite' | 'chargeStep' | 'answerTokenRequest' | 'consumption' | 'forget'
+    | 'admits'
+    | 'settleRead'
+    | 'settleWrite'
+    | 'chargeStep'
+    | 'answerTokenRequest'
+    | 'consumption'
+    | 'forget'
   >;
   /** Checks for a clock jump. Call it before relying on a lease. */
   readonly checkClock: () => void;
