@@ -38,7 +38,7 @@ import { withUncheckedProperties } from '../replay/uncheckedProperties.ts';
 import { guidedSummary } from '../report/guidedText.ts';
 import { scheduleCoverageLine } from '../report/scheduleText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
-import { conclude } from '../verdict/conclude.ts';
+import { conclude, hasEvidence } from '../verdict/conclude.ts';
 import { gap, type Findings, type Gap } from '../verdict/findings.ts';
 import type { GapId } from '../verdict/gapKinds.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
@@ -356,27 +356,27 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
   afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
 }
 
-/** Checks the client history of each tour. One tour may have none, but not all of them. */
+/** Checks the client history of each tour. One tour may compare no result, but not all of them. */
 class SuiteHistories {
-  #resultCount = 0;
+  #hasEvidence = false;
+  readonly #gaps = new Map<string, Gap>();
 
   constructor(private readonly model: SuiteOptions['histories']) {}
 
   get gaps(): Gap[] {
-    if (this.model === undefined || this.#resultCount > 0) return [];
+    if (this.model === undefined || this.#hasEvidence) return [...this.#gaps.values()];
     const next = "Return each call and its result from the binding's `history`.";
-    return [gap('unchecked-history', 'no tour has a completed client operation', { next })];
+    return [gap('unchecked-history', 'no result of a client operation was compared', { next })];
   }
 
   add(events: readonly HistoryEvent[]): void {
     if (this.model === undefined) return;
-    const history = historyOf(events);
-    const completed = history.filter(({ status }) => status === 'ok').length;
-    const model = historyModelOf(this.model);
-    if (completed === 0) return;
-    this.#resultCount += completed;
-    const result = checkLinearizable(history, model);
+    const result = checkLinearizable(historyOf(events), historyModelOf(this.model));
     if (result.verdict !== 'ok') failIfAny(historyText(result));
+    this.#hasEvidence ||= result.claims.some(hasEvidence);
+    // A tour may well end before an operation returns.
+    for (const each of result.gaps)
+      if (!each.isFatal && each.id !== 'unchecked-operation') this.#gaps.set(each.text, each);
   }
 }
 

@@ -92,7 +92,8 @@ describe.skipIf(!hasJava)('the example of docs/bisim/networks.md (needs Java)', 
       'html=report.html',
     );
     expect(text).toMatch(/conforms: gossip .*with memoized steps/);
-    expect(text).toContain(`${report.reusedSteps} steps ${assumption}`);
+    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'memoized-steps' }));
+    expect(text).toContain('[memoized-steps]');
     expect(html()).toContain(assumption);
   });
 
