@@ -136,7 +136,8 @@ async function replayWithCache(
   const { binding, files } = bound;
   const { shard = singleShard, jar, onDetail, onWarning, from = process.cwd() } = options;
   const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
-  const policy = options.gaps ?? (await readGapPolicy(dirname(bound.path), from));
+  const folders = [dirname(bound.path), options.from ?? []].flat();
+  const policy = options.gaps ?? (await readGapPolicy(...folders));
   const goals = await prepareGoals(files, options.reach, jar);
   const settings = { ...settingsOf(bound, options), ...(goals && { goals }) };
   const { target, key, model, modelFindings } = await loadTarget(files, settings.mode, options, {

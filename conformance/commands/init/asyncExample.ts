@@ -143,7 +143,9 @@ export async function acquire(store: Store, client: string, ttlMs: number): Prom
   const granted = { holder: client, expiresAtMs: Date.now() + ttlMs };
   // Another client may have acquired the lease since the read above, so the write must check again.
   // To see that race, call ${race.replace} instead, and run the tests.
-  return ${race.find};
+  const isWritten = await ${race.find};
+  // The other client may also have released the lease again, so a lost race is no reason to refuse.
+  return isWritten || acquire(store, client, ttlMs);
 }
 
 export async function release(store: Store, client: string): Promise<boolean> {

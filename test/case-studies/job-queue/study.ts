@@ -43,7 +43,7 @@ async function replay(
   const path = queue === 'correct' ? 'correct.ts' : `races/${queue}.ts`;
   const bound = await bindingFiles({ path, from: import.meta.dirname });
   // The binding imports a package, so only the model's graph is cached and never the result.
-  return (await replayBinding(bound, { ...options, here: true })).report;
+  return (await replayBinding(bound, { ...options, here: true, gaps: {} })).report;
 }
 
 const describe = ({ verdict, seed, reason, failures, warnings = [] }: ReplayReport): string =>

@@ -298,7 +298,10 @@ describe('overlapping calls', () => {
       ['two reads', 'forbidden'],
       ['one read', undefined],
     ])('hold a read-only call with %s to its answer during a write', async (reads, kind) => {
-      const bank = modelOf({ a: 1 as number }, { Move: ({ a }) => ({ a: 1 - a }), Ask: () => ({}) });
+      const bank = modelOf(
+        { a: 1 as number },
+        { Move: ({ a }) => ({ a: 1 - a }), Ask: () => ({}) },
+      );
       const createBank = () => {
         const row = { a: 1 };
         const store = {
