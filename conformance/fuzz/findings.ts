@@ -254,11 +254,7 @@ class Accounting {
     const { healedRuns } = this.totals;
     const name = 'progress';
     if (converging.length > 0 || description.write) {
-      const canFail =
-        description.write ||
-        this.result.isReplay ||
-        converging.some((field) => !this.result.constantFields.has(field));
-      this.claim('property', name, canFail ? healedRuns : 0);
+      this.claim('property', name, healedRuns);
       if (healedRuns === 0)
         notChecked.push({ name, reason: 'every run failed before the nodes could recover' });
     }
