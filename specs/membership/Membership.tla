@@ -483,6 +483,11 @@ Truncate(r) ==
 \* storage replica also copies the items that cover the earlier slots. If r is a
 \* member of q's epoch and the copy includes the change that began it, r enters
 \* that epoch at once.
+\*
+\* A member copies no slot of its own epoch, and gets those from a leader
+\* instead. It enters having promised nothing, so it may still join a deposed
+\* leader, whose log would replace slots that a later ballot has committed.
+\* Dropped slots are exempt, because every member has committed them.
 Copy(r, q) ==
   /\ alive[r]
   /\ alive[q]
@@ -491,6 +496,7 @@ Copy(r, q) ==
   /\ epoch[q] > 0
   /\ \E n \in first[q] .. commit[q] :
        /\ n > commit[r]
+       /\ r \in members[q] => n <= Max({opened[q], first[q]})
        /\ first' = [first EXCEPT ![r] = first[q]]
        /\ LET copied == SubSeq(log[q], 1, n)
           IN  IF r \in members[q] /\ n >= opened[q]
@@ -939,6 +945,10 @@ OneByOneInv ==
 
 \* The linearization only grows.
 AppendOnlyProp == [][IsPrefix(lin, lin')]_vars
+
+\* No step changes or removes a slot at or below a replica's commit index.
+CommittedPrefixProp ==
+  [][\A r \in Replica : IsPrefix(SubSeq(log[r], 1, commit[r]), log'[r])]_vars
 
 \* A durable commit index never decreases.
 KeptProp == [][\A r \in Replica : kept[r] <= kept'[r]]_vars

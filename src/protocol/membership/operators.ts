@@ -90,11 +90,10 @@ export function enter(state: State, next: EpochStart, log: CommandLog): Step {
   const cleared: replication.State = {
     ...follow(state),
     group: { ...state.group, members, storage },
-    commit: log.length,
     grants: [],
   };
   const ballot = base(epoch);
   const image = { promised: ballot, logBallot: ballot, log };
   const step = write(cleared, image, [], abortPendingCalls(state));
-  return { state: { ...step.state, epoch, opened }, outputs: step.outputs };
+  return { state: { ...step.state, commit: log.length, epoch, opened }, outputs: step.outputs };
 }

@@ -52,13 +52,16 @@ export interface CopyArgs {
  * stored all of this durably in the item store.
  *
  * If the copy reaches the start of the source's epoch and this replica is one of its members, the
- * replica enters the epoch at once.
+ * replica enters the epoch at once. A member must not copy entries of that epoch: it enters having
+ * promised nothing, so a deposed leader could still replace them.
  */
 export function copy(state: State, args: CopyArgs): Step | undefined {
   const { start, entries, from: sourceEpoch } = args;
   const log = CommandLog.of(entries, start);
   if (state.epoch > 0 || sourceEpoch.epoch === 0 || log.length <= state.commit) return undefined;
-  const canEnter = log.length >= sourceEpoch.opened && sourceEpoch.members.includes(state.group.id);
+  const isMember = sourceEpoch.members.includes(state.group.id);
+  if (isMember && log.length > Math.max(sourceEpoch.opened, start)) return undefined;
+  const canEnter = isMember && log.length >= sourceEpoch.opened;
   if (canEnter) return enter(state, sourceEpoch, log);
   return withinEpoch(state, write({ ...state, commit: log.length }, { log }, []));
 }

@@ -5,7 +5,8 @@
  */
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { compareBallots, noBallot, sameBallot } from './ballot.ts';
-import { sameCommand } from './commandLog.ts';
+import { sameCommand, valueIn } from './commandLog.ts';
+import type { CommandLog } from './commandLog.ts';
 import type {
   Image,
   Output,
@@ -15,7 +16,6 @@ import type {
   Step,
   UnsyncedWrite,
 } from './state.ts';
-import { valueIn } from './commandLog.ts';
 
 /** Whether `count` is a majority of the members. */
 export function isQuorum(count: number, memberCount: number): boolean {
@@ -193,12 +193,27 @@ export function write(
   sendAfterSync: readonly SendOutput[],
   immediateOutputs: readonly Output[] = [],
 ): Step {
+  if (log !== undefined && !log.extends(state.log)) assertKeepsCommitted(state, log);
   const pending: UnsyncedWrite = { was: image(state), send: sendAfterSync };
   const unsynced = [...state.unsynced, pending];
   return {
     state: withProgress(state, { promised, logBallot, log, unsynced }),
     outputs: [{ kind: 'persist' }, ...immediateOutputs],
   };
+}
+
+/**
+ * Throws if `next` changes or removes a slot at or below the commit index, which no action may do
+ * (`CommittedPrefixProp` in Membership). Stopping is better than letting the replicas diverge.
+ */
+function assertKeepsCommitted({ group, log, commit }: State, next: CommandLog): void {
+  const lastSlot = Math.min(commit, log.length);
+  for (let slot = Math.max(log.base, next.base) + 1; slot <= lastSlot; slot += 1) {
+    if (slot <= next.length && sameCommand(log.at(slot), next.at(slot))) continue;
+    throw new Error(
+      `replica ${group.id} refuses to change slot ${slot}, because it has committed ${commit} slots`,
+    );
+  }
 }
 
 /** The volatile state of a candidate or leader. */

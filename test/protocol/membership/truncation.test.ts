@@ -149,13 +149,20 @@ describe('Copy', () => {
   });
   it('enters the epoch that the copy ends in, if the replica is a member of it', () => {
     const { state } = expectEnabled(
-      copy(nonMember, { start: 4, entries: [write('y')], from: secondEpochStart }),
+      copy(nonMember, { start: 1, entries: [swap], from: secondEpochStart }),
     );
-    expect(state).toMatchObject({ epoch: 2, opened: 2, commit: 5, log: { base: 4, length: 5 } });
+    expect(state).toMatchObject({ epoch: 2, opened: 2, commit: 2, log: { base: 1, length: 2 } });
     expect(state.promised).toEqual(base(2));
-    const prepare = { type: 'prepare', ballot: b21, commit: 4 } as const;
+    const prepare = { type: 'prepare', ballot: b21, commit: 1 } as const;
     const promised = sentWhenDurable(promise(state, { message: prepare, nowMs: 0 }));
-    expect(promised).toMatchObject([{ type: 'promise', start: 4, entries: [write('y')] }]);
+    expect(promised).toMatchObject([{ type: 'promise', start: 1, entries: [swap] }]);
+  });
+  it('gives a member no entry of its own epoch, but may skip the truncated ones', () => {
+    const from = secondEpochStart;
+    expect(copy(nonMember, { start: 1, entries: [swap, write('y')], from })).toBeUndefined();
+    expect(copy(nonMember, { start: 4, entries: [write('y')], from })).toBeUndefined();
+    const { state } = expectEnabled(copy(nonMember, { start: 4, entries: [], from }));
+    expect(state).toMatchObject({ epoch: 2, commit: 4, log: { base: 4, length: 4 } });
   });
   it('waits if the copy ends before the epoch, or if the replica is not a member of it', () => {
     const afterShortCopy = expectEnabled(
@@ -186,5 +193,21 @@ describe('Copy', () => {
     ).toBeUndefined();
     const noConfiguration: EpochStart = { epoch: 0, members: [], storage: [], opened: 0 };
     expect(copy(nonMember, { start: 1, entries: [], from: noConfiguration })).toBeUndefined();
+  });
+});
+
+describe('CommittedPrefixProp', () => {
+  const joinWith = (entries: typeof log): Step | undefined =>
+    join(
+      { ...member('c', log), commit: 2, promised: b12 },
+      { message: { type: 'join', ballot: b12, to: 'c', start: 1, entries } },
+    );
+  it('lets a step replace the slots above the commit index', () => {
+    const { state } = expectEnabled(joinWith([write('y'), write('other')]));
+    expect(state.log.slice(1)).toEqual([write('x'), write('y'), write('other')]);
+  });
+  it('throws on a step that would change or remove a committed slot', () => {
+    expect(() => joinWith([write('other'), write('z')])).toThrow(/slot 2/);
+    expect(() => joinWith([])).toThrow(/slot 2/);
   });
 });
