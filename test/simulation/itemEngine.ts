@@ -2,7 +2,8 @@
  * The simulated storage engine under a machine's item store. Like LevelDB, it keeps its writes in
  * its own log, and loses a suffix of the unsynced ones when the power fails.
  *
- * Invariants: A synced batch survives a crash, and every batch survives either whole or not at all.
+ * Invariants: A synced batch survives a crash unless a fault damages the journal, and every batch
+ * survives either whole or not at all.
  */
 import { MemoryLevel } from 'memory-level';
 import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
@@ -28,6 +29,9 @@ interface WriteOptions {
 
 const encodings = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 
+/** The most synced batches that a damaged journal loses. */
+const journalBatchesMax = 64;
+
 const textOf = (key: Buffer): string => key.toString('latin1');
 
 export class SimulatedItemEngine {
@@ -36,6 +40,8 @@ export class SimulatedItemEngine {
   #corrupted: { readonly key: string; readonly value: Buffer } | undefined;
   /** The changes since the last sync. */
   #unsynced: Change[] = [];
+  /** For each of the latest durable changes, the values that it replaced. */
+  readonly #undoLog: Map<string, Buffer | undefined>[] = [];
   /** The view of the running process. */
   #level: MemoryLevel<Buffer, Buffer> | undefined;
 
@@ -106,18 +112,36 @@ export class SimulatedItemEngine {
     this.#unsynced = [];
   }
 
+  /**
+   * Loses the last batches although they were synced, as LevelDB does without an error if the end of
+   * its journal is damaged. No process may have the store open.
+   */
+  loseLastBatches(random: SeededRandom): void {
+    this.#unsynced = [];
+    const count = random.between(1, random.pick([2, 8, journalBatchesMax]));
+    for (const replaced of this.#undoLog.splice(-count).reverse())
+      for (const [key, value] of replaced) this.#set(key, value);
+  }
+
+  #set(key: string, value: Buffer | undefined): void {
+    if (value === undefined) this.#durable.delete(key);
+    else this.#durable.set(key, value);
+  }
+
   #persist(changes: number): void {
     for (const change of this.#unsynced.splice(0, changes)) {
+      const replaced = new Map<string, Buffer | undefined>();
+      const write = (key: string, value?: Buffer): void => {
+        if (!replaced.has(key)) replaced.set(key, this.#durable.get(key));
+        this.#set(key, value);
+      };
       if ('gte' in change) {
         const [from, until] = [textOf(change.gte), textOf(change.lt)];
-        for (const key of this.#durable.keys())
-          if (key >= from && key < until) this.#durable.delete(key);
-        continue;
-      }
-      for (const each of change) {
-        if (each.type === 'del') this.#durable.delete(textOf(each.key));
-        else this.#durable.set(textOf(each.key), each.value);
-      }
+        for (const key of this.#durable.keys()) if (key >= from && key < until) write(key);
+      } else
+        for (const each of change)
+          write(textOf(each.key), each.type === 'put' ? each.value : undefined);
+      if (this.#undoLog.push(replaced) > journalBatchesMax) this.#undoLog.shift();
     }
   }
 

@@ -34,6 +34,8 @@ export class Machine {
   healthContext: HealthContext | undefined;
   /** The disk has lost durable data or is going to, so the node may refuse to start. */
   isDiskDamaged = false;
+  /** The damage may include the log. Damage to the items alone excuses no invariant of a replica. */
+  isLogDamaged = false;
   /**
    * The log positions of injected damage. It stays in the log long after the replicas have been
    * rebuilt.
@@ -107,6 +109,11 @@ export class Machine {
     this.disk = disk;
     this.itemEngine = itemEngine;
     this.hasStarted = true;
+  }
+
+  /** Replaces the item store with an empty one, as a node does that finds it damaged at startup. */
+  setItemsAside(): void {
+    this.itemEngine = new SimulatedItemEngine();
   }
 
   /** Replaces the disk with an empty one. */

@@ -13,6 +13,7 @@ import type { Limits } from '../../src/services/replica/limits.ts';
 import { Client } from '../../src/services/requests/client.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import { watchedStore } from '../../src/storage/archive/watchedStore.ts';
+import { ItemsDamaged } from '../../src/storage/items/itemCodec.ts';
 import { LogInUse } from '../../src/storage/log/log.ts';
 import { setRandomSource } from '../../src/platform/random.ts';
 import { ControlPlane } from './controlPlane.ts';
@@ -39,6 +40,8 @@ export interface RegionTimes {
   readonly disk: DiskTimes;
   readonly objects: ObjectTimes;
   readonly groups: number;
+  /** The size of each group. Default: three. */
+  readonly members?: number;
   readonly leaseMs: number;
   /** The maximum drift between two clocks, as a fraction of a lease. */
   readonly driftShare: number;
@@ -67,8 +70,15 @@ export const hosts = [...storageNodes, 'l1'] as const;
 /** A storage node to which replicas may move. No fault targets it. */
 export const spareNode = 'n4';
 
+/** The storage nodes that groups of more than three members need besides `storageNodes`. */
+const extraNodesOf = (members: number = storageNodes.length): readonly string[] =>
+  Array.from(
+    { length: members - storageNodes.length },
+    (_, i) => `m${storageNodes.length + i + 1}`,
+  );
+
 export function configOf(
-  { groups, leaseMs, driftShare, left = [], logZone = 'z4', spareZone }: RegionTimes,
+  { groups, members, leaseMs, driftShare, left = [], logZone = 'z4', spareZone }: RegionTimes,
   nodeIds: readonly string[],
 ): RegionConfig {
   const zones: Record<string, string | undefined> = { l1: logZone, [spareNode]: spareZone };
@@ -85,7 +95,11 @@ export function configOf(
     })),
     groups: Array.from({ length: groups }, (_, i) => ({
       number: i + 1,
-      members: storageNodes.map((node) => ({ replica: `${node}-1`, node, role: 'storage' })),
+      members: [...storageNodes, ...extraNodesOf(members)].map((node) => ({
+        replica: `${node}-1`,
+        node,
+        role: 'storage',
+      })),
     })),
     archive: { kind: 'directory', path: 'archive' },
     leaseMs,
@@ -103,6 +117,10 @@ export class SimulatedRegion {
   readonly config: RegionConfig;
   readonly times: RegionTimes;
   readonly hosts: readonly string[];
+  /** The hosts that faults target, which are all but the spare node. */
+  readonly faultHosts: readonly string[];
+  /** The nodes of the groups' initial members. */
+  readonly memberNodes: readonly string[];
   readonly events: EventQueue;
   readonly network: Network;
   readonly objects: SimulatedObjectStore;
@@ -128,7 +146,10 @@ export class SimulatedRegion {
     const idRandom = new SeededRandom(seed, 1);
     this.#restoreRandomness = setRandomSource((length) => idRandom.bytes(length));
     this.#random = new SeededRandom(seed, 2);
-    this.hosts = hasSpareNode ? [...hosts, spareNode] : hosts;
+    const extraNodes = extraNodesOf(times.members);
+    this.memberNodes = [...storageNodes, ...extraNodes];
+    this.faultHosts = [...hosts, ...extraNodes];
+    this.hosts = hasSpareNode ? [...this.faultHosts, spareNode] : this.faultHosts;
     this.config = configOf(times, this.hosts);
     this.times = times;
     this.network = new Network(this.events, new SeededRandom(seed, 3), times.network);
@@ -318,7 +339,10 @@ export class SimulatedRegion {
       isLockedByDuplicate ||
       machine.hasFlippedBit;
     machine.hasFlippedBit = false;
-    if (!isTransient && machine.isDiskDamaged) {
+    if (machine.isDiskDamaged && error instanceof ItemsDamaged) {
+      this.log(`${machine.id} sets its item store aside`);
+      machine.setItemsAside();
+    } else if (!isTransient && machine.isDiskDamaged) {
       this.log(`${machine.id} is wiped`);
       machine.wipe();
     } else if (!isTransient) {
@@ -342,11 +366,14 @@ export class SimulatedRegion {
    * one. As when an operator wipes a disk, all nodes must be ready, so no other disk can be damaged
    * until they are ready again.
    */
-  tryAllowDiskDamage(id: string): boolean {
+  tryAllowDiskDamage(id: string, part: 'anything' | 'items' = 'anything'): boolean {
     const all = [...this.machines.values()];
     if (!all.every(({ ready, isSilentlyLosingWrites }) => ready && !isSilentlyLosingWrites))
       return false;
-    for (const machine of all) machine.isDiskDamaged = machine.id === id;
+    for (const machine of all) {
+      machine.isDiskDamaged = machine.id === id;
+      machine.isLogDamaged = machine.isDiskDamaged && part !== 'items';
+    }
     return true;
   }
 

@@ -335,29 +335,40 @@ export class HealingPlanner {
     return { node, group, op: { kind: 'rebuildFromItems', replica, epoch, source: leader.node } };
   }
 
-  /** Chooses at most one of the damaged replicas to be rebuilt. */
+  /**
+   * Chooses at most one of the damaged replicas to be replaced. One that is rebuilding its own items
+   * is left alone, because discarding it would cost the group a vote.
+   */
   #chooseDamagedToRebuild(
     group: GroupConfig,
     { members, storage }: GroupStatus,
     replicas: readonly HostedReplica[],
   ): HostedReplica[] {
-    const responding = replicas.filter(({ node, status }) => {
-      const nodeStatus = this.#polled.get(node)?.status;
-      // A replica that may have lost the end of its log needs all the others, including the damaged
-      // one, to recover.
-      const mayHaveLostLog = nodeStatus?.doubtful?.includes(group.number) === true;
-      return storage.includes(status.replica) && isWritable(nodeStatus) && !mayHaveLostLog;
-    });
-    const damaged = responding.filter(({ node }) => {
-      return this.#polled.get(node)?.status?.damaged?.includes(group.number) === true;
-    });
-    this.#isHealthy &&= damaged.length === 0;
+    const isListed = (list: 'doubtful' | 'damaged' | 'rebuilding', { node }: HostedReplica) =>
+      this.#polled.get(node)?.status?.[list]?.includes(group.number) === true;
     const nameOf = ({ status }: HostedReplica): string => status.replica;
-    // `giveUp` allows a damaged (`accused`) replica to be discarded only if enough intact ones
-    // remain.
-    const copies = init(members, { holding: responding.map(nameOf), accused: damaged.map(nameOf) });
+    // A replica that may have lost the end of its log needs all the others, including the damaged
+    // one, to recover.
+    const responding = replicas.filter(
+      (each) =>
+        members.includes(nameOf(each)) &&
+        isWritable(this.#polled.get(each.node)?.status) &&
+        !isListed('doubtful', each),
+    );
+    const damaged = responding.filter((each) => isListed('damaged', each));
+    this.#isHealthy &&= damaged.length === 0;
+    // `giveUp` allows a damaged (`accused`) replica to be discarded only if enough intact copies
+    // remain: of the items for a storage replica, and of the log for a log replica.
+    const mayDiscard = (replica: string): boolean => {
+      const holds = (each: string): boolean => !storage.includes(replica) || storage.includes(each);
+      const copies = init(members, {
+        holding: responding.map(nameOf).filter(holds),
+        accused: damaged.map(nameOf).filter(holds),
+      });
+      return giveUp(copies, { replica }) !== undefined;
+    };
     const chosen = damaged.find(
-      (hosted) => giveUp(copies, { replica: nameOf(hosted) }) !== undefined,
+      (each) => !isListed('rebuilding', each) && mayDiscard(nameOf(each)),
     );
     return chosen === undefined ? [] : [chosen];
   }

@@ -51,7 +51,11 @@ export interface UnrecoverableGroup {
 interface HostedReplica {
   readonly node: string;
   readonly status: GroupStatus;
+  readonly isRebuilding: boolean;
 }
+
+const isRebuilding = ({ rebuilding }: NodeStatus, group: number): boolean =>
+  rebuilding?.includes(group) === true;
 
 type RecoveryTarget = Pick<RecoveryPlan, 'to' | 'outdated'>;
 
@@ -85,10 +89,12 @@ function planGroupRecovery(
     const status = nodeStatus?.groups.find(
       (replica) => replica.group === number && replica.epoch > 0,
     );
-    const isDamaged = nodeStatus?.damaged?.includes(number) === true;
+    // A replica that is rebuilding its items has an intact log, so it counts as a survivor.
+    const isDamaged =
+      nodeStatus?.damaged?.includes(number) === true && !isRebuilding(nodeStatus, number);
     return nodeStatus === undefined || status === undefined || isDamaged
       ? []
-      : [{ node: nodeStatus.node, status }];
+      : [{ node: nodeStatus.node, status, isRebuilding: isRebuilding(nodeStatus, number) }];
   });
   const [newestReplica] = replicas.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
   if (newestReplica === undefined) return { group: number, why: noReplicaReason };
@@ -97,6 +103,12 @@ function planGroupRecovery(
     return status.epoch === epoch && members.includes(status.replica);
   });
   if (2 * surviving.length > members.length) return undefined;
+  const rebuilding = surviving.find((each) => each.isRebuilding);
+  // Its log may be the most recent one, so the recovery must not proceed without it.
+  if (rebuilding !== undefined) {
+    const advice = 'try again when it has finished, or restore the group from the archive';
+    return { group: number, why: `${rebuilding.node} is rebuilding its items: ${advice}` };
+  }
   const source = chooseSource(surviving.filter(({ status }) => storage.includes(status.replica)));
   if (source === undefined)
     return { group: number, why: explainMissingSource(statuses, newestReplica) };

@@ -14,6 +14,8 @@ import type { ScrubStatus } from '../scrub/scrubScheduler.ts';
 import type { Space } from '../../platform/freeSpace.ts';
 import { archiveText } from './storageStatus.ts';
 import type { ArchiveStatus } from './storageStatus.ts';
+import { findStuckGroups, stuckLines } from './stuckGroups.ts';
+import type { StuckGroups } from './stuckGroups.ts';
 import { zoneWarnings } from './zoneWarnings.ts';
 
 export interface RegionStatus {
@@ -61,6 +63,8 @@ export interface RegionStatus {
       readonly copied: number;
     }[];
   }[];
+  /** The groups that need an operator; absent if there are none. */
+  readonly stuck?: readonly StuckGroups[];
   /** See zoneWarnings.ts; absent if there are none. */
   readonly zoneWarnings?: readonly string[];
   /** The tables that have dedicated groups. */
@@ -159,10 +163,12 @@ export function regionStatus(
     };
   });
   const warnings = zoneWarnings(region.nodes, groups);
+  const stuck = findStuckGroups(region, statuses, groups);
   return {
     region: region.region,
     nodes,
     groups,
+    ...(stuck.length > 0 && { stuck }),
     ...(warnings.length > 0 && { zoneWarnings: warnings }),
   };
 }
@@ -212,7 +218,7 @@ function scrubLines(
 
 export function statusText(status: RegionStatus): string {
   const { region, nodes, groups, scrub, availability } = status;
-  const lines = [`region ${region}`, ''];
+  const lines = [`region ${region}`, '', ...stuckLines(status.stuck ?? [])];
   if (availability !== undefined) lines.push(...alarmLines(availability));
   lines.push(formatRow(['node', 'zone', 'state', 'replicas', 'leads']));
   for (const { node, zone, up, mode, replicas, leads: leaderCount } of nodes) {

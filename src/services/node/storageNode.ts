@@ -213,6 +213,7 @@ export class StorageNode {
       ...(reportsArchivedSlots && { archivedOf: (group: number) => this.archivedOf(group) }),
       canElect: (replica: Replica, excluded?: string) =>
         canElect(this.#groupDiskState(replica), excluded),
+      archive: () => ({ archive: archive?.destination, owner: this.handshakes.terms }),
       reaches: (node: string) => this.responsivePeers.includes(node),
       ...(trace !== undefined && { trace }),
       ...(onDamaged !== undefined && { onDamaged }),

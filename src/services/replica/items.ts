@@ -89,6 +89,11 @@ export class Items {
     return Math.min(this.#store.durable(this.#group), this.#loggedCommit());
   }
 
+  /** The last slot that the items reflect after a crash. */
+  get durable(): number {
+    return this.#store.durable(this.#group);
+  }
+
   /**
    * The last chosen slot that this replica applied as a member of the group. Slots copied during
    * catch-up do not count.
@@ -239,9 +244,28 @@ export class Items {
     } catch (error) {
       await this.#store.remove(this.#group);
       throw error;
+    } finally {
+      this.#range = undefined;
     }
-    this.#range = undefined;
     this.#checksumMarker?.jumpTo(this.applied);
     this.#checksumMarker?.checksumIfReached(() => this.#store.snapshot(this.#group));
+  }
+
+  /**
+   * Durably applies the commands that follow the items, from a history that the log has truncated.
+   * The children of its splits have their own items by now, so their share is discarded.
+   */
+  async replayHistory(batches: AsyncIterable<readonly Command[]>): Promise<void> {
+    const { onSplit } = this;
+    this.onSplit = ({ transferItemsTo }) => transferItemsTo(undefined);
+    try {
+      for await (const commands of batches) {
+        this.copy(this.applied + 1, commands);
+        await this.#store.waitForCapacity();
+      }
+    } finally {
+      this.onSplit = onSplit;
+    }
+    await this.#store.commit();
   }
 }

@@ -152,6 +152,12 @@ export class LeaderFailureDetector {
     return this.#detectorConfig.leader;
   }
 
+  /** Whether the last heartbeat of `leader` is more recent than the timeout. */
+  hearsLeader(nowMs: number): boolean {
+    this.#applyPendingHeartbeat();
+    return this.leader !== noLeader && nowMs - this.#advancedToMs < this.#state.left;
+  }
+
   /** Records a heartbeat from the current leader or a new one. */
   recordHeartbeat(leader: string, nowMs: number): void {
     // While the leader is not suspected, only its latest heartbeat matters, so defer the work.

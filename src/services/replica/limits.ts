@@ -24,6 +24,8 @@ export interface Limits {
    * When a replica adopts many entries at once, they are logged in records of at most this size.
    */
   readonly recordBytes?: number;
+  /** The log writes and syncs at most this many bytes at once, unless one record is larger. */
+  readonly batchBytes?: number;
   /** A group's log is archived without further delay once this many bytes are pending. */
   readonly archiveBytes: number;
   /**

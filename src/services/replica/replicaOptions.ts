@@ -4,6 +4,7 @@
  * a member yet.
  */
 import { lead } from '../../protocol/birth.ts';
+import * as itemRebuild from '../../protocol/itemRebuild.ts';
 import { restart } from '../../protocol/membership/recovery.ts';
 import { init } from '../../protocol/membership/state.ts';
 import type { Configuration, Identity, Output, State } from '../../protocol/membership/state.ts';
@@ -24,6 +25,7 @@ import type { Limits } from './limits.ts';
 import type { GroupMessage } from './messageCodec.ts';
 import type { Replica } from './replica.ts';
 import type { FailureDetectorTimes } from './leaderFailureDetector.ts';
+import type { ArchiveRequest } from './copying/itemRebuilder.ts';
 import type { CopySemaphore } from './copying/copySemaphore.ts';
 
 export interface ReplicaOptions {
@@ -52,6 +54,13 @@ export interface ReplicaOptions {
    */
   readonly inherited?: DeduplicationState | undefined;
   readonly items: Items;
+  /**
+   * Lets a member start although its log does not continue from its items. It then acts as a log
+   * replica until it has rebuilt them.
+   */
+  readonly mayRebuildItems?: boolean;
+  /** Durably replaces the items with those that the archive yields. */
+  readonly copyFromArchive: (request: ArchiveRequest) => Promise<void>;
   /** Whether a future member will become a storage replica, as opposed to a log replica. */
   readonly willStoreItems: boolean;
   readonly times: FailureDetectorTimes;
@@ -67,6 +76,8 @@ export interface ReplicaOptions {
   readonly copies: CopySemaphores;
   /** Called if the items cannot be read for a snapshot. */
   readonly onUnreadableItems: (error: unknown) => void;
+  /** Called if this member cannot catch up, because `node` has truncated slots that it lacks. */
+  readonly onLeftBehind: (node: string) => void;
   readonly nowMs: () => number;
   /** Sends a message to members, by replica name. `sendTo` addresses a node instead. */
   readonly send: (to: readonly string[], message: GroupMessage) => void;
@@ -101,11 +112,27 @@ export interface CopySemaphores {
  */
 export class ItemsLost extends Error {
   override readonly name = 'ItemsLost';
+  /** Whether the replica is a member, which can start with `mayRebuildItems`. */
+  readonly isMember: boolean;
+
+  constructor(id: string, slots: { applied: number; base: number }, isMember: boolean) {
+    super(
+      `replica ${id}: its items end at slot ${slots.applied}, and its log begins after slot ${slots.base}`,
+    );
+    this.isMember = isMember;
+  }
 }
 
 type RecoveryOptions = Pick<
   ReplicaOptions,
-  'identity' | 'extraLeaseMs' | 'first' | 'image' | 'isNew' | 'willStoreItems' | 'nowMs'
+  | 'identity'
+  | 'extraLeaseMs'
+  | 'first'
+  | 'image'
+  | 'isNew'
+  | 'mayRebuildItems'
+  | 'willStoreItems'
+  | 'nowMs'
 > & { readonly items: Pick<Items, 'applied' | 'apply' | 'copy'> };
 
 interface InitialState {
@@ -134,7 +161,8 @@ function recoverState(options: RecoveryOptions): InitialState {
   if (image.promised.epoch > 0) return { start: recoverMember(options, image), copiedEntries: [] };
   const { log } = image;
   if (options.willStoreItems) {
-    checkItems(options, log);
+    const { applied } = options.items;
+    if (applied < log.base) throw new ItemsLost(identity.id, { applied, base: log.base }, false);
     // The most recently copied entries may be in the log but not yet in the items.
     options.items.copy(log.base + 1, log.slice(log.base + 1));
   }
@@ -149,37 +177,26 @@ function recoverState(options: RecoveryOptions): InitialState {
   return { start: state, copiedEntries: log.slice(log.base + 1) };
 }
 
-function checkItems({ identity, items }: RecoveryOptions, { base }: CommandLog): void {
-  if (items.applied >= base) return;
-  const reason = `its items end at slot ${items.applied}, and its log begins after slot ${base}`;
-  throw new ItemsLost(`replica ${identity.id}: ${reason}`);
-}
-
 /**
- * Recovers a member. A slot counts as committed only if the log says so and the items have applied
- * it. The items alone are not enough: a copied snapshot may be ahead of the log, whose entries may
- * then differ from the committed ones.
+ * Recovers a member. Only the log says which slots are committed. The items may have lost some of
+ * them, and a copied snapshot may be ahead of the log, whose entries may then differ from the
+ * committed ones.
  */
 function recoverMember(options: RecoveryOptions, image: GroupImage): State {
   const { identity, items } = options;
   const { log, configuration } = image;
-  const firstMembership = configuration ?? options.first;
-  const nowMs = options.nowMs() + (options.extraLeaseMs ?? 0);
-  const isStorage = isStorageReplica(
-    restart({ identity, first: firstMembership, image, kept: log.base, nowMs }).state,
-  );
-  if (isStorage) checkItems(options, log);
-  const loggedCommit = Math.max(image.kept, log.base);
-  const durableCommit = isStorage ? Math.min(items.applied, loggedCommit) : loggedCommit;
-  const { state, outputs } = restart({
+  const { state } = restart({
     identity,
-    first: firstMembership,
+    first: configuration ?? options.first,
     image,
-    kept: durableCommit,
-    nowMs,
+    kept: Math.max(image.kept, log.base),
+    nowMs: options.nowMs() + (options.extraLeaseMs ?? 0),
   });
-  for (const output of outputs) {
-    if (output.kind === 'apply' && isStorage) items.apply(output.first, output.commands);
-  }
+  if (!isStorageReplica(state)) return state;
+  const { applied } = items;
+  const step = itemRebuild.restart({ first: log.base, kept: state.commit, applied });
+  if (step.state.isRebuilding && options.mayRebuildItems !== true)
+    throw new ItemsLost(identity.id, { applied, base: log.base }, true);
+  for (const { first, last } of step.outputs) items.apply(first, log.slice(first, last));
   return state;
 }

@@ -59,6 +59,8 @@ export type LogMode = 'up' | 'quarantined' | 'readOnly' | 'down';
 export interface LogOptions {
   /** A new segment starts once the current one has reached this size. */
   readonly segmentBytesMax: number;
+  /** The most bytes that one write and sync covers. */
+  readonly batchBytesMax?: number | undefined;
   /** The limit on entries waiting to be written. Further appends are rejected. */
   readonly pendingMax: number;
   /** Awaited before each write; entries appended meanwhile share its fsync. Must not reject. */

@@ -318,14 +318,14 @@ describe('a group that splits', () => {
       engine,
     }));
     await withCluster(stateWithoutItems, async (cluster) => {
-      // The child is quarantined and has no replica yet. It must not be listed in `orphanedDamage`
-      // (damaged data without a replica), because the control plane would discard it.
+      // The parent applies the split again as it starts, and the quarantined child resumes in doubt.
+      // It must not be listed in `orphanedDamage`, because the control plane would discard it.
       const childStates = cluster.nodes.map(({ storage, hosting }) => [
         storage.quarantinedGroups.includes(child),
         hosting.replicas.has(child) || hosting.doubts.replicaOf(child) !== undefined,
         hosting.orphanedDamage,
       ]);
-      expect(childStates).toContainEqual([true, false, []]);
+      expect(childStates).toEqual(cluster.nodes.map(() => [true, true, []]));
       await cluster.put(parent, keyOf('c'), 'c');
       await cluster.put(child, keyOf('q'), 'q');
       const reads = ['m', 'q'].map((keyHash) => cluster.get(child, keyOf(keyHash)));

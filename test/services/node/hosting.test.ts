@@ -249,7 +249,7 @@ describe('a node', () => {
 
   // All nodes may have lost their items, and then only these logs hold the entries that the archive
   // lacks.
-  it('keeps the log of a group whose items are lost, and lets a new replica be built', async () => {
+  it('keeps the member and the log of a group whose items are lost', async () => {
     const disk = memoryDisk();
     const storage = await openStorage(disk);
     const members = ['n1-1', 'n2-1', 'n3-1'];
@@ -261,11 +261,12 @@ describe('a node', () => {
     );
     await storage.close();
     const segmentsOf = (group: number) => [
-      { manifestEntry: { first: 1, salt: 0 }, end: 64, slots: new Map([[group, 5]]) },
+      { manifestEntry: { first: 1, salt: 0 }, end: 64, slots: new Map([[group, 6]]) },
       { manifestEntry: { first: 9, salt: 0 }, end: 64, slots: new Map() },
     ];
     await withNode(disk, false, async (hosting) => {
-      expect([hostedReplicas(hosting), hosting.damagedGroups]).toEqual([[], [1]]);
+      expect([hostedReplicas(hosting), hosting.damagedGroups]).toEqual([[[1, 'n1-1', 1]], [1]]);
+      expect(hosting.replicas.get(1)!.hasItems).toBe(false);
       const boundRetentionOf = hosting.retentionOf.bind(hosting);
       const droppableCounts = [1, 2].map((group) => {
         const segments = segmentsOf(group);
@@ -277,8 +278,7 @@ describe('a node', () => {
         });
       });
       expect(droppableCounts).toEqual([0, 1]);
-      expect(await hosting.build(1, 'n2')).toMatch(/^n1-[0-9a-f]{12}$/);
-      expect(hosting.damagedGroups).toEqual([]);
+      expect(await hosting.build(1, 'n2')).toBeUndefined();
     });
   });
 

@@ -34,7 +34,7 @@ class Member {
       nowMs: () => this.nowMs,
       leader: () => 'b',
       send: (_, message) => this.sentMessages.push(message),
-      durablyApplied: () => this.applied,
+      items: () => ({ durable: this.applied, durableCommit: this.applied }),
       archived: () => this.archived,
       retainAfter: () => this.retainAfter,
       write: () => Promise.resolve(),

@@ -53,7 +53,7 @@ it('discards a damaged replica of a table that was deleted while the node was do
     const machine = region.machine('n1');
     await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
     await seconds(15);
-    machine.isDiskDamaged = true;
+    machine.isDiskDamaged = machine.isLogDamaged = true;
     await tear(machine.disk, ({ group }) => group === deletedGroup, 'body');
     region.start('n1');
     await seconds(0.1);
@@ -83,7 +83,7 @@ it('discards a damaged log once its group has replaced the member, and not befor
     const storageHosts = ['n1', 'n2', 'n3'];
     for (const host of storageHosts) region.kill(host);
     region.objects.times = { ...region.objects.times, failureRate: 1 };
-    machine.isDiskDamaged = true;
+    machine.isDiskDamaged = machine.isLogDamaged = true;
     await tear(
       machine.disk,
       ({ group, position }, last) => group === 1 && position <= last.durableThrough,

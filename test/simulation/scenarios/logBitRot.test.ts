@@ -41,7 +41,7 @@ async function writeAndCorrupt(
   await seconds(10);
   for (const [i, id] of storageNodes.entries()) {
     const { disk } = region.machine(id);
-    region.machine(id).isDiskDamaged = true;
+    Object.assign(region.machine(id), { isDiskDamaged: true, isLogDamaged: true });
     await tear(disk, ({ group, slot }) => group === 1 && slot === slots[i], part);
     const file = await disk.open(
       (await disk.list()).find((name) => name.endsWith('.wal'))!,

@@ -298,7 +298,7 @@ function flipBitInRecord({ region, random }: FaultTrial, node: string, value: st
   content.cached[content.cached.lastIndexOf(value) + random.below(value.length)]! ^=
     1 << random.below(8);
   content.durable = Buffer.from(content.cached);
-  machine.isDiskDamaged = true;
+  machine.isDiskDamaged = machine.isLogDamaged = true;
 }
 
 it(

@@ -97,7 +97,7 @@ it('recovers after losing durable records whose group cannot be identified', () 
   withRegionFixture(async (fixture) => {
     const machine = await killAfterDeletion(fixture);
     const diskId = machine.node!.hosting!.disk;
-    machine.isDiskDamaged = true;
+    machine.isDiskDamaged = machine.isLogDamaged = true;
     for (const offset of [10, 11, 12])
       await tearRecord(machine.disk, (record, last) => record.position === last.position - offset);
     fixture.region.start('n1');
@@ -120,7 +120,7 @@ async function restartWithTornLog(
   node: string,
 ): Promise<() => boolean> {
   const machine = region.machine(node);
-  machine.isDiskDamaged = true;
+  machine.isDiskDamaged = machine.isLogDamaged = true;
   region.kill(node);
   await tearRecord(machine.disk);
   region.start(node);

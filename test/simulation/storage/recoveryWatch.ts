@@ -11,7 +11,6 @@ import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import { upgradeToFirstEpoch, recordKinds } from '../../../src/services/replica/groupRecords.ts';
 import { ImageReader } from '../../../src/services/replica/imageReader.ts';
 import type { GroupImage } from '../../../src/services/replica/imageReader.ts';
-import { isStorageReplica } from '../../../src/services/replica/items.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import {
   groupName,
@@ -33,6 +32,11 @@ const appendsPerCheck = 16;
  * lowered thresholds exercise the same code with small logs.
  */
 const unreadBytesMax = 512 << 10;
+
+/** The kinds of record that only a protocol step of a member writes. */
+const stepKinds: readonly number[] = (
+  ['promised', 'append', 'suffix', 'staged', 'joined'] as const
+).map((kind) => recordKinds[kind]);
 
 interface LoggedRecord {
   readonly kind: number;
@@ -75,6 +79,8 @@ class GroupRecords {
 class LogMirror {
   readonly groups = new Map<number, GroupRecords>();
   readonly groupsToCheck = new Set<number>();
+  /** For each group, the last record of a protocol step, until it is durable. */
+  readonly pendingSteps = new Map<number, LoggedRecord>();
 
   addRecord({ group, kind, body }: LogEntry, position = Infinity): LoggedRecord {
     const records = this.groups.get(group) ?? new GroupRecords();
@@ -91,6 +97,7 @@ class LogMirror {
     const { append, begin, truncate } = LogFile.prototype;
     const track = (entry: LogEntry, written: Promise<number>): Promise<number> => {
       const record = this.addRecord(entry);
+      if (stepKinds.includes(entry.kind)) this.pendingSteps.set(entry.group, record);
       written.then(
         (position) => (record.position = position),
         () => (record.hasFailed = true),
@@ -211,7 +218,8 @@ export class RecoveryWatch {
     for (const machine of this.#machines) {
       const { log, node, isRunning, id } = machine;
       const mirror = log && this.#mirrors.get(log);
-      if (!mirror?.groupsToCheck.size || node === undefined || !isRunning) continue;
+      if (mirror === undefined || node === undefined || !isRunning) continue;
+      this.#checkAcknowledgements(machine, mirror);
       for (const group of mirror.groupsToCheck) {
         const replica = node.replicas.get(group);
         if (replica === undefined || log!.modeOf(group) !== 'up') continue;
@@ -222,6 +230,16 @@ export class RecoveryWatch {
         this.#spies.report('log recoveries checked', violation);
       }
       mirror.groupsToCheck.clear();
+    }
+  }
+
+  /** A member may consider its writes durable, and so acknowledge them, only once the log does. */
+  #checkAcknowledgements(machine: Machine, { pendingSteps }: LogMirror): void {
+    for (const [group, { position, hasFailed }] of pendingSteps) {
+      const state = machine.replica(group)?.stateWithoutLeases;
+      if (position < Infinity || hasFailed) pendingSteps.delete(group);
+      else if (state !== undefined && state.epoch > 0 && state.unsynced.length === 0)
+        this.#spies.failure ??= `${machine.id} considers its log of group ${group} durable through slot ${state.log.length}, while a record awaits its sync`;
     }
   }
 
@@ -267,13 +285,12 @@ export class RecoveryWatch {
    */
   #findItemGap(
     { id }: Machine,
-    { group, stateWithoutLeases }: Replica,
+    { group, hasItems }: Replica,
     { log }: GroupImage,
   ): string | undefined {
     const isNewChild = log.base === this.#chosenLogs.logOf(group).base;
     const slot = this.#items.storedSlot(id, group) ?? log.base;
-    if (slot >= log.base || isNewChild || !isStorageReplica(stateWithoutLeases as State))
-      return undefined;
+    if (slot >= log.base || isNewChild || !hasItems) return undefined;
     return `items of slot ${slot} and a log that begins after slot ${log.base}`;
   }
 }

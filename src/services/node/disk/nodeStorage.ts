@@ -160,6 +160,7 @@ export class NodeStorage {
     const yieldControl = (): Promise<void> => new Promise((done) => options.clock.soon(done));
     const log = await LogFile.open(options.disk, {
       segmentBytesMax: (options.limits ?? defaultLimits).segmentBytes,
+      batchBytesMax: options.limits?.batchBytes,
       pendingMax,
       // Yield before writing, so that one fsync covers the input of all readable sockets, not only
       // the first.

@@ -52,7 +52,7 @@ export interface ChildReplicasOptions {
   readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
   readonly hostReplica: (group: number, childState: ChildState) => Replica;
   /** Called when a child's log does not continue from its parent's items. */
-  readonly onItemsLost: (group: number) => void;
+  readonly onItemsLost: (group: number, childState: ChildState) => void;
 }
 
 /** The child groups that the unapplied part of a log will create. */
@@ -96,12 +96,15 @@ export class ChildReplicas {
     return true;
   }
 
-  /** The child groups that these replicas have yet to create. */
+  /**
+   * The child groups that these replicas have yet to create. A parent that is rebuilding its items
+   * does not count, because the items that it copies may be from after the split.
+   */
   expectedChildren(parents: readonly Replica[]): ReadonlySet<number> {
     const { storage } = this.#options;
     return new Set([
-      ...parents.flatMap(({ state, group }) =>
-        pendingChildrenIn(state, storage.itemsOf(group).applied),
+      ...parents.flatMap(({ state, group, itemRebuild }) =>
+        itemRebuild === undefined ? pendingChildrenIn(state, storage.itemsOf(group).applied) : [],
       ),
       // A waiting child may itself be a parent.
       ...[...this.#pendingChildren.values()].flatMap(({ image }) =>
@@ -169,7 +172,7 @@ export class ChildReplicas {
       return (parent) => this.#createChild(split, parent);
     }
     split.transferItemsTo(undefined);
-    return () => childState && onItemsLost(group);
+    return () => childState && onItemsLost(group, childState);
   }
 
   #createChild({ child: { group }, slot, members }: AppliedSplit, parent: Replica): void {

@@ -24,6 +24,8 @@ export class DamagedGroups {
   readonly #options: DamagedGroupsOptions;
   /** The groups whose items are damaged. */
   readonly #groupsWithDamagedItems = new Set<number>();
+  /** The groups whose replica started without its items. Some may have rebuilt them since. */
+  readonly #startedWithoutItems = new Set<number>();
 
   constructor(options: DamagedGroupsOptions) {
     this.#options = options;
@@ -32,6 +34,28 @@ export class DamagedGroups {
   add(group: number, error: Error): void {
     if (!this.#groupsWithDamagedItems.has(group)) this.#options.onDamaged?.(group, error);
     this.#groupsWithDamagedItems.add(group);
+  }
+
+  /** Reports a replica that can never be up to date again, and stops it from serving. */
+  stop(replica: Replica, error: Error): void {
+    this.add(replica.group, error);
+    replica.stopServing();
+  }
+
+  /** Reports a replica that has started without its items, until it has rebuilt them or ends. */
+  addRebuilding(group: number, error: Error): void {
+    this.#startedWithoutItems.add(group);
+    this.#options.onDamaged?.(group, error);
+  }
+
+  get rebuildingReplicas(): readonly Replica[] {
+    const { replicas, doubts } = this.#options;
+    return [...this.#startedWithoutItems].flatMap((group) => {
+      const replica = replicas.get(group) ?? doubts.replicaOf(group);
+      if (replica?.itemRebuild !== undefined) return [replica];
+      this.#startedWithoutItems.delete(group);
+      return [];
+    });
   }
 
   /** Whether the group's items are damaged. */
@@ -49,11 +73,13 @@ export class DamagedGroups {
    */
   listDamaged(groups: Iterable<number>): readonly number[] {
     const { storage, doubts } = this.#options;
+    const rebuilding = this.rebuildingReplicas.map(({ group }) => group);
+    const withoutIntactItems = new Set([...this.#groupsWithDamagedItems, ...rebuilding]);
     // This runs several times a second, so a healthy log skips the scan of all groups.
-    if (storage.mode !== 'quarantined') return [...this.#groupsWithDamagedItems];
+    if (storage.mode !== 'quarantined') return [...withoutIntactItems];
     return [...groups].filter((group) => {
       const isLogLost = storage.modeOf(group) === 'quarantined' && !doubts.isWaiting(group);
-      return isLogLost || this.#groupsWithDamagedItems.has(group);
+      return isLogLost || withoutIntactItems.has(group);
     });
   }
 

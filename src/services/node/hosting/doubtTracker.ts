@@ -96,7 +96,8 @@ function ballotToJoin(message: GroupMessage): Ballot | undefined {
 
 /**
  * Messages that a replica in doubt may handle, because they make no member rely on it: failure
- * detection, the end of a ballot, and catching up with a later epoch (membership configuration).
+ * detection, the end of a ballot, catching up with a later epoch (membership configuration), and
+ * rebuilding lost items.
  */
 const messageTypesSafeInDoubt: ReadonlySet<GroupMessage['type']> = new Set([
   ...([
@@ -107,6 +108,7 @@ const messageTypesSafeInDoubt: ReadonlySet<GroupMessage['type']> = new Set([
     'epoch',
     'copy',
     'copyRequest',
+    'items',
   ] as const),
 ]);
 

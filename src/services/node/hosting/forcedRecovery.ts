@@ -11,23 +11,20 @@
 import type { State } from '../../../protocol/membership/state.ts';
 import { noop } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
-import type { Archive } from '../../../storage/archive/archive.ts';
-import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { CallResult } from '../../replica/calls.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Force, AbandonMembers } from '../../requests/requestCodec.ts';
 import { decodeArchivedCommand } from '../archiving/archivedCommand.ts';
+import { ownArchive } from '../archiving/itemsFromArchive.ts';
+import type { OwnedArchive } from '../archiving/itemsFromArchive.ts';
 import type { DoubtTracker } from './doubtTracker.ts';
 import type { PeerLogTracker } from '../disk/peerLogTracker.ts';
 
-export interface ForcedRecoveryContext {
+export interface ForcedRecoveryContext extends OwnedArchive {
   readonly replica: Replica | undefined;
   readonly doubts: Pick<DoubtTracker, 'proceedWithout'> | undefined;
   readonly clock: Clock;
-  readonly archive: Archive | undefined;
-  /** This region's identity. */
-  readonly owner: ArchiveOwner;
   readonly peerLogs: Pick<PeerLogTracker, 'markLost'> | undefined;
 }
 
@@ -64,6 +61,7 @@ async function recoverFromReplica(
   const { replica, clock, peerLogs } = context;
   if (replica === undefined) return failure('it has no replica of the group');
   if (replica.serving) return failure('the group has a serving leader and needs no recovery');
+  if (replica.itemRebuild !== undefined) return failure('it is rebuilding its items: try again');
   const commitSlot = replica.state.commit;
   const commands = await readCommandsAfterCommit(group, replica.state, context);
   await peerLogs?.markLost(op.lost);
@@ -100,13 +98,10 @@ function commandsBeforeArchive(
 async function readCommandsAfterCommit(
   group: number,
   state: State,
-  { archive, owner }: ForcedRecoveryContext,
+  context: OwnedArchive,
 ): Promise<readonly Command[]> {
-  const archiveOwner = await archive?.owner();
-  if (archive === undefined || archiveOwner === undefined) return [];
-  if (archiveOwner.region !== owner.region || archiveOwner.history !== owner.history) {
-    throw new Error('the archive belongs to another region: correct `archive` in the config');
-  }
+  const archive = await ownArchive(context);
+  if (archive === undefined) return [];
   const lastArchivedSlot = await archive.lastSegmentSlot(group);
   // Without any entries, the archive starts at its initial snapshot (its "birth"), if it has one.
   const archiveBase =

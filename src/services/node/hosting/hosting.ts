@@ -41,6 +41,8 @@ import { ItemsLost } from '../../replica/replicaOptions.ts';
 import type { CopySemaphores } from '../../replica/replicaOptions.ts';
 import { newReplicaName, createNodeLookup, replicaNameOn } from '../../region/replicaNames.ts';
 import type { RebuildFromItems } from '../../requests/requestCodec.ts';
+import { copyItemsFromArchive } from '../archiving/itemsFromArchive.ts';
+import type { OwnedArchive } from '../archiving/itemsFromArchive.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { NodeIdentity } from '../disk/nodeIdentity.ts';
 import { TimerWheel } from './timerWheel.ts';
@@ -93,10 +95,18 @@ export interface ReplicaHostOptions {
    * src/services/node/archiving/archiver.ts.
    */
   readonly archivedOf?: (group: number) => number;
+  /** The archive from which lost items are rebuilt if no other member has them. */
+  readonly archive?: () => OwnedArchive;
   readonly trace?: RegionTrace;
   /** Called once for each group whose items on this node are found to be damaged. */
   readonly onDamaged?: (group: number, error: Error) => void;
   readonly limits?: Limits;
+}
+
+interface StartOptions {
+  readonly isInDoubt?: boolean;
+  readonly mayRebuildItems?: boolean;
+  readonly childState?: ChildState;
 }
 
 export class ReplicaHost {
@@ -165,8 +175,18 @@ export class ReplicaHost {
           ...childState,
           childState,
         }),
-      onItemsLost: (groupNumber) =>
-        this.#markItemsLost(groupNumber, new ItemsLost('its items do not match its log')),
+      onItemsLost: (groupNumber, childState) => {
+        const { id, isInDoubt = false, image } = childState;
+        const error = new ItemsLost(
+          id,
+          { applied: 0, base: image.log.base },
+          image.promised.epoch > 0,
+        );
+        this.#continueWithoutItems(this.#groups.all.get(groupNumber)!, id, error, {
+          isInDoubt,
+          childState,
+        });
+      },
     });
     const { doubts, childReplicas } = this;
     const { storage, onDamaged } = options;
@@ -208,7 +228,7 @@ export class ReplicaHost {
         if (!(error instanceof ItemsLost)) throw error;
         if (this.childReplicas.awaitParent(group.number, { id: replicaId, isInDoubt }))
           this.#groupsMissingItems.add(group.number);
-        else this.#markItemsLost(group.number, error);
+        else this.#continueWithoutItems(group, replicaId, error, { isInDoubt });
       }
     }
     this.#deleteOrphanedItems();
@@ -217,12 +237,22 @@ export class ReplicaHost {
   }
 
   /**
-   * Treats a group with missing items like a quarantined one: the other members have the data, and
-   * a new replica is built here.
+   * A member that has lost its items starts anyway, because the group may need its vote. A replica
+   * that was still waiting to join has no vote, and is reported so that a new one is built here.
    */
-  #markItemsLost(groupNumber: number, error: ItemsLost): void {
-    this.#groupsMissingItems.add(groupNumber);
-    this.#damagedGroups.add(groupNumber, error);
+  #continueWithoutItems(
+    group: GroupConfig,
+    id: string,
+    error: ItemsLost,
+    start: StartOptions,
+  ): void {
+    if (error.isMember) {
+      this.#hostReplica(group, id, { ...start, mayRebuildItems: true });
+      this.#damagedGroups.addRebuilding(group.number, error);
+    } else {
+      this.#groupsMissingItems.add(group.number);
+      this.#damagedGroups.add(group.number, error);
+    }
   }
 
   /**
@@ -250,10 +280,7 @@ export class ReplicaHost {
   #hostReplica(
     group: GroupConfig,
     id: string,
-    {
-      isInDoubt = false,
-      childState,
-    }: { readonly isInDoubt?: boolean; readonly childState?: ChildState } = {},
+    { isInDoubt = false, mayRebuildItems = false, childState }: StartOptions = {},
   ): Replica {
     const { region, clock, storage, markDirty, trace, holdBackMs, archivedOf, limits } =
       this.#options;
@@ -277,6 +304,8 @@ export class ReplicaHost {
       isNew: childState?.isNew === true,
       inherited: childState?.inherited,
       items,
+      mayRebuildItems,
+      copyFromArchive: (request) => copyItemsFromArchive(this.#options.archive?.(), items, request),
       willStoreItems:
         region.nodes.find((node) => node.id === this.#options.node)?.role === 'storage',
       times: electionTimes(leaseMs, holdBackMs),
@@ -285,6 +314,10 @@ export class ReplicaHost {
       copies: this.copies,
       onUnreadableItems: (error) => {
         if (error instanceof ItemsDamaged) this.handleDamagedItems(replica, error);
+      },
+      onLeftBehind: (node) => {
+        const reason = `replica ${id} cannot catch up: ${node} has truncated slots that it lacks`;
+        this.#damagedGroups.stop(replica, new Error(reason));
       },
       nowMs: () => clock.nowMs(),
       send: (to, message) => {
@@ -370,6 +403,7 @@ export class ReplicaHost {
       const isTarget =
         oldReplica?.state.group.id === replica && oldReplica.state.epoch === epoch && epoch > 0;
       if (!isTarget || group === undefined || this.#damagedGroups.has(groupNumber)) return false;
+      if (oldReplica.itemRebuild !== undefined) return false;
       const chosenLog = oldReplica.chosenLog;
       await this.#endReplica(groupNumber);
       // A log replica stores no items, so it lacks the effects of the slots that it has truncated.
@@ -508,6 +542,11 @@ export class ReplicaHost {
   /** The groups whose replicas have stopped because of damage, and keep all of their data. */
   get stoppedGroups(): readonly number[] {
     return this.#damagedGroups.stoppedGroups;
+  }
+
+  /** The replicas that have lost their items, and act as log replicas while they rebuild them. */
+  get rebuildingReplicas(): readonly Replica[] {
+    return this.#damagedGroups.rebuildingReplicas;
   }
 
   /** The ID of the node's disk, or '' if the node cannot create groups. */

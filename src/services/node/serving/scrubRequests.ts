@@ -117,7 +117,7 @@ export async function handleScrubRequest(
         ? okResult(null)
         : failedResult;
     case 'checksum': {
-      if (!storageMembers.includes(id)) return failedResult;
+      if (!replica.hasItems) return failedResult;
       const pendingChecksum = items.checksumAt(request.slot);
       const timeout = clock.after(Math.min(request.waitMs, waitMsMax), () =>
         pendingChecksum.cancel(),

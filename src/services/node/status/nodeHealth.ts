@@ -5,11 +5,14 @@
  * Invariant: The problems reported here do not affect liveness: a node that responds counts as
  * alive. Restarting the node would not fix a full disk, for example.
  */
+import type { Replica } from '../../replica/replica.ts';
 import type { LogMode } from '../../../storage/log/log.ts';
 import { certificateExpiryWarning } from '../../region/certificateHealth.ts';
 import type { LogFindings } from '../disk/logScrubScheduler.ts';
 import { rejoinBlockerMessages } from './rejoinMonitor.ts';
 import type { RejoinBlocker } from './rejoinMonitor.ts';
+
+type RebuildingReplica = Pick<Replica, 'group' | 'itemRebuild'>;
 
 /** The parts of a node that the health check reads. */
 export interface MonitoredNode {
@@ -25,6 +28,7 @@ export interface MonitoredNode {
     | {
         /** The groups whose replica has stopped serving because its data is damaged. */
         readonly stoppedGroups: readonly number[];
+        readonly rebuildingReplicas?: readonly RebuildingReplica[];
         /**
          * The groups that are short of a storage replica, because a log replica has replaced it.
          */
@@ -56,7 +60,7 @@ export interface NodeHealth {
 /** The most groups or files that one message lists. */
 const listedMax = 8;
 
-function formatGroups(groups: readonly number[]): string {
+export function formatGroups(groups: readonly number[]): string {
   const listed = groups.slice(0, listedMax).join(', ');
   const remainderNote = groups.length > listedMax ? ` and ${groups.length - listedMax} more` : '';
   return `${groups.length === 1 ? 'group' : 'groups'} ${listed}${remainderNote}`;
@@ -103,6 +107,16 @@ function describeUnavailableGroups(
   return messages;
 }
 
+function describeRebuilds(replicas: readonly RebuildingReplica[]): string[] {
+  if (replicas.length === 0) return [];
+  const groups = formatGroups(replicas.map(({ group }) => group));
+  const [failure] = replicas.flatMap(({ itemRebuild }) => itemRebuild?.archiveFailure ?? []);
+  const failureNote = failure === undefined ? '' : `. The archive cannot supply them: ${failure}`;
+  return [
+    `its items for ${groups} were lost or damaged; it still votes, and is rebuilding them${failureNote}`,
+  ];
+}
+
 /**
  * Describes damaged log files. The node is still ready, because it has their contents in memory.
  */
@@ -147,9 +161,12 @@ export function nodeHealth(
   }
   if (mode === 'down') notReadyReasons.push('its log has stopped: the node is about to exit');
   // Damage does not matter in a group of which this node should hold no replica.
+  const rebuilding = node.hosting?.rebuildingReplicas ?? [];
+  const stillRunning = new Set([...stoppedGroups, ...rebuilding.map(({ group }) => group)]);
   const unavailable = damagedGroups.filter((group) => {
-    return !stoppedGroups.includes(group) && rejoinBlockers.has(group);
+    return !stillRunning.has(group) && rejoinBlockers.has(group);
   });
+  notReadyReasons.push(...describeRebuilds(rebuilding));
   notReadyReasons.push(...describeUnavailableGroups(unavailable, node));
   if (stoppedGroups.length > 0) {
     notReadyReasons.push(

@@ -79,6 +79,12 @@ export interface NodeStatus {
   /** The groups that are damaged on this node and have not been rebuilt yet. */
   readonly damaged?: readonly number[];
   /**
+   * The damaged groups whose replica has lost only its items. It votes, and rebuilds them by itself.
+   */
+  readonly rebuilding?: readonly number[];
+  /** The rebuilding groups whose items could not be derived from the archive at the last attempt. */
+  readonly unrestorable?: readonly number[];
+  /**
    * The groups whose replicas on this node are "in doubt": they may have lost the end of their
    * logs, so other members cannot rely on them.
    */
@@ -150,6 +156,17 @@ function groupStatus(replica: Replica): GroupStatus {
 /** The optional operations that this version supports: see the same fields of `NodeStatus`. */
 const capabilities = { resumes: true, handsOver: true };
 
+function rebuildFields(
+  replicas: readonly Replica[],
+): Pick<NodeStatus, 'rebuilding' | 'unrestorable'> {
+  if (replicas.length === 0) return {};
+  const failing = replicas.filter(({ itemRebuild }) => itemRebuild?.archiveFailure !== undefined);
+  return {
+    rebuilding: replicas.map(({ group }) => group),
+    unrestorable: failing.map(({ group }) => group),
+  };
+}
+
 export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStatus {
   const { entry, region } = node;
   const replicasInDoubt = node.hosting?.doubts.waitingReplicas ?? [];
@@ -171,6 +188,7 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
     groups,
     reasons,
     damaged,
+    ...rebuildFields(node.hosting?.rebuildingReplicas ?? []),
     ...doubtfulField,
     ...overdueField,
     ...remainsField,

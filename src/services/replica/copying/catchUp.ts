@@ -61,6 +61,11 @@ interface CatchUpOptions {
    * replica.
    */
   readonly items: Items | undefined;
+  /**
+   * Called when this member cannot catch up, because `node` has truncated slots that it lacks. That
+   * happens only if its disk has lost data that it had reported as durable.
+   */
+  readonly onLeftBehind: (node: string) => void;
 }
 
 /** A replica's chosen log. Its items cover the slots up to `base`, and `entries` follow. */
@@ -269,7 +274,13 @@ export class CatchUp {
 
   /** Handles the reply that the source has truncated the slots that this replica lacks. */
   #receiveLogTruncated({ slot, from: senderEpoch }: LogTruncatedMessage, node: string): void {
-    if (!this.#isBehind || this.#options.state().epoch > 0 || slot <= this.chosenThrough) return;
+    if (!this.#isBehind || slot <= this.chosenThrough) return;
+    const { epoch, group } = this.#options.state();
+    if (epoch > 0) {
+      // A removed member is not waited for, and is retired by the control plane.
+      if (senderEpoch.members.includes(group.id)) this.#options.onLeftBehind(node);
+      return;
+    }
     this.#lastResponseMs = this.#options.nowMs();
     const { items } = this.#options;
     if (items !== undefined) return this.#copyItems(items, node);

@@ -1,7 +1,7 @@
 /**
  * Receives a snapshot of a group's items from another node, for a replica that will become a
- * storage replica. All chunks reflect the same log slot, and the next chunk is requested while
- * earlier ones are being written.
+ * storage replica or has lost its items. All chunks reflect the same log slot, and the next chunk
+ * is requested while earlier ones are being written.
  *
  * Invariants:
  * - The snapshot takes effect only once it is complete.
@@ -91,6 +91,11 @@ export class SnapshotReceiver {
   /** The number of chunks received. */
   get chunkCount(): number {
     return this.#chunkCount;
+  }
+
+  /** Whether the copy has acquired its permit, and so has asked the source for a snapshot. */
+  get hasStarted(): boolean {
+    return this.#attempts > 0 || this.#chunkCount > 0;
   }
 
   #requestChunk(): void {

@@ -189,8 +189,11 @@ export class SnapshotSender {
     }
   }
 
+  /** A finished transfer is kept only in case its last chunk was lost, and blocks no other. */
   get #activeCount(): number {
-    return [...this.#transfers.values()].filter(({ isReleased }) => !isReleased).length;
+    const isActive = ({ isReleased, lastSent }: Transfer): boolean =>
+      !isReleased && lastSent?.last !== true;
+    return [...this.#transfers.values()].filter(isActive).length;
   }
 
   #startTransfer(node: string, permit: Permit): void {

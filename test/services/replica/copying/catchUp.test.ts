@@ -39,6 +39,7 @@ async function createNewReplica(isTruncated = true) {
     persistEntries: () => undefined,
     restartLogAfter: (slot) => resumedSlots.push(slot),
     copiedEntries: [],
+    onLeftBehind: () => undefined,
     items,
     semaphore: new CopySemaphore(1),
   });

@@ -1,0 +1,170 @@
+/** Replicas whose item stores have lost data vote with their logs, and rebuild their items. */
+import { describe, expect, it } from 'vitest';
+import { regionStatus, statusText } from '../../../src/services/control/regionStatus.ts';
+import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
+import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
+import { nodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
+import type { Client } from '../../../src/services/requests/client.ts';
+import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
+import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
+import type { RegionFixture } from '../calmRegion.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+import type { SimulatedRegion } from '../simulatedRegion.ts';
+
+const limits = {
+  ...defaultLimits,
+  truncateAfterSlots: 4,
+  archiveBytes: 1,
+  floorMs: 100,
+  commitMs: 100,
+};
+const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+/** Runs `work` once the keys are written and truncated from every log. */
+function withTruncatedLogs(
+  work: (fixture: RegionFixture, client: Client) => Promise<void>,
+): Promise<void> {
+  const run = async (fixture: RegionFixture): Promise<void> => {
+    const { client } = fixture.region.clientOn('c0', 20_000);
+    for (const key of keys) await client.put(key, key);
+    await fixture.seconds(3);
+    for (const id of storageNodes)
+      expect(replicaOn(fixture.region, id).state.log.base).toBeGreaterThan(0);
+    await work(fixture, client);
+  };
+  return withRegionFixture(run, undefined, 1, { ...faultFreeTimes, leaseMs: 500, limits });
+}
+
+const replicaOn = (region: SimulatedRegion, id: string) => region.machine(id).replica(1)!;
+const readAll = (client: Client) => Promise.all(keys.map((key) => client.get(key)));
+
+function restartWithoutItems(region: SimulatedRegion, ids: readonly string[]): void {
+  for (const id of ids) {
+    region.kill(id);
+    region.machine(id).setItemsAside();
+    region.start(id);
+  }
+}
+
+function statusesOf(region: SimulatedRegion): (NodeStatus | undefined)[] {
+  const health = { ready: true, reasons: [], notes: [] };
+  return [...region.machines.values()].map(({ isRunning, node }) =>
+    isRunning && node !== undefined ? nodeStatus(node, health) : undefined,
+  );
+}
+
+const statusOf = (region: SimulatedRegion): RegionStatus =>
+  regionStatus(region.config, statusesOf(region));
+
+describe('a group whose members have lost their items', () => {
+  it.each([1, 2, 3])('serves every item again with the same members, if %i have', (count) =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      restartWithoutItems(region, storageNodes.slice(0, count));
+      expect(await readAll(client)).toEqual(keys);
+      await seconds(3);
+      for (const id of storageNodes) {
+        expect(region.machine(id).ready).toBe(true);
+        expect(replicaOn(region, id).state.epoch).toBe(1);
+      }
+      region.powerOff(region.leader);
+      expect(await readAll(client)).toEqual(keys);
+    }),
+  );
+
+  it('commits writes with their votes, and reads none of their items, until they are rebuilt', () =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      const followers = storageNodes.filter((id) => id !== region.leader);
+      // With every permit taken, the leader sends no snapshot.
+      const { outgoing } = region.machine(region.leader).node!.hosting!.copies;
+      const permits = Array.from({ length: 99 }, () => outgoing.createPermit());
+      for (const permit of permits) permit.acquire(() => undefined);
+      restartWithoutItems(region, followers);
+      await client.put('new', 'value');
+      for (let i = 0; i < 10; i += 1) expect(await client.eventualGet('a')).toBe('a');
+      const rebuilding = statusesOf(region).filter((status) => status?.rebuilding?.includes(1));
+      expect(rebuilding.map((status) => status?.node)).toEqual(followers);
+      expect(followers.map((id) => region.machine(id).ready)).toEqual([false, false]);
+      expect(statusOf(region).stuck).toBeUndefined();
+      expect(findGroupsToRecover(region.config, statusesOf(region)).plans).toEqual([]);
+      for (const permit of permits) permit.release();
+      await seconds(5);
+      expect(followers.map((id) => replicaOn(region, id).hasItems)).toEqual([true, true]);
+    }));
+
+  it('is reported as stuck while the archive cannot be read, and heals afterwards', () =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      const { objects } = region;
+      objects.times = { ...objects.baseTimes, failureRate: 1 };
+      restartWithoutItems(region, storageNodes);
+      await seconds(4);
+      const status = statusOf(region);
+      expect(status.stuck).toMatchObject([{ groups: [1], kind: 'itemsLost', nodes: storageNodes }]);
+      expect(statusText(status)).toContain('triad restore');
+      objects.times = objects.baseTimes;
+      expect(await readAll(client)).toEqual(keys);
+      expect(statusOf(region).stuck).toBeUndefined();
+    }));
+});
+
+describe('a member', () => {
+  it('keeps its commit index if its item store returns to an earlier state', () =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      const machine = region.machine(storageNodes.find((id) => id !== region.leader)!);
+      const { itemEngine } = machine.copy();
+      await client.put('a', 'newer');
+      await seconds(1);
+      const { commit } = replicaOn(region, machine.id).state;
+      for (const id of storageNodes) region.kill(id);
+      machine.itemEngine = itemEngine;
+      region.start(machine.id);
+      await seconds(0.5);
+      expect(replicaOn(region, machine.id).state.commit).toBe(commit);
+    }));
+
+  it('is reported and replaced if its log has lost slots that the others have truncated', () =>
+    withTruncatedLogs(async ({ region, seconds }, client) => {
+      const machine = region.machine(storageNodes.find((id) => id !== region.leader)!);
+      // The member lacks the next writes, but the leader is told that it has them.
+      const leader = replicaOn(region, region.leader);
+      const { id } = replicaOn(region, machine.id).state.group;
+      region.kill(machine.id);
+      for (const key of keys) await client.put(key, key);
+      const { ballot, commit, epoch } = leader.state;
+      const leaderProcess = region.machine(region.leader).proc!;
+      leaderProcess.runNow(() => {
+        const nowMs = leaderProcess.clock.nowMs();
+        leader.receive({ type: 'accepted', ballot, from: id, length: commit }, machine.id, nowMs);
+        leader.receive({ type: 'kept', epoch, from: id, kept: commit }, machine.id, nowMs);
+      });
+      await seconds(1);
+      region.start(machine.id);
+      await seconds(15);
+      expect([...machine.damagedGroups]).toEqual([1]);
+      expect(replicaOn(region, machine.id).state.group.id).not.toBe(id);
+      expect(machine.ready).toBe(true);
+    }));
+});
+
+describe('the status of a region', () => {
+  it('names the groups that have lost their majority', () =>
+    withTruncatedLogs(async ({ region, seconds }) => {
+      for (const id of ['n1', 'n2']) region.powerOff(id);
+      await seconds(2);
+      const { stuck } = statusOf(region);
+      expect(stuck).toMatchObject([{ groups: [1], kind: 'membersLost', nodes: ['n1', 'n2'] }]);
+    }));
+
+  it('names the groups with too many damaged copies, and discards none of them', () =>
+    withTruncatedLogs(async ({ region, seconds }) => {
+      for (const id of ['n1', 'n2']) {
+        const { proc, node } = region.machine(id);
+        const damage = new ItemsDamaged('a bit has flipped');
+        proc!.runNow(() => node!.hosting!.handleDamagedItems(replicaOn(region, id), damage));
+      }
+      await seconds(7);
+      const { stuck } = statusOf(region);
+      expect(stuck).toMatchObject([{ groups: [1], kind: 'itemsDamaged', nodes: ['n1', 'n2'] }]);
+    }));
+});
