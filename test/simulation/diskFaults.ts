@@ -18,8 +18,9 @@ function damageWhileDown(
   region: SimulatedRegion,
   node: string,
   damageDisk: (machine: Machine) => void,
+  part?: 'items',
 ): (() => void) | undefined {
-  if (!region.tryAllowDiskDamage(node)) return undefined;
+  if (!region.tryAllowDiskDamage(node, part)) return undefined;
   region.log(`${node}: its disk is damaged`);
   region.kill(node);
   damageDisk(region.machine(node));
@@ -183,7 +184,7 @@ export const diskFaults = {
     ),
   // A bit flips in a value of the item store.
   rotItems: (region, random, node) =>
-    damageWhileDown(region, node, ({ itemEngine }) => itemEngine.corruptValue(random)),
+    damageWhileDown(region, node, ({ itemEngine }) => itemEngine.corruptValue(random), 'items'),
   /** The last records of the log are overwritten, including the headers that name their groups. */
   garbleTail: (region, random, node) =>
     damageWhileDown(region, node, ({ disk }) => {

@@ -88,7 +88,7 @@ export class DurabilityChecker {
   }
 
   /**
-   * Checks a replica that has just started. `isDamaged` means that its disk may have lost any data.
+   * Checks a replica that has just started. `isDamaged` means that its log may have lost any data.
    */
   checkStart(state: State, isDamaged: boolean, checkStep: RestartCheck): string | undefined {
     const { id } = state.group;

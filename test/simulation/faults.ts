@@ -5,9 +5,11 @@
  */
 import type { Replica } from '../../src/services/replica/replica.ts';
 import { diskFaults } from './diskFaults.ts';
-import type { SeededRandom } from './seededRandom.ts';
+import { cutBoth, recoveryFaults } from './recoveryFaults.ts';
+import { SeededRandom } from './seededRandom.ts';
 import { hosts, storageNodes } from './simulatedRegion.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
+import type { SimulationOptions } from './simulationOptions.ts';
 import { anyNode, trapTypes } from './traps.ts';
 import type { Trigger } from './traps.ts';
 
@@ -27,7 +29,8 @@ const usPerMs = 1_000;
 const usPerSecond = 1_000_000;
 
 export const clientHosts = Array.from({ length: 10 }, (_, i) => `c${i}`);
-const peersOf = (node: string): string[] => [...hosts, 'control'].filter((each) => each !== node);
+const peersOf = ({ faultHosts }: SimulatedRegion, node: string): string[] =>
+  [...faultHosts, 'control'].filter((each) => each !== node);
 
 function cutAll(
   region: SimulatedRegion,
@@ -37,31 +40,22 @@ function cutAll(
   return () => healFunctions.forEach((heal) => heal());
 }
 
-/** Cuts the links between `node` and each of `remotes`, in both directions. */
-function cutBoth(region: SimulatedRegion, node: string, remotes: readonly string[]): () => void {
-  const directions = remotes.flatMap((other): [string, string][] => [
-    [node, other],
-    [other, node],
-  ]);
-  return cutAll(region, directions);
-}
-
 const networkFaults = {
   /** The node is cut off from the other nodes and the control plane. Clients still reach it. */
-  isolate: (region, _, node) => cutBoth(region, node, peersOf(node)),
+  isolate: (region, _, node) => cutBoth(region, node, peersOf(region, node)),
   /** The node is cut off from all hosts, including clients. */
-  unplug: (region, _, node) => cutBoth(region, node, [...peersOf(node), ...clientHosts]),
+  unplug: (region, _, node) => cutBoth(region, node, [...peersOf(region, node), ...clientHosts]),
   /** The node receives from its peers, but cannot send to them. */
   mute: (region, _, node) =>
     cutAll(
       region,
-      peersOf(node).map((other) => [node, other] as const),
+      peersOf(region, node).map((other) => [node, other] as const),
     ),
   /** The node sends to its peers, but receives nothing from them. */
   deafen: (region, _, node) =>
     cutAll(
       region,
-      peersOf(node).map((other) => [other, node] as const),
+      peersOf(region, node).map((other) => [other, node] as const),
     ),
   /**
    * The node is cut off from the control plane, which replaces it while it is alive and possibly
@@ -69,13 +63,13 @@ const networkFaults = {
    */
   unseen: (region, _, node) => cutBoth(region, node, ['control']),
   /** The node is cut off from one other host, and both still reach the rest. */
-  part: (region, random, node) => cutBoth(region, node, [random.pick(peersOf(node))]),
+  part: (region, random, node) => cutBoth(region, node, [random.pick(peersOf(region, node))]),
   /**
    * The node loses its peers one after the other, and regains them in the same way. The last peer
    * may restart in between, so the leases that the peers granted expire at different times.
    */
   fade: (region, random, node, forUs) => {
-    const peers = storageNodes.filter((other) => other !== node);
+    const peers = region.memberNodes.filter((other) => other !== node);
     const firstPeer = random.pick(peers);
     const remainingPeers = peers.filter((other) => other !== firstPeer);
     const healFunctions = [cutBoth(region, node, [firstPeer])];
@@ -143,7 +137,7 @@ const networkFaults = {
         ? cutBoth(
             region,
             node,
-            hosts.filter((host) => host !== node),
+            region.faultHosts.filter((host) => host !== node),
           )
         : healDelay;
       healFunctions.push(...new Set([healDelay, healIsolation]));
@@ -280,14 +274,16 @@ export const faultInjectors = {
   },
   /** All nodes lose power, and restart at random times. */
   blackout: (region, random, _, forUs) => {
-    for (const host of hosts) region.powerOff(host);
-    for (const host of hosts) region.startIn(random.below(forUs), host);
-    return () => hosts.forEach((host) => region.start(host));
+    const { faultHosts } = region;
+    for (const host of faultHosts) region.powerOff(host);
+    for (const host of faultHosts) region.startIn(random.below(forUs), host);
+    return () => faultHosts.forEach((host) => region.start(host));
   },
   ...leaderFaults,
   ...timeFaults,
   ...networkFaults,
   ...diskFaults,
+  ...recoveryFaults,
 } as const satisfies Record<string, FaultInjector>;
 
 export type FaultKind = keyof typeof faultInjectors;
@@ -296,7 +292,13 @@ export type FaultKind = keyof typeof faultInjectors;
  * excluded kinds must be requested explicitly.
  */
 export const faultKinds = (Object.keys(faultInjectors) as readonly FaultKind[]).filter(
-  (kind) => !['away', 'dropReplies', 'garbleTail', ...Object.keys(leaderFaults)].includes(kind),
+  (kind) =>
+    ![
+      'away',
+      'dropReplies',
+      'garbleTail',
+      ...Object.keys({ ...leaderFaults, ...recoveryFaults }),
+    ].includes(kind),
 );
 
 /** Faults that test the protocols: processes that crash or pause, and messages that are lost. */
@@ -364,7 +366,11 @@ const minDurationsUs: Partial<Record<FaultKind, number>> = {
   fade: 2 * usPerSecond,
   failedSync: 2 * usPerSecond,
   flipMemory: usPerSecond,
+  lagLogReplica: 4 * usPerSecond,
 };
+
+/** A fault that a run injects at a fixed time, besides those of its seed. */
+export type ScriptedFault = Pick<Fault, 'atUs' | 'forUs' | 'kind' | 'node'>;
 
 /** A fault schedule. No fault starts at or after `untilUs`. */
 export interface FaultSchedule {
@@ -437,6 +443,7 @@ export function randomFaultSchedule(
   random: SeededRandom,
   totalUs?: number,
   allowedKinds?: readonly FaultKind[],
+  targetHosts: readonly string[] = hosts,
 ): FaultSchedule {
   const kindFraction = random.pick([0.15, 0.4, 1]);
   const candidates = random.pick([protocolFaultKinds, faultKinds, storageFaultKinds]);
@@ -450,7 +457,7 @@ export function randomFaultSchedule(
   );
   const faults = hasLongOutage ? [randomLongOutage(random, timing)] : [];
   // The unavailable node gets no other faults, because ending one would restart it.
-  const availableHosts = hosts.filter((host) => host !== faults[0]?.node);
+  const availableHosts = targetHosts.filter((host) => host !== faults[0]?.node);
   const leaderWeightedHosts = [...availableHosts, 'leader', 'leader'];
   const nodes =
     allowedKinds === undefined
@@ -509,4 +516,22 @@ export function prependTriggeredFaults(
   for (const fault of laterSchedule.all)
     faults.push({ ...fault, index: faults.length, atUs: untilUs + fault.atUs });
   return { all: faults, untilUs: untilUs + laterSchedule.untilUs };
+}
+
+/** All faults of a run: triggered ones first, then those of the seed and the scripted ones. */
+export function faultScheduleOf(
+  { seed, briefUs, faultKinds: kinds, scriptedFaults = [], triggeredFaults }: SimulationOptions,
+  { faultHosts }: SimulatedRegion,
+): FaultSchedule {
+  const random = new SeededRandom(seed, 6);
+  const { all, untilUs } = randomFaultSchedule(random, briefUs, kinds, faultHosts);
+  const scripted = scriptedFaults.map((fault, i) => ({
+    ...fault,
+    index: all.length + i,
+    seed: random.next(),
+  }));
+  const schedule = { all: [...all, ...scripted], untilUs };
+  return triggeredFaults === undefined
+    ? schedule
+    : prependTriggeredFaults(new SeededRandom(seed, 21), triggeredFaults, schedule);
 }

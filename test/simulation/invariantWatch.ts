@@ -36,8 +36,8 @@ interface Observation {
   state: State;
   alive: boolean;
   nowMs: number;
-  /** The durable commit index, which cannot be observed here. */
-  readonly kept: 0;
+  /** The durable commit index cannot be observed here, so this is the commit index, its bound. */
+  kept: number;
 }
 
 interface Group {
@@ -109,6 +109,24 @@ function checkLeases(replicas: ReadonlyMap<Machine, Observation>): string | unde
     }
   }
   return undefined;
+}
+
+/**
+ * Checks `NeededInv`. Only a replica whose log is damaged may lack slots that the others have
+ * truncated, and readiness.ts checks that its node reports this.
+ */
+function checkNeededSlots({ lastObserved }: Group, observed: ObservedGroup): string | undefined {
+  const { replicas: all } = observed;
+  const truncated = Math.max(...all.map(({ state }) => state.log.base));
+  if (all.every(({ kept }) => kept >= truncated)) return undefined;
+  const replicas = [...lastObserved].flatMap(([{ isLogDamaged }, each]) =>
+    isLogDamaged ? [] : each,
+  );
+  if (invariants['NeededInv']!({ ...observed, replicas })) return undefined;
+  const positions = replicas.map(({ state: { group, log, commit } }) => {
+    return `${group.id} has truncated ${log.base} and committed ${commit}`;
+  });
+  return `NeededInv does not hold, so a member can never catch up: ${positions.join(', ')}`;
 }
 
 function checkGroupTokens(
@@ -200,6 +218,7 @@ export class InvariantWatch {
       const shouldCheckTokens = isFullCheck || group.lastObserved.size > runningBefore;
       const latentViolation =
         (isFullCheck ? checkLeases(group.lastObserved) : undefined) ??
+        checkNeededSlots(group, observedGroup) ??
         (shouldCheckTokens
           ? checkGroupTokens(group, this.#inherited.get(group.number))
           : undefined);
@@ -260,11 +279,12 @@ export class InvariantWatch {
       if (before !== undefined) this.#reportProposals(group, before.state, state);
       const observation = before ?? { state, alive: true, nowMs: 0, kept: 0 };
       observation.state = state;
+      observation.kept = state.commit;
       if (before === undefined) {
         lastObserved.set(machine, observation);
         this.#durabilityFailure ??= durability.checkStart(
           state,
-          machine.isDiskDamaged,
+          machine.isLogDamaged,
           this.#callbacks.restarted,
         );
       } else durability.recordState(state);

@@ -12,6 +12,18 @@ export const readyLimitUs = 30_000_000;
 const pollUs = 250_000;
 const notRunning = { reasons: ['the process is not running'], notes: [] };
 
+/** Finds a group in which the machine's member needs slots that another member has truncated. */
+function findGroupLeftBehind(region: SimulatedRegion, { node }: Machine): number | undefined {
+  return [...(node?.replicas.values() ?? [])].find(({ group, stateWithoutLeases: own }) =>
+    [...region.machines.values()].some((other) => {
+      const peer = other.replica(group)?.stateWithoutLeases;
+      return (
+        own.epoch > 0 && peer?.group.members.includes(own.group.id) && peer.log.base > own.commit
+      );
+    }),
+  )?.group;
+}
+
 /** Waits for all nodes to become ready. Returns the reason if one does not. */
 export async function checkAllReady(
   region: SimulatedRegion,
@@ -28,8 +40,12 @@ export async function checkAllReady(
       await until(pollUs);
   };
   await wait();
-  for (const { id, isDiskDamaged, node } of unreadyMachines()) {
-    if (!isDiskDamaged || (node?.damagedGroups.length ?? 0) > 0) continue;
+  for (const machine of unreadyMachines()) {
+    const { id, isLogDamaged, node } = machine;
+    if (!isLogDamaged || (node?.damagedGroups.length ?? 0) > 0) continue;
+    const group = findGroupLeftBehind(region, machine);
+    if (group !== undefined)
+      return `${id} can never catch up with group ${group}, and does not report it`;
     // A node cannot repair data loss that it has not detected, so an operator must wipe its disk.
     region.replaceDisk(id);
     await wait();

@@ -28,12 +28,7 @@ import { runTargetedFaults } from './drills/targetedFaults.ts';
 import { runDrill } from './drills/drills.ts';
 import { EventQueue } from './events.ts';
 import { failureContext } from './failureContext.ts';
-import {
-  prependTriggeredFaults,
-  clientHosts,
-  faultInjectors,
-  randomFaultSchedule,
-} from './faults.ts';
+import { clientHosts, faultInjectors, faultScheduleOf } from './faults.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import { checkReplicaSteps } from './stepChecker.ts';
 import type { StepChecker } from './stepChecker.ts';
@@ -45,6 +40,7 @@ import type { RegionTimes } from './simulatedRegion.ts';
 import { proceedWithout } from './operator.ts';
 import { keysTable, TableBackedKeys } from './tableBackedKeys.ts';
 import { readyLimitUs, checkAllReady } from './readiness.ts';
+import { powerOffMinority } from './recoveryFaults.ts';
 import { logStates } from './logStates.ts';
 import { ScrubRunner } from './scrubs.ts';
 import { splitRepeatedly } from './splits.ts';
@@ -171,14 +167,7 @@ class Simulation {
       { length: random.between(2, 12) * (hasKeysInTable ? 4 : 1) },
       (_, i) => `k${i}`,
     );
-    const schedule = randomFaultSchedule(
-      new SeededRandom(seed, 6),
-      runOptions.briefUs,
-      runOptions.faultKinds,
-    );
-    const { all: scheduledFaults, untilUs } = runOptions.triggeredFaults
-      ? prependTriggeredFaults(new SeededRandom(seed, 21), runOptions.triggeredFaults, schedule)
-      : schedule;
+    const { all: scheduledFaults, untilUs } = faultScheduleOf(runOptions, region);
     this.#faultPhaseUs = untilUs;
     // A longer run has longer pauses between calls, so that its history stays small.
     const pausesUs = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
@@ -380,7 +369,7 @@ class Simulation {
     () => this.#checkReplicasEqual(),
     () => this.#checkQuiescent(),
     async () => (this.#isBrief ? undefined : this.#runDrill()),
-    async () => (this.#isBrief ? undefined : this.#checkServedWithoutOneNode()),
+    () => this.#checkServedWithoutMinority(),
     async () => this.#checkHistories(),
   ];
 
@@ -536,7 +525,7 @@ class Simulation {
     await this.#until(2 * defaultLimits.commitMs * 1_000);
     // Some node may not be ready, because a replacement that was decided during its outage can take
     // effect late.
-    if (!this.#region.tryAllowDiskDamage(node)) return undefined;
+    if (!this.#region.tryAllowDiskDamage(node, 'items')) return undefined;
     const group = this.#region.machine(node).itemEngine.corruptItem(this.#random);
     if (group === undefined) return undefined;
     this.#region.log(`${node}: an item of group ${group} is corrupted on its disk`);
@@ -584,13 +573,12 @@ class Simulation {
     return runDrill(this.#region, this.#seed, this.#until.bind(this));
   }
 
-  /** Checks that the region still serves after any one node is lost. */
-  #checkServedWithoutOneNode(): Promise<string | undefined> {
-    const node = this.#random.pick(storageNodes);
-    this.#region.powerOff(node);
+  /** Checks that the region still serves after as many nodes are lost as its groups tolerate. */
+  #checkServedWithoutMinority(): Promise<string | undefined> {
+    const nodes = powerOffMinority(this.#region, this.#random);
     // The other nodes elect a leader, and do so again after the lost node has been replaced.
     const leasesUs = 5 * this.#region.config.leaseMs * 1_000;
-    return this.#checkServed(`not served without ${node}`, serveLimitUs + leasesUs);
+    return this.#checkServed(`not served without ${nodes.join(', ')}`, serveLimitUs + leasesUs);
   }
 
   #checkHistories(): undefined {

@@ -6,7 +6,7 @@ import type { Deviation, ModelBehaviour } from 'bisim';
 import type { Operation } from '../../conformance/history.ts';
 import type { FrameTransit, LogLine } from './diagram.ts';
 import type { DisasterKind } from './disasters/kinds.ts';
-import type { TriggeredFaults, Fault, FaultKind } from './faults.ts';
+import type { TriggeredFaults, Fault, FaultKind, ScriptedFault } from './faults.ts';
 import type { StepChecker } from './stepChecker.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
@@ -57,6 +57,7 @@ export interface SimulationOptions {
   readonly faultKinds?: readonly FaultKind[];
   /** Precedes the seed's faults with short ones that are triggered by certain messages. */
   readonly triggeredFaults?: TriggeredFaults;
+  readonly scriptedFaults?: readonly ScriptedFault[];
   /** Chooses the region's size, latencies and limits. Default: see randomTimes.ts. */
   readonly regionTimes?: (random: SeededRandom) => RegionTimes;
   /** The mean pause between two calls of a key-value client. Default: chosen by the seed. */

@@ -6,6 +6,7 @@
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
+import { recoveryVariants } from './recoveryVariants.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 
 type Variant = Omit<SimulationOptions, 'seed'>;
@@ -163,11 +164,12 @@ const laterVariants: Readonly<Record<string, Variant>> = {
   // Long faults, then damage to the items and, for one seed in three, a drill (a scripted
   // operational scenario).
   drills: { clients: 3 },
+  ...recoveryVariants,
 };
 
 export const variantNames = [...Object.keys(firstVariants), ...Object.keys(laterVariants)];
 
-/** Returns undefined for an unknown name. Every later variant checks all steps against the specs. */
+/** Returns undefined for an unknown name. By default, a later variant checks all its steps. */
 export function variantNamed(variant: string): Variant | undefined {
   if (!variantNames.includes(variant)) return undefined;
   return { variant, ...(firstVariants[variant] ?? { held: true, ...laterVariants[variant] }) };
