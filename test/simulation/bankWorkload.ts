@@ -186,7 +186,7 @@ export class BankWorkload {
   async #followStream(): Promise<void> {
     while (!this.endpoints.areClientsStopped) {
       await this.#streamReader!.poll(this.#random.between(1, 10));
-      await this.endpoints.wait(1 + this.#random.exponential(1_000_000));
+      await this.endpoints.idle(1 + this.#random.exponential(1_000_000));
     }
   }
 
@@ -197,7 +197,7 @@ export class BankWorkload {
   async #pauseEndpointsRepeatedly(): Promise<void> {
     const [endpoints, random] = [this.endpoints, this.#random];
     for (;;) {
-      await endpoints.wait(random.exponential(2_000_000));
+      await endpoints.idle(random.exponential(2_000_000));
       if (endpoints.areClientsStopped) return;
       const resume = random.pick(endpoints.all).pause();
       await endpoints.wait(random.between(4_000_000, 8_000_000));

@@ -77,7 +77,7 @@ export class BulkWorkload {
         while (!endpoints.areClientsStopped) {
           await this.#write(key, outcomes, 1);
           await this.#read(key, outcomes);
-          await endpoints.wait(this.#random.exponential(10 * meanPauseUs));
+          await endpoints.idle(this.#random.exponential(10 * meanPauseUs));
         }
       });
     }

@@ -29,6 +29,7 @@ export class Endpoints {
   /** Once this is set, clients start no more calls. */
   areClientsStopped = false;
   readonly #options: EndpointsOptions;
+  readonly #idlers = new Set<() => void>();
   #failure: string | undefined;
 
   constructor(options: EndpointsOptions) {
@@ -54,6 +55,7 @@ export class Endpoints {
 
   stopClients(): void {
     this.areClientsStopped = true;
+    for (const wake of this.#idlers) wake();
   }
 
   run(work: () => Promise<void>): void {
@@ -63,6 +65,19 @@ export class Endpoints {
 
   wait(us: number): Promise<void> {
     return new Promise((resolve) => this.#options.region.events.schedule(us, resolve));
+  }
+
+  /** Like `wait`, but ends when the clients are stopped, since an idle region is costly to simulate. */
+  idle(us: number): Promise<void> {
+    if (this.areClientsStopped) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        this.#idlers.delete(wake);
+        resolve();
+      };
+      this.#idlers.add(wake);
+      this.#options.region.events.schedule(us, wake);
+    });
   }
 
   /** Repeatedly kills and restarts most of the endpoints. `meanUptimeUs` is the mean uptime. */
@@ -75,10 +90,10 @@ export class Endpoints {
   async #killRepeatedly(endpoint: SimulatedEndpoint, meanUptimeUs: number): Promise<void> {
     const { random } = this.#options;
     while (!this.areClientsStopped) {
-      await this.wait(random.exponential(meanUptimeUs));
+      await this.idle(random.exponential(meanUptimeUs));
       if (this.areClientsStopped) return;
       endpoint.kill();
-      await this.wait(random.exponential(meanUptimeUs / 5));
+      await this.idle(random.exponential(meanUptimeUs / 5));
       endpoint.start();
     }
   }

@@ -7,6 +7,10 @@
  * The mutants in neverMet.json remove guards that their callers have already checked, so no
  * simulation can find them. For these, the script checks that the guard never fails.
  *
+ * `--matrix` instead runs the variants of `bisim verify` against the mutants: see mutantMatrix.ts.
+ * `--variants NAME,…` chooses them (default: those of the first tier), and `--stop-early` ends each
+ * mutant's row at its first detection.
+ *
  * The exit code is 1 if a mutant was not found or such a guard failed.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,6 +18,9 @@ import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import ts from 'typescript';
+import type { MatrixRequest } from './mutantMatrix.ts';
+import { switchableSource } from './mutantSchemata.ts';
+import { firstVariants, variantNames } from './variants.ts';
 
 interface SourceEdit {
   readonly file: string;
@@ -45,7 +52,8 @@ interface Verdict {
 }
 
 function exitWithUsage(why: string): never {
-  const usage = 'npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]';
+  const usage = `npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]
+npm run storm:mutants -- --matrix [--variants NAME,…] [--stop-early] [--only NAME,…]`;
   process.stderr.write(`${why}\n\n${usage}\n`);
   process.exit(2);
 }
@@ -58,6 +66,9 @@ function readArguments() {
         seconds: { type: 'string', default: '60' },
         only: { type: 'string' },
         first: { type: 'string' },
+        matrix: { type: 'boolean', default: false },
+        variants: { type: 'string' },
+        'stop-early': { type: 'boolean', default: false },
       },
     }).values;
   } catch (error) {
@@ -71,6 +82,7 @@ const root = join(import.meta.dirname, '../../..');
 /** The mutant lists, keyed by the prefix of their mutants' names. */
 const mutantLists = {
   past: 'test/simulation/pastBugs.json',
+  node: 'test/simulation/nodeBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
   disasters: 'test/simulation/disasterBugs.json',
@@ -100,7 +112,11 @@ function applyEdit(text: string, { file, find, replace }: SourceEdit): string {
 
 const isNeededAtRuntime = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);
 
-function buildMutatedCopy(name: string, edits: readonly SourceEdit[]): string {
+function buildMutatedCopy<Edit extends SourceEdit>(
+  name: string,
+  edits: readonly Edit[],
+  mutate = (text: string, fileEdits: readonly Edit[]): string => fileEdits.reduce(applyEdit, text),
+): string {
   const copy = join(copiesDirectory, name);
   rmSync(copy, { recursive: true, force: true });
   for (const part of ['src', 'conformance', 'test/simulation']) {
@@ -111,9 +127,8 @@ function buildMutatedCopy(name: string, edits: readonly SourceEdit[]): string {
     });
   }
   for (const fileName of new Set(edits.map(({ file }) => file))) {
-    const text = edits
-      .filter(({ file }) => file === fileName)
-      .reduce(applyEdit, readFileSync(join(root, fileName), 'utf8'));
+    const fileEdits = edits.filter(({ file }) => file === fileName);
+    const text = mutate(readFileSync(join(root, fileName), 'utf8'), fileEdits);
     const { outputText } = ts.transpileModule(text, {
       compilerOptions: {
         target: ts.ScriptTarget.ES2023,
@@ -216,6 +231,36 @@ const mutants = Object.entries(mutantLists).flatMap(([prefix, path]) =>
 const unknownName = only?.find((requested) => mutants.every(({ name }) => name !== requested));
 if (unknownName !== undefined)
   exitWithUsage(`unknown mutant ${unknownName}; an example of a name is ${mutants[0]!.name}`);
+
+async function runMatrix(): Promise<number> {
+  const variants = flags.variants?.split(',') ?? Object.keys(firstVariants);
+  const unknownVariant = variants.find((variant) => !variantNames.includes(variant));
+  if (unknownVariant !== undefined)
+    exitWithUsage(`unknown variant ${unknownVariant}; the names are ${variantNames.join(', ')}`);
+  const edits = mutants
+    .filter(({ name }) => only?.includes(name) ?? redundantGuards.every((g) => g.mutant !== name))
+    .map(({ name, mutant }) => ({ ...mutant, name }));
+  const names = new Set(edits.map(({ name }) => name));
+  const copy = buildMutatedCopy('matrix', edits, (original, fileEdits) => {
+    // Rejects a mutant that is out of date.
+    for (const edit of fileEdits) applyEdit(original, edit);
+    const { text, omitted } = switchableSource(original, fileEdits);
+    for (const name of omitted) {
+      print(`${name}: left out, because it is not inside a function`);
+      names.delete(name);
+    }
+    return text;
+  });
+  const request: MatrixRequest = { mutants: [...names], variants, stopsEarly: flags['stop-early'] };
+  // A mutated function may run while its module loads.
+  const preload = '--import=data:text/javascript,globalThis.isMutant=()=>false';
+  const args = [preload, join(copy, 'test/simulation/mutantMatrix.js'), JSON.stringify(request)];
+  const { exitCode = 1 } = await execa('node', args, { stdio: 'inherit', reject: false });
+  rmSync(copy, { recursive: true, force: true });
+  return exitCode;
+}
+
+if (flags.matrix) process.exit(await runMatrix());
 
 for (const { name, mutant } of mutants) {
   if (only?.includes(name) === false) continue;

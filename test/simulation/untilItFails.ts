@@ -13,6 +13,7 @@ const [firstSeed, cpuBudgetSeconds] = process.argv.slice(2, 4).map(Number) as [n
 const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
   replication: { held: true, aimed: true },
   membership: { held: true, aimed: true },
+  node: { held: true },
   never: { aimed: true },
   tables: { clients: 2, tables: true, aimed: true },
   bank: { clients: 1, transactions: true, splits: true },

@@ -3,8 +3,10 @@
  * repeats. A few kinds of fault at a high rate find deeper bugs than all kinds at once.
  * simulationOptions.ts describes the options, and faults.ts the kinds of fault.
  */
+import { faultInjectors } from './faults.ts';
+import type { FaultKind } from './faults.ts';
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
-import type { SeededRandom } from './seededRandom.ts';
+import { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
 import { recoveryVariants } from './recoveryVariants.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
@@ -59,14 +61,26 @@ function hastyTimes(random: SeededRandom): RegionTimes {
   };
 }
 
-/** Long enough for a log replica to replace the node. */
-function takeNodeAway(region: SimulatedRegion): void {
-  region.events.schedule(1_500_000, () => {
-    const node = region.leader;
-    region.powerOff(node);
-    region.startIn(3_000_000, node);
+/**
+ * Cuts the leader off until a log replica has replaced it. Its clients still reach it, so it returns
+ * with entries that were never chosen.
+ */
+function isolateLeader(region: SimulatedRegion): void {
+  region.events.schedule(2_000_000, () => {
+    const heal = faultInjectors.isolate(region, new SeededRandom(0), region.leader);
+    region.events.schedule(2_500_000, heal);
   });
 }
+
+/** Key-value clients in such a region. Once the code is warm, a run costs about a CPU second. */
+const hasty = (...faultKinds: readonly FaultKind[]): Variant => ({
+  watched: true,
+  regionTimes: hastyTimes,
+  briefUs: 8_000_000,
+  clients: 5,
+  thinkTimeUs: 50_000,
+  faultKinds,
+});
 
 /** The variants of the first tier: see "Choosing the first tier" in docs/internals/reliability.md. */
 export const firstVariants: Readonly<Record<string, Variant>> = {
@@ -79,30 +93,23 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     triggeredFaults: { forUs: 2_500_000, types: ['accept', 'accepted'], kinds: interruptingFaults },
   },
   'log-replicas': {
+    ...hasty('reset', 'suspect'),
     held: true,
-    regionTimes: hastyTimes,
     briefUs: 5_000_000,
-    clients: 4,
-    thinkTimeUs: 50_000,
-    faultKinds: ['relinquish', 'reset', 'suspect'],
-    prepare: takeNodeAway,
+    prepare: isolateLeader,
   },
-  // Leaders are cut off or crash with entries in flight, and return with logs that must be cut.
-  failovers: {
-    watched: true,
-    regionTimes: hastyTimes,
-    briefUs: 9_000_000,
-    clients: 6,
-    thinkTimeUs: 50_000,
-    faultKinds: ['isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'suspend'],
-  },
-  'log-damage': {
-    watched: true,
-    regionTimes: hastyTimes,
-    briefUs: 8_000_000,
-    clients: 4,
-    thinkTimeUs: 50_000,
-    faultKinds: [...logDamageFaults, 'garbleTail', 'wipe'],
+  failovers: hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
+  'log-damage': hasty(...logDamageFaults, 'garbleTail', 'wipe'),
+  partitions: hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
+  pauses: hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
+  'bad-disks': hasty('fullDisk', 'slowDisk', 'failingDisk', 'oldDisk', 'rotItems', 'noArchive'),
+  // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
+  copies: {
+    ...hasty('wipe', 'isolate'),
+    briefUs: 2_500_000,
+    clients: 2,
+    thinkTimeUs: 150_000,
+    valueBytes: 300_000,
   },
   'every-operation': {
     watched: true,
@@ -145,7 +152,6 @@ const laterVariants: Readonly<Record<string, Variant>> = {
     faultKinds: ['kill', 'isolate'],
     prepare: slowDisks,
   },
-  // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
   'large-values': { briefUs: 4_000_000, clients: 2, valueBytes: 300_000 },
   races: { briefUs: 1_000_000, clients: 3, aimed: true },
   'long-transactions': {

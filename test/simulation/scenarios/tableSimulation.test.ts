@@ -82,7 +82,7 @@ describe('a table in a simulated region', () => {
     const options = { seed: 2, tables: true, clients: 1, briefUs: 100_000, only: [] };
     const { failure } = await runSimulation(options);
 
-    expect(failure).toMatch(/the history of the table is invalid: violation.* part-\d+-[^]*Query/);
+    expect(failure).toMatch(/the history of the table is invalid: violation.* part-\d+[^]*Query/);
   });
 });
 
@@ -105,11 +105,13 @@ describe('a bank in a simulated region', () => {
   });
 });
 
-describe('the seeded bugs that the table workloads must find', () => {
-  const bugs = ['tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap((name) => {
-    const text = readFileSync(join(import.meta.dirname, '..', name), 'utf8');
-    return JSON.parse(text) as { title: string; file: string; find: string }[];
-  });
+describe('the seeded bugs that the simulator must find', () => {
+  const bugs = ['nodeBugs.json', 'tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap(
+    (name) => {
+      const text = readFileSync(join(import.meta.dirname, '..', name), 'utf8');
+      return JSON.parse(text) as { title: string; file: string; find: string }[];
+    },
+  );
 
   it.each(bugs)('can be applied: $title', ({ file, find }) => {
     const code = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');

@@ -11,6 +11,7 @@ import { SeededRandom } from '../seededRandom.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { ChosenLogs } from './chosenLogs.ts';
 import { ItemWatch } from './itemWatch.ts';
+import { watchPendingWrites } from './pendingWatch.ts';
 import { RecoveryWatch } from './recoveryWatch.ts';
 import { Spies } from './spies.ts';
 
@@ -62,6 +63,7 @@ export class StorageWatch {
     this.#recoveryWatch = new RecoveryWatch(spies, chosenLogs, this.#itemWatch, region);
     watchChosen(spies, chosenLogs);
     watchArchived(spies, chosenLogs);
+    watchPendingWrites(spies);
   }
 
   /** How often each check was made. */

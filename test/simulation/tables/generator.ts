@@ -28,6 +28,13 @@ export class Generator {
   readonly random: SeededRandom;
   /** Returns one of the partition keys in use. */
   readonly partition: () => string;
+  /**
+   * The values of `v` in acknowledged writes. Conditions use no others, so that a value in a message
+   * to a node identifies the write that is being attempted.
+   */
+  readonly appliedValues = ['v0.'];
+  /** If set, the next key is this one. */
+  nextKey: Key | undefined;
   #writeCount = 0;
 
   constructor(random: SeededRandom, partition: () => string) {
@@ -52,7 +59,9 @@ export class Generator {
   }
 
   key(): Key {
-    return { k: this.partition(), s: this.random.pick(sortKeys) };
+    const { k, s } = this.nextKey ?? { k: this.partition(), s: this.random.pick(sortKeys) };
+    this.nextKey = undefined;
+    return { k, s };
   }
 
   /** One to three different keys. */
@@ -63,7 +72,7 @@ export class Generator {
 
   /** A value of `v` or an idempotency token that has not been used before. */
   unique(): string {
-    return `v${(this.#writeCount += 1)}`;
+    return `v${(this.#writeCount += 1)}.`;
   }
 
   #padding(): number {
@@ -125,12 +134,12 @@ export class Generator {
   #comparison(): Comparison {
     const { random } = this;
     const operator = random.pick(operators);
-    const recentValue = `v${this.#writeCount - random.below(10)}`;
+    const recentValue = random.pick(this.appliedValues.slice(-10));
     if (operator.endsWith('NULL')) return { name: random.pick(['v', 'g']), operator, values: [] };
     if (operator.endsWith('CONTAINS'))
       return { name: 'tags', operator, values: [random.pick(tags)] };
     if (operator === 'BEGINS_WITH')
-      return { name: 'v', operator, values: [recentValue.slice(0, -1)] };
+      return { name: 'v', operator, values: [recentValue.slice(0, -2)] };
     if (['EQ', 'NE'].includes(operator) && random.chance(0.5))
       return { name: 'v', operator, values: [recentValue] };
     return this.#numericComparison('n', operator, counters);

@@ -23,8 +23,6 @@ export type Attributes = Readonly<Record<string, Value | undefined>>;
 export const TableName = 'simulated';
 /** Their numeric order differs from their order as text. */
 export const sortKeys = [-20, -1.5, 3, 100];
-export const partitionName = (number: number): string => `part-${number}-`;
-export const partitionIn = (text: string): string | undefined => /part-\d+-/.exec(text)?.[0];
 
 /** `keys` must all be present in an indexed item. `projected` is absent if all attributes are. */
 interface Index {

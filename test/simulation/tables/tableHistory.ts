@@ -10,16 +10,17 @@
 import { checkLinearizable } from 'bisim/history';
 import type { Operation } from 'bisim/history';
 import type { Request } from '../../../src/services/requests/requestCodec.ts';
+import { keyHashOfKey, partitionPrefix, tableIdLength } from '../../../src/storage/placement.ts';
 import type { Endpoints } from '../endpoints.ts';
 import type { EventQueue } from '../events.ts';
 import type { EndpointResponse, SimulatedEndpoint } from '../simulatedEndpoint.ts';
 import type { TrafficWatch } from '../traffic/trafficWatch.ts';
-import { itemText, partitionIn, withoutPadding } from './items.ts';
+import { itemText, withoutPadding } from './items.ts';
 import type { Item } from './items.ts';
 import { ensure, isApplied, WrongResponse } from './plan.ts';
 import type { Outcome, Plan } from './plan.ts';
 import { isRead, partitionModel } from './tableModel.ts';
-import type { Call, Result } from './tableModel.ts';
+import type { Call, Result, Write } from './tableModel.ts';
 
 /** One request, and the response to it once that has arrived. */
 interface Exchange {
@@ -49,7 +50,10 @@ const exchangesShownMax = 12;
 
 const isEventual = (call: Call): boolean => isRead(call) && call.consistency === 'eventual';
 
-function uniqueValueOf(call: Call): string | undefined {
+const hashOf = (k: string): string =>
+  keyHashOfKey(partitionPrefix('0'.repeat(tableIdLength), `S${k}`));
+
+export function uniqueValueOf(call: Call): string | undefined {
   if (isRead(call)) return undefined;
   return (call.item?.['v'] ?? call.changes?.find(({ name }) => name === 'v')?.value) as string;
 }
@@ -66,7 +70,7 @@ export class TableHistory {
   readonly operations: Operation[] = [];
   /** By the value that each gives to `v`. */
   readonly uniqueWrites = new Map<string, UniqueWrite>();
-  /** For each data operation, how many of its successful responses were checked. */
+  /** How often each check ran, such as that of the successful responses to an operation. */
   readonly counts: Record<string, number> = {};
   readonly #options: TableHistoryOptions;
   /** The exchange of each operation, by its index, which is also its process. */
@@ -74,6 +78,8 @@ export class TableHistory {
   readonly #pending = new Set<Exchange>();
   /** The partition keys of eventually consistent reads that failed, and may still be retried. */
   readonly #abandonedReads = new Set<string>();
+  /** Stored keys contain only the hash of their partition key. */
+  readonly #partitionsByHash = new Map<string, string>();
   readonly #sentTokens = new Set<string>();
   #lastResendUs = -1;
 
@@ -87,14 +93,28 @@ export class TableHistory {
     return [...this.#pending].map(exchangeText);
   }
 
+  /** The writes of pending transactions to the partition key of a stored key. */
+  transactionalWritesNear(storedKey: string): readonly Write[] {
+    const k = this.#partitionsByHash.get(keyHashOfKey(storedKey));
+    return [...this.#pending]
+      .flatMap(({ plan }) => plan.calls)
+      .filter((call): call is Write => call.k === k && !isRead(call) && !!call.isTransactional);
+  }
+
+  #count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
+  }
+
   #onNodeRequest({ key, op }: Request): void {
     if ('token' in op) {
       if (this.#sentTokens.has(op.token)) this.#lastResendUs = this.#options.events.nowUs;
       this.#sentTokens.add(op.token);
     }
-    const k = 'isEventual' in op && op.isEventual ? partitionIn(key) : undefined;
+    const keyHash = keyHashOfKey(key);
+    const k = 'isEventual' in op && op.isEventual ? this.#partitionsByHash.get(keyHash) : undefined;
     // Background workers scan across partition keys.
-    if (k === undefined || ('until' in op && partitionIn(op.until) !== k)) return;
+    if (k === undefined || ('until' in op && !op.until.includes(keyHash.slice(0, -1)))) return;
+    this.#count('eventual reads traced to their request');
     const isAllowed = ({ plan }: Exchange): boolean =>
       plan.calls.some((call) => call.k === k && isEventual(call));
     if (this.#abandonedReads.has(k) || [...this.#pending].some(isAllowed)) return;
@@ -119,8 +139,7 @@ export class TableHistory {
       for (const [i, index] of indexes.entries()) this.#recordOutcome(index, outcomes[i]!);
       if (response.error !== undefined) return outcomes;
       for (const entry of plan.entriesOf?.(response.json) ?? []) this.#checkEntry(entry);
-      const name = `${operation} responses`;
-      this.counts[name] = (this.counts[name] ?? 0) + 1;
+      this.#count(`${operation} responses`);
       return outcomes;
     } catch (error) {
       // Any other error means that the response lacks a field.
@@ -137,6 +156,7 @@ export class TableHistory {
       const transaction = members.flatMap((each) => uniqueValueOf(each) ?? []);
       this.uniqueWrites.set(value, { k: call.k, s: call.s, outcome: 'unknown', transaction });
     }
+    this.#partitionsByHash.set(hashOf(call.k), call.k);
     const process = this.#exchanges.push(exchange) - 1;
     // An eventually consistent read may return any earlier state, so it counts as invoked at time 0.
     const invoke = isEventual(call) ? 0 : exchange.sentUs;
@@ -164,7 +184,7 @@ export class TableHistory {
     if (write === undefined) return;
     write.outcome = isApplied(outcome) ? 'applied' : 'rejected';
     // The history would expose such a write only if it were applied and then read in time. A
-    // change holds its values in the stored form, whose length prefix keeps v1 from matching v12.
+    // change holds its values in the stored form, which has a length prefix.
     // The steps of a cancelled transaction are applied, although its writes are not.
     if (write.outcome === 'rejected' && write.transaction.length === 0)
       ensure(

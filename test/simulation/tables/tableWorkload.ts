@@ -15,7 +15,7 @@ import { StreamReader } from '../streamReader.ts';
 import type { TrafficWatch } from '../traffic/trafficWatch.ts';
 import { DerivedData } from './derivedData.ts';
 import { Generator } from './generator.ts';
-import { createTable, partitionName, TableName, toJson } from './items.ts';
+import { createTable, TableName, toJson } from './items.ts';
 import type { Json } from './items.ts';
 import { changeLaterIndex, raceWithIndexCreation } from './laterIndex.ts';
 import { isApplied, unlessError } from './plan.ts';
@@ -24,7 +24,7 @@ import { planRequest } from './planners.ts';
 import { pageOutcome } from './readPlans.ts';
 import { dataOperations } from './surface.ts';
 import { equals, expressionFields } from './syntax.ts';
-import { TableHistory } from './tableHistory.ts';
+import { TableHistory, uniqueValueOf } from './tableHistory.ts';
 import { isRead } from './tableModel.ts';
 import type { Query } from './tableModel.ts';
 
@@ -45,6 +45,7 @@ const meanPauseUs = 150_000;
  * Its clients barely pause, so that they meet each other's writes before those are chosen.
  */
 const burst = { requestsPerClient: 45, meanPauseUs: 3_000, splits: 2, splitUs: 300_000 };
+const chasingOperations = ['UpdateItem', 'UpdateItem', 'UpdateItem', 'DeleteItem', 'PutItem'];
 /** Delayed index updates arrive within this time, after which the indexes must still match. */
 const lateUpdateUs = 10_000_000;
 
@@ -92,6 +93,11 @@ export class TableWorkload {
     this.#generator = new Generator(random, () => this.#choosePartition());
     this.#history = new TableHistory({ events: region.events, endpoints, traffic });
     this.#derivedData = new DerivedData(endpoints, region.events, random);
+    for (const endpoint of endpoints.all)
+      endpoint.stepDelayUs = (step) => {
+        if (step.is === 'release') this.#chase(step.key);
+        return 0;
+      };
   }
 
   get history(): readonly Operation[] {
@@ -140,14 +146,14 @@ export class TableWorkload {
   async #changeIndexes(): Promise<void> {
     for (let hasIndex = false; !this.endpoints.areClientsStopped; hasIndex = !hasIndex) {
       await changeLaterIndex(this.endpoints, hasIndex ? 'delete' : 'create');
-      await this.endpoints.wait(1_000_000 + this.#random.exponential(2_000_000));
+      await this.endpoints.idle(1_000_000 + this.#random.exponential(2_000_000));
     }
   }
 
   async #followStream(): Promise<void> {
     while (!this.endpoints.areClientsStopped) {
       await this.#streamReader!.poll(this.#random.between(1, 40));
-      await this.endpoints.wait(1 + this.#random.exponential(1_000_000));
+      await this.endpoints.idle(1 + this.#random.exponential(1_000_000));
     }
   }
 
@@ -165,12 +171,32 @@ export class TableWorkload {
     });
   }
 
+  /**
+   * Sends a request right behind the step that ends a transaction on an item. It then meets that
+   * step in the leader's log, which random timing achieves too rarely for a short run.
+   */
+  #chase(storedKey: string): void {
+    const writes = this.#history.transactionalWritesNear(storedKey);
+    if (writes.length === 0 || this.endpoints.areClientsStopped) return;
+    const write = this.#random.pick(writes);
+    this.endpoints.run(async () => {
+      await this.endpoints.wait(this.#random.between(500, 3_000));
+      const operation = this.#random.pick(chasingOperations);
+      this.#generator.nextKey = write;
+      await this.#send('a chaser', operation, planRequest(operation, this.#generator));
+    });
+  }
+
   async #send(client: string, operation: string, plan: Plan): Promise<readonly Outcome[]> {
     const endpoint = this.#random.pick(this.endpoints.all);
     const outcomes = await this.#history.send({ client, endpoint, operation, plan });
-    for (const [i, call] of plan.calls.entries())
-      if (outcomes[i] === 'unknown' && !isRead(call))
+    for (const [i, outcome] of outcomes.entries()) {
+      const call = plan.calls[i]!;
+      const value = uniqueValueOf(call);
+      if (value !== undefined && isApplied(outcome)) this.#generator.appliedValues.push(value);
+      if (outcome === 'unknown' && !isRead(call))
         this.#partitions.get(call.k)!.unknownOutcomeCount += 1;
+    }
     return outcomes;
   }
 
@@ -182,7 +208,7 @@ export class TableWorkload {
       partition.callCount >= callsMax ||
       partition.unknownOutcomeCount >= unknownOutcomesMax
     ) {
-      const k = partitionName(this.#partitions.size + 1);
+      const k = `part-${this.#partitions.size + 1}`;
       partition = { k, callCount: 0, unknownOutcomeCount: 0 };
       this.#partitions.set(k, partition);
       this.#activePartitions[index] = partition;
