@@ -235,7 +235,8 @@ function expectationFindings(
   }
   const isShared = ({ id, name }: Gap): boolean =>
     sharedGaps.some((shared) => shared.gap.id === id && shared.gap.name === name);
-  const gaps = findings.gaps.filter((each) => !isShared(each));
+  // A model whose recorded graph was replayed is among the skipped checks.
+  const gaps = findings.gaps.filter((each) => !isShared(each) && each.id !== 'recorded-graph');
   const isDecided = facts?.verdict === 'ok' || facts?.verdict === 'violation';
   if (mismatch === undefined || !isDecided || (violated && expect.verdict === 'ok'))
     return { ...findings, gaps };

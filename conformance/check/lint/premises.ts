@@ -12,7 +12,8 @@ import { isEvaluationFailure, UnsupportedError } from '../../engine/errors.ts';
 import type { ReachedStates } from '../../engine/explore.ts';
 import type { Program, State } from '../../engine/program.ts';
 import { operandsOf, type Term } from '../../engine/term.ts';
-import type { Value } from '../../engine/value/value.ts';
+import { elements } from '../../engine/value/sets.ts';
+import { SetValue, type Value } from '../../engine/value/value.ts';
 import { formatInteger } from '../../report/columns.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Lint } from '../warnings.ts';
@@ -160,6 +161,7 @@ class OccurrenceFinder {
     const nested = this.#within(body, exists);
     // `\A x \in S : FALSE` says that S is empty.
     if (isBuiltin(body, 'FALSE')) return nested;
+    if (term.binders.every(({ domain }) => this.#isNonEmptyConstant(domain!))) return nested;
     const domains = term.binders.map(({ domain }) => domain!.span);
     const { endLine, endColumn } = domains.at(-1)!;
     const span = { ...domains[0]!, endLine, endColumn };
@@ -168,6 +170,12 @@ class OccurrenceFinder {
       { span, outer: [], witness, isAction: false, isDomain: true },
       ...nested.map((each) => ({ ...each, outer: [span, ...each.outer] })),
     ];
+  }
+
+  /** Most sets are constants of the cfg, for which compiling a witness would be wasted. */
+  #isNonEmptyConstant(set: Term): boolean {
+    const value = set.kind === 'constant' ? this.#model.declared.values.get(set.id) : undefined;
+    return value instanceof SetValue && elements(value).length > 0;
   }
 
   #guarded(condition: Term, inner: Term, wrap: (witness: Term) => Term): Occurrence[] {

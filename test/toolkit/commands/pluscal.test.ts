@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { CheckReport } from '../../../conformance/report/schemas/checkReport.ts';
 import { cacheFolder } from '../../../conformance/sources/cache.ts';
 import { compareTranslations } from '../../../conformance/sources/pluscal.ts';
@@ -65,6 +65,8 @@ describe.skipIf(!hasJava)('the page on PlusCal', () => {
   it(
     'works from an empty folder, with each command as written',
     () => {
+      // The config of `init` is strict about gaps, which the specs of the other tests have.
+      onTestFinished(() => rmSync(join(folder, 'bisim.config.ts'), { force: true }));
       const page = readFileSync(join(repository, 'docs/bisim/pluscal.md'), 'utf8');
       const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
       const { exit, out, err } = run('bash', ['-c', `set -euo pipefail\n${blocks.join('\n')}`]);
@@ -137,7 +139,8 @@ describe.skipIf(!hasJava)('check --translate', () => {
     expect((await bisim(...check)).exit).toBe(1);
     expect(readFileSync(inner, 'utf8')).toBe(edited);
     for (const command of ['graph', 'simulate', 'types', 'prove']) {
-      const { exit, err } = await bisim(command, 'Outer.tla');
+      const flags = command === 'prove' ? ['--invariant', 'Low'] : [];
+      const { exit, err } = await bisim(command, 'Outer.tla', ...flags);
       expect([exit, err]).toEqual([2, expect.stringContaining('Inner.tla has changed')]);
     }
   }, 120_000);
