@@ -15,6 +15,8 @@ import { hasNoBehaviour, isRandom } from './warnings.ts';
 
 const deadlockClaim = 'deadlock freedom';
 const assumptionsClaim = 'the ASSUMEs';
+/** All that a search checks if nothing else is asked for. */
+const evaluationClaim = 'no evaluation error';
 const valueLengthMax = 60;
 
 export const subjectOf = ({ name, module }: ModelFiles): string => name ?? basename(module, '.tla');
@@ -40,7 +42,7 @@ export function propertyNames(cfg: Cfg): string[] {
   if (hasNoBehaviour(cfg)) return [assumptionsClaim, ...cfg.invariants, ...cfg.properties];
   const names = new Set([...cfg.invariants, ...cfg.properties, ...namesIn(cfg, 'postcondition')]);
   if (cfg.checkDeadlock ?? true) names.add(deadlockClaim);
-  return names.size > 0 ? [...names] : ['no evaluation error'];
+  return names.size > 0 ? [...names] : [evaluationClaim];
 }
 
 const scopeOf = ({ constraints, actionConstraints }: Cfg): Scope =>
@@ -114,7 +116,7 @@ function reachOf(
     bounds: [boundsOf(original.cfg), limit].filter(Boolean).join(', '),
   });
   if (typeof mode === 'object' && 'dfid' in mode) return within('bounded', `depth ${mode.dfid}`);
-  if (typeof mode === 'object') return within('sampled', `random behaviours`);
+  if (typeof mode === 'object') return within('sampled', 'random behaviours');
   return within(queue > 0 || isRandom(original) ? 'sampled' : scopeOf(original.cfg));
 }
 
@@ -136,7 +138,10 @@ export function modelFindings(
   const common = { subject, ...reachOf(tlc, context) };
   const checked = propertyNames(model.cfg);
   const evidence = Math.max(tlc.distinct, tlc.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
-  const requested = new Set([...propertyNames(original.cfg), ...checked]);
+  const requested = new Set([
+    ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),
+    ...checked,
+  ]);
   const claims = [...requested].map((name): Claim => {
     const isChecked = hasNoBehaviour(model.cfg)
       ? name === assumptionsClaim
@@ -152,7 +157,13 @@ export function modelFindings(
   const skipped = [...requested]
     .filter((name) => !checked.includes(name))
     .flatMap((name) => skippedByFlag(name, context));
-  return { claims, gaps: [...gaps, ...skipped].map((each) => ({ ...each, subject })) };
+  const unreached = goals
+    .filter(({ reached }) => !reached)
+    .map(({ name }) => gap('unreached-goal', `the goal ${name} was never reached`, { name }));
+  return {
+    claims,
+    gaps: [...unreached, ...gaps, ...skipped].map((each) => ({ ...each, subject })),
+  };
 }
 
 function skippedByFlag(name: string, { options, original }: CheckContext): Gap[] {

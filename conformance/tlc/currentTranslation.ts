@@ -4,7 +4,7 @@
  * Invariant: SANY and TLC never start on a stale translation. Every check begins with one of them,
  * and every cache key covers the module's text, so no result is derived from such a translation.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { Cache, cacheKey } from '../sources/cache.ts';
 import { compareTranslations, isTranslated, hasChecksum } from '../sources/pluscal.ts';
@@ -32,6 +32,8 @@ export interface ComparedTranslation {
 /** The paths of the spec's modules, extended and instantiated ones too, whose text matches. */
 export function modulesWhere(spec: Spec, matches: (text: string) => boolean): string[] {
   const { module, libraryPaths = [], modules = [] } = spec;
+  // The caller reports a missing spec.
+  if (!statSync(module, { throwIfNoEntry: false })?.isFile()) return [];
   const isWanted = (path: string): boolean =>
     !modules.some(({ name }) => name === basename(path, '.tla')) &&
     matches(readFileSync(path, 'utf8'));
