@@ -6,7 +6,7 @@ import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
 import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
 import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
-import type { Machine, Model, Partition, ValueSteps } from './model.ts';
+import { withOwnStep, type Machine, type Model, type Partition, type ValueSteps } from './model.ts';
 import { HistoryError } from './operation.ts';
 import { settledRows } from './search/timeOrder.ts';
 import { runYielding, type Coroutine } from './coroutine.ts';
@@ -24,7 +24,7 @@ export async function checkHistory(
 ): Promise<CheckedHistory> {
   // Some checkers take a list of operations, which cannot say what the reader left out.
   const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
-  const found = await runChecker(rows, model, consistency, options);
+  const found = await runChecker(rows, withOwnStep(model), consistency, options);
   const result = withGaps(found, readingGaps(columns));
   return policy === undefined ? result : concluded(result, policy);
 }

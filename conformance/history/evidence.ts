@@ -185,8 +185,10 @@ interface Tally {
 }
 
 const readOperations = new Set(['get', 'read', 'dequeue', 'pop']);
-const writeOperations = new Set(['put', 'write', 'enqueue', 'push', 'append']);
+const writeOperations = new Set(['put', 'write', 'enqueue', 'push']);
 const ignoredPartsMax = 20;
+/** A test may make this many calls at once. If more all overlap, the timestamps are suspect. */
+const concurrentCallsMax = 8;
 
 class Ledger {
   readonly #accounting: Accounting;
@@ -199,10 +201,12 @@ class Ledger {
   #eventualReads = 0;
   /** The calls made at the same time as the previous call of their process. */
   #simultaneousCalls = 0;
-  #firstTime = Infinity;
-  #lastTime = -Infinity;
-  #hasWrite = false;
-  #hasValue = false;
+  #completed = 0;
+  #lastCallTime = -Infinity;
+  #firstReturnTime = Infinity;
+  /** The completed writes, as long as they all have `#onlyValue`. Otherwise -1. */
+  #equalWrites = 0;
+  #onlyValue: unknown = null;
 
   constructor(accounting: Accounting) {
     this.#accounting = accounting;
@@ -239,28 +243,33 @@ class Ledger {
 
   /** Returns true for a write, whose evidence depends on the other operations. */
   #add(operation: Operation): boolean {
-    const { op, process, value, result, invoke, status } = operation;
+    const { op, process, invoke, status } = operation;
     const tally = this.#tallyOf(op);
     tally.calls += 1;
     if (this.#lastCallByProcess.get(process) === invoke) this.#simultaneousCalls += 1;
     this.#lastCallByProcess.set(process, invoke);
-    this.#hasValue ||= (value ?? null) !== null;
     if (status === 'fail' || status === 'info') return false;
     const end = operation.return ?? Infinity;
     tally.completed += 1;
-    this.#firstTime = Math.min(this.#firstTime, invoke);
-    this.#lastTime = Math.max(this.#lastTime, end);
-    this.#hasWrite ||= writeOperations.has(op);
+    this.#completed += 1;
+    this.#lastCallTime = Math.max(this.#lastCallTime, invoke);
+    this.#firstReturnTime = Math.min(this.#firstReturnTime, end);
+    if (this.#equalWrites >= 0 && !readOperations.has(op)) this.#noteWrite(operation);
     const { role, ignored } = this.#accounting.useOf(operation);
     if (ignored !== undefined) for (const part of ignored) this.#ignore(op, part);
     if (operation.eventual === true) this.#eventualReads += 1;
     if (role !== 'observation') return role === 'write';
-    this.#hasValue ||= (result ?? null) !== null;
     this.#observations += 1;
     tally.evidence += 1;
     const key = this.#keyOf(operation);
     this.#observedUntil.set(key, Math.max(end, this.#observedUntil.get(key) ?? end));
     return false;
+  }
+
+  #noteWrite({ op, value = null }: Operation): void {
+    if (this.#equalWrites === 0) this.#onlyValue = value;
+    const isEqual = writeOperations.has(op) && value === this.#onlyValue;
+    this.#equalWrites = isEqual ? this.#equalWrites + 1 : -1;
   }
 
   /** Structured keys count as one, because equal ones need not be identical. */
@@ -334,16 +343,17 @@ class Ledger {
       }
     }
     if (this.#observations === 0) return gaps;
-    if (this.#hasWrite && !this.#hasValue)
-      gaps.push(gap('null-values', 'every value that was written or read is null'));
+    if (this.#equalWrites > (this.#onlyValue === null ? 0 : 1))
+      gaps.push(gap('constant-values', `every write has the value ${showValue(this.#onlyValue)}`));
     if (excusesEventualReads === true && this.#eventualReads > 0) {
       const text = `an operation marked "eventual" need not be ${consistency}`;
       const isExplicit = this.#eventualReads < this.#observations;
       const accepted = isExplicit ? { accepted: 'marked "eventual" in the history' } : {};
       gaps.push(gap('eventual-reads', text, { count: this.#eventualReads, ...accepted }));
     }
-    if (usesRealTime && this.#count > 1 && this.#firstTime === this.#lastTime)
-      gaps.push(gap('no-real-time-order', 'all timestamps are equal'));
+    const doAllOverlap = this.#lastCallTime <= this.#firstReturnTime;
+    if (usesRealTime && doAllOverlap && this.#completed > concurrentCallsMax)
+      gaps.push(gap('no-real-time-order', 'no operation ends before another begins'));
     else if (usesRealTime && this.#simultaneousCalls > 0) {
       const text = 'a process makes two calls at the same time, so they count as concurrent';
       gaps.push(gap('no-real-time-order', text, { count: this.#simultaneousCalls }));

@@ -19,7 +19,7 @@ import { explain, briefViolation } from './why/explain.ts';
 import type { Explanation } from './why/explain.ts';
 import { showValue } from './interner.ts';
 import { restartOnNewField } from './models/fieldTracking.ts';
-import type { Model } from './model.ts';
+import { withOwnStep, type Model } from './model.ts';
 import type { Operation } from './operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
 import { findOrder } from './search/findOrder.ts';
@@ -118,9 +118,10 @@ export function checkLinearizableAsync(
 /** Runs the check as a coroutine that yields every few milliseconds. */
 export function* checkLinearizableYielding(
   history: readonly Operation[] | Columns,
-  model: Model,
+  givenModel: Model,
   options: CheckOptions,
 ): Coroutine<CheckedHistory> {
+  const model = withOwnStep(givenModel);
   const columns = 'table' in history ? history : yield* toColumnsYielding(history);
   const result = yield* decideLinearizability(columns, model, options);
   return yield* withFindings(result, columns, modelAccounting('linearizable', model), options);

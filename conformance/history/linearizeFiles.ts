@@ -206,13 +206,9 @@ async function readAndCheck(
   const { modelFactory, init } = options;
   const input = { file, columns, requested: requestedConsistency, startMs };
   if (modelFactory === undefined) {
-    const model = await applyInitialState(
-      explicitModel ?? (await loadInferredModel(columns, name, init)),
-      init,
-      columns,
-    );
-    const isInferred =
-      init === undefined && model.name === 'bank' && !columns.names.includes('deposit');
+    const chosenModel = explicitModel ?? (await loadInferredModel(columns, name, init));
+    const model = await applyInitialState(chosenModel, init, columns);
+    const isInferred = init === undefined && model !== chosenModel;
     const text = 'the first read determines the balances, so it is not compared';
     const gaps = isInferred ? [gap('inferred-initial-state', text)] : [];
     return checkFile(input, { model, notes: [], gaps }, options);

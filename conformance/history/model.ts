@@ -86,6 +86,19 @@ export interface Registers {
   readonly init: unknown;
   /** The value of a register after a delete. */
   readonly missing: unknown;
+  /** The `step` that the specialized machine stands for. */
+  readonly step?: Model['step'];
+}
+
+/**
+ * A copy of a built-in register model with another `step` would inherit shortcuts that never call
+ * it. Returns the model without those.
+ */
+export function withOwnStep(model: Model): Model {
+  if ((model.registers?.step ?? model.step) === model.step) return model;
+  const { registers: _machine, valueSteps: _steps, resultUse: _use, ...rest } = model;
+  const { partitionColumn: _column, ...own } = rest;
+  return own;
 }
 
 /**

@@ -70,11 +70,12 @@ function createRegisterModel(
   kinds: Readonly<Record<string, RegisterKind>>,
   required: RequiredFields,
 ): Model {
+  const step = createStep(kinds, missing);
   return {
     name,
     operations: Object.keys(kinds),
     init,
-    step: createStep(kinds, missing),
+    step,
     pure: (operation) =>
       kinds[operation.op] === 'get' || (operation.op === 'cas' && operation.result === false),
     requires: (op) => required[op] ?? [],
@@ -83,7 +84,7 @@ function createRegisterModel(
     partition: (operation) => operation.key,
     partitionColumn: (columns: Columns) => columns.key,
     valueSteps: (columns: Columns) => valueSteps(columns, kinds, { init, missing }),
-    registers: { kinds, init, missing },
+    registers: { kinds, init, missing, step },
   };
 }
 

@@ -1,11 +1,14 @@
 /** Returns a copy of the model with another initial state, as set by `--init`. */
-import { bankModel, bankWithUnknownBalances } from './bankModel.ts';
+import { bank, bankModel, bankWithUnknownBalances } from './bankModel.ts';
 import { kvModel, inferMissingValue, registerModel } from './kv.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
 import { HistoryError } from '../operation.ts';
 
 export function withInit(model: Model, init: unknown, columns: Columns): Model {
+  // A user's model may have the name of a built-in one.
+  if (model.resultUse === undefined)
+    return { ...model, init: checkInitShape(model.init, init, model) };
   switch (model.name) {
     case 'kv':
       return kvModel(init, inferMissingValue(columns, init));
@@ -27,7 +30,7 @@ export function withInit(model: Model, init: unknown, columns: Columns): Model {
  * reveal. Returns the model that infers them in that case, and otherwise `model`.
  */
 export function withUnknownBalances(model: Model, operations: readonly string[]): Model {
-  return model.name === 'bank' && !operations.includes('deposit') ? bankWithUnknownBalances : model;
+  return model === bank && !operations.includes('deposit') ? bankWithUnknownBalances : model;
 }
 
 /**

@@ -16,7 +16,7 @@ import {
   type CheckOptions,
   type HistoryResult,
 } from '../linearizability.ts';
-import type { Machine, Model } from '../model.ts';
+import { withOwnStep, type Machine, type Model } from '../model.ts';
 import { restartOnNewField } from '../models/fieldTracking.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../operation.ts';
@@ -59,9 +59,10 @@ export function checkSequentialAsync(
 
 function* checkSequentialYielding(
   history: readonly Operation[] | Columns,
-  model: Model,
+  givenModel: Model,
   options: CheckOptions,
 ): Coroutine<CheckedHistory> {
+  const model = withOwnStep(givenModel);
   const columns = 'table' in history ? { ...history } : yield* toColumnsYielding(history);
   const work = restartOnNewField(() => searchSequentialOrder(columns, model, options));
   const result = yield* withinMemory(columns.count, work);

@@ -18,9 +18,9 @@ export const historyGaps = {
     meaning: 'A history file ends early, so its last operations are missing.',
     next: 'Close the recorder before the file is checked.',
   },
-  'null-values': {
-    meaning: 'Every value in a history is null, so no read could be stale.',
-    next: 'Record what is written as "value" and what is read as "result".',
+  'constant-values': {
+    meaning: 'All writes of a history have the same value, so no read could be stale.',
+    next: 'Write distinct values, and record them as "value".',
   },
   'normalized-values': {
     meaning: 'A history is valid only after its values are converted.',

@@ -132,7 +132,8 @@ describe('a consistent history has a gap', () => {
     ['unchecked-operation:put', 'other keys are read', [put, ['get', null, null, { key: 'K' }]]],
     ['unchecked-operation:put', 'reads precede all writes', [['get'], put]],
     ['unchecked-operation:put', 'no write completes', [['put', 1, null, timedOut], get]],
-    ['null-values', 'values are dropped', [['put'], ['get']]],
+    ['constant-values', 'values are dropped', [['put'], ['get']]],
+    ['constant-values', 'values are all alike', [put, put, get]],
     ['normalized-values', 'reads return strings', [put, ['get', null, '1']]],
     ['eventual-reads', 'a read is eventual', [put, ['get', null, null, { eventual: true }]]],
     [
@@ -278,6 +279,17 @@ describe("a user's model", () => {
     const result = checkLinearizable(history, modelWith(read), { gaps: {} });
     expect(result.verdict).toBe('unknown');
     expect(gapsOf(result)).toEqual([nothingCompared, 'ignored-result:get']);
+  });
+
+  it('is not replaced by the built-in model that it extends or is named after', async () => {
+    const history = calls(['put', 1], ['get', null, 1]);
+    const step = (): undefined => undefined;
+    expect(checkLinearizable(history, { ...kv, step }).verdict).toBe('violation');
+    for (const name of ['kv', 'bank']) {
+      const model = { name, operations: ['put', 'get'], init: 0, step };
+      for (const options of [{ model }, { model, init: 0 }])
+        expect((await checkFile(history, options)).verdict).toBe('violation');
+    }
   });
 
   it('has no gap if it compares results', () => {

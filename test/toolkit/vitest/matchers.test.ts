@@ -256,7 +256,7 @@ describe.skipIf(!hasJava)('trace files', () => {
       cfg: model,
       from: dirname(from),
     });
-    const check = { files, from, timeoutMs: 60_000 };
+    const check = { files, from, timeoutMs: 60_000, policy: {} };
     expect(traceFilesOf([folder], from)).toEqual([file]);
     await checkTraceFile(file, { ...check, binding: twoPhaseBinding });
     const missingStep = withActions({ Abort: () => undefined }) as Binding<unknown>;
