@@ -30,6 +30,7 @@ it.skipIf(!hasJava)(
       { check: 'histories', verdict: 'ok' },
       { check: 'traces', verdict: 'ok' },
     ]);
+    expect(report.traffic.registers!.unknownOutcomes).toBeGreaterThan(0);
     expect(checks[1]!.groups).toContainEqual(
       expect.objectContaining({ parent: expect.any(Number) as number }),
     );

@@ -59,6 +59,8 @@ export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'finding
  * region.
  */
 const writesBetweenOutages = 10;
+/** If this many failovers leave no write with an unknown outcome, the report says so. */
+const failoversMax = 5;
 
 class GamedayRun {
   readonly #options: GamedayOptions;
@@ -119,18 +121,49 @@ class GamedayRun {
     const { traffic, waiter } = this.#context;
     const table = traffic.tables.registers;
     if (table === undefined) return;
-    const countGroups = async (): Promise<number> =>
-      (await fetchRegionStatus(this.#context)).groups.length;
-    const groupsBefore = await countGroups();
+    const listGroups = async (): Promise<readonly number[]> =>
+      (await fetchRegionStatus(this.#context)).groups.map(({ group }) => group);
+    const groupsBefore = await listGroups();
+    const findChild = async (): Promise<number | undefined> =>
+      (await listGroups()).find((group) => !groupsBefore.includes(group));
     await waiter.until(() =>
       splitTable(this.#context, table, splitKeyHash).then(
         () => undefined,
         // A split whose response was lost cannot be repeated at the same key hash.
         async ({ message }: Error) =>
-          (await countGroups()) > groupsBefore ? undefined : `${table} has not split: ${message}`,
+          (await findChild()) === undefined ? `${table} has not split: ${message}` : undefined,
       ),
     );
     await this.#waitForWrites();
+    await waiter.until(async () =>
+      (await findChild()) === undefined ? `the new group of ${table} has not started` : undefined,
+    );
+    await this.#provokeUnknownOutcomes((await findChild())!);
+  }
+
+  /**
+   * Powers off the leader of a register's group while writes to it are in flight. A round rarely
+   * hits that node at such a moment, and the endpoint resolves most interrupted writes by itself.
+   */
+  async #provokeUnknownOutcomes(group: number): Promise<void> {
+    const { traffic, machines, waiter } = this.#context;
+    const isProvoked = (): boolean => traffic.registers!.counts.unknownOutcomes > 0;
+    for (let attempt = 0; attempt < failoversMax && !isProvoked(); attempt += 1) {
+      let leader = '';
+      await waiter.until(async () => {
+        const { groups } = await fetchRegionStatus(this.#context);
+        leader = groups.find((each) => each.group === group)?.leader ?? '';
+        return leader === '' ? `group ${group} has no leader` : undefined;
+      });
+      await traffic.contendDuring(async () => {
+        await machines.powerOff([leader]);
+        machines.powerOn([leader]);
+      });
+      await waiter.until(() => whyNotReady(this.#context, [leader]));
+      await this.#waitForWrites();
+    }
+    // These errors belong to no round.
+    this.#tally.takeInterval();
   }
 
   async #runRound(round: number, { downMs, ...outage }: Outage): Promise<Round> {

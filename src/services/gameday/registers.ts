@@ -86,8 +86,24 @@ export class Registers {
   }
 
   /** Sends one random read or write to a random register. */
-  async runRandomOperation(customer: Customer): Promise<void> {
-    const [kind, key] = [customer.random.weighted(operationWeights), customer.random.oneOf(keys)];
+  runRandomOperation(customer: Customer): Promise<void> {
+    return this.#run(
+      customer,
+      customer.random.weighted(operationWeights),
+      customer.random.oneOf(keys),
+    );
+  }
+
+  /** Sends one write to the register that the split moves. Most are conditional. */
+  contend(customer: Customer): Promise<void> {
+    return this.#run(
+      customer,
+      customer.random.weighted({ put: 1, putIf: 2, updateIf: 1 }),
+      keys[0]!,
+    );
+  }
+
+  async #run(customer: Customer, kind: Kind, key: string): Promise<void> {
     if (kind === 'get' || kind === 'query') return void (await this.#read(customer, key, kind));
     const value = kind.startsWith('delete') ? null : `v${(this.#valueCount += 1)}`;
     const condition = kind.endsWith('If') && { expected: this.#lastSeen.get(key) ?? null };

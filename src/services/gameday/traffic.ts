@@ -46,6 +46,10 @@ const operationWeights = {
 };
 /** A customer pauses for up to this long between two requests. */
 const thinkMsMax = 100;
+/** Each may leave a write with an unknown outcome, and many of those make a history hard to check. */
+const contenderCount = 6;
+/** The contenders write for this long before a fault. */
+const contentionLeadMs = 200;
 
 export class Traffic {
   readonly tables: { readonly orders: string; readonly bank: string; readonly registers?: string };
@@ -117,6 +121,23 @@ export class Traffic {
       await this.registers?.runRandomOperation(customer);
       await customer.waiter.pause(customer.random.between(0, thinkMsMax));
     }
+  }
+
+  /**
+   * Calls `fault` while further customers write one register without a pause, so that it strikes
+   * writes in flight.
+   */
+  async contendDuring(fault: () => Promise<void>): Promise<void> {
+    const contention = { isOver: false };
+    const contend = async (_: unknown, i: number): Promise<void> => {
+      const customer = this.#createCustomer(`contender-${i + 1}`);
+      while (!contention.isOver) await this.registers!.contend(customer);
+    };
+    const strike = async (): Promise<void> => {
+      await this.#options.waiter.pause(contentionLeadMs).finally(() => (contention.isOver = true));
+      await fault();
+    };
+    await Promise.all([...Array.from({ length: contenderCount }, contend), strike()]);
   }
 
   /** Rethrows the first error that made a customer stop. */
