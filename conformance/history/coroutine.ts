@@ -24,18 +24,15 @@ export function runSync<T>(coroutine: Coroutine<T>): T {
   }
 }
 
-/**
- * Runs a coroutine until a deadline on the clock of `performance.now()`. Returns undefined if it
- * has not finished by then.
- */
+/** Runs a coroutine, but returns undefined at the first yield at which `isOver` is true. */
 export function* runUntil<T>(
-  deadlineMs: number,
+  isOver: () => boolean,
   coroutine: Coroutine<T>,
 ): Coroutine<T | undefined> {
   for (;;) {
     const step = coroutine.next();
     if (step.done === true) return step.value;
-    if (performance.now() > deadlineMs) return undefined;
+    if (isOver()) return undefined;
     yield;
   }
 }

@@ -48,7 +48,7 @@ export interface CheckOptions extends GapOptions {
   readonly onViolation?: (result: HistoryResult) => void;
   /** Includes a valid order of the operations in an `ok` result. Default: false. */
   readonly order?: boolean;
-  /** Milliseconds to spend explaining a violation; 0 reports only the key. Default: 5000. */
+  /** CPU milliseconds for explaining a violation; 0 reports only the key. Default: 5000. */
   readonly explainMs?: number;
 }
 
@@ -188,16 +188,26 @@ export function* buildResult(
   } as const;
   options.onViolation?.(violation);
   if (options.explainMs === 0) return violation;
-  const explainUntilMs = explanationDeadlineMs(deadlineMs, options);
-  return { ...violation, ...(yield* explain(columns, violatingDecision, model, explainUntilMs)) };
+  const isOutOfTime = explanationTimer(deadlineMs, options);
+  return { ...violation, ...(yield* explain(columns, violatingDecision, model, isOutOfTime)) };
 }
 
-/** An explanation has what is left of the check's time, up to its own limit. */
-export function explanationDeadlineMs(
+export const explainMsDefault = 5000;
+
+/**
+ * An explanation has what is left of the check's time, up to its own limit. That limit counts CPU
+ * time, so that a busy machine gives the same explanation.
+ */
+function explanationTimer(
   deadlineMs: number,
-  { explainMs = 5000 }: CheckOptions,
-): number {
-  return Math.min(deadlineMs, performance.now() + explainMs);
+  { explainMs = explainMsDefault }: CheckOptions,
+): () => boolean {
+  const [startMs, startUsage] = [performance.now(), process.cpuUsage()];
+  return () => {
+    const timeMs = performance.now();
+    if (timeMs > deadlineMs) return true;
+    return timeMs - startMs > explainMs && process.cpuUsage(startUsage).user / 1000 > explainMs;
+  };
 }
 
 const orderTimeoutNote =

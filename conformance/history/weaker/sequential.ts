@@ -11,7 +11,7 @@ import { withinMemory } from '../heapLimit.ts';
 import { showValue } from '../interner.ts';
 import {
   decideLinearizability,
-  explanationDeadlineMs,
+  explainMsDefault,
   type CheckedHistory,
   type CheckOptions,
   type HistoryResult,
@@ -120,7 +120,8 @@ function* searchSequentialOrder(
       const reason = 'no order that keeps the order of each process is legal';
       const violation = { verdict: 'violation', ...counts, reason } as const;
       options.onViolation?.(violation);
-      const explainUntilMs = explanationDeadlineMs(deadlineMs, options);
+      const { explainMs = explainMsDefault } = options;
+      const explainUntilMs = Math.min(deadlineMs, performance.now() + explainMs);
       try {
         return {
           ...violation,

@@ -73,7 +73,7 @@ export function* explain(
   columns: Columns,
   decision: PartitionDecision,
   model: Model,
-  deadlineMs: number,
+  isOutOfTime: () => boolean,
 ): Coroutine<PartialExplanation> {
   let found: PartialExplanation = briefViolation(columns, decision);
   const work = function* (): Coroutine<PartialExplanation> {
@@ -93,7 +93,7 @@ export function* explain(
     };
   };
   try {
-    const explanation = yield* runUntil(deadlineMs, work());
+    const explanation = yield* runUntil(isOutOfTime, work());
     return explanation ?? { ...found, notes: ['no further explanation: time limit reached'] };
   } catch (cause) {
     return { ...found, notes: [explanationFailureNote(cause)] };

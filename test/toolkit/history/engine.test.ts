@@ -105,7 +105,7 @@ describe('a long-running check', () => {
     }
   });
 
-  it('also yields while it explains a violation, and lists few operations in the explanation even with no time budget', () => {
+  it('also yields while it explains a violation, and lists few operations in the explanation', () => {
     const options = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
     const lines = generate({ ...options, clients: 20, info: 1 });
     let accesses = 0;
@@ -117,9 +117,7 @@ describe('a long-running check', () => {
         return typeof value === 'function' ? (value.bind(target) as unknown) : value;
       },
     });
-    const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {
-      explainMs: Number.MIN_VALUE,
-    });
+    const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {});
     const accessesPerSlice: number[] = [];
 
     let step = coroutine.next();
