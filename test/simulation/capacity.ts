@@ -47,6 +47,8 @@ interface Load {
   readonly indexUnits?: number;
   /** Item sizes in KB. */
   readonly sizes: readonly number[];
+  /** Scales the volleys of concurrent requests with which the load begins. */
+  readonly volleyScale: number;
   readonly meanPauseUs: number;
   readonly durationUs: number;
   /** How many times a token server is restarted during the load. */
@@ -59,16 +61,18 @@ interface Load {
 }
 
 const tableExhaustingLoad: Load = {
-  units: 3,
+  units: 5,
+  volleyScale: 2,
   sizes: [1, 3, 9, 20],
   meanPauseUs: 40_000,
   durationUs: 1_500_000,
   restarts: 0,
-  servedMin: { 'table write': 450 },
+  servedMin: { 'table write': 750 },
 };
 const partitionExceedingLoad: Load = {
   ...tableExhaustingLoad,
   units: 600,
+  volleyScale: 1,
   sizes: [1, 60, 200],
   meanPauseUs: 200_000,
   durationUs: 3_000_000,
@@ -81,7 +85,7 @@ const loads: readonly Load[] = [
   { ...tableExhaustingLoad, units: 20, indexUnits: 2, servedMin: { 'index write': 300 } },
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
   {
-    ...{ units: 1, sizes: [1, 9], meanPauseUs: 100_000, durationUs: 4_000_000 },
+    ...{ units: 2, sizes: [1, 9], volleyScale: 1, meanPauseUs: 100_000, durationUs: 4_000_000 },
     ...{ restarts: 2, servedMin: {} },
   },
   { ...tableExhaustingLoad, units: 1, sizes: [1, 3, 16], servedMin: { 'table read': 150 } },
@@ -331,7 +335,7 @@ class Overload {
   async #sendLoad(): Promise<void> {
     const [clients, endpoints, { events }] = [this.#clients, this.#endpoints, this.#region];
     for (const volley of clients[0]!.volleys.keys())
-      await Promise.all(clients.map((client, i) => this.#send(i, client.volleys[volley]!())));
+      await Promise.all(clients.flatMap((client, i) => client.volleys[volley]!(this.#load.volleyScale).map((each) => this.#send(i, each))));
     const endUs = events.nowUs + this.#load.durationUs;
     endpoints.run(() => this.#restartServers());
     const sendUntilEnd = async (client: CapacityClient, i: number): Promise<void> => {

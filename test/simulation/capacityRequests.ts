@@ -1,6 +1,6 @@
 /**
  * Random data requests, each with the capacity that DynamoDB's documentation gives for it. Nothing
- * here uses `src`. A client writes only under a partition key of its own, one request at a time, so
+ * here uses `src`. A client writes only under a partition key of its own, one change at a time, so
  * it knows the items that each request touches.
  */
 import type { SeededRandom } from './seededRandom.ts';
@@ -161,12 +161,23 @@ export class CapacityClient {
     };
   }
 
-  /** Requests that cost the most beyond their admission, for all clients to send at once. */
-  readonly volleys: readonly (() => Request)[] = [
-    () => this.#single(this.#writeOf(0, 'Put', Math.max(...this.#options.sizes)), {}),
-    () => this.#get(this.#keyOf(0), true),
-    () => this.#single(this.#writeOf(0, 'Delete', 1), {}),
+  /**
+   * Requests that cost much more than their admission, for all clients to send at once. The argument
+   * scales their number, which must outweigh the tokens that an endpoint has asked for in advance.
+   */
+  readonly volleys: readonly ((scale: number) => readonly Request[])[] = [
+    () => [this.#single(this.#writeOf(0, 'Put', Math.max(...this.#options.sizes)), {})],
+    (scale) => Array.from({ length: 4 * scale }, () => this.#get(this.#keyOf(0), true)),
+    (scale) => Array.from({ length: scale }, () => this.#updateWithoutChange(this.#keyOf(0))),
+    () => [this.#single(this.#writeOf(0, 'Delete', 1), {})],
   ];
+
+  #updateWithoutChange(Key: Item): Request {
+    return {
+      ...{ operation: 'UpdateItem', body: { TableName, Key, UpdateExpression: 'REMOVE z' } },
+      onServed: () => ({ 'table write': writeUnits(this.#items.get(Key['s']!.S)) }),
+    };
+  }
 
   next(): Request {
     const { random } = this.#options;
