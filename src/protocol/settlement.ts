@@ -94,3 +94,11 @@ export function repay({ debt, reserved }: Account, tokens: number): Account | un
 /** Refunded tokens expire. */
 export const forfeit = ({ debt, reserved }: Account): Account | undefined =>
   debt < 0 ? { debt: 0, reserved } : undefined;
+
+/** The spec's invariants that can be checked on an account. They hold in every reachable state. */
+export const invariants = {
+  TypeOK: ({ debt, reserved }: Account, { creditMax, refundMax }: Setup): boolean =>
+    debt >= -refundMax && reserved >= 0 && reserved <= creditMax,
+  DebtInv: ({ debt, reserved }: Account, { creditMax }: Setup, costMax: number): boolean =>
+    debt + reserved <= costMax + creditMax,
+} as const;

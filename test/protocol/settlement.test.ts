@@ -4,6 +4,7 @@ import {
   complete,
   forfeit,
   init,
+  invariants,
   repay,
   reserve,
   settle,
@@ -63,5 +64,17 @@ describe('Repay', () => {
 describe('Forfeit', () => {
   it('drops refunded tokens, but no debt', () => {
     expect([-3, 3].map((debt) => forfeit(owing(debt).account)?.debt)).toEqual([0, undefined]);
+  });
+});
+
+describe('invariants', () => {
+  it('allow a debt of one request and the credit, and no more', () => {
+    const holds = (debt: number) => invariants.DebtInv(owing(debt, 4).account, setup, 100);
+    expect([106, 107].map(holds)).toEqual([true, false]);
+  });
+
+  it('limit refunds and credit', () => {
+    const accounts = [owing(-5, 10), owing(-6), owing(0, 11)].map(({ account }) => account);
+    expect(accounts.map((each) => invariants.TypeOK(each, setup))).toEqual([true, false, false]);
   });
 });

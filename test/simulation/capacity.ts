@@ -335,7 +335,11 @@ class Overload {
   async #sendLoad(): Promise<void> {
     const [clients, endpoints, { events }] = [this.#clients, this.#endpoints, this.#region];
     for (const volley of clients[0]!.volleys.keys())
-      await Promise.all(clients.flatMap((client, i) => client.volleys[volley]!(this.#load.volleyScale).map((each) => this.#send(i, each))));
+      await Promise.all(
+        clients.flatMap((client, i) =>
+          client.volleys[volley]!(this.#load.volleyScale).map((each) => this.#send(i, each)),
+        ),
+      );
     const endUs = events.nowUs + this.#load.durationUs;
     endpoints.run(() => this.#restartServers());
     const sendUntilEnd = async (client: CapacityClient, i: number): Promise<void> => {
