@@ -20,6 +20,8 @@ import type { TableRate } from './tableLimits.ts';
 import { TableTokens } from './tableTokens.ts';
 import type { CapacityCharge } from './capacityCharge.ts';
 
+export type { Payment };
+
 /** The read or the write capacity of a table or global index. */
 export interface Payer extends TableRate {
   /** The ID of the table or index. */
