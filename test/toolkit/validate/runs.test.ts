@@ -154,7 +154,7 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
     expect(falseGuard).toMatchObject({ action: 'Choose', file: 'Voting.tla', line: 49 });
     expect(falseGuard!.text).toMatch(/^2 \* Cardinality\(.*\) > Cardinality\(Servers\)$/);
     expect(text).toContain('rejected early: 1 of 2 events');
-    expect(text).toContain('note: early:4: skipped a truncated line');
+    expect(text).toContain('[truncated-recording] early:4: skipped a truncated line');
     expect(text).toContain('last matched: early:2 Ask(b = 1)');
     expect(text).toContain('enabled there: Ask(b = 1), Ask(b = 2), Answer(s = s1, b = 1)');
     expect(text).toMatch(/false guard of Choose: .*\n +Voting.tla:49:/);
@@ -169,8 +169,8 @@ describe.skipIf(!hasJava)('validation of whole runs', () => {
       report: { verdict: 'ok' },
     });
     const empty = await runValidateCommand([recordings.write('header', [header])]);
-    expect(empty).toMatchObject({ exitCode: 1, report: { verdict: 'violation' } });
-    expect(empty.cases[0]!.verdict).toBe('failed');
+    expect(empty).toMatchObject({ exitCode: 4, report: { verdict: 'unknown' } });
+    expect(empty.cases[0]!.verdict).toBe('skipped');
     const lowMemoryRun = await runValidateCommand([file], { memory: 2 });
     expect(lowMemoryRun).toMatchObject({ exitCode: 4, report: { verdict: 'unknown' } });
     expect(lowMemoryRun.report.problems.join()).toContain('TLC ran out of its 2 MB');
