@@ -3,6 +3,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
+// Benchmarks keep their gaps, whatever bisim.config.ts demands of triad.
+process.env['BISIM_FIXTURES'] = '1';
+
 const here = dirname(fileURLToPath(import.meta.url));
 const [name = ''] = process.argv.splice(2, 1);
 const path = join(here, `${name}.ts`);

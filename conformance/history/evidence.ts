@@ -14,6 +14,7 @@ import { statusNames, type Columns } from './columns.ts';
 import { yieldMask, type Coroutine } from './coroutine.ts';
 import { showValue } from './interner.ts';
 import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
+import { MixedTypes } from './mixedTypes.ts';
 import type { Model, ResultUse } from './model.ts';
 import { probedUse } from './models/resultProbe.ts';
 import { wholeResult } from './models/resultUse.ts';
@@ -196,6 +197,7 @@ class Ledger {
   /** For each key, the time at which its last observation ended. */
   readonly #observedUntil = new Map<unknown, number>();
   readonly #lastCallByProcess = new Map<unknown, number>();
+  readonly #types = new MixedTypes();
   #count = 0;
   #observations = 0;
   #eventualReads = 0;
@@ -255,6 +257,8 @@ class Ledger {
     this.#lastCallTime = Math.max(this.#lastCallTime, invoke);
     this.#firstReturnTime = Math.min(this.#firstReturnTime, end);
     if (this.#equalWrites >= 0 && !readOperations.has(op)) this.#noteWrite(operation);
+    this.#types.note(operation.value);
+    this.#types.note(operation.result);
     const { role, ignored } = this.#accounting.useOf(operation);
     if (ignored !== undefined) for (const part of ignored) this.#ignore(op, part);
     if (operation.eventual === true) this.#eventualReads += 1;
@@ -345,6 +349,9 @@ class Ledger {
     if (this.#observations === 0) return gaps;
     if (this.#equalWrites > (this.#onlyValue === null ? 0 : 1))
       gaps.push(gap('constant-values', `every write has the value ${showValue(this.#onlyValue)}`));
+    const mixed = this.#types.example();
+    if (mixed !== undefined)
+      gaps.push(gap('mixed-types', `the values ${mixed} and "${mixed}" both occur, and are not equal`));
     if (excusesEventualReads === true && this.#eventualReads > 0) {
       const text = `an operation marked "eventual" need not be ${consistency}`;
       const isExplicit = this.#eventualReads < this.#observations;

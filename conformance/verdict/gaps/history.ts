@@ -22,6 +22,10 @@ export const historyGaps = {
     meaning: 'All writes of a history have the same value, so no read could be stale.',
     next: 'Write distinct values, and record them as "value".',
   },
+  'mixed-types': {
+    meaning: 'A history has the same value both as a number and as a string.',
+    next: 'Record each value with one type, in arguments and in results.',
+  },
   'normalized-values': {
     meaning: 'A history is valid only after its values are converted.',
     next: 'Record reads and writes with the same types, and a missing value as null.',

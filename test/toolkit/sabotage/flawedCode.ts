@@ -125,7 +125,7 @@ export const histories = {
   counter: sequential(['add', 1, null], ['add', 2, null], ['read', null, 1]),
   queue: sequential(['enqueue', 1, null], ['enqueue', 2, null], ['dequeue', null, 2]),
   set: sequential(['add', 1, null], ['add', 2, null], ['read', null, [1]]),
-  mutex: sequential(['acquire', null, true], ['release', null, false]),
+  mutex: sequential(['acquire', null, true], ['acquire', null, true]),
   etcd: sequential(
     ['put', 'a', { revision: 2 }],
     ['put', 'b', { revision: 3 }],

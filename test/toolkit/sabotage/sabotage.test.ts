@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { configSchema } from '../../../conformance/config.ts';
 import { modelRow } from '../../../conformance/model/manifests.ts';
 import type { Gap } from '../../../conformance/verdict/findings.ts';
+import { isLong } from '../../tier.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
@@ -66,7 +67,11 @@ describe.each(Object.entries(flawed.histories))('linearize with the model %s', (
 });
 
 describe.skipIf(!hasJava)('with a spec', () => {
-  const view = { stock: 0, sold: 0 };
+  const view = { sold: 0 };
+  // Each of these runs starts a thread. A renamed key is an omitted one with a clue, and an exception
+  // is harder to miss than a call that returns nothing.
+  const ofTier = (sabotages: readonly Sabotage[]): Sabotage[] =>
+    sabotages.filter(({ kind, path }) => isLong || (kind === 'rename' ? path.includes('()') : kind !== 'throw'));
 
   describe('validate', () => {
     sabotage('validate specs/Stock.tla run.ndjson', sabotagesOf(flawed.recording), (each) => ({
@@ -75,8 +80,8 @@ describe.skipIf(!hasJava)('with a spec', () => {
   });
 
   describe('replay of pure code', () => {
-    const results = { view, init: view, 'actions.Buy': view };
-    sabotage('replay binding.ts --checker engine', sabotagesOf(flawed.pure, results), (each) => ({
+    const results = { view, ...(isLong && { init: view, 'actions.Buy': view }) };
+    sabotage('replay binding.ts --checker engine', ofTier(sabotagesOf(flawed.pure, results)), (each) => ({
       'binding.ts': moduleOf('flawed.pure', each),
     }));
   });
@@ -85,9 +90,9 @@ describe.skipIf(!hasJava)('with a spec', () => {
     const command = 'replay binding.ts --checker engine --steps 200';
     // Outside of an action, a call that never returns is only ended by a limit of real time.
     const sabotages = sabotagesOf(flawed.running(), { observe: view }).filter(
-      ({ kind, path }) => kind !== 'never return' || path[0] === 'actions',
+      ({ kind, path }) => kind !== 'never return' || path[1] === 'Buy',
     );
-    sabotage(command, sabotages, (each) => ({ 'binding.ts': moduleOf('flawed.running()', each) }));
+    sabotage(command, ofTier(sabotages), (each) => ({ 'binding.ts': moduleOf('flawed.running()', each) }));
 
     it('unwrap the store', async () => {
       const files = { 'binding.ts': moduleOf('flawed.running(false)') };
@@ -97,7 +102,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
 
   describe('fuzz', () => {
     const sabotages = sabotagesOf(flawed.cluster, { view: { applied: [] } });
-    sabotage('fuzz cluster.ts --steps 1000', sabotages, (each) => ({
+    sabotage('fuzz cluster.ts --steps 1000', ofTier(sabotages), (each) => ({
       'cluster.ts': moduleOf('flawed.cluster', each),
     }));
   });
@@ -119,7 +124,7 @@ describe.skipIf(!hasJava)('with a spec', () => {
     const schemaOf = (schema: z.ZodType): object =>
       z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
     const sabotages = [
-      ...sabotagesOf(settings),
+      ...ofTier(sabotagesOf(settings)),
       ...settingsOf(schemaOf(modelRow), ['manifest', 'models', '*']),
       // The CommunityModules would be downloaded.
       ...settingsOf(schemaOf(configSchema), ['config']).filter(({ path }) => path[1] !== 'community'),
