@@ -104,7 +104,10 @@ const certificates = process.env['NODE_EXTRA_CA_CERTS'] ?? '';
  * A Node that is given extra certificates reads all that it knows as it starts: 0.2 CPU s, in each process that
  * a test starts. Once TLC is downloaded, only the test that installs packages needs them, and takes them back.
  */
-const certificateVariables = { NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates, BISIM_EXTRA_CA_CERTS: certificates };
+const certificateVariables = {
+  NODE_EXTRA_CA_CERTS: hasJar ? '' : certificates,
+  BISIM_EXTRA_CA_CERTS: certificates,
+};
 
 /**
  * Most tests end before V8's optimizing compiler has paid for itself, so it starts later and inlines less.

@@ -351,7 +351,9 @@ class Ledger {
       gaps.push(gap('constant-values', `every write has the value ${showValue(this.#onlyValue)}`));
     const mixed = this.#types.example();
     if (mixed !== undefined)
-      gaps.push(gap('mixed-types', `the values ${mixed} and "${mixed}" both occur, and are not equal`));
+      gaps.push(
+        gap('mixed-types', `the values ${mixed} and "${mixed}" both occur, and are not equal`),
+      );
     if (excusesEventualReads === true && this.#eventualReads > 0) {
       const text = `an operation marked "eventual" need not be ${consistency}`;
       const isExplicit = this.#eventualReads < this.#observations;

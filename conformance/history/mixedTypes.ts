@@ -11,7 +11,9 @@ export class MixedTypes {
 
   note(value: unknown): void {
     if (this.#valuesLeft <= 0) return;
-    const parts: readonly unknown[] = Array.isArray(value) ? value.slice(0, this.#valuesLeft) : [value];
+    const parts: readonly unknown[] = Array.isArray(value)
+      ? value.slice(0, this.#valuesLeft)
+      : [value];
     this.#valuesLeft -= parts.length;
     for (const part of parts) this.#values.add(part);
   }

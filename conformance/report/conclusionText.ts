@@ -165,11 +165,3 @@ function acceptedGapsText(group: readonly Gap[]): string {
 export function conclusionText(report: Concluded): string {
   return `${establishedText(report)}${gapsText(report)}`;
 }
-
-/** JSON reports list some gaps among their `warnings` too. Every other reporter shows them once. */
-export function warningsBesideGaps(
-  warnings: readonly string[],
-  { gaps = [] }: Concluded,
-): string[] {
-  return warnings.filter((warning) => !gaps.some(({ text }) => text.endsWith(warning)));
-}

@@ -4,7 +4,6 @@
  * counts the negative controls: deliberately wrong cases that the checks must reject.
  */
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
-import { warningsBesideGaps } from './conclusionText.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import { fuzzCase } from './fuzzOutcome.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
@@ -20,6 +19,7 @@ import type {
   VerifiedProof,
   VerifyReport,
 } from './schemas/verifyReport.ts';
+import { otherThanGaps } from './tlcOutputText.ts';
 import { verifyOnlyCommand } from './verifyOnly.ts';
 import { verifyPage } from './verifyPage.ts';
 
@@ -83,7 +83,7 @@ function withoutGapWarnings(
   { warnings = [], ...rest }: ReportCase,
   report: VerifyReport,
 ): ReportCase {
-  const remaining = warningsBesideGaps(warnings, report);
+  const remaining = otherThanGaps(warnings, report.gaps);
   return remaining.length === 0 ? rest : { ...rest, warnings: remaining };
 }
 

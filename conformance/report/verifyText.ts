@@ -17,7 +17,6 @@ import {
   establishedText,
   gapsText,
   groupedBy,
-  warningsBesideGaps,
 } from './conclusionText.ts';
 import { clusterTable } from './fuzzText.ts';
 import { guidedSummary } from './guidedText.ts';
@@ -34,6 +33,7 @@ import {
 } from './protocolChecks.ts';
 import { scheduleFacts } from './scheduleText.ts';
 import type { MutantReport, OmittedTier, VerifyReport } from './schemas/verifyReport.ts';
+import { otherThanGaps } from './tlcOutputText.ts';
 
 const namesMax = 12;
 
@@ -283,7 +283,7 @@ function warningList(report: VerifyReport): string {
     warnings: combinationsWarnings(each),
   }));
   const lines = [...models, ...combinationEntries].flatMap(({ name, warnings = [] }) =>
-    warningsBesideGaps(warnings, report).map(
+    otherThanGaps(warnings, report.gaps).map(
       (text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`,
     ),
   );

@@ -56,8 +56,8 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
     { claims: [], gaps: gapsOfAllModels(results.flatMap(({ sharedGaps = [] }) => sharedGaps)) },
     ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
     ...controlFindings(run),
-    ...results.flatMap(({ errors, directory }) =>
-      errors.map((each) => errorFindings(each, directory)),
+    ...results.flatMap(({ errors, directory, findings }) =>
+      errors.map((each) => errorFindings(each, directory, findings)),
     ),
     ...actionFindings(run),
     ...directories.map((directory) => directoryFindings(directory, run)),
@@ -173,11 +173,16 @@ function controlFindings({ results, models }: Run): Part[] {
   return controls.filter(({ rejected }) => !rejected).map(accepted);
 }
 
-function errorFindings({ exit, what, message, next, diagnostic }: TaskError, room?: string): Part {
+function errorFindings(
+  { exit, what, message, next, diagnostic }: TaskError,
+  room: string | undefined,
+  task = noFindings,
+): Part {
   const text = [`${what}: ${message}`, ...(next === undefined ? [] : [`next: ${next}`])].join('\n');
   const problem = { text, ...(room !== undefined && { room }), ...(diagnostic && { diagnostic }) };
   if (exit === 'violation') return { ...violated('property', what, what, message), problem };
   if (exit !== 'inconclusive') return { ...noFindings, errors: [exit], problem };
+  if (task.gaps.some(({ isFatal }) => isFatal)) return { ...noFindings, problem };
   const details = { subject: what, ...(next !== undefined && { next }) };
   return { claims: [], gaps: [gap('undecided', message.split('\n', 1)[0]!, details)], problem };
 }

@@ -30,7 +30,11 @@ const baseFiles: Files = {
 async function resultOf(command: string, files: Files): Promise<string> {
   project.write({ ...baseFiles, ...files });
   const environment = hasJava ? { TLA2TOOLS_JAR: (await testJar()).path } : {};
-  const { exitCode, stdout } = await runInProcess(project, [...command.split(' '), '--json'], environment);
+  const { exitCode, stdout } = await runInProcess(
+    project,
+    [...command.split(' '), '--json'],
+    environment,
+  );
   const { verdict, gaps = [] } = JSON.parse(stdout) as { verdict: string; gaps?: Gap[] };
   if (exitCode !== 0) return verdict;
   return gaps.some(({ accepted }) => accepted === undefined) ? 'a gap' : 'a pass without a gap';
@@ -61,9 +65,13 @@ const moduleOf = (expression: string, each?: Sabotage): string => `
 describe.each(Object.entries(flawed.histories))('linearize with the model %s', (model, history) => {
   const timedOut: Sabotage = { path: ['*', 'status'], kind: 'set', value: 'info' };
   const failed: Sabotage = { ...timedOut, value: 'fail' };
-  sabotage(`linearize run.jsonl --model ${model}`, [...sabotagesOf(history), timedOut, failed], (each) => ({
-    'run.jsonl': jsonLines(sabotaged(history, each)),
-  }));
+  sabotage(
+    `linearize run.jsonl --model ${model}`,
+    [...sabotagesOf(history), timedOut, failed],
+    (each) => ({
+      'run.jsonl': jsonLines(sabotaged(history, each)),
+    }),
+  );
 });
 
 describe.skipIf(!hasJava)('with a spec', () => {
@@ -71,7 +79,9 @@ describe.skipIf(!hasJava)('with a spec', () => {
   // Each of these runs starts a thread. A renamed key is an omitted one with a clue, and an exception
   // is harder to miss than a call that returns nothing.
   const ofTier = (sabotages: readonly Sabotage[]): Sabotage[] =>
-    sabotages.filter(({ kind, path }) => isLong || (kind === 'rename' ? path.includes('()') : kind !== 'throw'));
+    sabotages.filter(
+      ({ kind, path }) => isLong || (kind === 'rename' ? path.includes('()') : kind !== 'throw'),
+    );
 
   describe('validate', () => {
     sabotage('validate specs/Stock.tla run.ndjson', sabotagesOf(flawed.recording), (each) => ({
@@ -81,9 +91,13 @@ describe.skipIf(!hasJava)('with a spec', () => {
 
   describe('replay of pure code', () => {
     const results = { view, ...(isLong && { init: view, 'actions.Buy': view }) };
-    sabotage('replay binding.ts --checker engine', ofTier(sabotagesOf(flawed.pure, results)), (each) => ({
-      'binding.ts': moduleOf('flawed.pure', each),
-    }));
+    sabotage(
+      'replay binding.ts --checker engine',
+      ofTier(sabotagesOf(flawed.pure, results)),
+      (each) => ({
+        'binding.ts': moduleOf('flawed.pure', each),
+      }),
+    );
   });
 
   describe('replay of asynchronous code', () => {
@@ -92,7 +106,9 @@ describe.skipIf(!hasJava)('with a spec', () => {
     const sabotages = sabotagesOf(flawed.running(), { observe: view }).filter(
       ({ kind, path }) => kind !== 'never return' || path[1] === 'Buy',
     );
-    sabotage(command, ofTier(sabotages), (each) => ({ 'binding.ts': moduleOf('flawed.running()', each) }));
+    sabotage(command, ofTier(sabotages), (each) => ({
+      'binding.ts': moduleOf('flawed.running()', each),
+    }));
 
     it('unwrap the store', async () => {
       const files = { 'binding.ts': moduleOf('flawed.running(false)') };
@@ -107,7 +123,10 @@ describe.skipIf(!hasJava)('with a spec', () => {
     }));
   });
 
-  describe.each(['check specs/Stock.tla --checker engine', 'prove specs/Stock.tla --invariant Balanced --workers 1'])('%s', (command) => {
+  describe.each([
+    'check specs/Stock.tla --checker engine',
+    'prove specs/Stock.tla --invariant Balanced --workers 1',
+  ])('%s', (command) => {
     const lines = Object.fromEntries(flawed.stockCfg.map((line) => [line, line]));
     const omissions = sabotagesOf(lines).filter(({ kind }) => kind === 'omit');
     sabotage(command, omissions, (each) => ({
@@ -127,7 +146,9 @@ describe.skipIf(!hasJava)('with a spec', () => {
       ...ofTier(sabotagesOf(settings)),
       ...settingsOf(schemaOf(modelRow), ['manifest', 'models', '*']),
       // The CommunityModules would be downloaded.
-      ...settingsOf(schemaOf(configSchema), ['config']).filter(({ path }) => path[1] !== 'community'),
+      ...settingsOf(schemaOf(configSchema), ['config']).filter(
+        ({ path }) => path[1] !== 'community',
+      ),
     ].filter(({ path }) => path.length > 1);
     sabotage('verify --checker engine', sabotages, (each) => {
       const { config, manifest } = sabotaged(settings, each);
