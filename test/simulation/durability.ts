@@ -7,7 +7,7 @@
  * - A chosen entry is on the disks of a quorum, in at least two zones.
  * - No write is chosen twice.
  * - A restarted replica has everything that was durable when its process ended, and its commit
- *   index covers every slot that the other members have truncated.
+ *   index covers every slot that it reported as durable or that the other members have truncated.
  */
 import type { State } from '../../src/protocol/membership/state.ts';
 import { spread } from '../../src/protocol/membership/zones.ts';
@@ -72,6 +72,8 @@ export class DurabilityChecker {
   readonly #replicas = new Map<string, State>();
   /** The last states of replicas whose disks have since been damaged or wiped. */
   readonly #statesBeforeDamage: State[] = [];
+  /** The durable commit index that each replica claimed when its process last ended. */
+  readonly #keptById = new Map<string, number>();
   readonly #chosenTokens = new Set<string>();
   /** The members that decide the next slot. */
   #members: readonly string[];
@@ -87,6 +89,11 @@ export class DurabilityChecker {
     this.#replicas.set(state.group.id, state);
   }
 
+  recordEnd(state: State, durableCommit: number): void {
+    this.recordState(state);
+    if (state.epoch > 0) this.#keptById.set(state.group.id, durableCommit);
+  }
+
   /**
    * Checks a replica that has just started. `isDamaged` means that its log may have lost any data.
    */
@@ -94,6 +101,8 @@ export class DurabilityChecker {
     const { id } = state.group;
     const before = this.#replicas.get(id);
     this.#replicas.set(id, state);
+    const kept = this.#keptById.get(id) ?? 0;
+    this.#keptById.delete(id);
     if (before === undefined) return undefined;
     if (isDamaged) {
       this.#statesBeforeDamage.push(before);
@@ -113,6 +122,8 @@ export class DurabilityChecker {
     if (!assumesGrant) return `${id} restarted without assuming that it had granted a lease`;
     if (isJoining) return undefined;
     if (!survivingImage(before, state)) return `${id} does not come back with what was durable`;
+    if (state.commit < kept)
+      return `${id} restarted with commit index ${state.commit}, but had reported ${kept} as durable`;
     if (state.commit < Math.max(minCommit, state.opened)) {
       return `${id} restarted with commit index ${state.commit}, but its peers have truncated ${minCommit} slots`;
     }

@@ -272,8 +272,8 @@ export class InvariantWatch {
         lastObserved.delete(machine);
         // The replica may have acknowledged data that became durable in the event in which its
         // process ended.
-        const finalState = machine.replica(number)?.state;
-        if (finalState !== undefined) durability.recordState(finalState);
+        const ended = machine.replica(number);
+        if (ended !== undefined) durability.recordEnd(ended.state, ended.floor.durableCommit);
         continue;
       }
       if (before !== undefined) this.#reportProposals(group, before.state, state);

@@ -10,7 +10,7 @@ type Variant = Omit<SimulationOptions, 'seed'>;
  * A region that truncates its logs and replaces a member within a second. A join of several entries
  * takes several records, and those take several syncs.
  */
-function eagerRegion(members: number): (random: SeededRandom) => RegionTimes {
+function eagerRegion(members: number, truncateAfterSlots: number): (random: SeededRandom) => RegionTimes {
   return (random) => ({
     ...randomFastRegionTimes(random),
     members,
@@ -18,7 +18,7 @@ function eagerRegion(members: number): (random: SeededRandom) => RegionTimes {
     healers: [{ failedMs: 600 }],
     limits: {
       ...randomSmallLimits(random),
-      truncateAfterSlots: random.pick([1, 4]),
+      truncateAfterSlots,
       archiveBytes: 1,
       floorMs: 100,
       commitMs: 50,
@@ -40,7 +40,7 @@ const common = {
 /** Item stores lose batches or are set aside: on single nodes at first, and then everywhere. */
 const lostItems = (members: number): Variant => ({
   ...common,
-  regionTimes: eagerRegion(members),
+  regionTimes: eagerRegion(members, 1),
   briefUs: 4_000_000,
   // Longer faults would stop truncation, without which the log restores all items.
   faultKinds: ['suspect', 'reset'],
@@ -51,12 +51,17 @@ const lostItems = (members: number): Variant => ({
   ],
 });
 
-/** A log replica replaces the leader and lags, and the old leader resumes from its items. */
-const laggingLogReplica = (members: number): Variant => ({
+/**
+ * A log replica replaces the leader, and lags. The log that is retained for the old leader is a
+ * multiple of `truncateAfterSlots`. With 1, truncation resumes during the lag. With 4, the old leader
+ * returns in time to resume from its items.
+ */
+export const laggingLogReplica = (members: number, truncateAfterSlots: 1 | 4): Variant => ({
   ...common,
-  regionTimes: eagerRegion(members),
+  regionTimes: eagerRegion(members, truncateAfterSlots),
   briefUs: 4_500_000,
-  faultKinds: ['suspect', 'reset'],
+  // An election just before the cut would leave the leader without unchosen writes.
+  faultKinds: ['reset'],
   scriptedFaults: [{ atUs: 500_000, forUs: 4_000_000, kind: 'lagLogReplica', node: 'leader' }],
 });
 
@@ -70,7 +75,6 @@ export const recoveryVariants: Readonly<Record<string, Variant>> = {
     valueBytes: 0,
     faultKinds: ['loseItems', 'kill', 'suspect', 'mute'],
   },
-  'lagging-log-replica': laggingLogReplica(3),
-  'lagging-log-replica-of-five': laggingLogReplica(5),
-  'lagging-log-replica-of-seven': laggingLogReplica(7),
+  'lagging-log-replica-of-five': laggingLogReplica(5, 1),
+  'lagging-log-replica-of-seven': laggingLogReplica(7, 4),
 };

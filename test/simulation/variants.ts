@@ -8,7 +8,7 @@ import type { FaultKind } from './faults.ts';
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
-import { recoveryVariants } from './recoveryVariants.ts';
+import { laggingLogReplica, recoveryVariants } from './recoveryVariants.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 
 type Variant = Omit<SimulationOptions, 'seed'>;
@@ -137,6 +137,8 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     splits: true,
     triggeredFaults: { forUs: 2_000_000, types: splitMessages, kinds: interruptingFaults },
   },
+  'lagging-log-replica': laggingLogReplica(3, 1),
+  'returning-leader': laggingLogReplica(3, 4),
 };
 
 const laterVariants: Readonly<Record<string, Variant>> = {
