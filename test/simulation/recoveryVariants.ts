@@ -10,7 +10,10 @@ type Variant = Omit<SimulationOptions, 'seed'>;
  * A region that truncates its logs and replaces a member within a second. A join of several entries
  * takes several records, and those take several syncs.
  */
-function eagerRegion(members: number, truncateAfterSlots: number): (random: SeededRandom) => RegionTimes {
+function eagerRegion(
+  members: number,
+  truncateAfterSlots: number,
+): (random: SeededRandom) => RegionTimes {
   return (random) => ({
     ...randomFastRegionTimes(random),
     members,

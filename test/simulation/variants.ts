@@ -137,8 +137,8 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     splits: true,
     triggeredFaults: { forUs: 2_000_000, types: splitMessages, kinds: interruptingFaults },
   },
-  'lagging-log-replica': laggingLogReplica(3, 1),
   'returning-leader': laggingLogReplica(3, 4),
+  'lagging-log-replica': laggingLogReplica(3, 1),
 };
 
 const laterVariants: Readonly<Record<string, Variant>> = {

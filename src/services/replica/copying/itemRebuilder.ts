@@ -8,6 +8,7 @@
  */
 import { install } from '../../../protocol/itemRebuild.ts';
 import type { State } from '../../../protocol/membership/state.ts';
+import { rangeKey } from '../../../storage/placement.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
 import type { CopySemaphore, Permit } from './copySemaphore.ts';
@@ -18,6 +19,15 @@ import { SnapshotReceiver } from './snapshotReceiver.ts';
  * is long enough for an election after a restart.
  */
 const archiveDelayMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
+
+/** The slot of the first write to the group's key range that the log holds, which may be a split. */
+function firstRangeWrite({ log }: State): number {
+  for (let slot = log.base + 1; slot <= log.length; slot += 1) {
+    const command = log.at(slot);
+    if (command.kind === 'write' && command.key === rangeKey) return slot;
+  }
+  return Infinity;
+}
 
 export interface ArchiveRequest {
   /** The items must reflect a slot from `slotMin` to `slotMax`. */
@@ -72,6 +82,10 @@ export class ItemRebuilder {
     const node = this.#options.leaderNode();
     if (this.#receiver !== undefined)
       return this.#receiver.onAlternativeSource(node ?? 'the archive');
+    // The leader's items may be from after a split. This replica would then never start the child,
+    // which may need it for a majority. The archive can supply items from before the split.
+    if (this.archiveFailure === undefined && firstRangeWrite(this.#options.state()) < Infinity)
+      return this.#copyFromArchive();
     const needsArchive = node === undefined || this.#hasLeaderFailed;
     if (needsArchive && this.#options.nowMs() >= this.#archiveDueMs) this.#copyFromArchive();
     else if (node !== undefined) this.#copyFromMember(node);
@@ -110,7 +124,11 @@ export class ItemRebuilder {
     };
     permit.acquire(() => {
       const { signal } = this.#closing;
-      const request = { slotMin: truncatableThrough(), slotMax: state().log.length, signal };
+      const slotMin = truncatableThrough();
+      const beforeSplit =
+        this.archiveFailure === undefined ? firstRangeWrite(state()) - 1 : Infinity;
+      const slotMax = Math.max(slotMin, Math.min(state().log.length, beforeSplit));
+      const request = { slotMin, slotMax, signal };
       this.#archiveCopy = { permit, done: copyFromArchive(request).then(() => onDone(), onDone) };
     });
   }
