@@ -203,7 +203,7 @@ export class TableHistory {
 
   /** Returns the violation, with the requests involved, if the history is not linearizable. */
   judge(): string | undefined {
-    const limits = { explainMs: 1_000, limitMs: 60_000 };
+    const limits = { explainMs: 5_000, limitMs: 60_000 };
     const result = checkLinearizable(this.operations, partitionModel, limits);
     const { verdict, key, reason = '', operationsInvolved = [] } = result;
     if (verdict === 'ok') return undefined;
@@ -213,12 +213,13 @@ export class TableHistory {
       .map((each) => ({ ...each, result: { text: (each.result as Result | undefined)?.text } }));
     const isCostWrong =
       checkLinearizable(withoutCosts, partitionModel, { ...limits, explainMs: 0 }).verdict === 'ok';
-    const exchanges = new Set(
-      operationsInvolved.map((each) => this.#exchanges[Number(each.process)]!),
-    );
+    const isExplained = operationsInvolved.length > 0;
+    const shown = isExplained ? operationsInvolved : this.operations.filter((o) => o.key === key);
+    const exchanges = new Set(shown.map((each) => this.#exchanges[Number(each.process)]!));
     const problem = isCostWrong ? 'their consumed capacity' : 'their responses';
     return [
       `the history of the table is invalid: violation: no order of the requests for ${String(key)} explains ${problem}`,
+      isExplained ? 'the requests involved:' : `${reason}\nthe last requests for that key:`,
       ...[...exchanges]
         .sort((a, b) => a.sentUs - b.sentUs)
         .slice(-exchangesShownMax)
