@@ -24,10 +24,14 @@ export function combinationsFindings(report: CombinationsReport, cfg: Cfg): Find
     const claim = { ...common, name: 'the generated models', evidence: 1, violation: problem };
     return { claims: [claim], gaps: [] };
   }
+  if (generated.length === 0) {
+    // The listed models have claims of their own about the properties.
+    const name = 'every combination is in a listed model';
+    const evidence = report.listed.length;
+    return { claims: [{ kind: 'goal', name, subject, evidence, scope: 'exhaustive' }], gaps: [] };
+  }
   const evidence = searched.reduce((sum, { distinct }) => sum + distinct, 0);
-  // If the listed models have every combination, their own claims are the evidence.
-  const names = generated.length === 0 ? [] : propertyNames(cfg);
-  const claims = names
+  const claims = propertyNames(cfg)
     .filter((name) => !unchecked.includes(name))
     .map((name): Claim => ({ ...common, name, evidence }));
   const { length: left } = generated.filter(({ status }) => status === 'not-searched');

@@ -11,12 +11,15 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkCombinations } from '../../../conformance/combinations/checkCombinations.ts';
+import { combinationsFindings } from '../../../conformance/combinations/combinationsFindings.ts';
 import { loadConfig } from '../../../conformance/config.ts';
 import { loadProject } from '../../../conformance/model/project.ts';
 import type { RunContext } from '../../../conformance/model/runContext.ts';
 import { combinationsWarnings } from '../../../conformance/report/combinationsText.ts';
 import type { CombinationsReport } from '../../../conformance/report/schemas/combinationsReport.ts';
 import { verifyReportSchema } from '../../../conformance/report/schemas/verifyReport.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+import { conclude } from '../../../conformance/verdict/conclude.ts';
 import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { waitForExit, assertBuildIsFresh, ToyProject } from '../toyProject.ts';
@@ -183,6 +186,14 @@ describe.skipIf(!hasJava)('generated models', () => {
     ]);
     expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
     expect(report.verdict).toBe('violation');
+  });
+
+  it('are not needed if the listed models have every combination', async () => {
+    const entry = { cfg: 'Payment-OneServer.cfg', vary: { Retries: [0, 1] } };
+    toy.write({ 'specs/Payment-None.cfg': cfg('= 0', '{s1}', 'TRUE') });
+    const report = await check(entry, [listedModel('OneServer'), listedModel('None')]);
+    expect(report.generated).toEqual([]);
+    expect(conclude(combinationsFindings(report, parseCfg('')), { strict: true }).verdict).toBe('ok');
   });
 
   it('report the depth of an unfinished search, and cache it', async () => {
