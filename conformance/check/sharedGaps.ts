@@ -23,6 +23,8 @@ export interface SharedGap {
   readonly key: string;
   /** The number of models that could close the gap, including this one. */
   readonly models: number;
+  /** The names of those models. */
+  readonly names: readonly string[];
 }
 
 interface ListedModel {
@@ -37,15 +39,28 @@ export function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
   return { ...found, text, accepted: 'left to the other models of models.json' };
 }
 
-/** The gaps that no model closes, each once. `shared` has those of all models that were checked. */
-export function gapsOfAllModels(shared: readonly SharedGap[]): Gap[] {
+/**
+ * The gaps that no model has closed, each once. `shared` has those of all models that were checked.
+ * A gap is accepted if one of the `unsearched` models may yet close it.
+ */
+export function gapsOfAllModels(
+  shared: readonly SharedGap[],
+  unsearched: ReadonlySet<string> = new Set(),
+): Gap[] {
   return shared.flatMap((each) => {
     const same = shared.filter(({ key }) => key === each.key);
-    return same[0] === each && same.length >= each.models ? [each.gap] : [];
+    if (same[0] !== each) return [];
+    if (same.length >= each.models) return each.gap;
+    const { length: pending } = each.names.filter((name) => unsearched.has(name));
+    const accepted = 'left to the models of models.json that were not searched completely';
+    return same.length + pending >= each.models ? { ...gapOfOneModel(each), accepted } : [];
   });
 }
 
-/** Returns the models of the models.json that lists the checked cfg, or none. */
+/**
+ * Returns the models of the models.json that lists the checked cfg, or none. One that is expected
+ * to fail establishes nothing, and so cannot close a gap.
+ */
 function listedModels({ options, original }: CheckContext): ListedModel[] {
   const { cfg } = options.originalFiles ?? original.files;
   const folder = resolve(dirname(cfg));
@@ -54,9 +69,10 @@ function listedModels({ options, original }: CheckContext): ListedModel[] {
   const models = readModels(manifest).models.map((row) => ({
     module: rootModule(folder, row),
     cfg: resolve(folder, row.cfg),
+    mustPass: row.expect.verdict === 'ok',
   }));
   return models.some((each) => each.cfg === resolve(cfg))
-    ? models.filter((each) => existsSync(each.cfg))
+    ? models.filter((each) => each.mustPass && existsSync(each.cfg))
     : [];
 }
 
@@ -69,11 +85,14 @@ function share(
   const { cfg } = context.options.originalFiles ?? context.original.files;
   const key = JSON.stringify([found.id, resolve(dirname(cfg)), place]);
   try {
-    return { gap: found, key, models: listedModels(context).filter(couldClose).length };
+    const names = listedModels(context)
+      .filter(couldClose)
+      .map((model) => basename(model.cfg, '.cfg'));
+    return { gap: found, key, models: names.length, names };
   } catch (error) {
     // `verify` reports the mistakes of other models. They do not concern the check of this one.
     if (error instanceof UsageError || error instanceof SpecError)
-      return { gap: found, key, models: 0 };
+      return { gap: found, key, models: 0, names: [] };
     throw error;
   }
 }

@@ -48,12 +48,13 @@ interface Part extends Findings {
 export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherProblem[] } {
   const { project, results, complete, interrupted } = run;
   const checkedDirectories = new Set(results.map(({ directory }) => directory));
+  const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
   const directories = project.directories.filter(
-    ({ room }) => complete && checkedDirectories.has(room),
+    ({ room }) => isUnfiltered && checkedDirectories.has(room),
   );
   const parts: Part[] = [
     ...results.map(taskFindings),
-    { claims: [], gaps: gapsOfAllModels(results.flatMap(({ sharedGaps = [] }) => sharedGaps)) },
+    sharedFindings(run),
     ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
     ...controlFindings(run),
     ...results.flatMap(({ errors, directory, findings }) =>
@@ -71,6 +72,14 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
 }
 
 const noFindings: Findings = { claims: [], gaps: [] };
+
+function sharedFindings({ project, models, results }: Run): Findings {
+  const unsearched = new Set(project.models.map(({ name }) => name));
+  for (const { name, mode, verdict } of models)
+    if (verdict === 'ok' && (mode === 'check' || mode === 'liveness')) unsearched.delete(name);
+  const shared = results.flatMap(({ sharedGaps = [] }) => sharedGaps);
+  return { claims: [], gaps: gapsOfAllModels(shared, unsearched) };
+}
 
 function violated(kind: Claim['kind'], name: string, subject: string, text: string): Findings {
   const violation = text.split('\n', 1)[0]!;

@@ -164,5 +164,13 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     expect(gapsOfAllModels([...small.sharedGaps, ...larger.sharedGaps])).toMatchObject([
       { id: 'action-never-taken', name: 'Drain' },
     ]);
+    expect(gapsOfAllModels(small.sharedGaps, new Set(['Larger']))).toMatchObject([
+      { id: 'action-never-taken', accepted: expect.any(String) as string },
+    ]);
+
+    const failing = { ...models[1], expect: { verdict: 'violation' } };
+    writeFileSync(join(folder, 'models.json'), JSON.stringify({ models: [models[0], failing] }));
+    const alone = await check(join(folder, 'Small.cfg'));
+    expect(conclude(alone.findings, { strict: true }).verdict).toBe('unknown');
   });
 });

@@ -11,7 +11,7 @@ afterAll(() => project.remove());
 const room = { specs: 'specs', binding: 'test/register.ts' };
 const checkedOnly = { ...toyModel, replay: false, tours: false };
 
-async function verify(config: object, models: object[], files = {}) {
+async function verify(config: object, models: object[], files = {}, flags: string[] = []) {
   project.write({
     ...toyFiles,
     'bisim.config.ts': `export default ${JSON.stringify({ parallel: 1, ...config })};`,
@@ -19,7 +19,7 @@ async function verify(config: object, models: object[], files = {}) {
     ...files,
   });
   const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-  const { stdout, exitCode } = await runInProcess(project, ['verify', '--json'], environment);
+  const { stdout, exitCode } = await runInProcess(project, ['verify', '--json', ...flags], environment);
   const report = verifyReportSchema.parse(JSON.parse(stdout));
   const open = (report.gaps ?? []).filter(({ accepted }) => accepted === undefined);
   return { report, exitCode, ids: open.map(({ id }) => id) };
@@ -27,10 +27,11 @@ async function verify(config: object, models: object[], files = {}) {
 
 describe.skipIf(!hasJava)('verify', () => {
   it('is inconclusive if no model runs a binding', async () => {
-    expect(await verify({ rooms: [room] }, [checkedOnly])).toMatchObject({
-      exitCode: 4,
-      ids: ['unchecked-binding', 'unlisted-mutants'],
-    });
+    for (const flags of [[], ['--only', 'specs']])
+      expect(await verify({ rooms: [room] }, [checkedOnly], {}, flags)).toMatchObject({
+        exitCode: 4,
+        ids: ['unchecked-binding', 'unlisted-mutants'],
+      });
   });
 
   it('lists code that nothing binds, and fails for that only in a strict project', async () => {
