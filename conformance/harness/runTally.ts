@@ -1,5 +1,6 @@
 /** Adds up the runs of one harness into its report and its findings. */
 import type { HarnessRun, ModelBehaviour } from '../binding/harness.ts';
+import { comparedResults, recordingGaps } from '../history/evidence.ts';
 import type { DeclaredHarness } from '../model/project.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import { deviationText } from '../report/harnessText.ts';
@@ -52,7 +53,7 @@ export class RunTally {
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];
   #historyCount = 0;
-  #completedOperations = 0;
+  #comparedResults = 0;
   #sample: HistorySample | undefined;
 
   constructor(harness: DeclaredHarness, tier: TierSelection) {
@@ -90,7 +91,9 @@ export class RunTally {
   async #addHistory(title: string, { history = [], historyResult }: CheckedRun): Promise<void> {
     if (historyResult === undefined) return;
     this.#historyCount += 1;
-    this.#completedOperations += history.filter(({ status }) => status === 'ok').length;
+    this.#comparedResults += comparedResults(historyResult);
+    for (const { id, text, name, count } of recordingGaps(historyResult))
+      this.addGap(id, text, { name, count });
     const { verdict, reason = '' } = historyResult;
     const source = `${this.#harness.name}, ${title}`;
     if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source);
@@ -150,7 +153,7 @@ export class RunTally {
   #findings(): Findings {
     const violation = this.failures[0]?.split('\n', 1)[0];
     const runs = this.#claim('rule', 'whole-system runs', this.#runCount);
-    const histories = this.#claim('history', 'whole-system histories', this.#completedOperations);
+    const histories = this.#claim('history', 'whole-system histories', this.#comparedResults);
     const claims = [
       { ...runs, ...(violation !== undefined && { violation }) },
       ...(this.#historyCount > 0 ? [histories] : []),

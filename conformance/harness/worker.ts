@@ -5,7 +5,7 @@
 import { workerData } from 'node:worker_threads';
 import { z } from 'zod';
 import type { Harness, HarnessRun, ModelBehaviour } from '../binding/harness.ts';
-import { checkLinearizable, type HistoryResult } from '../history/linearizability.ts';
+import { checkLinearizable, type CheckedHistory } from '../history/linearizability.ts';
 import { kv } from '../history/models/kv.ts';
 import { HistoryError, type Operation } from '../history/operation.ts';
 import { createJobHandler } from '../model/workerJob.ts';
@@ -46,7 +46,7 @@ export interface HarnessDescription extends Pick<Harness, 'fast' | 'long'> {
 
 export interface CheckedRun extends HarnessRun {
   /** Present if the run returned a history that is not empty. */
-  readonly historyResult?: HistoryResult;
+  readonly historyResult?: CheckedHistory;
 }
 
 const callable = z.custom((value) => typeof value === 'function', 'expected a function');
@@ -138,7 +138,7 @@ function performJob(
   return job.kind === 'run' ? harness.run!(job.seed) : harness.controls[job.name]!();
 }
 
-function checkHistory(history: readonly Operation[]): HistoryResult {
+function checkHistory(history: readonly Operation[]): CheckedHistory {
   try {
     return checkLinearizable(history, kv);
   } catch (error) {

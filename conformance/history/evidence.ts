@@ -118,6 +118,19 @@ export function readingGaps({
   return gaps;
 }
 
+/**
+ * The gaps that show a fault in how operations are recorded. The others may be due to chance if the
+ * history is only one of many short ones.
+ */
+export function recordingGaps({ gaps }: HistoryFindings): Gap[] {
+  return gaps.filter(({ id }) => id === 'ignored-result' || id === 'ignored-field');
+}
+
+/** The number of results that could have shown the history to be inconsistent. */
+export function comparedResults({ claims }: HistoryFindings): number {
+  return claims.find(({ kind }) => kind === 'history')?.evidence ?? 0;
+}
+
 /** Adds gaps to a result that no policy has concluded yet. */
 export function withGaps<Result extends HistoryFindings>(
   result: Result,

@@ -7,10 +7,11 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { edgeTours, pathTree } from '../graph/tour.ts';
+import { comparedResults, recordingGaps } from '../history/evidence.ts';
 import { historyOf, type Operation } from '../history/operation.ts';
 import { checkRunHistory, sampleHistory, violationView } from '../report/historyView.ts';
 import type { HistorySample, HistoryView } from '../report/reportPage.ts';
-import { gap } from '../verdict/findings.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';
 import { type NegativeControl, negativeControl } from './negativeControls.ts';
@@ -59,8 +60,12 @@ class HistoryCheck {
   #behaviourCount = 0;
   #historyCount = 0;
   #undecidedCount = 0;
+  /** The results of reads and of conditional writes. */
+  #comparedCount = 0;
   readonly #problems: string[] = [];
   readonly #timelines: HistoryView[] = [];
+  /** By their text. */
+  readonly #gaps = new Map<string, Gap>();
   #sample: HistorySample | undefined;
   /** A history with a read, for the negative control. */
   #historyWithRead: readonly Operation[] | undefined;
@@ -94,6 +99,8 @@ class HistoryCheck {
     this.#historyWithRead ??= operations.some(isRead) ? operations : undefined;
     const result = checkRunHistory(operations);
     const { verdict, reason, operationsInvolved = operations } = result;
+    this.#comparedCount += comparedResults(result);
+    for (const each of recordingGaps(result)) this.#gaps.set(each.text, each);
     if (verdict === 'unknown') this.#undecidedCount += 1;
     const title = `${this.context.settings.histories}, behaviour ${this.#behaviourCount}`;
     if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, operations, title);
@@ -124,7 +131,10 @@ class HistoryCheck {
       paths,
       steps: 0,
       failures: [],
-      gaps: this.#historyWithRead ? [] : [gap('histories-not-checked', 'no history has a read')],
+      gaps: [
+        ...(this.#comparedCount > 0 ? [] : [gap('histories-not-checked', 'no history has a read')]),
+        ...this.#gaps.values(),
+      ],
       knownBad: failed ? [] : this.#negativeControls(),
       histories: { count, problems, shown: this.#timelines, sample: this.#sample },
     };

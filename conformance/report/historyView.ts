@@ -3,7 +3,7 @@
  * violation, or a short excerpt of an accepted history.
  */
 import { showValue } from '../history/interner.ts';
-import { checkLinearizable, type HistoryResult } from '../history/linearizability.ts';
+import { checkLinearizable, type CheckedHistory, type HistoryResult } from '../history/linearizability.ts';
 import { kv } from '../history/models/kv.ts';
 import type { Operation } from '../history/operation.ts';
 import { callText } from '../history/why/operationText.ts';
@@ -21,7 +21,7 @@ const labelLengthMax = 64;
 /** Only the start of a long history is searched for a sample. */
 const searchedOperationsMax = 1_000;
 
-export function checkRunHistory(operations: readonly Operation[]): HistoryResult {
+export function checkRunHistory(operations: readonly Operation[]): CheckedHistory {
   return checkLinearizable(operations, kv, { maxSteps: historyStepsMax });
 }
 

@@ -104,6 +104,11 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(passed.report.harnesses).toMatchObject([{ verdict: 'ok', histories: 3 }]);
     expect(readPage()).toMatch(/A linearizable client history[^]*from whole, run 1 /);
 
+    const ignored = await verify(runReading('false', 'delete'), args);
+    expect(ignored.report.gaps).toContainEqual(
+      expect.objectContaining({ id: 'ignored-result', subject: 'whole', name: 'delete' }),
+    );
+
     const stale = await verify(runReading('null'), args);
     expect([stale.exitCode, stale.report.problems[0]]).toEqual([
       1,
@@ -165,6 +170,13 @@ describe.skipIf(!hasJava)('a harness', () => {
       'no operation of its histories completes',
       `run: async () => ({ counts: {}, history: [
         { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: null, status: 'info' },
+      ] }),`,
+      /history/,
+    ],
+    [
+      'its histories have only writes',
+      `run: async () => ({ counts: {}, history: [
+        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 1, status: 'ok' },
       ] }),`,
       /history/,
     ],
