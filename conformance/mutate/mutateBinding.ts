@@ -17,6 +17,7 @@ import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { projectRoot } from '../model/specFiles.ts';
 import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
+import { bindingGaps } from '../replay/findings.ts';
 import { runThenClose } from '../replay/running/instance.ts';
 import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
 import { Cache } from '../sources/cache.ts';
@@ -29,6 +30,7 @@ import { prepareModel } from '../spec/graphOf.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import { defaultLimits } from '../runtime/limits.ts';
 import { conclude } from '../verdict/conclude.ts';
+import { mergeFindings, withSubject } from '../verdict/findings.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { applyEdit, diffOf, type Mutant, type MutatedFile, randomSample } from './edit.ts';
 import { mutationFindings } from './findings.ts';
@@ -158,8 +160,12 @@ async function runMutationTests(
     '--max': sampledMutants.length < allMutants.length,
   }).flatMap(([flag, isGiven]) => (isGiven ? flag : []));
   const findings = mutationFindings(binding.name, files.name, rows, { flags, emptyParts });
+  // What the model and the binding leave out qualifies only a pass.
+  const baselineGaps =
+    holes === 0 && killed > 0 ? [...model.findings.gaps, ...bindingGaps(binding)] : [];
+  const baseline = withSubject({ claims: [], gaps: baselineGaps }, files.name);
   const { verdict, claims, gaps, strict } = conclude(
-    { ...findings, isInterrupted: signal.aborted },
+    { ...mergeFindings([findings, baseline]), isInterrupted: signal.aborted },
     policy,
   );
   return {

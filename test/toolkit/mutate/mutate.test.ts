@@ -256,6 +256,14 @@ describe('mutants of a spec', () => {
     ]);
   }, 240_000);
 
+  it('pass with the gaps of their model and binding', async () => {
+    const { report, exitCode } = await mutate({ spec: true, only: ['comparison@specs/Gate.tla:10'] });
+    expect(exitCode).toBe(0);
+    expect(report.gaps).toContainEqual(
+      expect.objectContaining({ id: 'hidden-variable', name: 'noted' }),
+    );
+  }, 240_000);
+
   it('are not killed by a failure to evaluate them', async () => {
     const only = ['off-by-one@specs/Ring.tla:6', 'Rnig.tla'];
     const { report, exitCode } = await mutate({ spec: true, only }, undefined, 'test/ring.ts');
