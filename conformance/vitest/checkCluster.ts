@@ -5,6 +5,7 @@ import { fuzzCluster, type ClusterSource, type FuzzClusterOptions } from '../fuz
 import { gapsText } from '../report/conclusionText.ts';
 import { fuzzText } from '../report/fuzzText.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
+import { terminalText } from '../report/terminalText.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
 
@@ -20,7 +21,7 @@ export async function checkCluster<Node, Message>(
   const isSource = 'file' in cluster || 'exec' in cluster || 'cluster' in cluster;
   const report = await fuzzCluster(isSource ? cluster : { cluster }, { ...options, from });
   if (report.verdict !== 'ok') throw new ConformanceError(fuzzText(report).trimEnd());
-  const gaps = gapsText(report);
+  const gaps = terminalText(gapsText(report));
   if (gaps !== '') process.stderr.write(`${report.cluster}:\n${gaps}`);
   return report;
 }
