@@ -45,7 +45,6 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { gapOfOneModel, neverTakenActions, type SharedGap } from './sharedGaps.ts';
 import {
   caveatText,
-  differentTranslation,
   gapsAmong,
   lintText,
   modelNotes,
@@ -366,7 +365,7 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   const jar = await jarFor(options);
   const { signal } = options;
   const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
-  const translationGaps = (await requireCurrentTranslations(source)).map(differentTranslation);
+  const translationGaps = await requireCurrentTranslations(source);
   const original = { ...input, gaps: [...input.gaps, ...translationGaps] };
   return {
     options: { ...options, files },

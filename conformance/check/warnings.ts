@@ -133,11 +133,6 @@ export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
   ];
 }
 
-export function differentTranslation(path: string): Gap {
-  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it`;
-  return gap('different-translation', text, { name: basename(path, '.tla') });
-}
-
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */
 function duplicateConstantWarnings({ constants }: Cfg): string[] {
   const lastValues = new Map<string, string>();

@@ -201,7 +201,8 @@ function strategyGaps({ gaps, schedules }: Comparison): Gap[] {
 }
 
 function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
-  const gaps: Gap[] = [];
+  // In the other modes, the check of the model has these gaps.
+  const gaps = settings.mode === 'guided' ? [...(run.target.guided?.translationGaps ?? [])] : [];
   const refusals = uncheckedRefusals(run, settings);
   if (refusals !== undefined) {
     const { reason, ...details } = refusals;

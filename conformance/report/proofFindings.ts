@@ -1,4 +1,4 @@
-/** The claims and gaps of a proof. They follow from its report alone. */
+/** The claims and gaps of a proof. */
 import { gap, withSubject, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
 import type { ObligationReport, ProofReport } from './schemas/proveReport.ts';
 
@@ -10,6 +10,8 @@ export interface ProofContext {
   readonly propertiesReason?: string | undefined;
   /** In `verify`, a proof passes only if the solver also showed that every action can be enabled. */
   readonly needsEveryAction?: boolean;
+  /** The PlusCal algorithms that differ from their translations. */
+  readonly translationGaps?: readonly Gap[] | undefined;
 }
 
 type Constant = ProofReport['constants'][number];
@@ -130,6 +132,7 @@ export function proofFindings(proof: ProofReport, context: ProofContext): Findin
   if (proof.result === 'undecided') gaps.unshift(undecidedGap(proof));
   if (proof.result !== 'proved') return withSubject({ claims, gaps }, subject);
 
+  gaps.push(...(context.translationGaps ?? []));
   gaps.push(...scopeGaps(proof, scopeReason), ...propertyGaps(proof, propertiesReason));
   for (const { kind, name, answer } of proof.satisfiability) {
     if (kind !== 'action') continue;

@@ -4,7 +4,7 @@ import { formatSeconds } from './columns.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { proofFindings } from './proofFindings.ts';
+import { proofFindings, type ProofContext } from './proofFindings.ts';
 import {
   failedObligations,
   failureText,
@@ -89,7 +89,7 @@ export function confirmedCounterexamples(
   });
 }
 
-interface ProveOutcomeOptions {
+interface ProveOutcomeOptions extends Pick<ProofContext, 'translationGaps'> {
   readonly origin?: FailureOrigin;
   readonly policy?: GapPolicy;
   /** Whether the user named the properties. */
@@ -99,11 +99,12 @@ interface ProveOutcomeOptions {
 export function proveOutcome(
   files: { readonly spec: string; readonly cfg: string },
   proof: ProofReport,
-  { origin, policy, hasPropertyFlag }: ProveOutcomeOptions = {},
+  { origin, policy, hasPropertyFlag, translationGaps }: ProveOutcomeOptions = {},
 ): Outcome {
   const module = basename(files.spec, '.tla');
   const findings = proofFindings(proof, {
     subject: module,
+    translationGaps,
     scopeReason: 'requested with --any, --fixed or --finite',
     propertiesReason: hasPropertyFlag === true ? 'requested with --property' : undefined,
   });

@@ -12,6 +12,7 @@ import { shellWord } from '../sources/shellWord.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { UsageError } from '../sources/usageError.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { jarFor, type JarOptions } from './jar.ts';
 import { makeStage, type GeneratedModule } from './stage.ts';
 import { translate } from './translate.ts';
@@ -75,12 +76,17 @@ export async function compareWithAlgorithms(spec: Spec): Promise<ComparedTransla
   return compared;
 }
 
-/** Throws if a translation is stale. Returns the paths of those that differ for another reason. */
-export async function requireCurrentTranslations(spec: Spec): Promise<string[]> {
+function differentTranslation(path: string): Gap {
+  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it`;
+  return gap('different-translation', text, { name: basename(path, '.tla') });
+}
+
+/** Throws if a translation is stale. Returns a gap for each that differs for another reason. */
+export async function requireCurrentTranslations(spec: Spec): Promise<Gap[]> {
   const compared = await compareWithAlgorithms(spec);
   const stale = compared.find(({ status }) => status === 'stale');
   if (stale === undefined)
-    return compared.filter(({ status }) => status === 'different').map(({ path }) => path);
+    return compared.filter(({ status }) => status === 'different').map(({ path }) => differentTranslation(path));
   throw new UsageError(
     'stale-translation',
     `the PlusCal algorithm in ${relative('', stale.path)} has changed since its last translation`,

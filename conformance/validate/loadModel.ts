@@ -26,9 +26,11 @@ import { readSources, type TextAt } from '../spec/sourceText.ts';
 import { spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { type JarOptions, getJar } from '../tlc/jar.ts';
 import { cfgText } from '../tlc/cfgText.ts';
+import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
 import { specOrder } from '../tlc/stringOrder/specOrder.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
+import type { Gap } from '../verdict/findings.ts';
 
 interface ModelSource {
   readonly module: string;
@@ -64,6 +66,8 @@ export interface LoadedModel {
    * The order of strings under which the model is checked, which determines the result of CHOOSE.
    */
   readonly stringOrder: readonly string[];
+  /** The PlusCal algorithms that differ from their translations. */
+  readonly translationGaps: readonly Gap[];
 }
 
 const modelCacheKey = async (source: ModelSource, cfg: Cfg): Promise<string> =>
@@ -120,6 +124,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
     })),
     unsupported,
     stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
+    translationGaps: await requireCurrentTranslations(source),
   };
 }
 

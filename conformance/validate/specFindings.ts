@@ -16,7 +16,8 @@ interface SpecFindingsInput {
 
 export function specFindings(input: SpecFindingsInput): Findings {
   const subject = input.target.files.name;
-  const parts = [propertyFindings(input), actionFindings(input)];
+  const translation = { claims: [], gaps: input.plan.model.translationGaps };
+  const parts: Part[] = [translation, propertyFindings(input), actionFindings(input)];
   return {
     claims: parts.flatMap(({ claims }) =>
       claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),

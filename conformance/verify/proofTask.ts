@@ -20,6 +20,7 @@ import { proofFindings } from '../report/proofFindings.ts';
 import { proofSummary } from '../report/proofText.ts';
 import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
+import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { ProofTask, TaskResult } from './task.ts';
@@ -75,8 +76,10 @@ async function proveWithMutants(
   taskContext: ProofTaskContext,
 ): Promise<TaskResult> {
   const { proof, context, prover, tools } = taskContext;
+  const request = await buildProofRequest(taskContext);
+  const translationGaps = await requireCurrentTranslations(request.source);
   const { report } = await proveWithStoredHints(
-    { ...(await buildProofRequest(taskContext)), skipInstance: true },
+    { ...request, skipInstance: true },
     prover,
     context.record && existsSync(hintsPath(proof.module)),
   );
@@ -84,6 +87,7 @@ async function proveWithMutants(
     subject: proof.name,
     scopeReason: 'not listed under "any" in models.json',
     needsEveryAction: true,
+    translationGaps,
   });
   const verifiedProof = {
     name: proof.name,

@@ -23,6 +23,7 @@ import type { Translation } from '../../smt/translation.ts';
 import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { requireCurrentTranslations } from '../../tlc/currentTranslation.ts';
 import type { CommandContext } from '../command.ts';
 import type { ProveFlags } from '../prove.ts';
 
@@ -91,6 +92,7 @@ export async function runProve(
         cfg,
         flags.assume,
       );
+      const translationGaps = await requireCurrentTranslations(input.source);
       const invariants = [...new Set(flags.invariant)];
       const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
       const uses = Object.fromEntries(flags.uses ?? []);
@@ -118,6 +120,7 @@ export async function runProve(
       return proveOutcome(files, proof.report, {
         origin: originOf({ module, cfg, libraryPaths }),
         policy,
+        translationGaps,
         hasPropertyFlag: flags.property !== undefined,
       });
     } finally {

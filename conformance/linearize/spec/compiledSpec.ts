@@ -15,6 +15,8 @@ import { SpecError } from '../../spec/specError.ts';
 import { levelOf, spanLocation, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
 import { EngineSystem, fixedTable } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
+import { requireCurrentTranslations } from '../../tlc/currentTranslation.ts';
+import type { Gap } from '../../verdict/findings.ts';
 import type { Signature } from './mapping.ts';
 
 export interface CompiledSpec extends Signature {
@@ -26,6 +28,8 @@ export interface CompiledSpec extends Signature {
    */
   readonly ranges: ReadonlyMap<string, readonly (RangeAction | undefined)[]>;
   readonly cfg: Cfg;
+  /** The PlusCal algorithms that differ from their translations. */
+  readonly translationGaps: readonly Gap[];
 }
 
 /**
@@ -89,7 +93,8 @@ export async function compileSpec(
     { ...source, cfgText: text },
     fixedTable(allActions, specActions),
   );
-  return { system, ranges, actions, variables: system.variables, cfg };
+  const translationGaps = await requireCurrentTranslations(source);
+  return { system, ranges, actions, variables: system.variables, cfg, translationGaps };
 }
 
 /**

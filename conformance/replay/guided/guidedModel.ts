@@ -15,7 +15,9 @@ import { UsageError } from '../../sources/usageError.ts';
 import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
 import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
+import { requireCurrentTranslations } from '../../tlc/currentTranslation.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
+import type { Gap } from '../../verdict/findings.ts';
 
 export interface GuidedModel {
   readonly source: SpecSource;
@@ -27,6 +29,8 @@ export interface GuidedModel {
   readonly facts: ModelFacts;
   /** The time and memory limits for evaluating one state. */
   readonly allowance: Allowance;
+  /** The PlusCal algorithms that differ from their translations. */
+  readonly translationGaps: readonly Gap[];
 }
 
 export async function loadGuidedModel(
@@ -64,5 +68,6 @@ export async function loadGuidedModel(
     warnings: runArguments.warnings ?? [],
   };
   const allowance = { timeoutMs, memoryMb };
-  return { source, cfgText: readCfgText(cfg), bound, prepared, facts, allowance };
+  const translationGaps = await requireCurrentTranslations({ ...source, signal });
+  return { source, cfgText: readCfgText(cfg), bound, prepared, facts, allowance, translationGaps };
 }

@@ -123,6 +123,29 @@ describe.skipIf(!hasJava)('check --translate', () => {
     longTimeoutMs,
   );
 
+  it('lists a translation without a checksum as a gap of proofs and validations, if it differs', async () => {
+    const path = join(folder, 'Edited.tla');
+    const spec = countingSpec(3).replace('Count', 'Edited');
+    writeFileSync(path, spec);
+    writeFileSync(join(folder, 'Edited.cfg'), 'SPECIFICATION Spec');
+    await bisim('check', 'Edited.tla', '--checker', 'engine', '--write-translation');
+    const edited = readFileSync(path, 'utf8')
+      .replace(/TRANSLATION \(chksum.*/, 'TRANSLATION')
+      .replace('x < 3 do', 'x < 4 do')
+      .replace(/^====/m, 'TypeOK == x \\in 0..3 /\\ pc \\in {"Up", "Done"}\n====');
+    writeFileSync(path, edited);
+    const header = '{"bisim":"trace","version":1,"process":"p"}';
+    writeFileSync(join(folder, 'run.ndjson'), `${header}\n{"action":"Up","changed":{"x":1}}\n`);
+    for (const args of [
+      ['prove', 'Edited.tla', '--invariant', 'TypeOK'],
+      ['validate', 'Edited.tla', 'run.ndjson'],
+    ]) {
+      const { out, err } = await bisim(...args, '--json');
+      const { gaps = [] } = JSON.parse(out) as CheckReport;
+      expect(gaps.map(({ id }) => id), out + err).toContain('different-translation');
+    }
+  }, 120_000);
+
   it('uses no stale translation, even of an extended module and with a warm cache', async () => {
     const inner = join(folder, 'Inner.tla');
     writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
