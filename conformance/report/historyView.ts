@@ -3,7 +3,11 @@
  * violation, or a short excerpt of an accepted history.
  */
 import { showValue } from '../history/interner.ts';
-import { checkLinearizable, type CheckedHistory, type HistoryResult } from '../history/linearizability.ts';
+import {
+  checkLinearizable,
+  type CheckedHistory,
+  type HistoryResult,
+} from '../history/linearizability.ts';
 import { kv } from '../history/models/kv.ts';
 import type { Operation } from '../history/operation.ts';
 import { callText } from '../history/why/operationText.ts';

@@ -86,7 +86,9 @@ export async function requireCurrentTranslations(spec: Spec): Promise<Gap[]> {
   const compared = await compareWithAlgorithms(spec);
   const stale = compared.find(({ status }) => status === 'stale');
   if (stale === undefined)
-    return compared.filter(({ status }) => status === 'different').map(({ path }) => differentTranslation(path));
+    return compared
+      .filter(({ status }) => status === 'different')
+      .map(({ path }) => differentTranslation(path));
   throw new UsageError(
     'stale-translation',
     `the PlusCal algorithm in ${relative('', stale.path)} has changed since its last translation`,

@@ -193,7 +193,9 @@ describe.skipIf(!hasJava)('generated models', () => {
     toy.write({ 'specs/Payment-None.cfg': cfg('= 0', '{s1}', 'TRUE') });
     const report = await check(entry, [listedModel('OneServer'), listedModel('None')]);
     expect(report.generated).toEqual([]);
-    expect(conclude(combinationsFindings(report, parseCfg('')), { strict: true }).verdict).toBe('ok');
+    expect(conclude(combinationsFindings(report, parseCfg('')), { strict: true }).verdict).toBe(
+      'ok',
+    );
   });
 
   it('report the depth of an unfinished search, and cache it', async () => {

@@ -142,7 +142,10 @@ describe.skipIf(!hasJava)('check --translate', () => {
     ]) {
       const { out, err } = await bisim(...args, '--json');
       const { gaps = [] } = JSON.parse(out) as CheckReport;
-      expect(gaps.map(({ id }) => id), out + err).toContain('different-translation');
+      expect(
+        gaps.map(({ id }) => id),
+        out + err,
+      ).toContain('different-translation');
     }
   }, 120_000);
 

@@ -257,7 +257,10 @@ describe('mutants of a spec', () => {
   }, 240_000);
 
   it('pass with the gaps of their model and binding', async () => {
-    const { report, exitCode } = await mutate({ spec: true, only: ['comparison@specs/Gate.tla:10'] });
+    const { report, exitCode } = await mutate({
+      spec: true,
+      only: ['comparison@specs/Gate.tla:10'],
+    });
     expect(exitCode).toBe(0);
     expect(report.gaps).toContainEqual(
       expect.objectContaining({ id: 'hidden-variable', name: 'noted' }),

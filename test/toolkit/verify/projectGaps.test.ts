@@ -19,7 +19,11 @@ async function verify(config: object, models: object[], files = {}, flags: strin
     ...files,
   });
   const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-  const { stdout, exitCode } = await runInProcess(project, ['verify', '--json', ...flags], environment);
+  const { stdout, exitCode } = await runInProcess(
+    project,
+    ['verify', '--json', ...flags],
+    environment,
+  );
   const report = verifyReportSchema.parse(JSON.parse(stdout));
   const open = (report.gaps ?? []).filter(({ accepted }) => accepted === undefined);
   return { report, exitCode, ids: open.map(({ id }) => id) };
