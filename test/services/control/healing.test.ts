@@ -287,6 +287,28 @@ describe('a group with damaged replicas', () => {
     expect(isHealthy).toBe(false);
   });
 
+  it('retires a damaged log replica, but only while both other members are intact', () => {
+    const configuration = {
+      epoch: 2,
+      members: ['n1-1', 'n2-1', 'l1-2'],
+      storage: ['n1-1', 'n2-1'],
+    };
+    const statuses = {
+      n1: [replica('n1-1', { ...configuration, serving: true, phase: 'leader' })],
+      n2: [replica('n2-1', configuration)],
+      n3: failureTimeoutMs,
+      l1: [replica('l1-2', { ...configuration, role: 'log' })],
+    };
+    expect(planHealing(statuses, { damagedNodes: ['l1'] })).toEqual({
+      requests: [['l1', { kind: 'retire', replica: 'l1-2', epoch: 2 }]],
+      isHealthy: false,
+    });
+    expect(planHealing(statuses, { damagedNodes: ['l1', 'n2'] })).toEqual({
+      requests: [],
+      isHealthy: false,
+    });
+  });
+
   it('counts as unhealthy while a member is in doubt', () => {
     expect(planHealing(allUp, { nodesInDoubt: ['n2'] })).toEqual({
       requests: [],

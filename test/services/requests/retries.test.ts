@@ -109,6 +109,21 @@ it.each([
   },
 );
 
+it('a client finds the leader in a later call if silent nodes have used up its timeout', async () => {
+  const client = createClient(5, (port) => {
+    return { status: 'ok', value: 'v', leader: '', afterMs: port === 0 ? 1 : 60_000 };
+  });
+  const outcomes: unknown[] = [];
+  for (let call = 0; call < 5; call += 1) {
+    const outcome = client.get('k').catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(1.5 * timeoutMs);
+    outcomes.push(await outcome);
+  }
+  expect(outcomes[0]).toBeInstanceOf(Unavailable);
+  expect(outcomes.at(-1)).toBe('v');
+  client.close();
+});
+
 it('a write fails at once with an unknown outcome if the leader has evicted its token', async () => {
   let writes = 0;
   const client = createClient(1, (_, { group }) => {

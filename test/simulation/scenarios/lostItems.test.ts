@@ -8,6 +8,8 @@ import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts
 import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
+import { keyHashAtFraction, rangeKey } from '../../../src/storage/placement.ts';
+import { bankTable, booking, createBank } from '../bankRequests.ts';
 import { faultFreeTimes, withRegionFixture } from '../calmRegion.ts';
 import type { RegionFixture } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
@@ -34,7 +36,7 @@ function withTruncatedLogs(
       expect(replicaOn(fixture.region, id).state.log.base).toBeGreaterThan(0);
     await work(fixture, client);
   };
-  return withRegionFixture(run, undefined, 1, { ...faultFreeTimes, leaseMs: 500, limits });
+  return withRegionFixture(run, 120_000_000, 1, { ...faultFreeTimes, leaseMs: 500, limits });
 }
 
 const replicaOn = (region: SimulatedRegion, id: string) => region.machine(id).replica(1)!;
@@ -46,6 +48,16 @@ function restartWithoutItems(region: SimulatedRegion, ids: readonly string[]): v
     region.machine(id).setItemsAside();
     region.start(id);
   }
+}
+
+/** Takes every permit of a node, which then sends no snapshot until the result is called. */
+function withholdSnapshots(region: SimulatedRegion, id: string): () => void {
+  const { outgoing } = region.machine(id).node!.hosting!.copies;
+  const permits = Array.from({ length: 99 }, () => outgoing.createPermit());
+  for (const permit of permits) permit.acquire(() => undefined);
+  return () => {
+    for (const permit of permits) permit.release();
+  };
 }
 
 function statusesOf(region: SimulatedRegion): (NodeStatus | undefined)[] {
@@ -76,10 +88,7 @@ describe('a group whose members have lost their items', () => {
   it('commits writes with their votes, and reads none of their items, until they are rebuilt', () =>
     withTruncatedLogs(async ({ region, seconds }, client) => {
       const followers = storageNodes.filter((id) => id !== region.leader);
-      // With every permit taken, the leader sends no snapshot.
-      const { outgoing } = region.machine(region.leader).node!.hosting!.copies;
-      const permits = Array.from({ length: 99 }, () => outgoing.createPermit());
-      for (const permit of permits) permit.acquire(() => undefined);
+      const sendSnapshots = withholdSnapshots(region, region.leader);
       restartWithoutItems(region, followers);
       await client.put('new', 'value');
       for (let i = 0; i < 10; i += 1) expect(await client.eventualGet('a')).toBe('a');
@@ -88,9 +97,45 @@ describe('a group whose members have lost their items', () => {
       expect(followers.map((id) => region.machine(id).ready)).toEqual([false, false]);
       expect(statusOf(region).stuck).toBeUndefined();
       expect(findGroupsToRecover(region.config, statusesOf(region)).plans).toEqual([]);
-      for (const permit of permits) permit.release();
+      sendSnapshots();
       await seconds(5);
       expect(followers.map((id) => replicaOn(region, id).hasItems)).toEqual([true, true]);
+    }));
+
+  it('chooses a split, even in a new ballot, only with members that start the child', () =>
+    withTruncatedLogs(async ({ region, endpoints, seconds }) => {
+      await endpoints.askUntilDone('CreateTable', createBank);
+      for (const key of keys) await endpoints.askUntilDone('UpdateItem', booking(key, 1, 0));
+      const { splitter } = region.controls[0]!;
+      const { child: group } = await splitter.split(bankTable, keyHashAtFraction(1, 4));
+      for (const key of [...keys, ...keys.map((key) => key + key)])
+        await endpoints.askUntilDone('UpdateItem', booking(key, 2, 0));
+      await seconds(3);
+      const leaderNode = storageNodes.find((id) => region.machine(id).replica(group)!.serving)!;
+      const machine = region.machine(leaderNode);
+      const leader = machine.replica(group)!;
+      const followers = storageNodes.filter((id) => id !== leaderNode);
+      // The splitter has not yet heard that the followers are rebuilding.
+      const statuses = await splitter.statuses();
+      const sendSnapshots = withholdSnapshots(region, leaderNode);
+      restartWithoutItems(region, followers);
+      const splitting = splitter.split(bankTable, keyHashAtFraction(3, 8), statuses);
+      const isProposed = (): boolean =>
+        leader.state.log
+          .slice(leader.state.commit + 1)
+          .some((command) => command.kind === 'write' && command.key === rangeKey);
+      expect(await Promise.race([splitting, seconds(2)])).toBeUndefined();
+      expect(isProposed()).toBe(true);
+      const { round } = leader.state.ballot;
+      machine.proc!.runNow(() => leader.campaign());
+      await seconds(2);
+      expect(leader.state.ballot.round).toBeGreaterThan(round);
+      expect(followers.filter((id) => region.machine(id).replica(group)!.hasItems)).toEqual([]);
+      expect(isProposed()).toBe(true);
+      sendSnapshots();
+      const { child } = await splitting;
+      await seconds(5);
+      expect(storageNodes.some((id) => region.machine(id).replica(child)?.serving)).toBe(true);
     }));
 
   it('is reported as stuck while the archive cannot be read, and heals afterwards', () =>
@@ -123,28 +168,35 @@ describe('a member', () => {
       expect(replicaOn(region, machine.id).state.commit).toBe(commit);
     }));
 
-  it('is reported and replaced if its log has lost slots that the others have truncated', () =>
-    withTruncatedLogs(async ({ region, seconds }, client) => {
-      const machine = region.machine(storageNodes.find((id) => id !== region.leader)!);
-      // The member lacks the next writes, but the leader is told that it has them.
-      const leader = replicaOn(region, region.leader);
-      const { id } = replicaOn(region, machine.id).state.group;
-      region.kill(machine.id);
-      for (const key of keys) await client.put(key, key);
-      const { ballot, commit, epoch } = leader.state;
-      const leaderProcess = region.machine(region.leader).proc!;
-      leaderProcess.runNow(() => {
-        const nowMs = leaderProcess.clock.nowMs();
-        leader.receive({ type: 'accepted', ballot, from: id, length: commit }, machine.id, nowMs);
-        leader.receive({ type: 'kept', epoch, from: id, kept: commit }, machine.id, nowMs);
-      });
-      await seconds(1);
-      region.start(machine.id);
-      await seconds(15);
-      expect([...machine.damagedGroups]).toEqual([1]);
-      expect(replicaOn(region, machine.id).state.group.id).not.toBe(id);
-      expect(machine.ready).toBe(true);
-    }));
+  it.each(['kept', 'lost'])(
+    'is reported and replaced if it lacks truncated slots and has %s its items',
+    (items) =>
+      withTruncatedLogs(async ({ region, seconds }, client) => {
+        const machine = region.machine(storageNodes.find((id) => id !== region.leader)!);
+        // The member lacks the next writes, but the leader is told that it has them.
+        const leader = replicaOn(region, region.leader);
+        const { id } = replicaOn(region, machine.id).state.group;
+        region.kill(machine.id);
+        for (const key of keys) await client.put(key, key);
+        const { ballot, commit, epoch } = leader.state;
+        const leaderProcess = region.machine(region.leader).proc!;
+        leaderProcess.runNow(() => {
+          const nowMs = leaderProcess.clock.nowMs();
+          leader.receive({ type: 'accepted', ballot, from: id, length: commit }, machine.id, nowMs);
+          leader.receive({ type: 'kept', epoch, from: id, kept: commit }, machine.id, nowMs);
+        });
+        await seconds(1);
+        const sendSnapshots = withholdSnapshots(region, region.leader);
+        if (items === 'lost') machine.setItemsAside();
+        region.start(machine.id);
+        await seconds(1);
+        sendSnapshots();
+        await seconds(15);
+        expect([...machine.damagedGroups]).toEqual([1]);
+        expect(replicaOn(region, machine.id).state.group.id).not.toBe(id);
+        expect(machine.ready).toBe(true);
+      }),
+  );
 });
 
 describe('the status of a region', () => {

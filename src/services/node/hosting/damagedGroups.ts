@@ -48,11 +48,12 @@ export class DamagedGroups {
     this.#options.onDamaged?.(group, error);
   }
 
+  /** Excludes a replica that has stopped, since it rebuilds nothing and must be replaced. */
   get rebuildingReplicas(): readonly Replica[] {
     const { replicas, doubts } = this.#options;
     return [...this.#startedWithoutItems].flatMap((group) => {
       const replica = replicas.get(group) ?? doubts.replicaOf(group);
-      if (replica?.itemRebuild !== undefined) return [replica];
+      if (replica?.itemRebuild !== undefined && !this.has(group)) return [replica];
       this.#startedWithoutItems.delete(group);
       return [];
     });

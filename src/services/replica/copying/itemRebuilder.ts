@@ -8,6 +8,9 @@
  */
 import { install } from '../../../protocol/itemRebuild.ts';
 import type { State } from '../../../protocol/membership/state.ts';
+import { sameCommand } from '../../../protocol/replication/commandLog.ts';
+import type { Command } from '../../../protocol/replication/commandLog.ts';
+import type { Message } from '../../../protocol/replication/state.ts';
 import { rangeKey } from '../../../storage/placement.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
@@ -20,13 +23,28 @@ import { SnapshotReceiver } from './snapshotReceiver.ts';
  */
 const archiveDelayMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
 
-/** The slot of the first write to the group's key range that the log holds, which may be a split. */
+/** A write to the group's key range may be a split. */
+const isRangeWrite = (command: Command): boolean =>
+  command.kind === 'write' && command.key === rangeKey;
+
 function firstRangeWrite({ log }: State): number {
-  for (let slot = log.base + 1; slot <= log.length; slot += 1) {
-    const command = log.at(slot);
-    if (command.kind === 'write' && command.key === rangeKey) return slot;
-  }
+  for (let slot = log.base + 1; slot <= log.length; slot += 1)
+    if (isRangeWrite(log.at(slot))) return slot;
   return Infinity;
+}
+
+/**
+ * Whether a message would add a split to the log. A replica without items must ignore it, because
+ * it might never start the child, which would then lack the majority that chose the split.
+ */
+export function mayAddSplit({ log }: State, message: Message): boolean {
+  if (message.type === 'accept') return isRangeWrite(message.command);
+  if (message.type !== 'join') return false;
+  const isHeld = (slot: number, command: Command): boolean =>
+    slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
+  return message.entries.some(
+    (command, i) => isRangeWrite(command) && !isHeld(message.start + 1 + i, command),
+  );
 }
 
 export interface ArchiveRequest {
@@ -69,11 +87,12 @@ export class ItemRebuilder {
 
   /**
    * The slots after this one must be retained, to be applied to the copy. A copy that waits for its
-   * permit retains nothing, since a node may have thousands of groups to rebuild.
+   * permit retains only splits, since a node may have thousands of groups to rebuild.
    */
   get retainAfter(): number {
     const isCopying = this.#receiver?.hasStarted === true || this.#archiveCopy?.done !== undefined;
-    return isCopying ? this.#options.state().log.base : Infinity;
+    if (isCopying) return this.#options.state().log.base;
+    return this.#archiveCopy === undefined ? Infinity : firstRangeWrite(this.#options.state()) - 1;
   }
 
   tick(): void {
@@ -104,8 +123,8 @@ export class ItemRebuilder {
       sendTo,
       install: (slot, snapshotItems) => items.install(slot, snapshotItems),
       onDone: (received) => {
-        this.#receiver = undefined;
         this.#hasLeaderFailed = received === undefined || !this.#install();
+        this.#receiver = undefined;
       },
     });
   }
@@ -115,12 +134,12 @@ export class ItemRebuilder {
     const permit = semaphore.createPermit();
     this.#archiveCopy = { permit };
     const onDone = (error?: Error): void => {
+      if (error === undefined) this.#install();
       this.#archiveCopy = undefined;
       this.#archiveDueMs = nowMs() + archiveDelayMs(state());
       this.#hasLeaderFailed = false;
       this.archiveFailure = error?.message;
       permit.release();
-      if (error === undefined) this.#install();
     };
     permit.acquire(() => {
       const { signal } = this.#closing;
@@ -133,7 +152,10 @@ export class ItemRebuilder {
     });
   }
 
-  /** Returns false if the log does not continue from the copied items. */
+  /**
+   * Returns false if the log does not continue from the copied items. Call it while the copy still
+   * retains the log, because the floor may have passed the items' slot in the meantime.
+   */
   #install(): boolean {
     const { state, items, truncatableThrough, onRebuilt } = this.#options;
     if (this.#closing.signal.aborted) return false;

@@ -4,7 +4,7 @@
  * which the receiver's log continues, and `from` is the sender's epoch.
  */
 import { fc, it } from '@fast-check/vitest';
-import { describe, expect } from 'vitest';
+import { describe, expect, vi } from 'vitest';
 import { SnapshotReceiver } from '../../../../src/services/replica/copying/snapshotReceiver.ts';
 import type { ReceivedSnapshot } from '../../../../src/services/replica/copying/snapshotReceiver.ts';
 import {
@@ -205,6 +205,28 @@ describe('a snapshot transfer', () => {
 
   it('aborts if the sender does not respond', async () => {
     expect((await transferWithDelay(60_000)).result).toBe(undefined);
+  });
+
+  it('does not count against the limit of receivers once it has finished', async () => {
+    const { store, items } = await openItems();
+    items.apply(1, [write('k')]);
+    const served: string[] = [];
+    const sender = new SnapshotSender({
+      nowMs: () => 0,
+      snapshot: () => items.snapshot(),
+      metadata: () => ({ from: epochStart, base: 0, tokens }),
+      semaphore: new CopySemaphore(16),
+      onReadError: rethrow,
+      sendTo: (node) => served.push(node),
+    });
+    const nodes = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
+    for (const node of nodes) {
+      sender.answerRequest({ type: 'itemsRequest', copy: 0, after: null }, node);
+      await vi.waitFor(() => expect(served).toContain(node), { interval: 1, timeout: 4_000 });
+    }
+    expect(served).toEqual(nodes);
+    sender.close();
+    await store.close();
   });
 
   it('takes a new snapshot if the log has been truncated past the previous one', async () => {
