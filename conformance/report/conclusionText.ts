@@ -90,7 +90,7 @@ export function establishedTitle({ subject, bounds }: Established): string {
 
 /** Says what happened, without the id and the next step. */
 export function gapSentence({ subject, text, count }: Gap, namesSubject = true): string {
-  const prefix = namesSubject && subject !== undefined ? `${subject}: ` : '';
+  const prefix = namesSubject && subject ? `${subject}: ` : '';
   const [first = '', ...rest] = text.split('\n');
   return [`${prefix}${first}${count > 1 ? ` (${formatInteger(count)} times)` : ''}`, ...rest].join(
     '\n',

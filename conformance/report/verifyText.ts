@@ -19,6 +19,7 @@ import {
   groupedBy,
 } from './conclusionText.ts';
 import { clusterTable } from './fuzzText.ts';
+import { reachedGoalsText } from './goalText.ts';
 import { guidedSummary } from './guidedText.ts';
 import { harnessTable } from './harnessText.ts';
 import { proofSummary } from './proofText.ts';
@@ -156,6 +157,11 @@ function totals(report: VerifyReport): string[] {
           ]
         : [],
     ),
+    // The goals of a model that passed are among what it established.
+    ...models.flatMap(({ name, goals, verdict }) => {
+      const reached = verdict === 'ok' ? '' : reachedGoalsText(goals);
+      return rowIf(reached.length, 'Goals reached', `${name}: ${reached}`);
+    }),
     ...models.flatMap(({ name, schedules }) =>
       scheduleFacts(schedules, 'Schedules').map(([label, text], i) =>
         i === 0 ? [label, `${name}: ${text}`] : ['', `  ${text}`],
