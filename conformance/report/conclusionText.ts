@@ -25,7 +25,7 @@ export interface Established {
 const kindLabels: Readonly<Record<ClaimKind, string>> = {
   property: 'properties',
   action: 'actions',
-  binding: 'code conforms',
+  binding: 'bindings',
   rule: 'rules',
   operation: 'operations',
   history: 'histories',

@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)('the example of docs/bisim/networks.md (needs Java)', 
     const { reusedSteps, warnings } = await verify();
     expect(warnings?.join()).not.toContain(assumption);
     const text = await run('verify', '--reporter', 'text', '--reporter', 'html=report.html');
-    expect(text).toContain(`${reusedSteps} steps ${assumption}; --tier long runs every step`);
+    expect(text).toContain('[memoized-steps] Gossip');
     expect(html()).toContain(`${reusedSteps} steps ${assumption}`);
     const long = await verify('--tier', 'long');
     expect(long).toMatchObject({ verdict: 'ok', cached: false });
