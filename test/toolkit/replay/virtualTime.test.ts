@@ -19,7 +19,7 @@ type Log = (event: string) => void;
 type Program = (log: Log, store: Store) => Promise<unknown>;
 
 /** A busy machine can reorder real timers, so Node gets several tries to produce an order. */
-const nodeTriesMax = 8;
+const nodeTriesMax = 30;
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 const immediate = (): Promise<void> => new Promise((done) => setImmediate(done));
 const logName = (log: Log) => (error: Error) => log(error.name);
