@@ -175,9 +175,13 @@ function controlFindings({ results, models }: Run): Part[] {
     const text = 'no known-bad case was run, so nothing shows that the checks can fail';
     return [{ claims: [], gaps: [gap('unchecked-control', text)] }];
   }
+  // Whatever stopped a check, such as a full disk or a time limit, may have stopped a control too.
+  const couldRun =
+    results.every(({ errors }) => errors.length === 0) &&
+    models.every(({ verdict }) => verdict !== 'unknown');
   const accepted = ({ check, what }: NegativeControl): Part => {
     const text = `${check} did not reject a known-bad case: ${what}`;
-    return { ...violated('control', what, check, text), problem: { text } };
+    return { ...(couldRun ? violated('control', what, check, text) : noFindings), problem: { text } };
   };
   return controls.filter(({ rejected }) => !rejected).map(accepted);
 }
