@@ -181,7 +181,10 @@ function controlFindings({ results, models }: Run): Part[] {
     models.every(({ verdict }) => verdict !== 'unknown');
   const accepted = ({ check, what }: NegativeControl): Part => {
     const text = `${check} did not reject a known-bad case: ${what}`;
-    return { ...(couldRun ? violated('control', what, check, text) : noFindings), problem: { text } };
+    return {
+      ...(couldRun ? violated('control', what, check, text) : noFindings),
+      problem: { text },
+    };
   };
   return controls.filter(({ rejected }) => !rejected).map(accepted);
 }

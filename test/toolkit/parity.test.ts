@@ -144,6 +144,7 @@ const rows: readonly Row[] = [
     verdict: 'violation',
     expectedOutput: ['Raise', 'the dial is jammed'],
     appliesTo: [...replayingEntries, 'explore'],
+    long: true,
   },
   {
     title: 'code that never returns',
@@ -176,6 +177,7 @@ const rows: readonly Row[] = [
     reach: ['AtTop', 'Reset'],
     verdict: 'ok',
     appliesTo: ['check', ...goalEntries],
+    long: true,
   },
   {
     title: 'a goal that the model does not reach',
@@ -192,6 +194,7 @@ const rows: readonly Row[] = [
     verdict: 'inconclusive',
     expectedOutput: ['the code did not reach the goal Reset'],
     appliesTo: goalEntries,
+    long: true,
   },
   {
     title: 'a goal that the spec does not define',
@@ -257,8 +260,15 @@ const rows: readonly Row[] = [
     verdict: 'ok',
     expectedOutput: ['Dial.tla:15:12: this premise in Vacuous', '15 | Vacuous == level > 3'],
     appliesTo: searchingEntries,
+    long: true,
   },
-  { title: 'POSTCONDITION', cfg: 'POSTCONDITION Post', verdict: 'ok', appliesTo: allEntries },
+  {
+    title: 'POSTCONDITION',
+    cfg: 'POSTCONDITION Post',
+    verdict: 'ok',
+    appliesTo: allEntries,
+    long: true,
+  },
   {
     title: 'a false POSTCONDITION',
     cfg: 'POSTCONDITION Never',
@@ -325,6 +335,7 @@ const rows: readonly Row[] = [
     verdict: 'invalid',
     expectedOutput: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
     appliesTo: allEntries,
+    long: true,
   },
   {
     title: 'an unknown name in the cfg',
