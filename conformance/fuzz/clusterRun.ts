@@ -35,6 +35,8 @@ export class ClusterRun {
   readonly views = new Map<string, View>();
   /** The client operations. The index of each is its ID. */
   readonly history: ClientOperation[] = [];
+  /** The node that accepted each client operation. */
+  readonly servers: string[] = [];
   /** Only for a detailed run. */
   readonly timeline: Timeline | undefined;
   /** The message that each decision delivered, lost or duplicated, if any. */
@@ -230,6 +232,7 @@ export class ClusterRun {
       return: null,
       status: 'info',
     });
+    this.servers[id] = node;
     const isTaken = await this.call(
       op === 'write' ? { op, node, id, value } : { op, node, id },
       'client',

@@ -39,6 +39,8 @@ const electionFields = new Set(
 const internalRules = ['NextAboveMatch', 'MatchGrows'];
 const internalFields = ['next', 'match'];
 const networkFaults = ['overtake', 'drop', 'duplicate', 'reconnect', 'partition'];
+/** A node is silent by more than chance if its peers would have answered so many of its reads. */
+const expectedAnswersMin = 20;
 
 const claimKindByFailure: Readonly<Record<FuzzFailure['kind'], ClaimKind>> = {
   rule: 'rule',
@@ -92,6 +94,7 @@ class Accounting {
     this.addProgress();
     this.addWaivers();
     if (this.isComplete) {
+      this.addSilentNodes();
       this.addConstantFields();
       this.addMissingEvents();
     }
@@ -290,6 +293,18 @@ class Accounting {
         });
       const text = `${omitted} was not checked`;
       this.gaps.push(gap('run-cut-short', text, { name, accepted: `it is waived, so ${text}` }));
+    }
+  }
+
+  /** An unanswered write is still checked, once a read or a view shows it. */
+  private addSilentNodes(): void {
+    const { readsByNode, eventCounts } = this.totals;
+    const answers = [...readsByNode.values()].reduce((sum, { answered }) => sum + answered, 0);
+    for (const [name, { accepted, answered }] of readsByNode) {
+      if (answered > 0 || accepted === 0) continue;
+      if ((accepted * answers) / eventCounts['read']! < expectedAnswersMin) continue;
+      const text = `node ${name} accepted ${formatInteger(accepted)} reads, and answered none`;
+      this.gaps.push(gap('silent-node', text, { name }));
     }
   }
 

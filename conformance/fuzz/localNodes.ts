@@ -11,6 +11,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { gap, type Gap } from '../verdict/findings.ts';
 import type { ClientReply, Cluster } from './cluster.ts';
 import { copyView } from './copyView.ts';
+import { Disk, DiskAudit } from './diskAudit.ts';
 import { descriptionSchema, NodeError, nodesMax, protocolVersion } from './protocol.ts';
 import type { ClientAnswer, Description, NodeRequest, Nodes } from './protocol.ts';
 import type { Reply, ResetRequest, SentMessage } from './protocol.ts';
@@ -24,8 +25,9 @@ export function isCluster(value: unknown): value is AnyCluster {
 
 interface Host {
   readonly runtime: SubjectRuntime;
-  readonly disk: Map<string, unknown>;
+  readonly disk: Disk;
   node: unknown;
+  send?: (to: string, message: unknown) => void;
   /** The latest copy of the node's view. */
   view?: unknown;
   /** The pending promises of a stopped node may still continue, but must have no effect. */
@@ -45,6 +47,7 @@ export class LocalNodes implements Nodes {
   private hasLeftTimers = false;
   private hasTimePassed = false;
   private hasUsedDisk = false;
+  private readonly diskAudit = new DiskAudit();
   private messages: unknown[] = [];
   private sent: SentMessage[] = [];
   private answers: ClientAnswer[] = [];
@@ -65,6 +68,7 @@ export class LocalNodes implements Nodes {
     if (request.op === 'start') this.replaceHost(request.node);
     const host = this.hosts.get(request.node)!;
     const { runtime } = host;
+    this.diskAudit.isStarting = request.op === 'start';
     const sent: SentMessage[] = (this.sent = []);
     const answers: ClientAnswer[] = (this.answers = []);
     try {
@@ -96,7 +100,7 @@ export class LocalNodes implements Nodes {
       gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
     if (this.hasUsedDisk && this.cluster.restarts === undefined)
       gaps.push(gap('no-restarts', 'the nodes write to their disks, but never restart'));
-    return gaps;
+    return this.cluster.restarts === true ? [...gaps, ...this.diskAudit.gaps()] : gaps;
   }
 
   async close(): Promise<void> {
@@ -123,29 +127,34 @@ export class LocalNodes implements Nodes {
     return {};
   }
 
-  private stop(host: Host): void {
-    const { runtime, node } = host;
+  private stop(host: Host, isCrash = false): void {
+    const { runtime, node, disk } = host;
     this.hasLeftTimers ||= runtime.clock.next !== undefined;
     this.hasTimePassed ||= runtime.clock.now > epochMs;
     this.hasUsedDisk ||= host.disk.size > 0;
     host.isStopped = true;
     this.stoppedRuntimes.add(runtime);
-    try {
-      if (node !== undefined) runtime.enter(() => this.cluster.stop?.(node), false);
-    } catch {
-      // A node that has crashed need not stop cleanly.
-    }
+    this.diskAudit.noteStop(disk, [node, host.send]);
+    const stopNode = (): void => {
+      try {
+        if (node !== undefined) runtime.enter(() => this.cluster.stop?.(node), false);
+      } catch {
+        // A node that has crashed need not stop cleanly.
+      }
+    };
+    if (isCrash && this.cluster.stop !== undefined) this.diskAudit.watchCrash(disk, stopNode);
+    else stopNode();
     runtime.close();
   }
 
   private replaceHost(name: string): void {
     const old = this.hosts.get(name);
-    if (old !== undefined) this.stop(old);
+    if (old !== undefined) this.stop(old, true);
     const random = new Random(this.run.seed, (this.starts += 1));
     const runtime = new SubjectRuntime(random, { now: this.nowMs, autoAdvance: false });
     this.hosts.set(name, {
       runtime,
-      disk: old?.disk ?? new Map<string, unknown>(),
+      disk: old?.disk ?? new Disk(this.diskAudit),
       node: undefined,
       isStopped: false,
     });
@@ -159,6 +168,7 @@ export class LocalNodes implements Nodes {
         const { node: name } = request;
         const peers = this.description.nodes.filter((each) => each !== name);
         const send = (to: string, message: unknown): void => this.send(host, to, message);
+        host.send = send;
         host.node = cluster.start({ name, peers, disk, runtime: runtime.api, send });
         return true;
       }

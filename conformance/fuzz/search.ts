@@ -34,6 +34,8 @@ export interface Totals {
   /** The client calls that succeeded, and those of them that the check of a history depended on. */
   readonly answeredCalls: CallCounts;
   readonly checkedCalls: CallCounts;
+  /** For each node, the reads that it accepted, and those that it answered in either way. */
+  readonly readsByNode: ReadonlyMap<string, { accepted: number; answered: number }>;
   conflictingAnswers: number;
   readonly eventCounts: Record<string, number>;
   /** For each waiver, the number of runs in which it applied. */
@@ -78,6 +80,9 @@ export class Search {
       observations: 0,
       answeredCalls: { write: 0, read: 0 },
       checkedCalls: { write: 0, read: 0 },
+      readsByNode: new Map(
+        setup.nodes.description.nodes.map((node) => [node, { accepted: 0, answered: 0 }]),
+      ),
       conflictingAnswers: 0,
       eventCounts: Object.fromEntries(setup.network.choices.map(({ kind }) => [kind, 0])),
       waivedRuns: new Map(),
@@ -181,8 +186,13 @@ export class Search {
     if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;
     totals.checkedCalls.write += historyCheck?.write ?? 0;
     totals.checkedCalls.read += historyCheck?.read ?? 0;
-    for (const { op, status } of run.history)
+    for (const [id, { op, status }] of run.history.entries()) {
       if (status === 'ok') totals.answeredCalls[op as keyof CallCounts] += 1;
+      if (op !== 'read') continue;
+      const reads = totals.readsByNode.get(run.servers[id]!)!;
+      reads.accepted += 1;
+      if (status !== 'info') reads.answered += 1;
+    }
     totals.observations += run.observations;
     totals.conflictingAnswers += run.conflictingAnswers;
     for (const { take } of decisions) totals.eventCounts[choiceById.get(take)!.kind]! += 1;

@@ -1,7 +1,9 @@
 /** The worker thread that loads a cluster's file and fuzzes it. See fuzzInThread.ts. */
+import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { createJobHandler } from '../model/workerJob.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
+import { codeClosure } from '../sources/codeClosure.ts';
 import { loadModule } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cell, type FuzzJob } from './fuzzInThread.ts';
@@ -48,7 +50,7 @@ function extendKey(key: number, value: unknown): number {
 }
 
 /** Publishes each request to the parent thread, and fails those that cost an earlier thread. */
-function watched(nodes: Nodes, { cells, fatal }: FuzzJob): Nodes {
+function watched(nodes: Nodes, { cells, fatal, path }: FuzzJob): Nodes {
   const { description } = nodes;
   let key = 0;
   const watch = async <T>(work: () => T | Promise<T>): Promise<T> => {
@@ -72,7 +74,7 @@ function watched(nodes: Nodes, { cells, fatal }: FuzzJob): Nodes {
       const subject = isReset ? 'the stop function of a node' : `node ${request.node}`;
       throw new NodeError(known.kind, `${subject} ${known.problem}`);
     },
-    gaps: () => nodes.gaps?.() ?? [],
+    gaps: () => [...(nodes.gaps?.() ?? []), ...shadowedSourceGaps(codeClosure(path))],
     // After a fatal request, stopping the nodes might cost this thread too.
     close: () => (fatal.length > 0 ? Promise.resolve() : watch(() => nodes.close())),
   };

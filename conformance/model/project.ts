@@ -16,6 +16,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
+import { nestedCfgs } from './nestedCfgs.ts';
 import { findSiblingBindings } from './siblingBindings.ts';
 import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
 import { closureOf, actionNamesOf } from './bindingFiles.ts';
@@ -26,6 +27,8 @@ interface BindingFile {
   readonly path: string;
   /** The absolute path of the spec that it binds. */
   readonly spec: string;
+  /** The absolute path of the cfg that it names as its `model`. */
+  readonly cfg?: string;
   readonly closure: CodeClosure;
   /** The hash of all files and packages in `closure`. */
   readonly hash: string;
@@ -159,9 +162,10 @@ export async function loadProject(
     ...config.clusters.flatMap(clusterCfgs).map((path) => resolve(root, path)),
     ...mutantManifests.map(({ path }) => path),
   ]);
+  const folders = config.rooms.map(({ specs }) => resolve(root, specs));
   return {
     root,
-    directories: config.rooms.map((entry) => describeDirectory(root, entry, usedFiles)),
+    directories: config.rooms.map((entry) => describeDirectory(root, entry, usedFiles, folders)),
     gaps: config.gaps,
     libraries,
     limits: { timeoutMs, memoryMb },
@@ -185,16 +189,20 @@ function describeDirectory(
   root: string,
   { specs, binding = [], exec, harness, code = [] }: Config['rooms'][number],
   usedFiles: ReadonlySet<string>,
+  specFolders: readonly string[],
 ): SpecDirectory {
   const folder = resolve(root, specs);
   const bindings = [binding].flat().map((path) => resolve(root, path));
   const unused = readdirSync(folder).filter((name) => !usedFiles.has(join(folder, name)));
+  const nested = nestedCfgs(folder, specFolders)
+    .filter((path) => !usedFiles.has(path))
+    .map((path) => relative(folder, path));
   return {
     room: relative(root, folder),
     bindings,
     exec,
     hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
-    unlistedCfgs: unused.filter((name) => name.endsWith('.cfg')).sort(),
+    unlistedCfgs: [...unused.filter((name) => name.endsWith('.cfg')), ...nested].sort(),
     unlistedMutants: unused.includes('mutants.json'),
   };
 }
@@ -239,6 +247,7 @@ async function readBinding(
   return {
     path,
     spec: absoluteSpec,
+    ...(binding.model !== undefined && { cfg: resolve(root, binding.model) }),
     closure,
     hash,
     names: actionNamesOf(binding),
@@ -319,7 +328,9 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
     throw new UsageError(
       'no-binding',
       `${name} needs exactly one binding for replay, but ${matchingBindings.length} in its spec directory match`,
-      'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
+      binding !== undefined
+        ? 'A spec directory has one binding per spec. Give each further binding a spec directory of its own, or run it with bisim replay.'
+        : 'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
     );
   }
   return { ...model, binding, bound: binding.names };

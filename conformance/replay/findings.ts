@@ -14,6 +14,7 @@ import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice } from './goals.ts';
 import type { Comparison } from './replay.ts';
 import { controlVariables } from './rows.ts';
+import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 
 export interface FindingsRequest {
@@ -41,7 +42,16 @@ export function bindingGaps(binding: CodeBinding): Gap[] {
       .map((variable) =>
         gap('hidden-variable', `the variable ${variable} was not compared`, { name: variable }),
       ),
+    ...actionsIgnoringChoices(binding).map((action) => {
+      const text = `${action} takes no choice, so its \`choices\` only decide whether the code is called`;
+      return gap('guard-in-binding', text, { name: action });
+    }),
   ];
+}
+
+/** The choice is an action's third parameter. A function without any may be a wrapper. */
+function actionsIgnoringChoices({ actions, choices = {} }: CodeBinding): string[] {
+  return Object.keys(choices).filter((action) => [1, 2].includes(actions[action]?.length ?? 0));
 }
 
 /** What a shard reports about its binding, which only its own thread may have loaded. */
@@ -49,11 +59,14 @@ export interface BindingFacts {
   readonly name: string;
   readonly isPure: boolean;
   readonly refines: boolean;
+  /** Whether a replay without a mode would search the schedules of deterministic code. */
+  readonly hasSchedules?: boolean;
 }
 
 export function bindingFactsOf(binding: CodeBinding): BindingFacts {
-  const { hasImmutableStates, refines = false } = capabilitiesOf(binding);
-  return { name: binding.name, isPure: hasImmutableStates, refines };
+  const { hasImmutableStates, refines = false, overlaps, isSeeded } = capabilitiesOf(binding);
+  const hasSchedules = overlaps === true && isSeeded === true;
+  return { name: binding.name, isPure: hasImmutableStates, refines, hasSchedules };
 }
 
 export function replayFindings(run: Comparison, request: FindingsRequest): Findings {
@@ -207,6 +220,15 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   if (refusals !== undefined) {
     const { reason, ...details } = refusals;
     gaps.push(gap('unchecked-refusals', `disabled actions were not tried: ${reason}`, details));
+  }
+  const { mode, allPhases, histories, schedules } = settings;
+  const isPrescribed = mode === 'trace' || schedules !== undefined || histories !== undefined;
+  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1)
+    gaps.push(...conductGaps(run.conduct));
+  if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && allPhases !== true) {
+    const text = 'calls were not overlapped, so no race was looked for';
+    const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];
+    gaps.push(gap('calls-not-overlapped', text, { next, accepted }));
   }
   if (run.dropped > 0) {
     const text = `a trace ends at its first ignored action; steps not run: ${run.dropped}`;

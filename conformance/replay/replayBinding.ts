@@ -16,6 +16,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
 import { readGapPolicy } from '../model/readGapPolicy.ts';
+import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { ExitCode } from '../verdict/exitCodes.ts';
 import type { Findings } from '../verdict/findings.ts';
@@ -192,7 +193,8 @@ async function replayWithCache(
   const isNewPass = cacheKey !== undefined && cachedShards === undefined && run.verdict === 'ok';
   if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
     await cache.put(cacheKey, serializeResults(run.shards));
-  const findings = withModelFindings(run.findings, modelFindings);
+  const found = withModelFindings(run.findings, modelFindings);
+  const findings = { ...found, gaps: [...found.gaps, ...shadowedSourceGaps(bound.closure)] };
   const { exitCode } = conclude({ ...findings, isInterrupted: signal.aborted }, policy);
   const report = buildReplayReport(run, {
     conclusion: conclude(findings, policy),

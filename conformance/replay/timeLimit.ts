@@ -130,6 +130,8 @@ export function withActivity<B extends CodeBinding>(binding: B, cells: Int32Arra
           cells[1]! += 1;
           return inner.call(owner, a, b, c, d, e);
         });
+      // An action's length shows whether it takes a choice.
+      Object.defineProperty(wrappers[name], 'length', { value: inner.length });
       wrapperByFunction.set(inner, wrappers[name]);
       const declaration = declarationOf(inner);
       if (declaration === undefined) continue;

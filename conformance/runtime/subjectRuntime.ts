@@ -34,6 +34,8 @@ export class SubjectRuntime implements Environment, InterleaveHost {
   readonly clock: VirtualClock;
   /** While set, it decides when pauses end and when time passes. */
   controller: Controller | undefined;
+  /** Whether the binding has wrapped a store. */
+  hasStore = false;
   private readonly schedulerSeed: number;
   private scheduler: FastCheck.Scheduler | undefined;
   /** The pending callbacks of setImmediate by handle, oldest first. */
@@ -76,7 +78,10 @@ export class SubjectRuntime implements Environment, InterleaveHost {
         return this.fireTimerBy(Infinity);
       },
       pause: () => this.pause({ kind: 'pause' }),
-      interleave: (target, options) => interleave(this, target, options),
+      interleave: (target, options) => {
+        this.hasStore = true;
+        return interleave(this, target, options);
+      },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
     };
   }

@@ -9,7 +9,7 @@ import FakeTimers from '@sinonjs/fake-timers';
 type Clock = ReturnType<typeof FakeTimers.createClock>;
 type Handle = ReturnType<Clock['setTimeout']> & { refresh(): Handle };
 /** Called by fake-timers when a timer expires. */
-type Expiry = (() => void) & { readonly owner: unknown };
+type Expiry = (() => void) & { readonly owner: unknown; readonly delayMs: number };
 
 export interface NextTimer {
   readonly dueMs: number;
@@ -21,6 +21,8 @@ const initialUptimeMs = 1_000;
 const delayMsMax = 2 ** 31 - 1;
 
 export class VirtualClock {
+  /** The longest delay of a timer that has fired. */
+  longestFiredMs = 0;
   private readonly clock: Clock;
   private readonly origin: number;
   /** The pending timeouts for which less than 1 ms was requested, by ID, oldest first. */
@@ -50,6 +52,11 @@ export class VirtualClock {
     return timer && { dueMs: timer.callAt!, owner: (timer.func as Expiry).owner };
   }
 
+  /** The delay with which the earliest timer was set, or 0 if there is none. */
+  get nextDelayMs(): number {
+    return (this.clock.timerHeap?.peek()?.func as Expiry | undefined)?.delayMs ?? 0;
+  }
+
   /** Node fires all the timers that are due together before it runs any immediate. */
   get isFiringBatch(): boolean {
     return (this.next?.dueMs ?? Infinity) <= this.batchMs;
@@ -58,7 +65,9 @@ export class VirtualClock {
   set(callback: () => void, ms: number, repeats: boolean, owner?: unknown): Handle {
     // Like a real timer, a virtual timer inherits the AsyncLocalStorage values of its creator.
     const scope = new AsyncResource('VirtualTimer');
+    const delayMs = ms >= 1 && ms <= delayMsMax ? Math.trunc(ms) : 1;
     const expire = (): void => {
+      this.longestFiredMs = Math.max(this.longestFiredMs, delayMs);
       this.shortTimers.delete(Number(handle));
       const dueMs = this.now;
       this.expiredCallback = () => {
@@ -67,8 +76,7 @@ export class VirtualClock {
         scope.runInAsyncScope(callback);
       };
     };
-    const expiry = Object.assign(expire, { owner });
-    const delayMs = ms >= 1 && ms <= delayMsMax ? Math.trunc(ms) : 1;
+    const expiry = Object.assign(expire, { owner, delayMs });
     const handle = this.clock[repeats ? 'setInterval' : 'setTimeout'](expiry, delayMs) as Handle;
     const id = Number(handle);
     const isShort = !repeats && !(ms >= 1);

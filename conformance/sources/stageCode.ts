@@ -1,7 +1,7 @@
 /**
  * Copies a binding's import closure into a temporary folder and replaces some of its files, so that
- * a code mutant can run without modifying the project. Packages resolve through a link to the
- * project's node_modules.
+ * a code mutant can run without modifying the project. Packages resolve through links to the
+ * node_modules of the project and of its ancestors.
  */
 import { copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -43,18 +43,21 @@ export function stageCode({
   // Node loads files other than TypeScript itself and caches them by path for the life of the
   // process, so their copies need a path that has not been used before.
   const needsFreshPath = closure.files.some((path) => !/\.[cm]?tsx?$/.test(path));
-  const folder = join(
+  const outermost = join(
     temporaryRoot,
     `code-${threadId}-${slot}${needsFreshPath ? `-${(copyCount += 1)}` : ''}`,
   );
+  // Node searches every ancestor for a package, so the copy has an ancestor for each node_modules.
+  const packageFolders = packageFoldersOf(root);
+  const folder = join(outermost, ...packageFolders.slice(1).map(() => 'project'));
   const dispose = (): void => {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(outermost, { recursive: true, force: true });
     usedSlots.delete(slot);
   };
   try {
     mkdirSync(folder, { recursive: true });
     for (const path of closure.files) copyInto(folder, root, path, replacements.get(path));
-    linkPackages(folder, root);
+    linkPackages(folder, root, packageFolders);
     for (const subfolder of intermediateFolders(root, closure.files))
       linkNestedPackages(folder, root, subfolder);
   } catch (error) {
@@ -104,15 +107,24 @@ function copyInto(folder: string, root: string, path: string, text: string | und
   else writeFileSync(target, text);
 }
 
-function linkPackages(folder: string, root: string): void {
+/** The node_modules in and above the root, nearest first. */
+function packageFoldersOf(root: string): string[] {
+  const found: string[] = [];
+  for (let ancestor = resolve(root); ; ancestor = dirname(ancestor)) {
+    const packages = join(ancestor, 'node_modules');
+    if (existsSync(packages)) found.push(packages);
+    if (ancestor === dirname(ancestor)) return found;
+  }
+}
+
+function linkPackages(folder: string, root: string, packageFolders: readonly string[]): void {
   const manifest = join(root, 'package.json');
   if (existsSync(manifest)) copyFileSync(manifest, join(folder, 'package.json'));
   else writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-  for (let ancestor = resolve(root); ; ancestor = dirname(ancestor)) {
-    const packages = join(ancestor, 'node_modules');
-    if (existsSync(packages))
-      return symlinkSync(packages, join(folder, 'node_modules'), 'junction');
-    if (ancestor === dirname(ancestor)) return;
+  let ancestor = folder;
+  for (const packages of packageFolders) {
+    symlinkSync(packages, join(ancestor, 'node_modules'), 'junction');
+    ancestor = dirname(ancestor);
   }
 }
 

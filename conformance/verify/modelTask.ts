@@ -224,14 +224,20 @@ function expectationMismatches(
  * established claim, and a difference from the expectation is a violation.
  */
 function expectationFindings(
-  { name: subject, row: { expect } }: Model,
+  { name: subject, cfg, row: { expect } }: Model,
   { findings, facts, sharedGaps = [] }: Exploration,
   [mismatch]: readonly string[],
 ): Findings {
   const violated = findings.claims.find(({ violation }) => violation !== undefined);
   if (violated && expect.verdict === 'violation' && mismatch === undefined) {
     const { violation: _violation, name, ...claim } = violated;
-    return { claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }], gaps: [] };
+    const { invariants, properties } = readCfg(cfg);
+    const isAmbiguous = expect.property === undefined && invariants.length + properties.length > 1;
+    const text = `${name} is violated, but models.json does not say which property must fail`;
+    return {
+      claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }],
+      gaps: isAmbiguous ? [gap('unnamed-violation', text, { subject, name })] : [],
+    };
   }
   const isShared = ({ id, name }: Gap): boolean =>
     sharedGaps.some((shared) => shared.gap.id === id && shared.gap.name === name);

@@ -4,6 +4,7 @@
  */
 import { relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../model/project.ts';
+import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { counted } from '../report/columns.ts';
 import { groupedBy } from '../report/conclusionText.ts';
 import { omittedChecksText } from '../report/protocolChecks.ts';
@@ -53,21 +54,35 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
 /** The models that ran the code have claims of their own, so this reports only the lack of any. */
 function bindingFindings(
   { name, subject, users }: { name: string; subject: string; users: readonly Model[] },
-  { models, tier }: Run,
+  { project, models, tier }: Run,
 ): Findings {
   const reports = models.filter((report) => users.some((model) => model.name === report.name));
   const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelReport): boolean =>
     verdict === 'ok' && replayed + behaviours + (guided?.steps ?? 0) === 0;
   if (reports.length === users.length && reports.every(passedWithoutCode)) {
     const text = `the binding ${name} was never run: no model replays it`;
-    return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name })] };
+    const isDisplaced =
+      users.length === 0 &&
+      project.directories.some(({ room, exec }) => room === subject && exec === name) &&
+      project.models.some(({ room, binding }) => room === subject && binding !== undefined);
+    const advice = isDisplaced && {
+      next: 'A binding takes precedence over `exec`. Give the adapter a spec directory of its own, or run it with bisim replay --exec.',
+    };
+    return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name, ...advice })] };
   }
   const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
   const text = `the binding ${name} was not run: all of its models are in the long tier`;
-  return {
-    claims: [],
-    gaps: isLongOnly ? [gap('binding-in-long-tier', text, { subject, name })] : [],
-  };
+  if (isLongOnly)
+    return { claims: [], gaps: [gap('binding-in-long-tier', text, { subject, name })] };
+  const binding = users[0]?.binding;
+  if (binding === undefined) return { claims: [], gaps: [] };
+  const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
+  const gaps = shadowedSourceGaps(binding.closure).map((each): Gap => ({ ...each, subject }));
+  if (ownModel?.row.expect.verdict === 'ok' && ownModel.binding === undefined) {
+    const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
+    gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));
+  }
+  return { claims: [], gaps };
 }
 
 export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly OmittedTier[]): Gap[] {

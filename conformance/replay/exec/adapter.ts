@@ -14,6 +14,7 @@ import type { EdgeLabel } from '../../graph/graph.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { withPickedNames } from '../../spec/parameterNames.ts';
 import { ValueTable } from '../../value/table.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 import type { Failure } from '../failure.ts';
 import { withText } from '../failureText.ts';
 import { modelValuesIn } from '../modelTraces.ts';
@@ -196,6 +197,13 @@ export class Adapter {
       close: () => this.restart(),
     };
     this.binding = Object.assign(binding, { [adapterKey]: this, overlap: false });
+  }
+
+  /** What the decoding of the replies so far has discarded. */
+  gaps(): Gap[] {
+    return [...(this.prepared?.replies.variablesWithRepeats ?? [])].map((name) =>
+      gap('repeated-elements', `${name} had repeated elements, and was read as a set`, { name }),
+    );
   }
 
   get isBroken(): boolean {

@@ -34,6 +34,10 @@ export class ReplyDecoder {
     private readonly variables: readonly string[],
   ) {}
 
+  get variablesWithRepeats(): ReadonlySet<string> {
+    return this.shape.variablesWithRepeats;
+  }
+
   read(line: string): DecodedReply {
     const cached = this.cache.get(line);
     if (cached !== undefined) return cached;

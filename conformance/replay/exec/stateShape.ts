@@ -28,8 +28,19 @@ export class StateShape {
   private hasEmptyFunction = false;
   private hasIntegers = false;
 
-  /** @param modelValues The names of all model values, shared by all positions. */
-  constructor(private readonly modelValues = new Set<string>()) {}
+  /**
+   * Both arguments are shared by all positions.
+   * @param modelValues The names of all model values.
+   * @param variablesWithRepeats The variables in which an array that repeats an element became a set.
+   */
+  constructor(
+    private readonly modelValues = new Set<string>(),
+    readonly variablesWithRepeats = new Set<string>(),
+  ) {}
+
+  private newShape(): StateShape {
+    return new StateShape(this.modelValues, this.variablesWithRepeats);
+  }
 
   /** Records that the model has this value here. Values must come from a ValueTable. */
   add(value: TlaValue): void {
@@ -40,7 +51,7 @@ export class StateShape {
     if (isModelValue(value)) {
       this.modelValues.add(value.name);
     } else if (value instanceof Set) {
-      this.element ??= new StateShape(this.modelValues);
+      this.element ??= this.newShape();
       for (const each of value as ReadonlySet<TlaValue>) this.element.add(each);
     } else if (Array.isArray(value)) {
       this.hasSequences ||= value.length > 0;
@@ -51,11 +62,11 @@ export class StateShape {
 
   /** Records that the model's record or function here maps `key` to `value`. */
   addEntry(key: TlaValue, value: TlaValue): void {
-    (this.key ??= new StateShape(this.modelValues)).add(key);
-    (this.anyValue ??= new StateShape(this.modelValues)).add(value);
+    (this.key ??= this.newShape()).add(key);
+    (this.anyValue ??= this.newShape()).add(value);
     const name = nameOf(key);
     if (name === undefined) return;
-    if (!this.valueAt.has(name)) this.valueAt.set(name, new StateShape(this.modelValues));
+    if (!this.valueAt.has(name)) this.valueAt.set(name, this.newShape());
     this.valueAt.get(name)!.add(value);
   }
 
@@ -80,7 +91,7 @@ export class StateShape {
   }
 
   private orEmptyShape(shape: StateShape | undefined): StateShape {
-    return shape ?? new StateShape(this.modelValues);
+    return shape ?? this.newShape();
   }
 
   /** Go encodes an empty slice or map as null. */
@@ -93,7 +104,12 @@ export class StateShape {
 
   private decodeArray(items: readonly unknown[], at: string, depth: number): TlaValue {
     const isSequence = items.length === 0 ? this.hasEmptyFunction : this.hasSequences;
-    if (this.element !== undefined && !isSequence) return this.decodeSet(items, at, depth);
+    if (this.element !== undefined && !isSequence) {
+      const set = this.decodeSet(items, at, depth);
+      const distinctCount = new Set(items.map((each) => JSON.stringify(each))).size;
+      if (distinctCount < items.length) this.variablesWithRepeats.add(at.split(/[.[]/, 1)[0]!);
+      return set;
+    }
     const firstIndex =
       !isSequence && this.key?.hasIntegers === true && this.valueAt.has('0') ? 0 : 1;
     const values = items.map((each, i) =>

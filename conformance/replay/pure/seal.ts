@@ -10,7 +10,7 @@ class SealError extends Error {
 }
 
 function throwSealError(): never {
-  throw new SealError('the action mutated its input state; it must return a new one');
+  throw new SealError('a Set or Map of the state was changed in place; return a new state instead');
 }
 
 /** Makes `add`, `set`, `delete` and `clear` of one Set or Map throw. */

@@ -28,6 +28,7 @@ import { type BindingPhase, namedArguments, getOwn, BindingCallError } from '../
 import type { CodeBinding, DriverOptions } from '../driver.ts';
 import { errorOf } from '../failure.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
+import { endings, noteEnding } from './conduct.ts';
 
 /** An action with its arguments. */
 export interface Call<S> {
@@ -177,12 +178,33 @@ export class Instance<S> {
    * Calls the action. Returns whether the code took the step or, if the call has several possible
    * outcomes, the name of the action that the code reports.
    */
-  perform({ action, args }: Call<S>, choice: unknown): Awaitable<boolean | string> {
+  perform({ action, args, label }: Call<S>, choice: unknown): Awaitable<boolean | string> {
     if (action === undefined) return false;
     const { constants } = this.factory.options;
     const call = (): unknown => action(this.subject, args, choice, constants);
     const result = this.invoke('action', call, choice);
-    return isPromise(result) ? result.then(toStepResult) : toStepResult(result);
+    if (!isPromise(result)) {
+      if (result === false) this.noteEnding(label, endings.refusedAtOnce);
+      return toStepResult(result);
+    }
+    return result.then((value) => {
+      this.noteEnding(label, value === false ? endings.refusedLater : endings.takenLater);
+      return toStepResult(value);
+    });
+  }
+
+  private noteEnding({ action }: EdgeLabel, ending: number): void {
+    const { conduct } = this.factory.options;
+    if (conduct !== undefined && this.runtime?.hasStore === true)
+      noteEnding(conduct, action, ending);
+  }
+
+  private noteTimers(): void {
+    const { conduct } = this.factory.options;
+    if (conduct === undefined || this.runtime === undefined) return;
+    const { nextDelayMs, longestFiredMs } = this.runtime.clock;
+    conduct.pendingTimerMs = Math.max(conduct.pendingTimerMs, nextDelayMs);
+    conduct.firedTimerMs = Math.max(conduct.firedTimerMs, longestFiredMs);
   }
 
   /**
@@ -226,6 +248,7 @@ export class Instance<S> {
 
   async stop(): Promise<void> {
     const { binding } = this.factory;
+    this.noteTimers();
     let timer: NodeJS.Timeout | undefined;
     const stop = (): unknown => {
       const stopped = binding.stop?.(this.subject);

@@ -15,6 +15,8 @@ import { capabilitiesOf, modelOptions, type CodeBinding } from '../driver.ts';
 import { shrinkFailure, type RunCase } from '../failingCase.ts';
 import { errorOf, type Failure } from '../failure.ts';
 import { withText } from '../failureText.ts';
+import { adapterOf } from '../exec/adapterDriver.ts';
+import { emptyConduct } from '../running/conduct.ts';
 import { bindingFactsOf, bindingGaps } from '../findings.ts';
 import { loadGoals, withGoals } from '../goals.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
@@ -185,15 +187,17 @@ export async function runShard(
     ...createContext(job, binding, { ...shardOptions, onProgress }, startTimes),
     ...(job.settings.goals && { goals: await loadGoals(job.settings.goals) }),
   };
+  const conduct = emptyConduct();
   const run = async (stopSignal: AbortSignal): Promise<ShardResult> =>
     (part?.strategy.run ?? runStrategies)({
       ...context,
-      options: { ...context.options, signal: stopSignal },
+      options: { ...context.options, signal: stopSignal, conduct },
     });
   const found = withGoals(await run(signal), context);
   const result = {
     ...found,
-    gaps: [...bindingGaps(binding), ...(found.gaps ?? [])],
+    gaps: [...bindingGaps(binding), ...(found.gaps ?? []), ...(adapterOf(binding)?.gaps() ?? [])],
+    conduct,
     binding: bindingFactsOf(binding),
     ignored: binding.ignored,
   };

@@ -24,6 +24,7 @@ import type { Gap } from '../../verdict/findings.ts';
 import type { GapId } from '../../verdict/gapKinds.ts';
 import type { BindingFacts } from '../findings.ts';
 import type { PackedProbe, PackedTraces } from './packedTraces.ts';
+import { mergeConduct, type Conduct } from '../running/conduct.ts';
 
 export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
 
@@ -159,6 +160,7 @@ export interface ShardResult {
   readonly isUndecidable?: boolean;
   /** What was skipped or excused. These gaps have no subject yet. */
   readonly gaps?: readonly Gap[] | undefined;
+  readonly conduct?: Conduct | undefined;
   readonly binding?: BindingFacts | undefined;
   /** How the binding's `close` failed, if it did. */
   readonly closeProblem?: string | undefined;
@@ -249,6 +251,7 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
     isUndecidable: valuesOf('isUndecidable').includes(true),
     gaps: mergeGaps(valuesOf('gaps').flat()),
     binding: valuesOf('binding')[0],
+    conduct: mergeConduct(valuesOf('conduct')),
     closeProblem: valuesOf('closeProblem')[0],
     skipped: valuesOf('skipped').includes(true),
     warning: [...new Set(valuesOf('warning').flat())],

@@ -63,12 +63,21 @@ export const fuzzGaps = {
     next: 'Check that its handler does not always return false, or raise --steps.',
   },
   'unfired-timers': {
-    meaning: 'Nodes set timers of their own, but their clock never advanced.',
+    meaning:
+      'The code set timers of its own, but its clock never advanced far enough to fire them.',
     next: "Set `tickMs`, or call runtime.nextTimer() in one of the cluster's timers.",
   },
   'no-restarts': {
     meaning: 'Nodes persist their state, but the cluster does not say whether they restart.',
     next: 'Set `restarts` to true, or to false if recovery is not to be tested.',
+  },
+  'state-survives-crash': {
+    meaning: 'A restarted node got state from its `disk` that a real crash would have lost.',
+    next: 'Put a copy of the persistent state on the disk, for example with structuredClone.',
+  },
+  'silent-node': {
+    meaning: 'A node accepted many reads and answered none, so none was checked.',
+    next: 'Call reply.ok or reply.fail there, or return false if the node does not serve reads.',
   },
   'inapplicable-event': {
     meaning: 'Events of a saved schedule no longer apply, and were left out.',

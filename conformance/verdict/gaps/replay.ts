@@ -26,6 +26,19 @@ export const replayGaps = {
     meaning: 'The code was not called with the actions that the model disables.',
     next: 'Replay the model in the default mode, without --no-offers.',
   },
+  'guard-in-binding': {
+    meaning:
+      "The binding seems to refuse an action itself, so the code's own guard was not tested.",
+    next: 'Call the code in every state, and let it refuse.',
+  },
+  'shadowed-source': {
+    meaning: 'A JavaScript file ran in place of the TypeScript file beside it, and may be stale.',
+    next: 'Delete the compiled file, or import the source with its extension.',
+  },
+  'repeated-elements': {
+    meaning: "An adapter's array had an element twice, and was compared with a set of the spec.",
+    next: 'If the code may repeat elements there, remove the repetitions in the adapter.',
+  },
   'property-unchecked-for-code': {
     meaning: "A property of the cfg does not carry over to the code from this replay's steps.",
     next: 'Replay the whole state graph, with every action bound.',

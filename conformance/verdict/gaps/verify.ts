@@ -18,6 +18,14 @@ export const verifyGaps = {
     meaning: 'Only models of the long tier run the code behind a binding.',
     next: 'Replay a small model of its spec in the fast tier.',
   },
+  'binding-model-not-replayed': {
+    meaning: 'models.json does not replay the cfg that a binding names as its `model`.',
+    next: 'Set "replay": true for that cfg, or name a replayed one in the binding.',
+  },
+  'unnamed-violation': {
+    meaning: 'A model must fail, and the violation of any of several properties would do.',
+    next: 'Name the `property` under `expect` in models.json.',
+  },
   'code-without-binding': {
     meaning: 'A spec directory names its `code`, but nothing runs that code.',
     next: 'Give the directory a binding, an exec or a harness in bisim.config.ts.',

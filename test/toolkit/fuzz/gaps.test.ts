@@ -50,6 +50,33 @@ it.each<[string, ToyCluster]>([
   ['event-never-happened:reconnect', withFields({ reconnect: () => undefined })],
   ['unfired-timers', withFields({ faults: { wait: () => setTimeout(() => undefined, 500) } })],
   [
+    'silent-node:b',
+    withFields({
+      read: ({ context, applied }, to) =>
+        context.name === 'b' || (context.name === 'a' && to.ok(applied)),
+    }),
+  ],
+  [
+    'state-survives-crash:stop',
+    withFields({ stop: ({ context, applied }) => context.disk.set('copy', applied) }),
+  ],
+  [
+    'state-survives-crash:node',
+    withFields({ faults: { save: (node) => node.context.disk.set('node', node) } }),
+  ],
+  [
+    'state-survives-crash:notes',
+    withFields({
+      faults: {
+        note({ context: { disk } }) {
+          const notes: number[] = [];
+          disk.set('notes', notes);
+          notes.push(1);
+        },
+      },
+    }),
+  ],
+  [
     'conflicting-answers',
     withFields({
       read: ({ context, applied }, reply) =>

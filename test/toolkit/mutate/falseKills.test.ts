@@ -2,7 +2,7 @@
  * Tests failures that must not count as killing (detecting) a code mutant: the unmutated copy fails
  * too, the mutant does not parse, or a time limit is too tight.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -82,6 +82,22 @@ it('stops a mutant that never returns when the run is interrupted', async () => 
   const interrupted = judge.judge(jobOf('for (;;);'), AbortSignal.timeout(200), 1);
   await expect(interrupted).rejects.toThrow(/abort/);
 }, 120_000);
+
+it('finds a package above the nearest node_modules', async () => {
+  const nested = join(root, 'nested');
+  mkdirSync(join(nested, 'node_modules'), { recursive: true });
+  mkdirSync(join(nested, 'app', 'node_modules'), { recursive: true });
+  writeFile('nested/node_modules/far.js', 'exports.distance = 2;');
+  const entry = writeFile('nested/app/main.ts', "export { distance } from 'far';");
+  const staged = stageCode({
+    root: join(nested, 'app'),
+    closure: codeClosure(entry),
+    replacements: new Map(),
+    temporaryRoot: temporary,
+  });
+  expect((await loadModule(staged.entry))['distance']).toBe(2);
+  staged.dispose();
+});
 
 it('loads each copy of a JavaScript module afresh', async () => {
   const entry = writeFile('plain.mjs', 'export const which = 0;');

@@ -74,6 +74,11 @@ describe('pure code', () => {
     expect(conclude(findings, { strict: true, accept }).verdict).toBe('ok');
   });
 
+  it('has a gap for choices that only guard an action', async () => {
+    const choices = { Clear: ({ n }: State) => (n === 2 ? [n] : []) };
+    expect((await run(counter, { ...binding, choices })).gaps).toEqual(['guard-in-binding:Clear']);
+  });
+
   it('has a gap for the refusals that tours do not try', async () => {
     expect((await run(counter, binding, { mode: 'tours' })).gaps).toEqual(['unchecked-refusals']);
   });
@@ -148,6 +153,7 @@ describe('overlapping calls', () => {
     connectorOf: (row: Row, runtime: Runtime) => () => Client | Promise<Client>,
     change: Change,
     overrides: object = {},
+    mode: 'overlap' | 'tours' = 'overlap',
   ) {
     type Subject = { row: Row; connect: ReturnType<typeof connectorOf> };
     const binding = {
@@ -164,7 +170,7 @@ describe('overlapping calls', () => {
       observe: ({ row }: Subject) => ({ ...row }),
       ...overrides,
     };
-    return run(counter, binding, { mode: 'overlap', steps: 300 });
+    return run(counter, binding, { mode, steps: 300 });
   }
   const wrapped = (row: Row, runtime: Runtime) => {
     const client = runtime.interleave(clientOf(row));
@@ -229,6 +235,25 @@ describe('overlapping calls', () => {
       return next(n) !== undefined && client.swap(n, next(n)!);
     };
     expect((await search(wrapped, once)).gaps).toEqual(['excused-refusal:Add']);
+  });
+
+  it('are not searched by tours, which report a timer that never fires', async () => {
+    const delaying: Change = (client, next) => {
+      setTimeout(() => undefined, 50);
+      return atomically(client, next);
+    };
+    const { gaps } = await search(wrapped, delaying, {}, 'tours');
+    expect(gaps).toEqual(['unfired-timers', 'calls-not-overlapped']);
+  });
+
+  it('have a gap if the binding refuses in place of the code', async () => {
+    type Subject = { row: Row; connect: () => Client };
+    const actions = {
+      Add: (s: Subject) => atomically(s.connect(), (n) => (n < 2 ? n + 1 : undefined)),
+      Clear: (s: Subject) => s.row.n === 2 && atomically(s.connect(), () => 0),
+    };
+    const { gaps } = await search(wrapped, atomically, { actions }, 'tours');
+    expect(gaps).toEqual(['guard-in-binding:Clear', 'calls-not-overlapped']);
   });
 
   it('report a swallowed failure of the store', async () => {

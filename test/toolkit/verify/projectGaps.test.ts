@@ -64,4 +64,15 @@ describe.skipIf(!hasJava)('verify', () => {
       ids: ['binding-in-long-tier', 'unlisted-cfg', 'unlisted-mutants'],
     });
   });
+
+  it("lists a binding's own cfg if only another one is replayed", async () => {
+    const models = [checkedOnly, { ...toyModel, cfg: 'Large.cfg' }];
+    const fields = "model: 'specs/MCRegister.cfg', spec:";
+    const files = {
+      'specs/Large.cfg': toyFiles['specs/MCRegister.cfg'],
+      'test/register.ts': toyFiles['test/register.ts'].replace('spec:', fields),
+    };
+    const { ids } = await verify({ rooms: [room] }, models, files);
+    expect(ids).toContain('binding-model-not-replayed');
+  });
 });

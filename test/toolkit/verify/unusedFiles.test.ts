@@ -1,0 +1,31 @@
+/** Tests the gaps for files of a project that look checked, but are not. */
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { nestedCfgs } from '../../../conformance/model/nestedCfgs.ts';
+import { shadowedSourceGaps } from '../../../conformance/model/shadowedSources.ts';
+import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
+import { ToyProject } from '../toyProject.ts';
+
+const cfg = 'INIT Init\nNEXT Next\n';
+const project = new ToyProject({
+  'lock.ts': '',
+  'lock.js': '',
+  'compiled.ts': "import './lock.js';",
+  'source.ts': "import './lock.ts';",
+  'models/Top.cfg': cfg,
+  'models/more/Few.cfg': cfg,
+  'models/more/setup.cfg': '[metadata]\n',
+  'models/other/Own.cfg': cfg,
+});
+afterAll(() => project.remove());
+
+it('reports a compiled file only if it runs in place of its source', () => {
+  const gapsOf = (entry: string) => shadowedSourceGaps(codeClosure(join(project.root, entry)));
+  expect(gapsOf('compiled.ts')).toMatchObject([{ id: 'shadowed-source', name: 'lock.ts' }]);
+  expect(gapsOf('source.ts')).toEqual([]);
+});
+
+it('finds the cfgs of models in subdirectories that are not spec directories', () => {
+  const folder = join(project.root, 'models');
+  expect(nestedCfgs(folder, [join(folder, 'other')])).toEqual([join(folder, 'more', 'Few.cfg')]);
+});
