@@ -126,22 +126,19 @@ export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
   const bodies = parseDefinitions(
     closure.map((path) => withoutComments(readFileSync(path, 'utf8'))),
   );
-  return [
-    ...duplicateConstantWarnings(cfg),
-    ...viewWarnings(cfg),
-    ...constraintWarnings(cfg, bodies),
-  ];
+  return [...repeatedConstants(cfg), ...viewWarnings(cfg), ...constraintWarnings(cfg, bodies)];
 }
 
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */
-function duplicateConstantWarnings({ constants }: Cfg): string[] {
+export function repeatedConstants({ constants }: Cfg): Gap[] {
   const lastValues = new Map<string, string>();
-  const notes = new Map<string, string>();
+  const notes = new Map<string, Gap>();
   for (const { name, at = '', module = '', value } of constants) {
     const key = [name, at, module].join(' ');
     const previousValue = lastValues.get(key);
     if (previousValue !== undefined && previousValue !== value) {
-      notes.set(key, `the cfg gives ${name}${at} more than once: TLC took the last, ${value}`);
+      const text = `the cfg gives ${name}${at} more than once: TLC took the last, ${value}`;
+      notes.set(key, gap('repeated-constant', text, { name }));
     }
     lastValues.set(key, value);
   }

@@ -171,6 +171,7 @@ class Accounting {
     }
     for (const name of rules.unused)
       gaps.push(gap('unlisted-rule', `${rules.name} defines ${name}, but never uses it`, { name }));
+    if (this.result.failure === undefined) gaps.push(...(rules.mistakes?.(this.isComplete) ?? []));
     // The other judges cannot replace a spec that the user has asked for.
     if (rules.names.length > 0) return;
     const missing = [...new Set(rules.skipped.flatMap((each) => each.fields))].sort().join(', ');

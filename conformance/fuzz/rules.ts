@@ -1,4 +1,5 @@
 /** The judge of a cluster's states: a TLA+ spec of properties, and of goals that runs must reach. */
+import type { Gap } from '../verdict/findings.ts';
 
 /** What a node shows of its state, as JSON. A field may be null, for "none". */
 export type View = Readonly<Record<string, unknown>>;
@@ -42,6 +43,8 @@ export interface Rules {
   readonly unused: readonly string[];
   /** For each goal, whether any state of any run has satisfied it. */
   readonly goals: ReadonlyMap<string, boolean>;
+  /** The probable mistakes in the user's rules, given the views of all runs so far. */
+  mistakes?(isComplete: boolean): readonly Gap[];
   /** Begins a run. Like `step`, it returns every rule that is violated, which is usually none. */
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[];
   step(observation: Observation): readonly RuleViolation[];

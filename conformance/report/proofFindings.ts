@@ -10,8 +10,8 @@ export interface ProofContext {
   readonly propertiesReason?: string | undefined;
   /** In `verify`, a proof passes only if the solver also showed that every action can be enabled. */
   readonly needsEveryAction?: boolean;
-  /** The PlusCal algorithms that differ from their translations. */
-  readonly translationGaps?: readonly Gap[] | undefined;
+  /** The gaps that follow from the text of the spec and cfg. */
+  readonly sourceGaps?: readonly Gap[] | undefined;
 }
 
 type Constant = ProofReport['constants'][number];
@@ -132,7 +132,7 @@ export function proofFindings(proof: ProofReport, context: ProofContext): Findin
   if (proof.result === 'undecided') gaps.unshift(undecidedGap(proof));
   if (proof.result !== 'proved') return withSubject({ claims, gaps }, subject);
 
-  gaps.push(...(context.translationGaps ?? []));
+  gaps.push(...(context.sourceGaps ?? []));
   gaps.push(...scopeGaps(proof, scopeReason), ...propertyGaps(proof, propertiesReason));
   for (const { kind, name, answer } of proof.satisfiability) {
     if (kind !== 'action') continue;

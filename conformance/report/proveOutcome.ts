@@ -89,7 +89,7 @@ export function confirmedCounterexamples(
   });
 }
 
-interface ProveOutcomeOptions extends Pick<ProofContext, 'translationGaps'> {
+interface ProveOutcomeOptions extends Pick<ProofContext, 'sourceGaps'> {
   readonly origin?: FailureOrigin;
   readonly policy?: GapPolicy;
   /** Whether the user named the properties. */
@@ -99,12 +99,12 @@ interface ProveOutcomeOptions extends Pick<ProofContext, 'translationGaps'> {
 export function proveOutcome(
   files: { readonly spec: string; readonly cfg: string },
   proof: ProofReport,
-  { origin, policy, hasPropertyFlag, translationGaps }: ProveOutcomeOptions = {},
+  { origin, policy, hasPropertyFlag, sourceGaps }: ProveOutcomeOptions = {},
 ): Outcome {
   const module = basename(files.spec, '.tla');
   const findings = proofFindings(proof, {
     subject: module,
-    translationGaps,
+    sourceGaps,
     scopeReason: 'requested with --any, --fixed or --finite',
     propertiesReason: hasPropertyFlag === true ? 'requested with --property' : undefined,
   });

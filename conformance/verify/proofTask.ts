@@ -15,6 +15,7 @@ import type { ProofRequest } from '../prove/request.ts';
 import { defaultProperties } from '../prove/request.ts';
 import type { ProofTools } from '../prove/run.ts';
 import { openSolver } from '../prove/solver/solver.ts';
+import { specGaps } from '../prove/specGaps.ts';
 import { hintsPath, proveWithStoredHints } from '../prove/storedHints.ts';
 import { proofFindings } from '../report/proofFindings.ts';
 import { proofSummary } from '../report/proofText.ts';
@@ -87,7 +88,7 @@ async function proveWithMutants(
     subject: proof.name,
     scopeReason: 'not listed under "any" in models.json',
     needsEveryAction: true,
-    translationGaps,
+    sourceGaps: [...translationGaps, ...specGaps(request, report)],
   });
   const verifiedProof = {
     name: proof.name,

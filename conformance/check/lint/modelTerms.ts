@@ -48,36 +48,28 @@ export const spanKey = ({ module, line, column, endLine, endColumn }: Span): str
 export const withinInstances = ({ term, instances }: Subformula): Term =>
   instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);
 
-export class ModelTerms {
+/** A property, with the bodies of the definitions that it uses and all their subterms. */
+export interface PropertyTerms {
+  readonly name: string;
+  readonly bodies: readonly Term[];
+  readonly terms: readonly Term[];
+}
+
+export class SpecTerms {
   readonly reader: TermReader;
   readonly declared: Declared;
   readonly analysis: Analysis;
   readonly variables: readonly string[];
   readonly cfg: Cfg;
-  readonly #closure: readonly string[];
-  readonly #rules: OrderRules;
-  readonly #lines = new Map<string, readonly string[]>();
   #behaviour: Behaviour | undefined;
 
-  /** `closure` lists the files of the spec and of the modules that it imports. */
-  static async load(source: ModelSource, closure: readonly string[]): Promise<ModelTerms> {
-    return new ModelTerms(
-      parseCfg(source.cfgText),
-      closure,
-      await loadSyntax(source),
-      await orderRules(source),
-    );
-  }
-
-  private constructor(cfg: Cfg, closure: readonly string[], syntax: SpecSyntax, rules: OrderRules) {
+  constructor(syntax: SpecSyntax, cfg: Cfg) {
     this.cfg = cfg;
     const { reader, c, variables } = writerFor(syntax, this.cfg);
     this.reader = reader;
     this.declared = c.declared;
     this.analysis = c.analysis;
     this.variables = variables;
-    this.#closure = closure;
-    this.#rules = rules;
   }
 
   /** Throws `UnsupportedError` if the engine cannot read the cfg's formulas. */
@@ -116,19 +108,60 @@ export class ModelTerms {
   usedBodies(): Term[] {
     const { specification, init, next, invariants, properties } = this.cfg;
     const bounds = [...this.cfg.constraints, ...this.cfg.actionConstraints];
-    const calls = [specification, init, next, ...invariants, ...properties, ...bounds].flatMap(
-      (name): Term[] => {
-        const operator = name === undefined ? undefined : this.reader.named(name);
-        return operator ? [{ kind: 'call', operator, args: [], span: operator.span }] : [];
-      },
+    return this.bodiesFrom(
+      this.callsOf([specification, init, next, ...invariants, ...properties, ...bounds]),
     );
-    return this.bodiesFrom(calls);
+  }
+
+  callsOf(names: readonly (string | undefined)[]): Term[] {
+    return names.flatMap((name): Term[] => {
+      const operator = name === undefined ? undefined : this.reader.named(name);
+      return operator ? [{ kind: 'call', operator, args: [], span: operator.span }] : [];
+    });
+  }
+
+  /** The formulas that define the model's behaviours. */
+  systemRoots(): Term[] {
+    return this.callsOf([this.cfg.specification, this.cfg.init, this.cfg.next]);
+  }
+
+  /** A definition that several properties use belongs to the first of them. */
+  propertyTerms(names: readonly string[]): PropertyTerms[] {
+    const known = new Set<Term>();
+    return names.map((name) => {
+      const bodies = this.bodiesFrom(this.callsOf([name])).filter((body) => !known.has(body));
+      for (const body of bodies) known.add(body);
+      return { name, bodies, terms: bodies.flatMap((body) => descendants(body)) };
+    });
   }
 
   /** Whether the term has the same value in every state and for all values of bound variables. */
   isConstant(term: Term): boolean {
     const { free, readsState } = this.analysis.dependencies(term);
     return free.size === 0 && !readsState;
+  }
+}
+
+/** Adds the source text of the modules, and the evaluation of terms. */
+export class ModelTerms extends SpecTerms {
+  readonly #closure: readonly string[];
+  readonly #rules: OrderRules;
+  readonly #lines = new Map<string, readonly string[]>();
+
+  /** `closure` lists the files of the spec and of the modules that it imports. */
+  static async load(source: ModelSource, closure: readonly string[]): Promise<ModelTerms> {
+    return new ModelTerms(
+      parseCfg(source.cfgText),
+      closure,
+      await loadSyntax(source),
+      await orderRules(source),
+    );
+  }
+
+  private constructor(cfg: Cfg, closure: readonly string[], syntax: SpecSyntax, rules: OrderRules) {
+    super(syntax, cfg);
+    this.#closure = closure;
+    this.#rules = rules;
   }
 
   /** Compiles a term to a function of a step. Throws `UnsupportedError` if it cannot. */

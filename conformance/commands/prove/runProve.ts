@@ -11,6 +11,7 @@ import { defaultProperties, type ProofRequest } from '../../prove/request.ts';
 import type { ProofProgress } from '../../prove/run.ts';
 import { findSolver } from '../../prove/solver/findSolver.ts';
 import { Solver } from '../../prove/solver/solver.ts';
+import { specGaps } from '../../prove/specGaps.ts';
 import { proveWithStoredHints } from '../../prove/storedHints.ts';
 import { suggest } from '../../prove/suggest/suggest.ts';
 import { originOf } from '../../report/failureOrigin.ts';
@@ -120,7 +121,7 @@ export async function runProve(
       return proveOutcome(files, proof.report, {
         origin: originOf({ module, cfg, libraryPaths }),
         policy,
-        translationGaps,
+        sourceGaps: [...translationGaps, ...specGaps(request, proof.report)],
         hasPropertyFlag: flags.property !== undefined,
       });
     } finally {

@@ -16,6 +16,7 @@ import { getJar } from '../../tlc/jar.ts';
 import { moduleTexts, type ModuleTexts } from '../../tlc/stringOrder/specOrder.ts';
 import type { Rules, RulesRequest } from '../rules.ts';
 import { badRules, compileRules } from './compileRules.ts';
+import { RuleLints } from './ruleLints.ts';
 import { SpecJudge } from './specJudge.ts';
 import { shippedModules, ViewReader } from './views.ts';
 
@@ -55,7 +56,11 @@ export async function loadRules(request: RulesRequest): Promise<Rules> {
     const assumptions = checkedAssumptions(syntax, texts, false);
     const compiled = compileRules(syntax, cfg, { reach, views, order, assumptions });
     const descriptions = descriptionsOf(cfg, syntax, texts);
-    return new SpecJudge(basename(request.spec), compiled, views, nodes, descriptions);
+    const names = [...new Set(compiled.step.rules.map(({ name }) => name))];
+    const lints = shippedModules.includes(syntax.root)
+      ? undefined
+      : new RuleLints(syntax, cfg, names, nodes);
+    return new SpecJudge(basename(request.spec), compiled, views, nodes, descriptions, lints);
   } catch (cause) {
     if (!(cause instanceof UnsupportedError)) throw cause;
     const next = 'Rewrite that part: fuzz cannot fall back to TLC.';

@@ -19,8 +19,11 @@ import { integerMax } from '../../recording/decodeValue.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { SpecError } from '../../spec/specError.ts';
 import { spanLocation } from '../../spec/syntax.ts';
+import type { TlaValue } from '../../value/value.ts';
+import type { Gap } from '../../verdict/findings.ts';
 import type { Observation, Rules, RuleViolation, View } from '../rules.ts';
 import type { Compiled, CompiledRules, Phase } from './compileRules.ts';
+import type { RuleLints } from './ruleLints.ts';
 import { none, type ViewReader } from './views.ts';
 
 /** The limits on judging one observation, which stop a rule that never terminates. */
@@ -48,6 +51,7 @@ export class SpecJudge implements Rules {
     private readonly views: ViewReader,
     private readonly nodes: readonly string[],
     private readonly descriptions: ReadonlyMap<string, string>,
+    private readonly lints: RuleLints | undefined,
   ) {
     const { start, step, variables } = spec;
     this.names = [...new Set([...start.rules, ...step.rules].map(({ name }) => name))];
@@ -69,7 +73,7 @@ export class SpecJudge implements Rules {
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[] {
     const at = this.#at;
     const records = this.nodes.map(
-      (node) => [node, this.views.read(node, views.get(node) ?? {})] as const,
+      (node) => [node, this.#read(node, views.get(node) ?? {})] as const,
     );
     const first: State = this.spec.variables.map(() => undefined);
     first[at.node] = fromTla(new Map(records));
@@ -94,7 +98,7 @@ export class SpecJudge implements Rules {
         'Use shorter timers, and start the clock at 0.',
       );
     const next: State = state.map(() => undefined);
-    const record = fromTla(this.views.read(node, view), cluster.values[position]);
+    const record = fromTla(this.#read(node, view), cluster.values[position]);
     next[at.node] =
       record === cluster.values[position]
         ? cluster
@@ -105,6 +109,16 @@ export class SpecJudge implements Rules {
     next[at.acknowledged] =
       acknowledged.length === 0 ? earlier : setOf([...earlier.items, ...acknowledged]);
     return this.#judge(this.spec.step, next);
+  }
+
+  mistakes(isComplete: boolean): readonly Gap[] {
+    return this.lints?.gaps(isComplete) ?? [];
+  }
+
+  #read(node: string, view: View): TlaValue {
+    const record = this.views.read(node, view);
+    this.lints?.see(record);
+    return record;
   }
 
   #judge(phase: Phase, next: State): readonly RuleViolation[] {

@@ -12,7 +12,7 @@ export const checkGaps = {
   },
   'initial-states-only': {
     meaning:
-      'A PROPERTY or its premise is a state predicate, which applies only to the initial states.',
+      'The initial states alone decide a PROPERTY or its premise, as they do for a state predicate.',
     next: 'Apply the fix, or accept the gap if only the initial states are meant.',
   },
   'constant-property': {
@@ -26,6 +26,30 @@ export const checkGaps = {
   'suspect-formula': {
     meaning: 'A formula of the spec probably says less than it seems to.',
     next: 'Apply the fix, or accept the gap if the formula is as intended.',
+  },
+  tautology: {
+    meaning: 'A part of a property has the same value in every state, because of its form.',
+    next: 'Look for a forgotten prime or a repeated name.',
+  },
+  'unknown-string': {
+    meaning: 'A property compares with a string, or an EXCEPT names a field, that never occurs.',
+    next: 'Correct its spelling.',
+  },
+  'unrelated-subscript': {
+    meaning: 'The subscript of an action property has none of the variables of its action.',
+    next: 'Use the tuple of all variables as the subscript.',
+  },
+  'replaced-definition': {
+    meaning: 'The cfg overrides a part of a property, or in a proof any formula about the state.',
+    next: 'Remove the override, or accept the gap if the replacement is what you mean to check.',
+  },
+  'repeated-constant': {
+    meaning: 'The cfg gives a constant several values, of which only the last was checked.',
+    next: 'Keep one value, and check the others in cfgs of their own.',
+  },
+  'omitted-action': {
+    meaning: 'An action is defined before Next, but nothing uses it.',
+    next: 'Add it to Next, or remove it.',
   },
   'action-never-taken': {
     meaning: 'No reachable state of a model enables one of its actions.',

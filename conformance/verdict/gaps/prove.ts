@@ -29,6 +29,10 @@ export const proveGaps = {
     meaning: 'A property simplifies to TRUE, whatever the state.',
     next: 'Look for a misspelt value or a premise that is always false.',
   },
+  'hidden-assumption': {
+    meaning: 'The initial predicate restricts a constant that the proof treats as arbitrary.',
+    next: 'Remove that conjunct, or make it an ASSUME.',
+  },
   'action-not-shown-enabled': {
     meaning: 'The solver found no state that enables an action, so it may hide a mistake.',
     next: 'Use smaller constants in the cfg, or raise --rlimit.',

@@ -133,6 +133,15 @@ Forgotten == Size < 2
 Misplaced == Size < 3
 ====`,
     'Own.cfg': 'INVARIANTS Ahead Open PROPERTIES Grows Misplaced',
+    'Idle.tla': String.raw`---- MODULE Idle ----
+EXTENDS ClusterRules
+Unprimed == [][Len(node["a"].applied) >= Len(node["a"].applied)]_node
+Timed == [][Len(node'["a"].applied) >= Len(node["a"].applied)]_now
+Single == Cardinality({n \in Nodes : node[n].mode = "busy"}) <= 1
+Healthy == \A n \in Nodes : node[n].mode # "broken"
+GoalBusy == node["a"].mode = "Busy"
+====`,
+    'Idle.cfg': 'INVARIANTS Single Healthy PROPERTIES Unprimed Timed',
   });
   afterAll(() => toy.remove());
 
@@ -144,6 +153,17 @@ Misplaced == Size < 3
       'unlisted-rule:Forgotten',
       'no-goals',
       'constant-field:closed',
+    ]);
+  });
+
+  it('have gaps if they cannot fail', async () => {
+    const cluster = withFields({
+      view: ({ applied }) => ({ applied, mode: applied.length > 0 ? 'Busy' : 'Idle' }),
+    });
+    expect(keysOf(await run(cluster, { from: toy.root, rules: './Idle.tla' }))).toEqual([
+      'tautology:Unprimed',
+      'unrelated-subscript:Timed',
+      'unknown-string:Single',
     ]);
   });
 });

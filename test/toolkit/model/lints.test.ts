@@ -170,7 +170,8 @@ Either == \/ Next /\ UNCHANGED last
     ['INVARIANT Beyond CONSTRAINT Running', []],
     ['INVARIANTS Typo Running', []],
   ])('%s has the false premises %j', async (cfg, premises) => {
-    expect(marked(await check(`${constants} SPECIFICATION Fair ${cfg}`), /./)).toEqual(premises);
+    const result = await check(`${constants} SPECIFICATION Fair ${cfg}`);
+    expect(marked(result, /^(?!the spec never produces)/)).toEqual(premises);
   });
 
   it.each([
@@ -231,6 +232,35 @@ Either == \/ Next /\ UNCHANGED last
       cases: [{ group: 'Jobs', name: 'Jobs', verdict: 'passed', warnings: second.warnings }],
     });
     expect(annotations).toMatch(/^::warning file=Jobs.tla,line=16,col=13,.*16 \| Is\(i, p\).*fix/);
+  });
+});
+
+describe.skipIf(!hasJava)('in a model of a door', () => {
+  const check = spec(
+    'Door',
+    String.raw`VARIABLE door
+Init == door = [state |-> "shut", isUsed |-> FALSE]
+Open == door' = [door EXCEPT !.state = "open", !.isUsd = TRUE]
+Shut == door' = [door EXCEPT !.state = "shut"]
+Jam == door' = [door EXCEPT !.state = "jammed"]
+Next == Open \/ Shut
+TypeOK == door.state \in {"shut", "open", "locked"}
+Is(state) == door.state = state
+Direct == door.state # "opn"
+Passed == ~Is("ajar")
+Listed == ~(door.state \in {"wide"})
+Declared == door.state # "locked"`,
+  );
+
+  it('finds the strings, fields and actions that lead nowhere', async () => {
+    const result = await check(
+      'INIT Init NEXT Next INVARIANTS TypeOK Direct Passed Listed Declared',
+    );
+    expect(marked(result, /never produces/)).toEqual(['"opn"', '"ajar"', '"wide"']);
+    expect(marked(result, /EXCEPT ignores/)).toEqual(['isUsd']);
+    expect(result.findings.gaps.filter(({ id }) => id === 'omitted-action')).toMatchObject([
+      { name: 'Jam' },
+    ]);
   });
 });
 

@@ -47,6 +47,11 @@ Jump == n' = 5
 Jumping == Init /\ [][Jump]_n /\ WF_n(Jump)
 Returns == []<>Wide!Test(Below, n)
 Unfair == Spec /\ <>(n > Max)
+Grows == [][n >= n]_n
+NotBoth == n # 1 \/ n # 2
+Never == [][n' > n]_Max
+Once == <>(Full => Empty)
+IfAlways == []Full => <>(n > Max)
 ====`;
 
 let folder = '';
@@ -98,7 +103,13 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
   it.each([
     ['CONSTANT Max = 3 SPECIFICATION Spec CHECK_DEADLOCK FALSE', ['no-property']],
     [`${usual} PROPERTY Empty`, ['initial-states-only:Empty']],
-    [`${usual} PROPERTY Empty CONSTANT Empty <- Fills`, []],
+    [`${usual} PROPERTY Empty CONSTANT Empty <- Fills`, ['replaced-definition:Empty']],
+    [`CONSTANT Max = 4 ${usual}`, ['repeated-constant:Max']],
+    [`${usual} PROPERTY Grows`, ['tautology:Grows']],
+    [`${usual} NotBoth`, ['tautology:NotBoth']],
+    [`${usual} PROPERTY Never`, ['unrelated-subscript:Never']],
+    [`${usual} PROPERTY Once`, ['initial-states-only:Once']],
+    [`${usual} PROPERTY IfAlways`, ['initial-states-only:IfAlways']],
     [`${usual} PROPERTY Recovers`, ['initial-states-only:Recovers']],
     [`${usual} Positive`, ['constant-property:Positive']],
     [`${usual} Rests`, ['suspect-formula']],

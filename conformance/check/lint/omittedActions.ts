@@ -1,0 +1,48 @@
+/** Finds an action that is defined among the others, but is missing from the next-state relation. */
+import { variableBit } from '../../engine/variableBit.ts';
+import type { Definition } from '../../spec/syntax.ts';
+import type { XmlElement } from '../../spec/xml.ts';
+import type { Lint } from '../warnings.ts';
+import type { SpecTerms } from './modelTerms.ts';
+
+const actionLevel = 2;
+
+/** `goals` are used although neither the spec nor the cfg names them. */
+export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
+  const { reader, analysis, cfg } = model;
+  const { syntax } = reader;
+  const next = syntax.named('Next');
+  if (next === undefined) return [];
+  const used = new Set(
+    model.systemRoots().flatMap((root) => [...analysis.reachableOperators(root)]),
+  );
+  if (!used.has(next.id)) return [];
+  const cfgWords = new Set([...(JSON.stringify(cfg).match(/\w+/g) ?? []), ...goals]);
+  const allVariables = model.variables.reduce((bits, _, i) => bits | variableBit(i), 0);
+  const isWholeAction = (definition: Definition | undefined): boolean =>
+    definition?.kind === 'operator' &&
+    definition.level === actionLevel &&
+    analysis.operatorDependencies(reader.operator(definition)).variables === allVariables;
+  // What follows Next is usually a variant of it, a property or a goal.
+  const candidates = syntax.visible
+    .filter(({ span }) => span.module === next.span.module && span.line < next.span.line)
+    .filter(({ id, name }) => !used.has(id) && !cfgWords.has(name) && !name.includes('Next'))
+    .filter(isWholeAction)
+    .filter((each) => {
+      const callees = analysis.reachableOperators(reader.operator(each).body);
+      return ![...callees].some((id) => isWholeAction(syntax.definition(id)));
+    });
+  if (candidates.length === 0) return [];
+  const refersTo = (element: XmlElement, id: string): boolean =>
+    syntax.operator(element)?.id === id || element.children.some((each) => refersTo(each, id));
+  const bodies = [...syntax.definitions].flatMap(({ body }) => body ?? []);
+  return candidates
+    .filter(({ id }) => !bodies.some((body) => refersTo(body, id)))
+    .map(({ name, span }) => ({
+      span,
+      property: name,
+      gap: 'omitted-action',
+      message: `the action ${name} is not part of Next, so its steps were not checked`,
+      fix: 'Add it to Next, or remove it.',
+    }));
+}
