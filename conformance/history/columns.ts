@@ -55,6 +55,12 @@ export interface Columns {
   readonly unclosedAt?: number;
   /** The lines of records that have a result, but were skipped because they name no operation. */
   readonly skippedLines?: readonly number[];
+  /** The lines of calls that have no response, although later calls have one. */
+  readonly unansweredLines?: readonly number[];
+  /** The number of calls that were merged as retries of an operation that had already succeeded. */
+  readonly repeatedCalls?: number;
+  /** Whether only some of the file's dates have a time zone. */
+  readonly hasMixedZones?: boolean;
   /** The offset subtracted from timestamps that exceed 2^53. */
   readonly origin?: bigint;
   /** Defaults implied by the file format, used if no model is specified. */
@@ -98,6 +104,7 @@ export class ColumnBuilder {
   readonly #rowByToken = new Map<string, number>();
   /** For each row that has retries, the number of attempts that are not known to have failed. */
   readonly #possiblyAppliedAttempts = new Map<number, number>();
+  #repeatedCalls = 0;
 
   constructor(capacity = 1024) {
     this.#capacity = Math.max(1, capacity);
@@ -215,6 +222,9 @@ export class ColumnBuilder {
     if (retry.return !== null && retry.return < retry.invoke) {
       throw new HistoryError(`operation ${row}: returns at ${retry.return}, before its invoke`);
     }
+    const isLater = retry.invoke > this.#end[row]! && retry.status !== 'fail';
+    const isEarlier = retry.status === 'ok' && retry.return! < this.#invoke[row]!;
+    if (this.#status[row] === OK && (isLater || isEarlier)) this.#repeatedCalls += 1;
     const hasFailed = this.#status[row] === FAIL;
     this.#possiblyAppliedAttempts.set(
       row,
@@ -268,6 +278,7 @@ export class ColumnBuilder {
       ...(this.#position === undefined
         ? {}
         : { position: this.#position.subarray(0, this.#count) }),
+      ...(this.#repeatedCalls === 0 ? {} : { repeatedCalls: this.#repeatedCalls }),
       table: this.table,
     };
   }

@@ -16,6 +16,7 @@ import {
 } from './consistency.ts';
 import type { Consistency } from './consistency.ts';
 import {
+  comparedResults,
   concluded,
   historyVerdictOf,
   unexplainedResult,
@@ -23,6 +24,8 @@ import {
   withGaps,
   type HistoryFindings,
 } from './evidence.ts';
+import type { Activity } from './clockAudit.ts';
+import { auditFile, separateFileGaps } from './fileAudit.ts';
 import { HeapLimit } from './heapLimit.ts';
 import { readHistoryFile } from './file/historyFile.ts';
 import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
@@ -84,6 +87,8 @@ export interface FileResult extends CheckedHistory {
   readonly seconds: number;
   /** A self-contained HTML timeline, if requested. */
   readonly timeline?: string;
+  /** For a consistent history: its first processes, and when they were active. */
+  readonly activity?: Activity;
 }
 
 /** The combined result of checking several history files. */
@@ -297,8 +302,13 @@ async function checkFile(
   const originNotes = result.verdict === 'ok' ? [] : originNote(columns);
   const notes = [...modelNotes, ...originNotes, ...(result.notes ?? [])];
   const isWeakened = lacksTimestamps && requestedConsistency.kind === 'linearizable';
-  const found = withGaps({ ...result, notes }, [
+  const { gaps: auditGaps, ...activity } =
+    result.verdict === 'ok' && comparedResults(result) > 0
+      ? auditFile(columns, model, consistency)
+      : { gaps: [] };
+  const found = withGaps({ ...result, ...activity, notes }, [
     ...modelGaps,
+    ...auditGaps,
     ...(isWeakened ? [timelessGap] : []),
   ]);
   const fileResult = toFileResult(found, source, options);
@@ -499,7 +509,13 @@ export function combineFileResults(
   policy: GapPolicy = {},
 ): LinearizeResult {
   const { verdict, claims, gaps } = conclude(
-    { claims: files.flatMap((each) => each.claims), gaps: files.flatMap((each) => each.gaps) },
+    {
+      claims: files.flatMap((each) => each.claims),
+      gaps: [
+        ...files.flatMap((each) => each.gaps),
+        ...separateFileGaps(files.map(({ activity }) => activity)),
+      ],
+    },
     policy,
   );
   const firstWithVerdict = (wanted: HistoryVerdict): FileResult | undefined =>

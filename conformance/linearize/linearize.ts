@@ -88,7 +88,7 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
   const { files: fileResults, ...summary } = combined;
   const fileReports = fileResults.map(
-    ({ timeline: _timeline, claims: _claims, gaps: _gaps, ...rest }) => rest,
+    ({ timeline: _timeline, claims: _claims, gaps: _gaps, activity: _activity, ...rest }) => rest,
   );
   const commandForAllFiles = repeatCommandFor(files);
   const format = exitCode === 0 ? formatFileSummary : await loadFullFormatter();

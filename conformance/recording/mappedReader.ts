@@ -10,7 +10,7 @@ import { createContext, Script, type Context } from 'node:vm';
 import { UsageError } from '../sources/usageError.ts';
 import { repeatedKeys, repeatedKeyText } from '../value/exactJson.ts';
 import { isModelValue } from '../value/value.ts';
-import { gap } from '../verdict/findings.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import type { Change } from './change.ts';
 import { BadValueError } from './decodeValue.ts';
 import {
@@ -52,6 +52,9 @@ export class MappedReader extends EventReader {
   readonly #unmapped = { count: 0, first: 0 };
   /** The lines that it skipped on purpose. */
   #linesSkipped = 0;
+  #firstSkippedLine = 0;
+  /** Whether it has returned an event for an earlier line. */
+  #holdsEvents = false;
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
     super(options);
@@ -91,8 +94,10 @@ export class MappedReader extends EventReader {
     const items = this.#callMapping(() => (result = this.#mapping.map(text, position)), text);
     this.#linesRead += 1;
     if (items.length > 0) this.#noteRepeatedKey(text);
-    else if (result === null || Array.isArray(result)) this.#linesSkipped += 1;
-    else {
+    else if (result === null || Array.isArray(result)) {
+      this.#linesSkipped += 1;
+      this.#firstSkippedLine ||= this.#line;
+    } else {
       this.#unmapped.count += 1;
       this.#unmapped.first ||= this.#line;
     }
@@ -159,7 +164,7 @@ export class MappedReader extends EventReader {
       this.#runWithTimeout(() => this.#callMapping(end).forEach((item) => this.#addItem(item)));
     this.#emitHeader();
     // These decide the gaps, which are cached with the verdict.
-    this.#hash?.update(JSON.stringify([this.#unmapped, this.#mapping.unreadExports]));
+    this.#hash?.update(JSON.stringify([this.#unmapped, this.#mapping.unreadExports, this.#skipGaps()]));
   }
 
   override recording(): Recording {
@@ -177,7 +182,19 @@ export class MappedReader extends EventReader {
         next: 'A mapping exports only its default function, `header` and `end`.',
       }),
     );
-    return { ...recording, ...joinRemarks([recording, ...skipped, ...unmapped, ...unread]) };
+    const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
+    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()] };
+  }
+
+  #skipGaps(): Gap[] {
+    const [file, line, count] = [this.#file, this.#firstSkippedLine, this.#linesSkipped];
+    if (count === 0) return [];
+    const text = `${file}: a line gave no event, first line ${line}`;
+    const details = { count, location: { file, line } };
+    if (!this.#holdsEvents || this.#mapping.end !== undefined)
+      return [gap('skipped-lines', text, { ...details, accepted: 'skipped by the mapping' })];
+    const next = 'The mapping holds events back. Export a function `end` that returns the rest.';
+    return [gap('skipped-lines', text, { ...details, next })];
   }
 
   override fail(message: string): never {
@@ -238,6 +255,7 @@ export class MappedReader extends EventReader {
     const { line = this.#line, ...event } = this.#parseFields(item, 'an event', mappedEventFields);
     if (typeof line !== 'number' || !Number.isSafeInteger(line) || line < 0)
       this.fail('`line` is not a line number');
+    this.#holdsEvents ||= line < this.#line;
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();

@@ -15,6 +15,7 @@ import { gap, type Gap } from '../verdict/findings.ts';
 import { sortByTime } from './lanes.ts';
 import type { Recording, RecordedEvent, RecordedStart, Values } from './recording.ts';
 import { joinRemarks, type Remarks } from './remarks.ts';
+import { auditRun, separateRunGaps } from './runAudit.ts';
 
 /** One run, with its events in the order in which they are checked. */
 export interface MergedTrace extends Remarks {
@@ -42,7 +43,12 @@ export function mergeRecordings(
     const key = options.merge ? 'all' : runKey;
     runs.set(key, [...(runs.get(key) ?? []), recording]);
   }
-  return [...runs.values()].map(mergeRun);
+  const separateGaps = separateRunGaps([...runs.values()]);
+  return [...runs.values()].map((files, i) => {
+    const trace = mergeRun(files);
+    const added = [...auditRun(trace.name, files), ...(i === 0 ? separateGaps : [])];
+    return { ...trace, gaps: [...(trace.gaps ?? []), ...added] };
+  });
 }
 
 function mergeRun(recordings: readonly Recording[]): MergedTrace {
@@ -68,23 +74,8 @@ function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const name = first!.run ?? recordings.map(({ file }) => file).join(' + ');
   const { notes, gaps } = joinRemarks([remarks, ...unknownSenders(recordings, events)]);
   const ordered = isTimed ? sortByTime(events) : events.sort(byClock);
-  const allGaps = [...gaps, ...missingOrder(name, recordings)];
   const doubts = inconclusiveReasons;
-  return { name, constants, starts, events: ordered, notes, gaps: allGaps, doubts };
-}
-
-const hasOrder = ({ span, heard, heardFrom = {}, jumped }: RecordedEvent): boolean =>
-  span !== undefined ||
-  jumped === true ||
-  Boolean(heard?.length) ||
-  Object.keys(heardFrom).length > 0;
-
-function missingOrder(name: string, recordings: readonly Recording[]): Gap[] {
-  const active = recordings.filter(({ events }) => events.length > 0);
-  if (active.length < 2 || active.some(({ events }) => events.some(hasOrder))) return [];
-  return [
-    gap('unordered-processes', `${name}: no time or message orders its ${active.length} files`),
-  ];
+  return { name, constants, starts, events: ordered, notes, gaps, doubts };
 }
 
 const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>

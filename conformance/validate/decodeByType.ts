@@ -18,6 +18,7 @@ import {
   type RecordType,
   type TlaType,
 } from '../types/tlaType.ts';
+import { canonicalText } from '../value/table.ts';
 import {
   entriesOf,
   isModelValue,
@@ -106,6 +107,10 @@ const isSameList = (a: readonly TlaValue[], b: readonly TlaValue[]): boolean =>
 export class TypedDecoder {
   /** Set when an array, or an object keyed by numbers, had no type to say what it means. */
   hasGuessed = false;
+  /** Set when an array that repeats an element was read as a set. */
+  hasMergedElements = false;
+  /** Comparing structured elements is slow, so only this many more are compared. */
+  #structuredElementsLeft = 50_000;
   /** Counts the parts that do not fit their types, in order to choose among a union's members. */
   #misfits = 0;
 
@@ -174,17 +179,20 @@ export class TypedDecoder {
   /** Prefers the member with the fewest misfits, and then one that leaves the value as it is. */
   #decodeAsBestMember(value: TlaValue, members: readonly TlaType[]): TlaValue {
     const misfitsBefore = this.#misfits;
-    let best = { decoded: value, misfits: Infinity };
+    const hadMerged = this.hasMergedElements;
+    let best = { decoded: value, misfits: Infinity, hasMerged: false };
     for (const member of members) {
       if (!mayBe(value, member)) continue;
       this.#misfits = 0;
+      this.hasMergedElements = false;
       const decoded = this.decode(value, member);
       const misfits = this.#misfits;
       if (misfits < best.misfits || (misfits === best.misfits && decoded === value))
-        best = { decoded, misfits };
+        best = { decoded, misfits, hasMerged: this.hasMergedElements };
       if (misfits === 0 && decoded === value) break;
     }
     this.#misfits = misfitsBefore + (best.misfits === Infinity ? 1 : best.misfits);
+    this.hasMergedElements = hadMerged || best.hasMerged;
     return best.decoded;
   }
 
@@ -197,7 +205,11 @@ export class TypedDecoder {
 
   #decodeArray(items: readonly TlaValue[], type: TlaType): TlaValue {
     if (!isExplicitTuple(items)) {
-      if (type.kind === 'set' && !hasPattern(items)) return this.#decodeSet(new Set(items), type);
+      if (type.kind === 'set' && !hasPattern(items)) {
+        const set = new Set(items);
+        this.hasMergedElements ||= set.size < items.length || this.#repeatsStructure(items);
+        return this.#decodeSet(set, type);
+      }
       if (startsAtZero(type)) return this.#decodeFunction(new Map(items.entries()), type);
       this.hasGuessed ||= type.kind === 'unknown';
     }
@@ -206,6 +218,13 @@ export class TypedDecoder {
     if (items.length > 0 ? !canBeSequence : !mayBeEmptyFunction(type)) return this.#misfit(items);
     const decoded = items.map((each, i) => this.decode(each, typeAt(type, i + 1)));
     return isSameList(decoded, items) ? items : decoded;
+  }
+
+  #repeatsStructure(items: readonly TlaValue[]): boolean {
+    if (items.length < 2 || this.#structuredElementsLeft <= 0) return false;
+    const structured = items.filter((each) => typeof each === 'object');
+    this.#structuredElementsLeft -= structured.length;
+    return new Set(structured.map((each) => canonicalText(each))).size < structured.length;
   }
 
   #decodeFunction(value: TlaValue, type: TlaType): TlaValue {

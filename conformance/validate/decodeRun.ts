@@ -27,6 +27,7 @@ import { ExpressionTypes } from '../types/expressionType.ts';
 import { joinAll, noType, whyUnknown, type TlaType } from '../types/tlaType.ts';
 import { formulasOf } from '../types/typesOf.ts';
 import type { TlaValue } from '../value/value.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { TypedDecoder } from './decodeByType.ts';
 import { cfgWithConstants, type LoadedModel } from './loadModel.ts';
 import type { TraceRules } from './tracePlan.ts';
@@ -147,6 +148,7 @@ export class RunDecoder {
   readonly constants: Values;
   readonly #decoder: TypedDecoder;
   readonly #untypedNames = new Set<string>();
+  readonly #gapsByName = new Map<string, Gap>();
   #cachedTypes: ModelTypes | undefined;
 
   constructor(
@@ -174,6 +176,10 @@ export class RunDecoder {
     return [
       `the type of ${names} could not be inferred, so arrays there were read as sequences and keys as strings; write #set and #map for other values`,
     ];
+  }
+
+  get gaps(): Gap[] {
+    return [...this.#gapsByName.values()];
   }
 
   start(start: RecordedStart): RecordedStart {
@@ -228,6 +234,7 @@ export class RunDecoder {
   /** Attributes the guesses and errors of `decode` to a name and a line. */
   #attributed<T>(name: string, { file, line }: Location, decode: () => T): T {
     this.#decoder.hasGuessed = false;
+    this.#decoder.hasMergedElements = false;
     try {
       return decode();
     } catch (error) {
@@ -236,6 +243,10 @@ export class RunDecoder {
       throw new UsageError('bad-trace', message, 'Give each key one value.');
     } finally {
       if (this.#decoder.hasGuessed) this.#untypedNames.add(name);
+      if (this.#decoder.hasMergedElements && !this.#gapsByName.has(name)) {
+        const text = `${file}:${line}: an array in ${name} repeats an element, but is read as a set`;
+        this.#gapsByName.set(name, gap('repeated-element', text, { location: { file, line } }));
+      }
     }
   }
 }
@@ -249,5 +260,6 @@ export function decodeRun(
   const starts = trace.starts.map((start) => decoder.start(start));
   const events = trace.events.map((event) => decoder.event(event));
   const { constants, rejectionNotes } = decoder;
-  return { ...trace, constants, starts, events, rejectionNotes };
+  const gaps = [...(trace.gaps ?? []), ...decoder.gaps];
+  return { ...trace, constants, starts, events, rejectionNotes, gaps };
 }

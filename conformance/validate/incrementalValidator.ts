@@ -301,7 +301,7 @@ export class IncrementalValidator {
         undecided: [...doubts, ...modelInconclusiveReasons(plan.model)],
         vacuous: hasEnded ? vacuityOf(name, events, this.#hasConstrainedSpec) : undefined,
       }),
-      ...namedAfter(name, remarks.gaps),
+      ...namedAfter(name, [...remarks.gaps, ...(this.#decoder?.gaps ?? [])]),
     ];
     const violation = unfinished === undefined ? rejection : undefined;
     const counts = { name, events, matched: this.#matchedCount };

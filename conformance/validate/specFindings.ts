@@ -112,6 +112,11 @@ function valueGaps({ target: { binding }, counter }: SpecFindingsInput): Gap[] {
     gaps.push(
       gap('unrecorded-argument', `no event of ${name} gives ${params.join(', ')}`, { name }),
     );
+  for (const { action: name, part, count, first } of counter.omissions()) {
+    const { file, line } = first;
+    const text = `an event of ${name} lacks ${part}, which others give, first at ${file}:${line}`;
+    gaps.push(gap('incomplete-event', text, { name, count, location: { file, line } }));
+  }
   const { unconstrainedEvents: count, firstUnconstrained: first } = counter;
   if (first !== undefined) {
     const text = `an event matches any step, first at ${first.file}:${first.line}`;

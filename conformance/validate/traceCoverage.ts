@@ -52,7 +52,26 @@ export function constrainsSpec({ spec, model }: TracePlan, event: ResolvedEvent)
   );
 }
 
+/** How many events of an action give one of its parts, and which do not. */
+interface Presence {
+  given: number;
+  omitted: number;
+  firstOmission?: RecordedEvent;
+}
+
+/** The events that lack a part which other events of their action give. */
+interface Omission {
+  readonly action: string;
+  readonly part: string;
+  readonly count: number;
+  readonly first: RecordedEvent;
+}
+
+/** Stands for the field `changed` among the parameters of an action. */
+const changedPart = '"changed"';
+
 export class CoverageCounter {
+  readonly #presence = new Map<string, Map<string, Presence>>();
   readonly #actions = new Map<string, number>();
   readonly #variables: { variable: string; whole: number; partly: number }[];
   readonly #arguments = { recorded: 0, total: 0 };
@@ -90,7 +109,8 @@ export class CoverageCounter {
       comparedCount += 1;
       if (extent === 'whole') wholeCount += 1;
     }
-    for (const step of event.steps) this.#addStep(step, wholeCount === this.#variables.length);
+    const isStateKnown = wholeCount === this.#variables.length;
+    for (const step of event.steps) this.#addStep(step, event.event, isStateKnown);
     if (this.#constantValues !== undefined) this.#noteValues(event.event, this.#constantValues);
     if (event.steps[0]?.action !== anyActionNumber) return;
     this.unnamedEvents += 1;
@@ -99,19 +119,38 @@ export class CoverageCounter {
     this.firstUnconstrained ??= event.event;
   }
 
-  #addStep({ action, args }: ResolvedEvent['steps'][number], isStateKnown: boolean): void {
+  #addStep({ action, args }: ResolvedEvent['steps'][number], event: RecordedEvent, isStateKnown: boolean): void {
     const { name, params = [] } = this.plan.model.actions.at(action) ?? {};
     if (name === undefined) return;
     this.#constantValues = undefined;
     this.#actions.set(name, (this.#actions.get(name) ?? 0) + 1);
     const isKnown = this.#isArgumentKnown.get(name) ?? new Map<string, boolean>();
     this.#isArgumentKnown.set(name, isKnown);
+    this.#notePresence(name, changedPart, event.changed !== undefined, event);
     for (const [i, param] of params.entries()) {
       const isRecorded = args[i] !== undefined && !matchesAnything(args[i]);
       this.#arguments.total += 1;
+      this.#notePresence(name, param, args[i] !== undefined, event);
       if (isRecorded) this.#arguments.recorded += 1;
       isKnown.set(param, isRecorded || isStateKnown || isKnown.get(param) === true);
     }
+  }
+
+  #notePresence(action: string, part: string, isGiven: boolean, event: RecordedEvent): void {
+    let parts = this.#presence.get(action);
+    if (parts === undefined) this.#presence.set(action, (parts = new Map<string, Presence>()));
+    let presence = parts.get(part);
+    if (presence === undefined) parts.set(part, (presence = { given: 0, omitted: 0 }));
+    presence[isGiven ? 'given' : 'omitted'] += 1;
+    if (!isGiven) presence.firstOmission ??= event;
+  }
+
+  omissions(): Omission[] {
+    return [...this.#presence].flatMap(([action, parts]) =>
+      [...parts].flatMap(([part, { given, omitted: count, firstOmission: first }]) =>
+        given > 0 && first !== undefined ? [{ action, part, count, first }] : [],
+      ),
+    );
   }
 
   #noteValues({ changed }: RecordedEvent, values: Map<string, string>): void {

@@ -8,7 +8,7 @@
  */
 import { withExactNumbers } from '../../value/exactJson.ts';
 import { shareClass } from '../../value/sharedClass.ts';
-import { ColumnBuilder, type Columns, type FormatDefaults } from '../columns.ts';
+import { ColumnBuilder, INFO, type Columns, type FormatDefaults } from '../columns.ts';
 import type { Model, Shape } from '../model.ts';
 import { sameValue } from '../interner.ts';
 import { HeapLimit } from '../heapLimit.ts';
@@ -21,6 +21,7 @@ import {
   type Status,
 } from '../operation.ts';
 import { sortByTime } from '../search/partition.ts';
+import { TimestampParser } from './timestampParser.ts';
 
 /** Options for reading a history. */
 export interface ReadOptions {
@@ -109,6 +110,8 @@ export class LineReader {
   readonly #skippedLines: number[] = [];
   /** The pending operation of each process, in a file of events. */
   readonly #pending = new Map<ProcessName, { readonly row: number; time: number }>();
+  /** The time of the latest call that has a response. */
+  #lastAnsweredCall = -Infinity;
   readonly #timestampParser = new TimestampParser();
   /**
    * Maps an operation name and a field, as in "get key", to the first line that omits the field.
@@ -221,7 +224,10 @@ export class LineReader {
     const columns = this.#builder.columns();
     const line = this.#lineByRow.subarray(0, columns.count);
     this.#checkProcessOrder(columns, line);
-    const { origin } = this.#timestampParser;
+    const { origin, hasMixedZones } = this.#timestampParser;
+    const unansweredLines = [...this.#pending.values()]
+      .filter(({ row, time }) => time < this.#lastAnsweredCall && columns.status[row] === INFO)
+      .map(({ row }) => line[row]!);
     return {
       ...columns,
       line,
@@ -232,6 +238,8 @@ export class LineReader {
       ...(this.#unclosedLine === undefined ? {} : { unclosedAt: this.#unclosedLine }),
       ...(this.#skippedLines.length === 0 ? {} : { skippedLines: this.#skippedLines }),
       ...(origin === undefined ? {} : { origin }),
+      ...(unansweredLines.length === 0 ? {} : { unansweredLines }),
+      ...(hasMixedZones && { hasMixedZones }),
     };
   }
 
@@ -246,6 +254,7 @@ export class LineReader {
     const { origin } = this.#timestampParser;
     if (previousOrigin === undefined && origin !== undefined && firstTime !== undefined) {
       this.#builder.shiftTimes(Number(origin));
+      this.#lastAnsweredCall -= Number(origin);
       for (const pending of this.#pending.values()) pending.time -= Number(origin);
     }
     if (outOfRange === undefined) return;
@@ -299,6 +308,7 @@ export class LineReader {
     const { row } = pending;
     if (time < pending.time) this.#fail(`returns at ${time}, before its invoke`);
     this.#pending.delete(process);
+    this.#lastAnsweredCall = Math.max(this.#lastAnsweredCall, pending.time);
     const op = this.#builder.nameOf(row);
     if (parsed.status === 'ok') {
       this.#checkFields(op, 'result' in parsed ? fieldsWithResult : fieldsWithoutResult, true);
@@ -529,91 +539,4 @@ function isEventLine(parsed: unknown): parsed is EventLine {
   if (fields['type'] === 'invoke') return typeof fields['op'] === 'string';
   const { type, status } = fields;
   return type === 'return' && (status === 'ok' || status === 'fail' || status === 'info');
-}
-
-/** Fields of a line that hold times. */
-const timeFields = ['invoke', 'return', 'time'] as const;
-
-interface Time {
-  readonly whole: bigint;
-  /** At least 0 and less than 1. */
-  readonly fraction: number;
-}
-
-/**
- * Parses timestamps. Numbers that a double can hold are used as they are, including fractions.
- * Nanoseconds since 1970, longer decimals and dates (`2026-01-05T10:00:12.345Z`, in seconds) are
- * counted from the file's first timestamp, so that they stay distinct and reports stay short. A
- * date without a zone is read as UTC, since only differences matter.
- */
-class TimestampParser {
-  /**
-   * The offset that is subtracted from all timestamps. Undefined as long as doubles represent them
-   * exactly.
-   */
-  origin: bigint | undefined;
-
-  /**
-   * Converts the times of a parsed line in place. `first` is the file's first time so far. Returns
-   * the text of a time that cannot be represented, if any.
-   */
-  normalize(line: Record<string, unknown>, first: number | undefined): string | undefined {
-    const times = timeFields.map((field) => parseTime(line[field]));
-    if (this.origin === undefined) {
-      if (!timeFields.some((field, at) => times[at] !== undefined && needsOrigin(line[field]))) {
-        for (const [at, field] of timeFields.entries()) {
-          if (times[at] !== undefined) line[field] = Number(line[field]);
-        }
-        return undefined;
-      }
-      const earliest = times.find((time) => time !== undefined)?.whole;
-      this.origin = first === undefined ? earliest : BigInt(Math.floor(first));
-    }
-    for (const [at, time] of times.entries()) {
-      if (time === undefined) continue;
-      const offset = Number(time.whole - (this.origin as bigint));
-      if (!Number.isSafeInteger(offset)) return String(time.whole);
-      line[timeFields[at] as string] = offset + time.fraction;
-    }
-    return undefined;
-  }
-}
-
-/**
- * Returns true for a timestamp that must be stored relative to the origin: a bigint, a date, or a
- * decimal with more digits than a double is sure to hold.
- */
-function needsOrigin(value: unknown): boolean {
-  return typeof value === 'string' ? value.length > exactDigitsMax : typeof value !== 'number';
-}
-
-const exactDigitsMax = 15;
-
-function parseTime(value: unknown): Time | undefined {
-  if (typeof value === 'number') return parseDecimal(String(value)) ?? undefined;
-  if (typeof value === 'string') return parseDecimal(value.trim()) ?? parseDate(value.trim());
-  const text = (value as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
-  return typeof text === 'string' ? { whole: BigInt(text), fraction: 0 } : undefined;
-}
-
-function parseDecimal(text: string): Time | undefined {
-  const match = /^(-?\d+)(?:\.(\d+))?$/.exec(text);
-  if (match === null) return undefined;
-  const [, whole = '', digits = '0'] = match;
-  const fraction = Number(`0.${digits}`);
-  if (!whole.startsWith('-') || fraction === 0) return { whole: BigInt(whole), fraction };
-  return { whole: BigInt(whole) - 1n, fraction: 1 - fraction };
-}
-
-const datePattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?\s*(Z|[+-]\d\d:?\d\d)?$/i;
-
-function parseDate(text: string): Time | undefined {
-  const match = datePattern.exec(text);
-  if (match === null) return undefined;
-  const [, day, clock, digits = '0', zone = 'Z'] = match;
-  const ms = Date.parse(
-    `${day}T${clock}${zone.replace(/^([+-]\d\d)(\d\d)$/, '$1:$2').toUpperCase()}`,
-  );
-  if (Number.isNaN(ms)) return undefined;
-  return { whole: BigInt(ms / 1000), fraction: Number(`0.${digits}`) };
 }

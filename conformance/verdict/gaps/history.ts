@@ -42,6 +42,22 @@ export const historyGaps = {
     meaning: 'Timestamps are missing or equal, so operations count as concurrent.',
     next: 'Record the times of calls and responses with a finer clock.',
   },
+  'mixed-clocks': {
+    meaning: 'The times of a history or a run seem to have different units, zones or origins.',
+    next: 'Record all times with one clock, in one unit.',
+  },
+  'isolated-processes': {
+    meaning: 'Processes are in separate files, keys or partitions, so no two were compared.',
+    next: 'Let the clients share keys, and do not partition by client.',
+  },
+  'merged-operations': {
+    meaning: 'A call counts as a retry of an operation that had already succeeded.',
+    next: 'Give each operation its own token, and repeat it only in retries.',
+  },
+  'missing-outcomes': {
+    meaning: 'Responses are missing, or the calls of one kind or process systematically fail.',
+    next: 'Check that the recorder logs each response with its real status.',
+  },
   'no-process-order': {
     meaning: 'Each operation has a process of its own, so there is no session order to check.',
     next: 'Record the client as the process, and not the request.',

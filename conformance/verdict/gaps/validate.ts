@@ -6,6 +6,22 @@ export const validateGaps = {
     meaning: 'A mapping returned undefined for lines of a log.',
     next: 'Map those lines to events, or return null for the ones that do not matter.',
   },
+  'skipped-lines': {
+    meaning: 'A mapping returned null for lines of a log, so they were not checked.',
+    next: 'Check that none of those lines is a step of the spec.',
+  },
+  'empty-recording': {
+    meaning: 'One file of a run has a header, but no events.',
+    next: 'Flush the recorder before the process ends, or omit the file of an idle process.',
+  },
+  'incomplete-event': {
+    meaning: 'An event lacks an argument or "changed", which other events of its action give.',
+    next: 'Record it in every event. If nothing changed, write "changed": {}.',
+  },
+  'repeated-element': {
+    meaning: 'An array repeats an element, which is lost because the spec has a set there.',
+    next: 'Remove the duplicate from the program, or write {"#set": [...]} if it is harmless.',
+  },
   'truncated-recording': {
     meaning: 'A recording lacks events, because a line was cut off or the recorder was full.',
     next: 'Close the recorder before the program ends, or raise its maxBytes.',

@@ -194,6 +194,85 @@ describe('a consistent history has a gap', () => {
   });
 });
 
+describe("a recorder's mistake is a gap", () => {
+  const by = (process: number, more: object = {}): object => ({ process, ...more });
+  const shared = calls(['put', 1], ['get', null, 1], ['put', 2, null, by(2)], ['get', null, 2, by(2)]);
+  const altered = (change: (each: Operation) => object): object[] =>
+    shared.map((each) => ({ ...each, ...change(each) }));
+  const second = (change: (each: Operation) => object): object[] =>
+    altered((each) => (each.process === 2 ? change(each) : {}));
+  const failed = { status: 'fail' };
+  const lost: Call = ['put', 9, null, by(3, failed)];
+
+  it.each<[string, string[], readonly object[]]>([
+    ['no mistake', [], shared],
+    [
+      'two units',
+      ['mixed-clocks'],
+      altered(({ invoke }) => ({ process: invoke, invoke: 2e9 + invoke, return: 2e12 + invoke })),
+    ],
+    [
+      'two origins',
+      ['mixed-clocks'],
+      second(({ invoke }) => ({ invoke: 3600 + invoke, return: 3601 + invoke })),
+    ],
+    [
+      'a date without a zone',
+      ['mixed-clocks'],
+      altered(({ invoke, process }) => {
+        const time = `2026-01-01T10:00:0${invoke}${process === 1 ? 'Z' : ''}`;
+        return { invoke: time, return: time };
+      }),
+    ],
+    ['a padded key', ['mixed-types', 'isolated-processes'], second(() => ({ key: 'k ' }))],
+    ['a key per client', ['isolated-processes'], second(() => ({ key: 'other' }))],
+    [
+      'a token per session',
+      ['merged-operations'],
+      calls(['put', 1], ['get', null, 1, { token: 's' }], ['get', null, 1, { token: 's' }]),
+    ],
+    [
+      'a real retry',
+      [],
+      calls(
+        ['put', 1, null, { token: 't', ...timedOut }],
+        ['put', 1, null, { token: 't' }],
+        ['get', null, 1],
+      ),
+    ],
+    [
+      'a missing value as a failure',
+      ['missing-outcomes:get'],
+      calls(['put', 1], ['get', null, 1], ['get', null, null, failed]),
+    ],
+    ['a fault', [], calls(['put', 1], lost, ['get', null, 1], ['get', null, null, failed])],
+    [
+      'a client that always fails',
+      ['missing-outcomes'],
+      calls(lost, ['put', 1], lost, ['get', null, 1], lost),
+    ],
+    [
+      'a response that is not logged',
+      ['missing-outcomes'],
+      [
+        { type: 'invoke', process: 1, op: 'get', key: 'k' },
+        { type: 'invoke', process: 2, op: 'get', key: 'k' },
+        { type: 'return', process: 2, status: 'ok', result: null },
+      ],
+    ],
+  ])('%s: %j', async (_title, expected, history) => {
+    const result = await checkFile(history);
+    expect([result.verdict, gapsOf(result)]).toEqual(['ok', expected]);
+  });
+
+  it('a file per client, but not a file per run', async () => {
+    const clients = [write('c1', shared.slice(0, 2)), write('c2', shared.slice(2))];
+    expect(gapsOf(await linearizeFiles(clients, {}))).toEqual(['isolated-processes']);
+    const runs = [write('r1', shared), write('r2', shared)];
+    expect(gapsOf(await linearizeFiles(runs, {}))).toEqual([]);
+  });
+});
+
 describe('a flag is true or false in every format', () => {
   const csv = (result: string): string =>
     `client,op,key,expected,value,result,start,end\n1,put,k,,a,,1,2\n1,cas,k,a,b,${result},3,4\n`;

@@ -6,11 +6,14 @@ import { runValidate } from '../../../conformance/commands/runValidate.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
+import { integerType } from '../../../conformance/types/tlaType.ts';
+import { TypedDecoder } from '../../../conformance/validate/decodeByType.ts';
 import {
   validateTraces,
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../../conformance/validate/validateTraces.ts';
+import type { TlaValue } from '../../../conformance/value/value.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { header, Recordings, type Line } from './voting.ts';
 
@@ -48,6 +51,17 @@ const openGaps = ({ gaps }: ValidateOutcome): string[] =>
 const take = { action: 'Take', args: { c: 'ann' }, changed: { holder: 'ann' } };
 const release = { action: 'Release', changed: { holder: 'nobody' } };
 
+it.each<[TlaValue, boolean]>([
+  [[1, 2], false],
+  [[1, 1], true],
+  [[{ a: 1 }, { a: 2 }], false],
+  [[{ a: 1 }, { a: 1 }], true],
+])('notices whether %j loses an element as a set', (array, expected) => {
+  const decoder = new TypedDecoder(new Set(), () => false);
+  decoder.decode(array, { kind: 'set', of: integerType });
+  expect(decoder.hasMergedElements).toBe(expected);
+});
+
 describe.skipIf(!hasJava)('an accepted run', () => {
   it('establishes its trace, properties and actions, also from the cache', async () => {
     for (const cached of [false, true]) {
@@ -69,6 +83,15 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     ['ignored-field', [{ ...take, holder: 'bob' }, release]],
     ['unrecorded-variable', [{ action: 'Take', args: { c: 'ann' } }, { action: 'Release' }]],
     ['unrecorded-argument', [{ action: 'Take' }, release]],
+    ['incomplete-event', [take, release, { ...take, args: {} }]],
+    ['incomplete-event', [take, release, take, { action: 'Release' }]],
+    [
+      'mixed-clocks',
+      [
+        { ...take, process: 'a', begin: 2e9, end: 2e12 },
+        { ...release, process: 'b', begin: 2e9 + 1, end: 2e12 + 1000 },
+      ],
+    ],
     ['unconstrained-event', [take, {}, take]],
     ['constant-state', [still, still]],
     ['silent-action', [take, release, release], ['Take']],
@@ -94,6 +117,29 @@ describe.skipIf(!hasJava)('an accepted run', () => {
       recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
     );
     expect(openGaps(await validate(files, { merge: true }))).toEqual(['unordered-processes']);
+  });
+
+  it.each<[string, Line[], boolean]>([
+    ['empty-recording', [], true],
+    ['isolated-processes', [take, release], false],
+  ])('has the gap %s because of its second file', async (id, lines, merge) => {
+    const files = [[take, release], lines].map((events, i) =>
+      recordings.write(`f${i}`, [{ ...header, process: `p${i}`, run: `r${i}` }, ...events]),
+    );
+    expect(openGaps(await validate(files, { merge }))).toEqual([id]);
+  });
+
+  it('lists the lines that a mapping skips, as an open gap if it may hold an event', async () => {
+    const log = recordings.write('held', [{ noise: 1 }, take, release]);
+    const map = recordings.path('held.mjs');
+    for (const isHeld of [false, true]) {
+      const event = `{ ...JSON.parse(t), line: line - ${Number(isHeld)} }`;
+      writeFileSync(map, `export default (t, { line }) => line === 1 ? null : ${event};`);
+      const { gaps } = await validate([log], { map });
+      expect(gaps.map(({ id, accepted }) => [id, accepted === undefined])).toEqual([
+        ['skipped-lines', isHeld],
+      ]);
+    }
   });
 
   it('lists what was explicitly left out as accepted', async () => {
