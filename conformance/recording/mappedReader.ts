@@ -24,6 +24,7 @@ import {
 import type { MappedLine, MappingModule } from './logMapping.ts';
 import type { Recording } from './recording.ts';
 import { joinRemarks } from './remarks.ts';
+import { SkippedLines } from './skippedLines.ts';
 
 type Json = Record<string, unknown>;
 
@@ -51,10 +52,7 @@ export class MappedReader extends EventReader {
   /** The lines for which the mapping returned undefined, as it does if no pattern matches. */
   readonly #unmapped = { count: 0, first: 0 };
   /** The lines that it skipped on purpose. */
-  #linesSkipped = 0;
-  #firstSkippedLine = 0;
-  /** Whether it has returned an event for an earlier line. */
-  #holdsEvents = false;
+  readonly #skipped = new SkippedLines();
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
     super(options);
@@ -93,10 +91,11 @@ export class MappedReader extends EventReader {
     let result: MappedLine;
     const items = this.#callMapping(() => (result = this.#mapping.map(text, position)), text);
     this.#linesRead += 1;
-    if (items.length > 0) this.#noteRepeatedKey(text);
-    else if (result === null || Array.isArray(result)) {
-      this.#linesSkipped += 1;
-      this.#firstSkippedLine ||= this.#line;
+    if (items.length > 0) {
+      this.#noteRepeatedKey(text);
+      this.#skipped.noteMapped(text);
+    } else if (result === null || Array.isArray(result)) {
+      this.#skipped.noteSkipped(text, this.#line);
     } else {
       this.#unmapped.count += 1;
       this.#unmapped.first ||= this.#line;
@@ -172,7 +171,7 @@ export class MappedReader extends EventReader {
     const [file, { count, first: line }] = [this.#file, this.#unmapped];
     const textFor = (what: string, lines: number): string =>
       `${file}: the mapping ${what} ${lines} of ${this.#linesRead} lines`;
-    const skipped = this.#linesSkipped === 0 ? [] : [textFor('skipped', this.#linesSkipped)];
+    const skipped = this.#skipped.count === 0 ? [] : [textFor('skipped', this.#skipped.count)];
     const next = `Map line ${line} and those like it, or return null if they do not matter.`;
     const details = { next, location: { file, line } };
     const unmapped =
@@ -187,14 +186,7 @@ export class MappedReader extends EventReader {
   }
 
   #skipGaps(): Gap[] {
-    const [file, line, count] = [this.#file, this.#firstSkippedLine, this.#linesSkipped];
-    if (count === 0) return [];
-    const text = `${file}: a line gave no event, first line ${line}`;
-    const details = { count, location: { file, line } };
-    if (!this.#holdsEvents || this.#mapping.end !== undefined)
-      return [gap('skipped-lines', text, { ...details, accepted: 'skipped by the mapping' })];
-    const next = 'The mapping holds events back. Export a function `end` that returns the rest.';
-    return [gap('skipped-lines', text, { ...details, next })];
+    return this.#skipped.gaps(this.#file, this.#mapping.end !== undefined);
   }
 
   override fail(message: string): never {
@@ -255,7 +247,7 @@ export class MappedReader extends EventReader {
     const { line = this.#line, ...event } = this.#parseFields(item, 'an event', mappedEventFields);
     if (typeof line !== 'number' || !Number.isSafeInteger(line) || line < 0)
       this.fail('`line` is not a line number');
-    this.#holdsEvents ||= line < this.#line;
+    this.#skipped.holdsEvents ||= line < this.#line;
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runValidate } from '../../../conformance/commands/runValidate.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
+import { SkippedLines } from '../../../conformance/recording/skippedLines.ts';
 import { validateReportSchema } from '../../../conformance/report/schemas/validateReport.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { integerType } from '../../../conformance/types/tlaType.ts';
@@ -50,6 +51,17 @@ const openGaps = ({ gaps }: ValidateOutcome): string[] =>
 
 const take = { action: 'Take', args: { c: 'ann' }, changed: { holder: 'ann' } };
 const release = { action: 'Release', changed: { holder: 'nobody' } };
+
+it.each([
+  ['10:02 health check passed', false],
+  ['10:02 bob Acquired it', true],
+  ['10:02 ann acquired it', true],
+])('decides whether skipping "%s" is suspect', (text, isSuspect) => {
+  const lines = new SkippedLines();
+  lines.noteMapped('10:01 ann acquired it');
+  lines.noteSkipped(text, 2);
+  expect(lines.gaps('log', false).map(({ accepted }) => accepted === undefined)).toEqual([isSuspect]);
+});
 
 it.each<[TlaValue, boolean]>([
   [[1, 2], false],
