@@ -163,7 +163,9 @@ export class MappedReader extends EventReader {
       this.#runWithTimeout(() => this.#callMapping(end).forEach((item) => this.#addItem(item)));
     this.#emitHeader();
     // These decide the gaps, which are cached with the verdict.
-    this.#hash?.update(JSON.stringify([this.#unmapped, this.#mapping.unreadExports, this.#skipGaps()]));
+    this.#hash?.update(
+      JSON.stringify([this.#unmapped, this.#mapping.unreadExports, this.#skipGaps()]),
+    );
   }
 
   override recording(): Recording {

@@ -43,7 +43,9 @@ function missingOrder(name: string, active: readonly Recording[]): Gap[] {
   const spans = active.flatMap(({ events }) => events.map(({ span }) => span!));
   const lastBegin = spans.reduce((last, { begin }) => Math.max(last, begin), -Infinity);
   // Times that a double has rounded may differ although they seem equal.
-  const doAllOverlap = spans.every(({ end, exact }) => (exact ? end > lastBegin : end >= lastBegin));
+  const doAllOverlap = spans.every(({ end, exact }) =>
+    exact ? end > lastBegin : end >= lastBegin,
+  );
   return doAllOverlap && spans.length > concurrentEventsMax
     ? unordered('no event ends before another begins')
     : [];

@@ -119,7 +119,11 @@ export class CoverageCounter {
     this.firstUnconstrained ??= event.event;
   }
 
-  #addStep({ action, args }: ResolvedEvent['steps'][number], event: RecordedEvent, isStateKnown: boolean): void {
+  #addStep(
+    { action, args }: ResolvedEvent['steps'][number],
+    event: RecordedEvent,
+    isStateKnown: boolean,
+  ): void {
     const { name, params = [] } = this.plan.model.actions.at(action) ?? {};
     if (name === undefined) return;
     this.#constantValues = undefined;

@@ -196,7 +196,12 @@ describe('a consistent history has a gap', () => {
 
 describe("a recorder's mistake is a gap", () => {
   const by = (process: number, more: object = {}): object => ({ process, ...more });
-  const shared = calls(['put', 1], ['get', null, 1], ['put', 2, null, by(2)], ['get', null, 2, by(2)]);
+  const shared = calls(
+    ['put', 1],
+    ['get', null, 1],
+    ['put', 2, null, by(2)],
+    ['get', null, 2, by(2)],
+  );
   const altered = (change: (each: Operation) => object): object[] =>
     shared.map((each) => ({ ...each, ...change(each) }));
   const second = (change: (each: Operation) => object): object[] =>

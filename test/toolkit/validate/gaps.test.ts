@@ -60,7 +60,9 @@ it.each([
   const lines = new SkippedLines();
   lines.noteMapped('10:01 ann acquired it');
   lines.noteSkipped(text, 2);
-  expect(lines.gaps('log', false).map(({ accepted }) => accepted === undefined)).toEqual([isSuspect]);
+  expect(lines.gaps('log', false).map(({ accepted }) => accepted === undefined)).toEqual([
+    isSuspect,
+  ]);
 });
 
 it.each<[TlaValue, boolean]>([
