@@ -37,6 +37,8 @@ beforeAll(() => {
   replaceInFile('specs/models.json', '"mutants": "mutants.json"', '"mutants": "none.json"');
   replaceInFile('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
   write('specs/none.json', '[]');
+  // Guided walks and recorded graphs have gaps, which a strict project would have to accept.
+  replaceInFile('bisim.config.ts', 'strict: true', 'strict: false');
   write('package.json', '{"name":"stranger","private":true,"type":"module"}');
   mkdirSync(path('node_modules'));
   symlinkSync(repository, path('node_modules/bisim'));
