@@ -61,6 +61,20 @@ export class ResponseChecker {
    */
   readonly #unrejectedAttempts = new Map<string, number>();
   readonly #evaluations = new Map<string, Evaluation[]>();
+  readonly #replicas = new Set<AppliedStep['replica']>();
+
+  onReplicaActive(replica: AppliedStep['replica']): void {
+    this.#replicas.add(replica);
+  }
+
+  /** A leader that commits a write together with its own removal answers it without applying it. */
+  #isCommitted(token: string): boolean {
+    return [...this.#replicas].some(({ stateWithoutLeases: { log, commit } }) =>
+      log
+        .slice(log.base + 1, commit)
+        .some((command) => command.kind === 'write' && command.call === token),
+    );
+  }
 
   #logOf(group: number): Command[] {
     const log = this.#logs.get(group) ?? new Array<Command>(this.#items.baseOf(group));
@@ -133,7 +147,7 @@ export class ResponseChecker {
           return undefined;
         return `group ${group} answers transaction steps with ${excerpt(response.value)}, which its chosen log does not support`;
       }
-      if (this.#chosenTokens.has(token)) return undefined;
+      if (this.#chosenTokens.has(token) || this.#isCommitted(token)) return undefined;
       return `group ${group} acknowledges write ${token}, which is not chosen`;
     };
   }

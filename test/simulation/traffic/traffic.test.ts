@@ -51,6 +51,17 @@ describe('the response checker', () => {
     expect(responseChecker.onRequestArrived(put('t'))!(response('ok'))).toBeUndefined();
   });
 
+  it('accepts a write that its leader has committed, although no replica has applied it', () => {
+    const acknowledge = (commit: number): string | undefined => {
+      const responseChecker = new ResponseChecker();
+      const log = { base: 0, slice: (_: number, last: number) => [write('t')].slice(0, last) };
+      responseChecker.onReplicaActive({ stateWithoutLeases: { log, commit } } as never);
+      return responseChecker.onRequestArrived(put('t'))!(response('ok'));
+    };
+    expect(acknowledge(0)).toMatch(/not chosen/);
+    expect(acknowledge(1)).toBeUndefined();
+  });
+
   it('lets a write be chosen only if some attempt was not rejected', () => {
     const responseChecker = checkerWithRange();
     responseChecker.onRequestArrived(put('rejected'))!(response('notLeader'));

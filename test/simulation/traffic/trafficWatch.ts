@@ -7,6 +7,7 @@ import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { appliedStepsChannel } from '../../../src/services/node/serving/stepsPlan.ts';
 import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.ts';
 import { Items } from '../../../src/services/replica/items.ts';
+import { Replica } from '../../../src/services/replica/replica.ts';
 import { startSpecialFrame } from '../../../src/services/replica/messageCodec.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { readHello } from '../../../src/services/requests/hello.ts';
@@ -218,8 +219,16 @@ export class TrafficWatch {
         commands.forEach((command, i) => onApplied(this.group, first + i, command));
       copy.call(this, first, commands);
     };
+    const { wake } = Replica.prototype;
+    const responseChecker = this.#responseChecker;
+    // A replica wakes after every step that changes more than its leases.
+    Replica.prototype.wake = function (this: Replica) {
+      responseChecker.onReplicaActive(this);
+      wake.call(this);
+    };
     appliedStepsChannel.subscribe(onStepTaken);
     return () => {
+      Replica.prototype.wake = wake;
       Items.prototype.copy = copy;
       stopRoundTripChecks();
       appliedStepsChannel.unsubscribe(onStepTaken);
