@@ -80,6 +80,8 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       : []),
     ...(community ? ['community: true'] : []),
   ];
+  const hasProperty = cfg.invariants.length + cfg.properties.length > 0;
+  const accepted = hasProperty ? [] : ["'no-property': 'the cfg has no INVARIANT or PROPERTY yet'"];
   const typesFile = join(folder, typesPath);
   const keepsTypes = exists(typesFile) && readHeader(readFileSync(typesFile, 'utf8')) !== undefined;
   const paths = { name, spec: pathFrom(folder, files.module), cfg: pathFrom(folder, files.cfg) };
@@ -90,7 +92,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
       ...(config === undefined && {
-        'bisim.config.ts': configText([`rooms: [${room}]`, ...settings]),
+        'bisim.config.ts': configText([`rooms: [${room}]`, ...settings], { accepted }),
       }),
     },
     laterFiles: keepsTypes ? [] : [typesPath],
