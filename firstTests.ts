@@ -1,6 +1,6 @@
 /**
  * Selects the test files of `npm test`: the unit tests, every subcommand once, and one region of
- * real processes. `npm run test:rest` runs all other files.
+ * real processes. `npm run test:rest` runs the other files, except those of the long tier.
  */
 
 const endToEnd = ['process/subcommands', 'toolkit/subcommands'];
@@ -57,6 +57,28 @@ const slowFiles = [
   'toolkit/model/{divergenceText,projectSettings}',
 ];
 
+/** Costly files that CI leaves to `npm run test:all`. Each comment names what CI runs in their place. */
+const longFiles = [
+  // `process/gameday` and `process/validated`
+  'process/gamedayRecord',
+  // The simulator's variants for the same features
+  'process/{lagging,splits,transactions,truncation}',
+  // `api/globalTables`, `api/transactions`, `services/backup` and `process/backup`
+  'simulation/scenarios/{globalTables,lateCoordinators,regionRestore}',
+  // `toolkit/check/{checkers,decide}`
+  'toolkit/commands/secondOpinion',
+  // The other differential tests of the engine and of the SMT translation
+  'toolkit/engine/{anyModule,longRun,memo,variants}',
+  'toolkit/smt/{openSets,successors}',
+  // `toolkit/explore/{page,servedPage}`
+  'toolkit/explore/{offline,served}',
+  // The rows of `toolkit/parity` for goals, for running code and for code that never returns
+  'toolkit/goals',
+  'toolkit/replay/{blockedCode,runningProject}',
+  // `toolkit/replay/{schedules,network,guided/guided}` and the case study of a job queue
+  'toolkit/replay/{guided/choicesAndBranches,networksPage,savedSchedules,stores}',
+];
+
 /** Expands `a/{b,c}` to the paths `test/a/b.test.ts` and `test/a/c.test.ts`. */
 function expand(pattern: string): string[] {
   const [, prefix = pattern, names = ''] = /^(.*)\{(.*)\}$/.exec(pattern) ?? [];
@@ -66,8 +88,10 @@ function expand(pattern: string): string[] {
 const included = [...endToEnd, ...unitFiles].flatMap(expand);
 const excluded = slowFiles.flatMap(expand);
 
+export const longTierFiles: readonly string[] = longFiles.flatMap(expand);
+
 /** Every file that this module names, so that a test can check that each exists. */
-export const namedFiles: readonly string[] = [...included, ...excluded];
+export const namedFiles: readonly string[] = [...included, ...excluded, ...longTierFiles];
 
 /** `path` is relative to the repository. */
 export function isFirstTier(path: string): boolean {

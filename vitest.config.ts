@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
 import { cacheFolder } from './conformance/sources/cacheFolder.ts';
-import { isFirstTier } from './firstTests.ts';
+import { isFirstTier, longTierFiles } from './firstTests.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -154,15 +154,17 @@ function projectsFor(selected: readonly string[]): TestProjectConfiguration[] {
   });
 }
 
-/** The modes `first` and `rest` divide the test files between them. Any other mode has them all. */
+/** The modes `first` and `rest` divide the test files of CI between them. Any other mode has all files. */
 function filesOf(mode: string): string[] {
   if (mode !== 'first' && mode !== 'rest') return testFiles;
-  return testFiles.filter((path) => isFirstTier(path) === (mode === 'first'));
+  return testFiles.filter(
+    (path) => !longTierFiles.includes(path) && isFirstTier(path) === (mode === 'first'),
+  );
 }
 
 /** Vitest's own summary does not say that files were left out. */
-function omissionReporter(count: number): Reporter {
-  const note = `First tier only: ${count} other test files did not run. To run everything: npm run test:all`;
+function omissionReporter(mode: string, count: number): Reporter {
+  const note = `${mode === 'first' ? 'First tier only' : 'Without the long tier'}: ${count} other test files did not run. To run everything: npm run test:all`;
   return { onTestRunEnd: () => void process.stdout.write(`${note}\n`) };
 }
 
@@ -172,12 +174,13 @@ export default defineConfig(({ mode }) => {
   // A file that the command line names runs whatever its tier.
   const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0;
   const files = hasFilter ? testFiles : filesOf(mode);
-  const omitted = mode === 'first' ? testFiles.length - files.length : 0;
+  const omitted =
+    mode === 'rest' && !hasFilter ? longTierFiles.length : testFiles.length - files.length;
   return {
     test: {
       // One more than CI has cores: tests of real processes spend much of their time waiting.
       maxWorkers: 3,
-      reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
+      reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(mode, omitted)] : [])],
       outputFile: { json: mode === 'rest' ? 'reports/vitest-rest.json' : 'reports/vitest.json' },
       projects: projectsFor(files),
     },

@@ -1,6 +1,6 @@
 /**
  * Tests that the first tier and the rest, which `.ci/run` runs in turn, together make exactly the
- * checks of `npm run verify:all` and `npm run test:all`.
+ * checks of `npm run verify:all`, and those of `npm run test:all` but its long files.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
 import { plan } from '../conformance/verify/plan.ts';
 import type { Task } from '../conformance/verify/task.ts';
 import vitestConfig from '../vitest.config.ts';
-import { namedFiles } from '../firstTests.ts';
+import { longTierFiles, namedFiles } from '../firstTests.ts';
 
 const root = join(import.meta.dirname, '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -28,8 +28,8 @@ describe('the test files', () => {
     return (projects as { test: { include: string[] } }[]).flatMap(({ test }) => test.include);
   }
 
-  it('each run once, in either the first tier or the rest', () => {
-    expect([...filesOf('first'), ...filesOf('rest')].sort()).toEqual(allFiles);
+  it('each belong to one of the first tier, the rest and the long tier', () => {
+    expect([...filesOf('first'), ...filesOf('rest'), ...longTierFiles].sort()).toEqual(allFiles);
     expect(filesOf('test').sort()).toEqual(allFiles);
   });
 
