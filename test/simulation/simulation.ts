@@ -19,6 +19,7 @@ import { isQuiescent } from './quiescence.ts';
 import { BankWorkload } from './bankWorkload.ts';
 import { BulkWorkload } from './bulkWorkload.ts';
 import { Director } from './directed/director.ts';
+import { directedGroup } from './directed/heldMessages.ts';
 import { directedLeaseMs, layoutOf } from './directed/layout.ts';
 import type { Layout } from './directed/layout.ts';
 import { constantsOf } from './directed/specValues.ts';
@@ -575,6 +576,11 @@ class Simulation {
 
   /** Checks that the region still serves after as many nodes are lost as its groups tolerate. */
   #checkServedWithoutMinority(): Promise<string | undefined> {
+    // A model's behaviour may remove a member without replacing it, and two members tolerate no loss.
+    const hasTwoMembers = [...this.#region.machines.values()].some(
+      (machine) => machine.replica(directedGroup)?.stateWithoutLeases.group.members.length === 2,
+    );
+    if (this.#director && hasTwoMembers) return Promise.resolve(undefined);
     const nodes = powerOffMinority(this.#region, this.#random);
     // The other nodes elect a leader, and do so again after the lost node has been replaced.
     const leasesUs = 5 * this.#region.config.leaseMs * 1_000;
