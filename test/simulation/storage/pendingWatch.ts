@@ -15,7 +15,7 @@ const pendingWrites = ({ log, commit }: Pick<State, 'log' | 'commit'>): readonly
     .flatMap((command) => (command.kind === 'write' ? [command, ...(command.also ?? [])] : []));
 
 export function watchPendingWrites(spies: Spies): void {
-  spies.wrap(actions as { Put: typeof actions.Put }, 'Put', (put) => (state, args) => {
+  spies.wrap(actions, 'Put', (put) => (state, args) => {
     if (!('decide' in args) || state.log.length <= state.commit) return put(state, args);
     const writes = pendingWrites(state);
     const check = (key: string, value: string | null): string | null => {

@@ -392,7 +392,7 @@ describe('a violation survives', () => {
   const lostElement = calls(['add', 1], ['add', 2], ['read', null, [1]]);
 
   it('an explanation that runs out of time', () => {
-    const result = checkLinearizable(lostElement, set as Model, { limitMs: 0 });
+    const result = checkLinearizable(lostElement, set, { limitMs: 0 });
     expect([result.verdict, result.operationsInvolved]).toEqual(['violation', undefined]);
   });
 
@@ -400,7 +400,7 @@ describe('a violation survives', () => {
     const describeState = (): never => {
       throw new Error('boom');
     };
-    const result = checkLinearizable(lostElement, { ...set, describeState } as Model);
+    const result = checkLinearizable(lostElement, { ...set, describeState });
     expect([result.verdict, result.notes?.length]).toEqual(['violation', 1]);
   });
 

@@ -17,7 +17,7 @@ function modelOf<S extends Record<string, TlaValue>>(
     labels: Object.keys(rules).map((action) => ({ action, args: [] })),
     next: (state, { action }) => {
       const changes = rules[action]!(state as S);
-      return changes ? [{ ...state, ...changes } as S] : [];
+      return changes ? [{ ...state, ...changes }] : [];
     },
   });
   const parameterNames = Object.fromEntries(Object.keys(rules).map((action) => [action, []]));
@@ -41,7 +41,7 @@ async function run(
 }
 
 const counter = modelOf(
-  { n: 0 as number },
+  { n: 0 },
   { Add: ({ n }) => n < 2 && { n: n + 1 }, Clear: ({ n }) => n === 2 && { n: 0 } },
 );
 
@@ -100,7 +100,7 @@ describe('pure code', () => {
       }
     }
     const model = modelOf(
-      { entries: [1], audits: 0 as number },
+      { entries: [1], audits: 0 },
       { Audit: ({ audits }) => audits < 1 && { audits: 1 } },
     );
     const journalBinding = (emptiesAt: number) => ({
@@ -290,7 +290,7 @@ describe('overlapping calls', () => {
       };
       return run(model, binding, { mode: 'overlap', steps: 300 });
     };
-    const inbox = modelOf({ seen: false as boolean }, { Deliver: () => ({ seen: true }) });
+    const inbox = modelOf({ seen: false }, { Deliver: () => ({ seen: true }) });
     const createInbox = () => {
       const row = { seen: false };
       const store = {
@@ -323,10 +323,7 @@ describe('overlapping calls', () => {
       ['two reads', 'forbidden'],
       ['one read', undefined],
     ])('hold a read-only call with %s to its answer during a write', async (reads, kind) => {
-      const bank = modelOf(
-        { a: 1 as number },
-        { Move: ({ a }) => ({ a: 1 - a }), Ask: () => ({}) },
-      );
+      const bank = modelOf({ a: 1 }, { Move: ({ a }) => ({ a: 1 - a }), Ask: () => ({}) });
       const createBank = () => {
         const row = { a: 1 };
         const store = {
