@@ -290,7 +290,7 @@ describe('overlapping calls', () => {
       };
       return run(model, binding, { mode: 'overlap', steps: 300 });
     };
-    const inbox = modelOf({ seen: false }, { Deliver: () => ({ seen: true }) });
+    const inbox = modelOf<{ seen: boolean }>({ seen: false }, { Deliver: () => ({ seen: true }) });
     const createInbox = () => {
       const row = { seen: false };
       const store = {
