@@ -28,7 +28,7 @@ export function* withinMemory(
 const megabyte = 2 ** 20;
 /** Above this share of the limit, garbage is collected to learn how much is really in use. */
 const collectAbove = 0.75;
-/** Lower than `collectAbove`, so that a check that goes on does not collect again at once. */
+/** Lower than `collectAbove`, so that a running check does not collect again at once. */
 const stopAbove = 0.6;
 
 let bytesUntilMeasurement = megabyte;

@@ -41,7 +41,7 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
   /** The binding, which connects the code to the spec, and the model's files. */
   readonly bound: BoundModel;
   readonly settings: ReplaySettings;
-  /** Of the findings of both the model and the replay, under the project's policy. */
+  /** The verdict on the model and the replay together, under the project's policy. */
   readonly conclusion: Conclusion;
   /** The shard that the user requested with `--shard`, before it was split between threads. */
   readonly shard: Shard;

@@ -34,7 +34,7 @@ export interface ForeignSource {
   readonly recover: boolean;
   /** The one-based index of the history to read, if the file contains several. */
   readonly history?: number;
-  /** Receives the records, and is told what is left out. */
+  /** Receives the records, and reports of what is left out. */
   readonly reader: LineReader;
 }
 

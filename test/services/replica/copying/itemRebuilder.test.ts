@@ -1,4 +1,4 @@
-/** A replica that rebuilds its items while its group goes on committing and truncating. */
+/** A replica that rebuilds its items while its group commits and truncates. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { init } from '../../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
