@@ -131,6 +131,7 @@ const builtFiles = /\/dist\/(src|conformance|test)\//;
 const common = {
   env: { ...certificateVariables, BISIM_FIXTURES: '1' },
   execArgv,
+  setupFiles: ['test/seedProperties.ts'],
   server: { deps: { external: [builtFiles] } },
   testTimeout: 180_000,
   hookTimeout: 180_000,

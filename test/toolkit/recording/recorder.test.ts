@@ -244,12 +244,22 @@ describe('values in recordings', () => {
     expect(() => encodeValue(deep, 'x')).toThrow(/nested too deep/);
   });
 
-  test.prop([value])('round-trip through encoding and decoding', (original) => {
-    const table = new ValueTable();
-    const encoded = JSON.parse(JSON.stringify(encodeValue(original, 'x'))) as unknown;
-    const decoded = decodeValue(encoded, 'x', { modelValues: new Set() });
-    expect(idOrErrorCode(table, decoded)).toEqual(idOrErrorCode(table, original));
-  });
+  const withEqualKeys = new Map<TlaValue, TlaValue>([
+    [{}, 1],
+    [new Map(), 2],
+  ]);
+
+  test.prop([value], { examples: [[withEqualKeys]] })(
+    'round-trip through encoding and decoding, unless a function repeats a key',
+    (original) => {
+      const table = new ValueTable();
+      const expected = idOrErrorCode(table, original);
+      const encoded = JSON.parse(JSON.stringify(encodeValue(original, 'x'))) as unknown;
+      const decode = () => decodeValue(encoded, 'x', { modelValues: new Set() });
+      if (expected === 'duplicate-key') expect(decode).toThrow(/occurs twice/);
+      else expect(table.intern(decode())).toBe(expected);
+    },
+  );
 
   test.prop([fc.json()])('decode to a value or throw BadValueError, for any JSON', (json) => {
     const recorded = JSON.parse(json) as unknown;
