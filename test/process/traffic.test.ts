@@ -98,14 +98,16 @@ it.each(['n1', 'n2', 'n3'])(
   async (node) => {
     const responses: object[] = [];
     let isStopped = false;
+    // An overwrite costs the size of the old item, so these avoid the large items above.
+    const putSmall = (k: number): Promise<object> => put(-1 - k, 2_000);
     const clients = Array.from({ length: 4 }, async (_, k) => {
-      for await (const bytes of setInterval(50, 2_000)) {
+      for await (const key of setInterval(50, k)) {
         if (isStopped) return;
-        responses.push(await put(k, bytes));
+        responses.push(await putSmall(key));
       }
     });
     // Ensures that some requests are in flight at the moment of the kill.
-    const burst = Array.from({ length: 20 }, async (_, k) => responses.push(await put(k, 2_000)));
+    const burst = Array.from({ length: 20 }, async (_, k) => responses.push(await putSmall(k)));
     try {
       await Promise.race(burst);
       await killAndAwaitRecovery(node);
