@@ -34,7 +34,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelMetadata } from '../spec/graphOf.ts';
 import type { GoalSpec } from '../system/goals.ts';
-import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
 import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
@@ -45,6 +45,7 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { gapOfOneModel, neverTakenActions, type SharedGap } from './sharedGaps.ts';
 import {
   caveatText,
+  editedAlgorithms,
   gapsAmong,
   lintText,
   modelNotes,
@@ -296,7 +297,12 @@ async function collectCaveats(
   const { lints, falsePremises, ...linted }: PresentedLints = outcome.lints
     ? (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
     : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
-  const tlcWarnings = [...original.gaps.map(caveatText), ...tlc.warnings, ...lints.map(lintText)];
+  const tlcWarnings = [
+    ...editedAlgorithms(original),
+    ...original.gaps.map(caveatText),
+    ...tlc.warnings,
+    ...lints.map(lintText),
+  ];
   const notes = [...(outcome.notes ?? []), ...modelNotes(tlc, decidedBy, context)];
   // Replay reports the actions of a graph, which are split as in the binding.
   const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;
@@ -365,7 +371,7 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   const jar = await jarFor(options);
   const { signal } = options;
   const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
-  const translationGaps = await requireCurrentTranslations(source);
+  const translationGaps = await refreshTranslations(source);
   const original = { ...input, gaps: [...input.gaps, ...translationGaps] };
   return {
     options: { ...options, files },

@@ -9,8 +9,8 @@
  * The `tlc` field of an outcome holds the result in TLC's format, whichever checker produced it.
  * Each checker's modules are loaded only if it runs.
  */
-import { readFileSync } from 'node:fs';
 import { profileSentence } from '../report/unfinishedText.ts';
+import { readModule } from '../sources/readModule.ts';
 import { formatCfg, namesIn } from '../spec/cfg.ts';
 import { sectionList } from '../tlc/cfgSections.ts';
 import { compositionProperty } from '../tlc/features.ts';
@@ -172,7 +172,7 @@ function findTlcLimitation({ options, model, jar }: CheckContext): string | unde
   );
   if (unsupportedSection) return `TLC ${jar.version} lacks ${unsupportedSection.keywords[0]}`;
   const compositionQuery = `TLCGet("-D${compositionProperty}")`;
-  if (model.closure.some((path) => readFileSync(path, 'utf8').includes(compositionQuery)))
+  if (model.closure.some((path) => readModule(path).includes(compositionQuery)))
     return `TLC ${jar.version} does not fully support \\cdot`;
   if (options.allowOverrides || !hasIoCode(jar)) return undefined;
   const readOperator = findSilentReader(model, jar);

@@ -5,10 +5,10 @@
  *
  * Invariant: the verdict is ok only if every property of the cfg was checked.
  */
-import { readFileSync } from 'node:fs';
 import { LimitReached } from '../engine/errors.ts';
 import { checkCfg } from '../engine/host/checkCfg.ts';
 import { GraphError } from '../graph/graphError.ts';
+import { readModule } from '../sources/readModule.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -30,7 +30,7 @@ export async function checkWithEngineAlone(context: CheckContext): Promise<Searc
   const outcome = await withConstantArguments(await search(context), context);
   const { verdict, kind } = outcome.tlc;
   const prints = context.model.closure.some((path) =>
-    /\bPrintT?\(/.test(withoutComments(readFileSync(path, 'utf8'))),
+    /\bPrintT?\(/.test(withoutComments(readModule(path))),
   );
   const printNote = 'the engine does not show what Print and PrintT print';
   return {

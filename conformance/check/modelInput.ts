@@ -1,6 +1,7 @@
 /** Reads a model's files before any JVM starts, and computes cache keys from their content. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { newTranslationOf, readModule } from '../sources/readModule.ts';
 import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { cacheKey } from '../sources/cache.ts';
 import { specClosure } from '../sources/specClosure.ts';
@@ -90,7 +91,7 @@ function rejectLargeIntegers(cfg: Cfg, path: string): void {
 function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly string[]): Gap[] {
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
-    .map((path) => readFileSync(path, 'utf8'));
+    .map((path) => readModule(path));
   const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
   // Names are not always single words: an operator such as `_|_` has none, and `Queue!Size` has
   // two.
@@ -112,7 +113,7 @@ function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly stri
 }
 
 const readNamesAndContents = (closure: readonly string[]): (string | Buffer)[] =>
-  closure.flatMap((path) => [basename(path), readFileSync(path)]);
+  closure.flatMap((path) => [basename(path), newTranslationOf(path) ?? readFileSync(path)]);
 
 /**
  * The cache key of a check. It covers everything that can change the verdict or its presentation,

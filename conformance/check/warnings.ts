@@ -4,7 +4,7 @@
  * makes them certain. A caveat about a place in the spec is a `Lint`, and belongs in lint/. Every
  * entry point shows all three.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import type { SymmetryResult } from '../report/schemas/symmetry.ts';
 import { symmetryText } from '../report/symmetryText.ts';
@@ -15,6 +15,7 @@ import {
   locationPrefix,
   type Diagnostic,
 } from '../sources/diagnostic.ts';
+import { newTranslationOf, readModule } from '../sources/readModule.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { namesIn, type Cfg } from '../spec/cfg.ts';
 import type { Span } from '../spec/syntax.ts';
@@ -122,10 +123,17 @@ export function modelNotes(
   return notes;
 }
 
+export function editedAlgorithms({ closure }: CfgAndModules): string[] {
+  return closure
+    .filter((path) => newTranslationOf(path) !== undefined)
+    .map(
+      (path) =>
+        `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: line numbers refer to the new translation, which bisim check --write-translation saves`,
+    );
+}
+
 export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
-  const bodies = parseDefinitions(
-    closure.map((path) => withoutComments(readFileSync(path, 'utf8'))),
-  );
+  const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
   return [...repeatedConstants(cfg), ...viewWarnings(cfg), ...constraintWarnings(cfg, bodies)];
 }
 
@@ -188,7 +196,7 @@ export function lintDiagnostic(
   const path = closure.find((each) => basename(each) === name);
   const shownPath = name === basename(files.module) ? originalFiles.module : path;
   const file = shownPath === undefined ? name : relative(cwd, shownPath);
-  const excerpt = excerptAt(file, path && readFileSync(path, 'utf8'), span);
+  const excerpt = excerptAt(file, path && readModule(path), span);
   return { severity: 'warning', ...excerpt, ...rest };
 }
 
@@ -260,7 +268,7 @@ export const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
   (specification ?? init) === undefined;
 
 const hasAssumption = ({ closure }: CfgAndModules): boolean =>
-  closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readFileSync(path, 'utf8')));
+  closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readModule(path)));
 
 /**
  * Turns a pass without any state into a violation: TLC finds no error if Init is never true. A

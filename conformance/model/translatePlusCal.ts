@@ -9,16 +9,14 @@ import { defaultInitValueLine, hasAlgorithm } from '../sources/pluscal.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { writeAtomically } from '../sources/writeAtomically.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { compareWithAlgorithms, modulesWhere, translatedText } from '../tlc/currentTranslation.ts';
+import { modulesWhere, translatedText } from '../tlc/currentTranslation.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import { makeStage } from '../tlc/stage.ts';
 import type { SpecFiles } from './specFiles.ts';
 
 export interface TranslatedSpec {
-  /** The spec with each of its cfgs, in the temporary folder if anything was translated. */
+  /** The spec with each of its cfgs, in the temporary folder. */
   readonly files: readonly SpecFiles[];
-  /** The paths of the modules that were translated. */
-  readonly translated: readonly string[];
   remove(): Promise<void>;
 }
 
@@ -26,17 +24,11 @@ interface TranslateOptions {
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;
   readonly allowOverrides?: boolean;
-  /** Whether to translate every algorithm, or only those whose translation is stale. */
-  readonly all: boolean;
   /** Whether to also write the translations to the user's files. */
   readonly write: boolean;
 }
 
-async function modulesToTranslate(files: SpecFiles, options: TranslateOptions): Promise<string[]> {
-  if (!options.all) {
-    const compared = await compareWithAlgorithms({ ...files, ...options });
-    return compared.filter(({ status }) => status === 'stale').map(({ path }) => path);
-  }
+function modulesToTranslate(files: SpecFiles): string[] {
   const paths = modulesWhere(files, hasAlgorithm);
   if (paths.length > 0) return paths;
   const hint = 'Leave out --translate, or name the module that has one.';
@@ -53,9 +45,7 @@ export async function translatePlusCal(
   options: TranslateOptions,
 ): Promise<TranslatedSpec> {
   const spec = specsWithCfgs[0]!;
-  const translated = await modulesToTranslate(spec, options);
-  if (translated.length === 0)
-    return { files: specsWithCfgs, translated, remove: () => Promise.resolve() };
+  const translated = modulesToTranslate(spec);
   const stage = await makeStage({
     module: spec.module,
     allowOverrides: options.allowOverrides === true,
@@ -63,14 +53,14 @@ export async function translatePlusCal(
   try {
     const texts: string[] = [];
     for (const path of translated) {
-      const text = await translatedText(path, { ...spec, ...options });
+      const stored = await readFile(path, 'utf8');
+      const text = await translatedText(path, stored, { ...spec, ...options });
       texts.push(text);
       const copy = join(stage.specs, basename(path));
       // The copy of a read-only file is read-only too.
       await rm(copy, { force: true });
       await writeFile(copy, text);
-      if (options.write && text !== (await readFile(path, 'utf8')))
-        await writeAtomically(path, text);
+      if (options.write && text !== stored) await writeAtomically(path, text);
     }
     const files: SpecFiles[] = [];
     for (const [index, each] of specsWithCfgs.entries()) {
@@ -84,7 +74,7 @@ export async function translatePlusCal(
       if (options.write && isMissing) await appendLine(each.cfg, missingLine);
       files.push({ ...each, module: join(stage.specs, basename(spec.module)), cfg });
     }
-    return { files, translated, remove: () => stage.remove() };
+    return { files, remove: () => stage.remove() };
   } catch (error) {
     await stage.remove();
     throw error;

@@ -3,9 +3,9 @@
 // values are not mutated, because replay cannot observe them.
 
 import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { basename, sep } from 'node:path';
 import type { BoundModel } from '../model/bindingFiles.ts';
+import { readModule } from '../sources/readModule.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { behaviourSpec } from '../spec/behaviourSpec.ts';
@@ -336,7 +336,7 @@ async function collectSpecEdits(
   const syntax = await loadSyntax(source);
   const sources = new Map<string, SourceText>();
   for (const path of specClosure(module, libraryPaths).files) {
-    const text = await readFile(path, 'utf8');
+    const text = readModule(path);
     texts.set(path, text);
     sources.set(basename(path, '.tla'), new SourceText(path, text));
   }

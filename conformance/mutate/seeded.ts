@@ -7,10 +7,11 @@
  * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
  * that no longer applies is an error.
  */
-import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ModelBehaviour } from '../binding/harness.ts';
 import type { EngineSearchResult } from '../engine/explore.ts';
+import { readModule } from '../sources/readModule.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
 import { Variants, type Variant } from '../engine/variants.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
@@ -92,7 +93,17 @@ export async function judgeEach<M extends NamedMutant>(
 
 export function patchedFile(row: Patch, root: string): { file: string; mutated: string } {
   const file = resolve(root, row.file);
-  return { file, mutated: applyPatch(readFileSync(file, 'utf8'), row) };
+  return { file, mutated: applyPatch(readModule(file), row) };
+}
+
+/** A patch applies to the translation of a PlusCal algorithm as it is now. */
+async function refreshModel({ model }: Mutant, { context, tools }: SeededRun): Promise<void> {
+  await refreshTranslations({
+    module: model.module,
+    libraryPaths: context.libraries,
+    signal: tools.signal,
+    ...(context.tlc && { jar: { jar: context.tlc.jar } }),
+  });
 }
 
 /**
@@ -210,7 +221,8 @@ export function judgeSpecMutants(
     );
     const isReusable = ({ verdict }: SeededVerdict): boolean =>
       verdict === 'killed' && entry.isReusable();
-    return judgeWithCache({ ...entry, isReusable }, () => {
+    return judgeWithCache({ ...entry, isReusable }, async () => {
+      await refreshModel(mutant, run);
       const engine = engineMutant(mutant);
       const cacheCounterexample = (found: EngineSearchResult): Promise<unknown> =>
         cachedCounterexample(mutant, run, { engine, found });
@@ -236,13 +248,12 @@ export function judgeSpecMutants(
 function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
   try {
     const { file, mutated: after } = patchedFile(row, context.root);
-    if (model.closure.files.includes(file))
-      return { file, before: readFileSync(file, 'utf8'), after };
+    if (model.closure.files.includes(file)) return { file, before: readModule(file), after };
   } catch {
     // A patch that does not apply is reported later for its own mutant, and must not fail the
     // batch.
   }
-  const text = readFileSync(model.module, 'utf8');
+  const text = readModule(model.module);
   return { file: model.module, before: text, after: text };
 }
 
@@ -255,7 +266,10 @@ export function counterexamplesOf(
   run: SeededRun,
 ): (mutant: Mutant) => Promise<ModelBehaviour<string> | undefined> {
   const engineMutant = createEngineMutantLookup(mutants, run);
-  return (mutant) => cachedCounterexample(mutant, run, { engine: engineMutant(mutant) });
+  return async (mutant) => {
+    await refreshModel(mutant, run);
+    return cachedCounterexample(mutant, run, { engine: engineMutant(mutant) });
+  };
 }
 
 async function cachedCounterexample(

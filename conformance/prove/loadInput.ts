@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readModule } from '../sources/readModule.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
@@ -24,8 +24,7 @@ export async function loadInput(
 export async function extendSpec(spec: ParsedSpec, text: string): Promise<ParsedSpec> {
   const { module, modules = [] } = spec.source;
   const name = spec.syntax.root;
-  const original =
-    modules.find((each) => each.name === name)?.text ?? (await readFile(module, 'utf8'));
+  const original = modules.find((each) => each.name === name)?.text ?? readModule(module);
   const root = { name, text: withDefinitions(original, text) };
   const source = {
     ...spec.source,

@@ -3,11 +3,13 @@
 // Invariants:
 // - The key covers the jar and every .tla file that TLC could load.
 // - Computing it loads none of the code that runs TLC, because most lookups are cache hits.
+// - Afterwards, `readModule` returns the text from which the results under this key were derived.
 
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
 import { cacheKey } from '../sources/cache.ts';
 import { isHashUnchangedAsync } from '../sources/contentHash.ts';
+import { hasChecksum } from '../sources/pluscal.ts';
 import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { jarFor } from '../tlc/jar.ts';
 import { specBytesMax } from '../tlc/stage.ts';
@@ -54,6 +56,8 @@ export async function contentKey(source: SpecSource): Promise<string> {
       parts.push(name, await readFile(join(folder, name), 'utf8'));
     }
   }
+  if (parts.some(hasChecksum))
+    await (await import('../tlc/currentTranslation.ts')).refreshTranslations(source);
   for (const { name, text } of source.modules ?? []) parts.push(name, text);
   return cacheKey(parts);
 }

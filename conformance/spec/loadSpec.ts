@@ -7,7 +7,7 @@
 import { basename } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../sources/cache.ts';
-import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
@@ -56,7 +56,7 @@ async function findParseError(
 export async function exportXml(source: SpecSource): Promise<string> {
   await assertSpecExists(source.module);
   const [jar] = await Promise.all([jarFor(source), findJava()]);
-  await requireCurrentTranslations(source);
+  await refreshTranslations(source);
   const stage = await makeStage(source, jar);
   try {
     const name = basename(source.module, '.tla');

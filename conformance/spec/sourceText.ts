@@ -4,6 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { expandTabs } from '../sources/diagnostic.ts';
+import { newTranslationOf } from '../sources/readModule.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import type { Span } from './syntax.ts';
 
@@ -40,7 +41,8 @@ export async function readModuleFrom(
 ): Promise<string | undefined> {
   for (const folder of folders) {
     try {
-      return await readFile(join(folder, `${name}.tla`), 'utf8');
+      const path = join(folder, `${name}.tla`);
+      return newTranslationOf(path) ?? (await readFile(path, 'utf8'));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }

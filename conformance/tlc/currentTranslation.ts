@@ -1,14 +1,14 @@
 /**
  * Keeps every check from reading the translation of an earlier version of a PlusCal algorithm.
  *
- * Invariant: SANY and TLC never start on a stale translation. Every check begins with one of them,
- * and every cache key covers the module's text, so no result is derived from such a translation.
+ * Invariant: SANY and TLC never start on a stale translation. `refreshTranslations` precedes both,
+ * and their stages then get the new one. The user's files are not modified.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { Cache, cacheKey } from '../sources/cache.ts';
 import { compareTranslations, isTranslated, hasChecksum } from '../sources/pluscal.ts';
-import { shellWord } from '../sources/shellWord.ts';
+import { setNewTranslation } from '../sources/readModule.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { withoutComments } from '../sources/specText.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -25,10 +25,7 @@ interface Spec {
   readonly signal?: AbortSignal;
 }
 
-export interface ComparedTranslation {
-  readonly path: string;
-  readonly status: ReturnType<typeof compareTranslations>;
-}
+type TranslationStatus = ReturnType<typeof compareTranslations>;
 
 /** The paths of the spec's modules, extended and instantiated ones too, whose text matches. */
 export function modulesWhere(spec: Spec, matches: (text: string) => boolean): string[] {
@@ -44,9 +41,8 @@ export function modulesWhere(spec: Spec, matches: (text: string) => boolean): st
 }
 
 /** Returns the module's text with a new translation of its algorithm. */
-export async function translatedText(path: string, spec: Spec): Promise<string> {
+export async function translatedText(path: string, text: string, spec: Spec): Promise<string> {
   const name = basename(path, '.tla');
-  const text = readFileSync(path, 'utf8');
   const cache = new Cache({ warn: () => undefined });
   const key = cacheKey(['translation', (await jarFor(spec)).sha256, name, text]);
   const cached = (await cache.getJson(key)) as string | undefined;
@@ -61,19 +57,24 @@ export async function translatedText(path: string, spec: Spec): Promise<string> 
   }
 }
 
-export async function compareWithAlgorithms(spec: Spec): Promise<ComparedTranslation[]> {
-  const compared: ComparedTranslation[] = [];
-  for (const path of modulesWhere(spec, isTranslated)) {
-    const text = readFileSync(path, 'utf8');
-    try {
-      compared.push({ path, status: compareTranslations(text, await translatedText(path, spec)) });
-    } catch (error) {
-      // An algorithm from before checksums may be in a syntax that this translator rejects.
-      if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
-      compared.push({ path, status: 'different' });
-    }
+/** The last comparison of each file, since a run asks many times and the disk cache may be off. */
+const comparisonsByPath = new Map<string, { text: string; status: TranslationStatus }>();
+
+async function refreshTranslation(path: string, spec: Spec): Promise<TranslationStatus> {
+  const text = readFileSync(path, 'utf8');
+  const known = comparisonsByPath.get(path);
+  if (known?.text === text) return known.status;
+  let status: TranslationStatus = 'different';
+  try {
+    const translated = await translatedText(path, text, spec);
+    status = compareTranslations(text, translated);
+    if (status === 'stale') setNewTranslation(path, text, translated);
+  } catch (error) {
+    // An algorithm from before checksums may be in a syntax that this translator rejects.
+    if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
   }
-  return compared;
+  if (!spec.signal?.aborted) comparisonsByPath.set(path, { text, status });
+  return status;
 }
 
 function differentTranslation(path: string): Gap {
@@ -81,17 +82,15 @@ function differentTranslation(path: string): Gap {
   return gap('different-translation', text, { name: basename(path, '.tla') });
 }
 
-/** Throws if a translation is stale. Returns a gap for each that differs for another reason. */
-export async function requireCurrentTranslations(spec: Spec): Promise<Gap[]> {
-  const compared = await compareWithAlgorithms(spec);
-  const stale = compared.find(({ status }) => status === 'stale');
-  if (stale === undefined)
-    return compared
-      .filter(({ status }) => status === 'different')
-      .map(({ path }) => differentTranslation(path));
-  throw new UsageError(
-    'stale-translation',
-    `the PlusCal algorithm in ${relative('', stale.path)} has changed since its last translation`,
-    `Run bisim check ${shellWord(relative('', spec.module))} --write-translation.`,
-  );
+/**
+ * Translates the algorithms that have been edited, for `readModule`. Returns a gap for each
+ * translation that differs from its algorithm for another reason.
+ */
+export async function refreshTranslations(spec: Spec): Promise<Gap[]> {
+  const gaps: Gap[] = [];
+  for (const path of modulesWhere(spec, isTranslated)) {
+    if ((await refreshTranslation(path, spec)) === 'different')
+      gaps.push(differentTranslation(path));
+  }
+  return gaps;
 }

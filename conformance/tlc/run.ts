@@ -7,7 +7,7 @@ import { open, readdir, readFile, statfs, type FileHandle } from 'node:fs/promis
 import { basename, delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cfgText } from './cfgText.ts';
-import { requireCurrentTranslations } from './currentTranslation.ts';
+import { refreshTranslations } from './currentTranslation.ts';
 import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
 import { EnvironmentError } from './environmentError.ts';
@@ -257,7 +257,7 @@ export async function runTlc(options: TlcOptions): Promise<TlcResult> {
   const [jar, java] = await Promise.all([jarFor(options), findJava()]);
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);
   if (sideEffectRefusal !== undefined) return sideEffectRefusal;
-  await requireCurrentTranslations(options);
+  await refreshTranslations(options);
   const stage = await makeStage(options, jar);
   try {
     const root = await stageRoot(stage, options, cfg, jar);

@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, extname, join, resolve } from 'node:path';
+import { newTranslationOf } from '../sources/readModule.ts';
 import { zipEntries } from '../sources/zipEntries.ts';
 import { EnvironmentError } from './environmentError.ts';
 import { rollingModules } from './ioModules.ts';
@@ -45,7 +46,9 @@ async function copySpecs(from: string, to: string, extensions: readonly string[]
     const stats = await stat(join(from, name)).catch(() => undefined);
     if (!stats?.isFile()) continue;
     if (specExtensions.includes(extension) && stats.size > specBytesMax) continue;
-    await copyFile(join(from, name), join(to, name));
+    const translated = newTranslationOf(join(from, name));
+    if (translated === undefined) await copyFile(join(from, name), join(to, name));
+    else await writeFile(join(to, name), translated);
   }
 }
 

@@ -9,6 +9,10 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { specFiles, type SpecFiles } from '../model/specFiles.ts';
+import { newTranslationOf } from '../sources/readModule.ts';
+import { specClosure } from '../sources/specClosure.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { EnvironmentError } from '../tlc/environmentError.ts';
 import { exitCodes } from '../verdict/exitCodes.ts';
 import type { Outcome } from '../report/outcome.ts';
 import type { TypesReport } from '../report/schemas/typesReport.ts';
@@ -65,7 +69,12 @@ async function checkTypesFile(
     text !== undefined &&
     hasLegacyHeader(text) &&
     (await matchesRegeneratedText(text, request, out, files));
-  const reason = isCurrentLegacyFile ? undefined : hashMismatch;
+  const reason =
+    (isCurrentLegacyFile ? undefined : hashMismatch) ??
+    ((await hasEditedAlgorithm(request, files)) &&
+    !(await matchesRegeneratedText(text!, request, out, files))
+      ? 'the PlusCal algorithm changed since it was generated'
+      : undefined);
   const report: TypesReport = {
     schema: 'bisim.types.1',
     verdict: reason === undefined ? 'ok' : 'violation',
@@ -85,6 +94,20 @@ async function checkTypesFile(
     text: output,
     cases: [{ group: 'types', name: file, verdict, message, file }],
   };
+}
+
+/** The hashes ignore comments, and thus an algorithm. Without Java, they alone decide. */
+async function hasEditedAlgorithm(
+  { jar, signal }: WriteTypesOptions,
+  files: SpecFiles,
+): Promise<boolean> {
+  try {
+    await refreshTranslations({ ...files, signal, ...(jar !== undefined && { jar: { jar } }) });
+  } catch (error) {
+    if (!(error instanceof EnvironmentError)) throw error;
+  }
+  const closure = specClosure(files.module, files.libraryPaths).files;
+  return closure.some((path) => newTranslationOf(path) !== undefined);
 }
 
 /**

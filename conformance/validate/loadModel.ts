@@ -26,7 +26,7 @@ import { readSources, type TextAt } from '../spec/sourceText.ts';
 import { spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { type JarOptions, getJar } from '../tlc/jar.ts';
 import { cfgText } from '../tlc/cfgText.ts';
-import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import { specOrder } from '../tlc/stringOrder/specOrder.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
@@ -124,7 +124,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
     })),
     unsupported,
     stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
-    translationGaps: await requireCurrentTranslations(source),
+    translationGaps: await refreshTranslations(source),
   };
 }
 

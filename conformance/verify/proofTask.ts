@@ -21,7 +21,7 @@ import { proofFindings } from '../report/proofFindings.ts';
 import { proofSummary } from '../report/proofText.ts';
 import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
-import { requireCurrentTranslations } from '../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { ProofTask, TaskResult } from './task.ts';
@@ -78,7 +78,7 @@ async function proveWithMutants(
 ): Promise<TaskResult> {
   const { proof, context, prover, tools } = taskContext;
   const request = await buildProofRequest(taskContext);
-  const translationGaps = await requireCurrentTranslations(request.source);
+  const translationGaps = await refreshTranslations(request.source);
   const { report } = await proveWithStoredHints(
     { ...request, skipInstance: true },
     prover,

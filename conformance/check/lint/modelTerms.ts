@@ -1,5 +1,4 @@
 /** The expressions and the source text of a model, as the lints read and evaluate them. */
-import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readBehaviour, type Behaviour, type Subformula } from '../../engine/behaviour.ts';
 import type { Analysis } from '../../engine/compile/analysis.ts';
@@ -14,6 +13,7 @@ import { FirstSeenOrder, type OrderRules } from '../../engine/value/tlcOrder.ts'
 import type { Value } from '../../engine/value/value.ts';
 import { writerFor, writeTerm } from '../../engine/write.ts';
 import { expandTabs } from '../../sources/diagnostic.ts';
+import { readModule } from '../../sources/readModule.ts';
 import { blankComments } from '../../sources/specText.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { loadSyntax } from '../../spec/loadSpec.ts';
@@ -181,7 +181,7 @@ export class ModelTerms extends SpecTerms {
     let lines = this.#lines.get(module);
     if (lines === undefined) {
       const path = this.#closure.find((each) => basename(each) === `${module}.tla`);
-      const text = path === undefined ? '' : readFileSync(path, 'utf8');
+      const text = path === undefined ? '' : readModule(path);
       const expanded = text.split(/\r\n|\r|\n/).map(expandTabs);
       lines = path === undefined ? [] : blankComments(expanded.join('\n')).split('\n');
       this.#lines.set(module, lines);

@@ -14,6 +14,7 @@ import { symmetryText } from '../../report/symmetryText.ts';
 import { toBehaviourView } from '../../report/behaviourView.ts';
 import type { ModelInput } from '../../check/modelInput.ts';
 import { escapeControlCharacters } from '../../sources/diagnostic.ts';
+import { readModule } from '../../sources/readModule.ts';
 import { missingModuleHint } from '../../tlc/missingModule.ts';
 import { isUntranslated } from '../../sources/pluscal.ts';
 import { shellWord } from '../../sources/shellWord.ts';
@@ -196,7 +197,7 @@ function sourceLines({ closure }: ModelInput): (file: string) => readonly string
     const cachedLines = linesByFile.get(file);
     if (cachedLines !== undefined) return cachedLines;
     const path = closure.find((each) => basename(each) === file);
-    const lines = path === undefined ? [] : readFileSync(path, 'utf8').split('\n');
+    const lines = path === undefined ? [] : readModule(path).split('\n');
     linesByFile.set(file, lines);
     return lines;
   };

@@ -80,10 +80,8 @@ export async function runCheck(
   });
   try {
     const settings = { cwd: context.cwd, mode, expressions, policy };
-    const completed = await runChecks(options, settings, { concurrency, progress, onEngineResult });
-    const isCopy = translated.translated.length > 0 && !flags.writeTranslation;
-    const checks =
-      isCopy && !flags.translate ? withStaleWarnings(completed, translated) : completed;
+    const checks = await runChecks(options, settings, { concurrency, progress, onEngineResult });
+    const isCopy = flags.translate === true && !flags.writeTranslation;
     const { save } = flags;
     return buildCheckOutcome(
       spec,
@@ -98,34 +96,19 @@ export async function runCheck(
   }
 }
 
-/** Translates the PlusCal algorithms that the flags ask for, and those that have been edited. */
+/** Translates the PlusCal algorithms if a flag asks for it. */
 function translateAlgorithms(
   files: readonly SpecFiles[],
   { translate, writeTranslation: write = false, allowOverrides, jar }: CheckFlags,
   signal: AbortSignal,
 ): Promise<TranslatedSpec> {
-  const all = translate === true || write;
+  if (!translate && !write) return Promise.resolve({ files, remove: () => Promise.resolve() });
   return translatePlusCal(files, {
-    all,
     write,
     allowOverrides,
     signal,
     ...(jar && { jar: { jar } }),
   });
-}
-
-function withStaleWarnings(
-  checks: readonly CompletedCheck[],
-  { translated }: TranslatedSpec,
-): CompletedCheck[] {
-  const added = translated.map(
-    (path) =>
-      `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: other commands need --write-translation first`,
-  );
-  return checks.map(({ run, result }) => ({
-    result,
-    run: { ...run, warnings: [...added, ...run.warnings] },
-  }));
 }
 
 const cores = (): number => availableParallelism();

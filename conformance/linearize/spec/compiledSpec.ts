@@ -15,7 +15,7 @@ import { SpecError } from '../../spec/specError.ts';
 import { levelOf, spanLocation, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
 import { EngineSystem, fixedTable } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
-import { requireCurrentTranslations } from '../../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../../tlc/currentTranslation.ts';
 import type { Gap } from '../../verdict/findings.ts';
 import type { Signature } from './mapping.ts';
 
@@ -93,7 +93,7 @@ export async function compileSpec(
     { ...source, cfgText: text },
     fixedTable(allActions, specActions),
   );
-  const translationGaps = await requireCurrentTranslations(source);
+  const translationGaps = await refreshTranslations(source);
   return { system, ranges, actions, variables: system.variables, cfg, translationGaps };
 }
 

@@ -15,7 +15,7 @@ import { UsageError } from '../../sources/usageError.ts';
 import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
 import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
-import { requireCurrentTranslations } from '../../tlc/currentTranslation.ts';
+import { refreshTranslations } from '../../tlc/currentTranslation.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 import type { Gap } from '../../verdict/findings.ts';
 
@@ -68,6 +68,6 @@ export async function loadGuidedModel(
     warnings: runArguments.warnings ?? [],
   };
   const allowance = { timeoutMs, memoryMb };
-  const translationGaps = await requireCurrentTranslations({ ...source, signal });
+  const translationGaps = await refreshTranslations({ ...source, signal });
   return { source, cfgText: readCfgText(cfg), bound, prepared, facts, allowance, translationGaps };
 }

@@ -64,8 +64,7 @@ export const startsOperand = (token: Token | undefined): boolean =>
   isAtom(token) || /^(\{|<<|~|\\[AE]|IF|LET|CASE|CHOOSE|UNCHANGED)$/.test(token?.text ?? '');
 
 const quoteLengthMax = 120;
-const translationNote =
-  'This line is generated from the PlusCal algorithm. Correct the algorithm, and check with --translate.';
+const translationNote = 'This line is generated from the PlusCal algorithm. Correct the algorithm.';
 
 export class ModuleText {
   readonly lines: readonly string[];

@@ -1,7 +1,8 @@
 /** The user's modules by name, read when a diagnostic needs them. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Diagnostic } from '../../sources/diagnostic.ts';
+import { readModule } from '../../sources/readModule.ts';
 import { specBytesMax, type GeneratedModule } from '../../tlc/stage.ts';
 import { SpecError } from '../specError.ts';
 import type { Span } from '../syntax.ts';
@@ -42,7 +43,7 @@ export class SpecTexts {
       const path = join(folder, `${name}.tla`);
       const stats = statSync(path, { throwIfNoEntry: false });
       if (stats?.isFile() && stats.size <= specBytesMax)
-        return new ModuleText(this.nameOf(path), generated ?? readFileSync(path, 'utf8'));
+        return new ModuleText(this.nameOf(path), generated ?? readModule(path));
     }
     return generated === undefined ? undefined : new ModuleText(`${name}.tla`, generated);
   }

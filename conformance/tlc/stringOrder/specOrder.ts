@@ -3,6 +3,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { readModule } from '../../sources/readModule.ts';
 import { zipEntries } from '../../sources/zipEntries.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
@@ -47,7 +48,7 @@ function readProvidedModule(
     try {
       const file = statSync(path, { throwIfNoEntry: false });
       if (file?.isFile() && file.size <= specBytesMax)
-        return guardPlaceholders(name, readFileSync(path, 'utf8'));
+        return guardPlaceholders(name, readModule(path));
     } catch {
       // An unreadable file is not copied for TLC either, so it counts as missing.
     }

@@ -149,7 +149,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
     }
   }, 120_000);
 
-  it('uses no stale translation, even of an extended module and with a warm cache', async () => {
+  it('checks an edited algorithm as it is now, even of an extended module and with a warm cache', async () => {
     const inner = join(folder, 'Inner.tla');
     writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
     writeFileSync(
@@ -162,13 +162,22 @@ describe.skipIf(!hasJava)('check --translate', () => {
     expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
     const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
     writeFileSync(inner, edited);
+    // Another process has translated nothing yet, and finds the caches as this one leaves them.
+    const exitOfProcess = (...args: string[]) => run(process.execPath, [cli, ...args]).exit;
     expect((await bisim(...check)).exit).toBe(1);
+    expect((await bisim('simulate', 'Outer.tla')).exit).toBe(1);
+
+    writeFileSync(join(folder, 'Inner.cfg'), 'SPECIFICATION Spec');
+    const header = '{"bisim":"trace","version":1,"process":"p"}';
+    const steps = [1, 2, 3, 4].map((x) => `{"action":"Up","changed":{"x":${x}}}`);
+    writeFileSync(join(folder, 'four.ndjson'), `${[header, ...steps].join('\n')}\n`);
+    const validate = ['validate', 'Inner.tla', 'four.ndjson'];
+    expect([(await bisim(...validate)).exit, exitOfProcess(...validate)]).toEqual([0, 0]);
     expect(readFileSync(inner, 'utf8')).toBe(edited);
-    for (const command of ['graph', 'simulate', 'types', 'prove']) {
-      const flags = command === 'prove' ? ['--invariant', 'Low'] : [];
-      const { exit, err } = await bisim(command, 'Outer.tla', ...flags);
-      expect([exit, err]).toEqual([2, expect.stringContaining('Inner.tla has changed')]);
-    }
+
+    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(0);
+    writeFileSync(inner, edited.replace('variable x = 0;', 'variables x = 0, y = 0;'));
+    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(1);
   }, 120_000);
 
   it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
