@@ -30,6 +30,7 @@ import { HeapLimit } from './heapLimit.ts';
 import { readHistoryFile } from './file/historyFile.ts';
 import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
 import type { Model } from './model.ts';
+import { convertFlagResults } from './models/flags.ts';
 import { FAIL } from './columns.ts';
 import type { Columns, FormatDefaults } from './columns.ts';
 import { HistoryFileError } from './file/lineReader.ts';
@@ -212,6 +213,7 @@ async function readAndCheck(
   const input = { file, columns, requested: requestedConsistency, startMs };
   if (modelFactory === undefined) {
     const chosenModel = explicitModel ?? (await loadInferredModel(columns, name, init));
+    convertFlagResults(columns, chosenModel);
     const model = await applyInitialState(chosenModel, init, columns);
     const isInferred = init === undefined && model !== chosenModel;
     const text = 'the first read determines the balances, so it is not compared';

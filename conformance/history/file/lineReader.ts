@@ -13,6 +13,7 @@ import type { Model, Shape } from '../model.ts';
 import { sameValue } from '../interner.ts';
 import { HeapLimit } from '../heapLimit.ts';
 import { toModelOperation } from '../models/bigInts.ts';
+import { convertCasResults } from '../models/flags.ts';
 import {
   HistoryError,
   operationFields,
@@ -89,6 +90,7 @@ const eventFields = new Set(
   'process op key value result status token position eventual type time'.split(' '),
 );
 const ignoredFieldsMax = 100;
+const casResultError = 'field "result": expected true or false, as the operation is cas';
 
 export class LineReader {
   #file: string;
@@ -105,6 +107,8 @@ export class LineReader {
   readonly #retriedRows = new Set<number>();
   /** Whether events have timestamps. The first event decides. */
   #hasTimestamps: boolean | undefined;
+  /** Whether records are in another tool's format, in which a `cas` need not return a boolean. */
+  #isForeign = false;
   #truncatedLine: number | undefined;
   #unclosedLine: number | undefined;
   readonly #skippedLines: number[] = [];
@@ -150,6 +154,7 @@ export class LineReader {
   /** Adds a record that an adapter has converted from another format. */
   record(record: unknown, line: number): void {
     this.#lineNumber = line;
+    this.#isForeign = true;
     this.#addWithTimes(record);
   }
 
@@ -224,6 +229,10 @@ export class LineReader {
     const columns = this.#builder.columns();
     const line = this.#lineByRow.subarray(0, columns.count);
     this.#checkProcessOrder(columns, line);
+    const refuse = (row: number): never => {
+      throw new HistoryFileError(this.#file, line[row]!, casResultError);
+    };
+    if (this.#isForeign && convertCasResults(columns, refuse)) this.noteIgnoredField('result of cas');
     const { origin, hasMixedZones } = this.#timestampParser;
     const unansweredLines = [...this.#pending.values()]
       .filter(({ row, time }) => time < this.#lastAnsweredCall && columns.status[row] === INFO)
@@ -279,7 +288,7 @@ export class LineReader {
   }
 
   #addOperation(parsed: unknown): void {
-    if (!isOperation(parsed)) this.#failInvalidLine('operation', parsed);
+    if (!isOperation(parsed, this.#isForeign)) this.#failInvalidLine('operation', parsed);
     this.#noteUnknownFields(parsed, operationFields);
     this.#checkFields(parsed.op, parsed, parsed.status === 'ok');
     this.#checkShape(parsed);
@@ -312,9 +321,7 @@ export class LineReader {
     const op = this.#builder.nameOf(row);
     if (parsed.status === 'ok') {
       this.#checkFields(op, 'result' in parsed ? fieldsWithResult : fieldsWithoutResult, true);
-      if (op === 'cas' && typeof parsed.result !== 'boolean') {
-        this.#fail('field "result": expected true or false, as the operation is cas');
-      }
+      if (op === 'cas' && !isCasResult(parsed.result, this.#isForeign)) this.#fail(casResultError);
     }
     if (this.#options.model?.refuses !== undefined) {
       const { status, result } = parsed;
@@ -332,6 +339,7 @@ export class LineReader {
   #normalizeCompletion(event: Record<string, unknown>): object {
     const { type: status, value = null, ...rest } = event;
     if (status !== 'ok' && status !== 'fail' && status !== 'info') return event;
+    this.#isForeign = true;
     const pending = this.#pending.get(event['process'] as string | number);
     const op = pending === undefined ? '' : this.#builder.nameOf(pending.row);
     const result = completionResult(op, value, pending && this.#builder.valueOf(pending.row));
@@ -507,7 +515,7 @@ function isJson(text: string): boolean {
   }
 }
 
-function isOperation(parsed: unknown): parsed is Operation {
+function isOperation(parsed: unknown, isForeign: boolean): parsed is Operation {
   const fields = parsed as Record<string, unknown> | null;
   if (typeof fields !== 'object' || fields === null || typeof fields['op'] !== 'string')
     return false;
@@ -521,12 +529,16 @@ function isOperation(parsed: unknown): parsed is Operation {
   if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
   if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;
   if (fields['position'] !== undefined && !Number.isSafeInteger(fields['position'])) return false;
-  return fields['op'] !== 'cas' || isCas(fields);
+  return fields['op'] !== 'cas' || isCas(fields, isForeign);
 }
 
-function isCas(fields: Record<string, unknown>): boolean {
+function isCas(fields: Record<string, unknown>, isForeign: boolean): boolean {
   if (!Array.isArray(fields['value']) || fields['value'].length !== 2) return false;
-  return fields['status'] !== 'ok' || typeof fields['result'] === 'boolean';
+  return fields['status'] !== 'ok' || isCasResult(fields['result'], isForeign);
+}
+
+function isCasResult(result: unknown, isForeign: boolean): boolean {
+  return typeof result === 'boolean' || (isForeign && result !== null && result !== undefined);
 }
 
 function isEventLine(parsed: unknown): parsed is EventLine {

@@ -10,7 +10,7 @@
 import { isObject } from '../../value/isObject.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../operation.ts';
-import { compared, flagProblem, flagUse, writeUse } from './resultUse.ts';
+import { compared, flagUse, writeUse } from './resultUse.ts';
 
 type Balances = Readonly<Record<string, number>>;
 
@@ -81,8 +81,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
     step,
     pure: ({ op, status, result }) => op === 'read' || (status === 'ok' && result === false),
     requires: (op) => (op === 'read' ? ['result'] : ['value']),
-    refuses: (operation) =>
-      validate(operation) ?? (operation.op === 'transfer' ? flagProblem(operation) : undefined),
+    refuses: validate,
     resultUse: (operation) => {
       if (operation.op === 'read') return compared;
       return operation.op === 'transfer' ? flagUse(operation) : writeUse(operation);

@@ -10,7 +10,7 @@ import type { Operation } from '../operation.ts';
 import { bank } from './bankModel.ts';
 import { etcd } from './etcdModel.ts';
 import { kv, register } from './kv.ts';
-import { compared, flagProblem, flagUse, writeUse } from './resultUse.ts';
+import { compared, flagUse, writeUse } from './resultUse.ts';
 
 const isRead = (op: string): boolean => op === 'read' || op === 'get';
 
@@ -68,7 +68,6 @@ const mutex: Model<boolean> = {
   partition: ({ key }) => key,
   pure: ({ status, result }) => status === 'ok' && result === false,
   requires: () => [],
-  refuses: flagProblem,
   resultUse: flagUse,
 };
 
@@ -218,8 +217,10 @@ function setStep(members: Members, operation: Operation): Members | undefined {
   }
   if (status === 'info') return members;
   if (op === 'contains') return hasMember(members, value) === result ? members : undefined;
-  if (!Array.isArray(result) && !(result instanceof Set)) return undefined;
-  const returned = [...(result as Iterable<unknown>)];
+  // Many stores return nothing for an empty set.
+  const read = result ?? [];
+  if (!Array.isArray(read) && !(read instanceof Set)) return undefined;
+  const returned = [...(read as Iterable<unknown>)];
   return returned.length === members.length && hash(returned) === hash(members)
     ? members
     : undefined;

@@ -1,7 +1,4 @@
-/**
- * What a model does with a recorded result, and the rule for results that all models and all file
- * formats share: a flag is `true` or `false`, and no other value stands for either.
- */
+/** What a model does with a recorded result. */
 import { isObject } from '../../value/isObject.ts';
 import { sameValue } from '../interner.ts';
 import type { ResultUse, Shape } from '../model.ts';
@@ -41,11 +38,4 @@ export function flagUse(operation: Shape): ResultUse {
   return operation.result === false || isAcknowledgement(operation)
     ? compared
     : comparedWithoutResult;
-}
-
-/** Refuses a result such as 0, which probably means false, but would count as a success. */
-export function flagProblem({ op, result, status }: Shape): string | undefined {
-  const looksFalse = result === 0 || (typeof result === 'string' && /^(?:0|false)$/i.test(result));
-  if (status !== 'ok' || !looksFalse) return undefined;
-  return `field "result": expected true or false, as the operation is ${op}`;
 }

@@ -278,7 +278,7 @@ describe("a recorder's mistake is a gap", () => {
   });
 });
 
-describe('a flag is true or false in every format', () => {
+describe('a flag means the same in every format', () => {
   const csv = (result: string): string =>
     `client,op,key,expected,value,result,start,end\n1,put,k,,a,,1,2\n1,cas,k,a,b,${result},3,4\n`;
   const edn = (fields: string): string =>
@@ -289,25 +289,58 @@ describe('a flag is true or false in every format', () => {
       { Input: { Op: 'cas', Key: 'k', From: null, To: 1 }, Call: 1, Output, Return: 2 },
     ]);
 
-  it.each([csv('0'), csv('no'), edn(':result 0'), porcupine({ Value: 0 })])(
-    'refuses %s',
-    async (text) => {
-      await expect(checkFile(text)).rejects.toThrow('"result"');
-    },
-  );
-
-  it.each([csv('false'), edn(':result false'), porcupine({ Value: 0, Ok: false })])(
-    'compares %s',
-    async (text) => {
-      expect((await checkFile(text)).verdict).toBe('violation');
-    },
-  );
-
-  it('refuses a lock or a transfer that returns 0', async () => {
-    await expect(checkFile(calls(['acquire', null, 0]))).rejects.toThrow('true or false');
-    const transfer = calls(['transfer', { from: 'a', to: 'b', amount: 1 }, 0]);
-    await expect(checkFile(transfer, { model: 'bank' })).rejects.toThrow('true or false');
+  it.each([csv('timeout'), csv('-1'), edn(':result {:swapped false}')])('refuses %s', async (text) => {
+    await expect(checkFile(text)).rejects.toThrow('"result"');
   });
+
+  it.each([
+    ...['false', '0', 'no', 'conflict'].map(csv),
+    ...[':result false', ':result 0'].map(edn),
+    ...[{ Value: 0 }, { Value: 0, Ok: false }].map(porcupine),
+  ])('reads %s as false', async (text) => {
+    expect((await checkFile(text)).verdict).toBe('violation');
+  });
+
+  const outcomeOf = async (...args: Parameters<typeof checkFile>): Promise<string[]> => {
+    const { verdict, gaps } = await checkFile(...args);
+    return [verdict, ...gaps.map(({ id }) => id)];
+  };
+
+  it.each([csv('1'), csv('yes'), csv('OK'), edn(':result 1'), porcupine({ Value: 1 })])(
+    'reads %s as true',
+    async (text) => {
+      expect(await outcomeOf(text)).toEqual(['ok']);
+    },
+  );
+
+  it.each([csv('a'), csv('17'), `${csv('a').replace(',b,', ',0,')}1,cas,k,0,c,0,5,6\n`])(
+    'has a gap for the values in %s',
+    async (text) => {
+      expect(await outcomeOf(text)).toEqual(['ok', 'ignored-field']);
+    },
+  );
+
+  it.each([
+    ['flags', [1, 0, 1], ['ok']],
+    ['flags of a lock that two hold', [1, 1, 1], ['violation']],
+    ['flags of a lock that is not released', [1, 0, 0], ['violation']],
+    ['words', ['true', 'false', 'true'], ['ok']],
+  ])('reads the results of a lock as %s', async (_, [first, second, third], outcome) => {
+    const history = calls(['acquire', null, first], ['acquire', null, second], ['release', null, third]);
+    expect(await outcomeOf(history)).toEqual(outcome);
+  });
+
+  it('has a gap for a lock or a transfer that always returns 0', async () => {
+    expect(await outcomeOf(calls(['acquire', null, 0]))).toEqual(['ok', 'ignored-result']);
+    const transfer = calls(['transfer', { from: 'a', to: 'b', amount: 1 }, 0]);
+    const options = { model: 'bank', init: { a: 1, b: 0 } };
+    expect(await outcomeOf(transfer, options)).toEqual(['ok', 'ignored-result']);
+  });
+});
+
+it('reads null as the empty set', () => {
+  expect(checkLinearizable(calls(['read'], ['add', 1]), set).verdict).toBe('ok');
+  expect(checkLinearizable(calls(['add', 1], ['read']), set).verdict).toBe('violation');
 });
 
 describe('a wrong result is a violation', () => {

@@ -5,7 +5,6 @@
  * timestamps. The nemesis, Jepsen's fault injector, is not a client, and its events are skipped.
  */
 import type { FormatDefaults } from '../../columns.ts';
-import { isSuccessWord } from '../../models/resultUse.ts';
 import { HistoryError } from '../../operation.ts';
 import { jepsenLogLine } from '../detectFormat.ts';
 import { sameValue } from '../../interner.ts';
@@ -238,8 +237,7 @@ function resultOf(event: Fields, value: unknown, pending: PendingCall): unknown 
   const op = canonicalOperation(String(f));
   const isRead = valueReturningOps.includes(op);
   const separateResult = event['result'] ?? event['output'] ?? null;
-  if (!isRead && separateResult !== null)
-    return op === 'cas' && isSuccessWord(separateResult) ? true : separateResult;
+  if (!isRead && separateResult !== null) return separateResult;
   // A completion may omit the key of its call, as the last read of a set sometimes does.
   const repeatsKey =
     pending.isKeyed &&

@@ -6,7 +6,6 @@
  */
 import { isObject } from '../../../value/isObject.ts';
 import type { FormatDefaults } from '../../columns.ts';
-import { isSuccessWord } from '../../models/resultUse.ts';
 import { HistoryError } from '../../operation.ts';
 import { valueReturningOps } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
@@ -125,9 +124,8 @@ export class NamedFieldsAdapter implements Adapter {
     if (status === 'ok')
       this.#requiredFields.noteResult(call.op, hasAny(fields, ['value', 'result']));
     const times = { invoke, return: status === 'info' ? null : end, status };
-    // Without a result, the status says whether a cas swapped. The reader checks any other result.
-    const hasSwapped = call.op === 'cas' && (observed === null || isSuccessWord(observed));
-    const result = hasSwapped ? true : observed;
+    // Without a result, the status says whether a cas swapped. The reader converts any other result.
+    const result = call.op === 'cas' ? (observed ?? true) : observed;
     return [{ process, ...call, ...(isRead ? { value: null } : {}), result, ...times }];
   }
 
