@@ -30,6 +30,7 @@ import type { PathEdge } from './failureLocator.ts';
 import { PureDriver } from './pure/pureDriver.ts';
 import type { ReplayOptions, ReplayResult } from './pure/replayGraph.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
+import type { StoreUse } from '../runtime/storeUse.ts';
 import type { Conduct } from './running/conduct.ts';
 import { RunningDriver } from './running/runningDriver.ts';
 import type { StartTimes } from './running/startTimes.ts';
@@ -62,6 +63,8 @@ export interface DriverOptions {
   readonly startTimes?: StartTimes | undefined;
   /** Records what the instances of a deterministic binding do. */
   readonly conduct?: Conduct | undefined;
+  /** Makes `interleave` wrap the handles of a store, and records their use. */
+  readonly storeUse?: StoreUse | undefined;
   /** Ends the run; instances are stopped first. */
   readonly signal?: AbortSignal;
 }

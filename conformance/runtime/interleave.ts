@@ -11,12 +11,15 @@
 import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
 import type { Pause, StoreCall } from './controller.ts';
 import type { InterleaveOptions } from './runtime.ts';
+import type { HandleSource, HandleUse, StoreUse } from './storeUse.ts';
 
 type Method = (...args: unknown[]) => unknown;
 
 /** What the wrapper needs from the runtime. */
 export interface InterleaveHost {
   readonly wantsCallSites: boolean;
+  /** Absent where schedules are never searched. No handle is wrapped there. */
+  readonly storeUse: StoreUse | undefined;
   /**
    * Whether an action has begun and the instance has not stopped. What `start` obtains may be
    * shared by all instances, and so must not be tied to the runtime of one.
@@ -43,25 +46,23 @@ export function interleave<T extends object>(
   options: InterleaveOptions = {},
 ): T {
   const { methods, external = false, handles = true, ...others } = options;
-  const [unknownOption] = Object.keys(others);
-  if (unknownOption !== undefined)
-    throw new TypeError(`interleave: ${unknownOption} is not one of methods, external and handles`);
+  for (const name of Object.keys(others)) host.storeUse?.unknownOptions.add(name);
   const target = unwrapped(store);
   const missing = methods?.find((name) => typeof Reflect.get(target, name) !== 'function');
   if (missing !== undefined)
     throw new TypeError(`interleave: \`methods\` names ${missing}, which the store does not have`);
-  const wrapper = new StoreWrapper(host, external, handles);
+  const wrapper = new StoreWrapper(host, external, handles ? host.storeUse : undefined);
   const proxy = new Proxy(target, {
     get: (_target, key) => {
       const member: unknown = Reflect.get(target, key);
       if (typeof key === 'symbol' || key in Object.prototype) return member;
       if (typeof member !== 'function')
         return methods === undefined && isReplaceable(target, key)
-          ? wrapper.handle(member)
+          ? wrapper.handle(member, { name: key })
           : member;
       // Private fields work only if `this` is the store itself.
       const method = member.bind(target) as Method;
-      return methods?.includes(key) === false ? method : wrapper.paused(key, method);
+      return methods?.includes(key) === false ? method : wrapper.paused({ name: key }, method);
     },
   });
   wrappers.set(proxy, undefined);
@@ -75,24 +76,26 @@ function isReplaceable(target: object, key: string): boolean {
 }
 
 class StoreWrapper {
-  private readonly proxyByHandle = new WeakMap<object, object>();
+  private readonly wrappedByHandle = new WeakMap<object, { proxy: object; use: HandleUse }>();
 
   constructor(
     private readonly host: InterleaveHost,
     private readonly isExternal: boolean,
-    private readonly wrapsHandles: boolean,
+    /** Absent if handles are not wrapped. */
+    private readonly storeUse: StoreUse | undefined,
   ) {}
 
-  paused(key: string, method: Method): Method {
+  paused(source: HandleSource, method: Method): Method {
     const { host } = this;
     const interleaved = async (...args: unknown[]): Promise<unknown> => {
-      const storeCall: StoreCall = { method: key, args, site: {} };
+      const storeCall: StoreCall = { method: source.name, args, site: {} };
+      this.storeUse?.noteStoreCall(source.parent);
       if (host.wantsCallSites) Error.captureStackTrace(storeCall.site, interleaved);
       await host.pause({ kind: 'before', storeCall });
       try {
         const value = await host.callStore(method, args.map(unwrapped), this.isExternal);
         storeCall.result = { value };
-        return this.result(value);
+        return this.result(value, source);
       } catch (error) {
         storeCall.result = { error };
         throw error;
@@ -105,48 +108,54 @@ class StoreWrapper {
   }
 
   /** Returns a wrapper if the value may lead to the store, and otherwise the value. */
-  handle(value: unknown): unknown {
-    if (!this.wrapsHandles || !isHandle(value)) return value;
-    let proxy = this.proxyByHandle.get(value);
-    if (proxy === undefined) {
+  handle(value: unknown, source: HandleSource): unknown {
+    const { storeUse } = this;
+    if (storeUse === undefined || !isHandle(value)) return value;
+    if (storeUse.unwrappedSources.has(source.name)) return value;
+    let wrapped = this.wrappedByHandle.get(value);
+    if (wrapped === undefined) {
       const facade: object = Object.isFrozen(value)
         ? Object.assign(Object.create(Object.getPrototypeOf(value) as object) as object, value)
         : value;
-      proxy = new Proxy(facade, {
-        get: (_facade, key) => this.member(value, facade, key),
+      const use: HandleUse = { sources: new Map(), leadsToStore: false };
+      const proxy = new Proxy(facade, {
+        get: (_facade, key) => this.member(value, facade, key, use),
         set: (_facade, key, member) => Reflect.set(value, key, member),
       });
-      this.proxyByHandle.set(value, proxy);
+      this.wrappedByHandle.set(value, (wrapped = { proxy, use }));
       wrappers.set(proxy, value);
     }
-    return proxy;
+    storeUse.noteWrapped(wrapped.use, source);
+    return wrapped.proxy;
   }
 
-  private result(value: unknown): unknown {
-    return this.host.isServingActions ? this.handle(value) : value;
+  private result(value: unknown, source: HandleSource): unknown {
+    return this.host.isServingActions ? this.handle(value, source) : value;
   }
 
-  private member(handle: object, facade: object, key: string | symbol): unknown {
+  private member(handle: object, facade: object, key: string | symbol, parent: HandleUse): unknown {
     const member: unknown = Reflect.get(handle, key);
     if (typeof key === 'symbol') return typeof member === 'function' ? member.bind(handle) : member;
     if (key === 'constructor' || !isReplaceable(facade, key)) return member;
-    if (typeof member !== 'function') return this.handle(member);
+    const source = { name: key, parent };
+    if (typeof member !== 'function') return this.handle(member, source);
     if (wrappers.has(member) || key in Object.prototype) return member;
     const method = member.bind(handle) as Method;
     if (!this.host.isServingActions) return method;
     const isAsync = isAsyncFunction(member) && !isGeneratorFunction(member);
     // A class, or a function with methods of its own, must keep its other uses.
-    const call = isAsync ? this.paused(key, method) : this.eager(key, method);
+    const call = isAsync ? this.paused(source, method) : this.eager(source, method);
     return isAsync ? call : new Proxy(member, { apply: (_f, _this, args) => call(...args) });
   }
 
-  private eager(key: string, method: Method): Method {
+  private eager(source: HandleSource, method: Method): Method {
     const { host, isExternal } = this;
     return (...args) => {
       const run = (): unknown => method(...args.map(unwrapped));
       const value = isExternal ? host.runOutside(run) : run();
-      if (!isThenable(value)) return this.handle(value);
-      const storeCall: StoreCall = { method: key, args, site: {} };
+      if (!isThenable(value)) return this.handle(value, source);
+      const storeCall: StoreCall = { method: source.name, args, site: {} };
+      this.storeUse?.noteStoreCall(source.parent);
       // A query builder has more than `then`, and must not be started before the code awaits it.
       const isLazy = Object.getPrototypeOf(value) !== Promise.prototype;
       host.noteUnpaused(storeCall, isLazy);
@@ -154,7 +163,7 @@ class StoreWrapper {
       return host
         .callStore(() => value, [], isExternal)
         .then(
-          (result) => this.result((storeCall.result = { value: result }).value),
+          (result) => this.result((storeCall.result = { value: result }).value, source),
           (error: unknown) => Promise.reject((storeCall.result = { error }).error),
         )
         .finally(() => host.pause({ kind: 'after', storeCall }));

@@ -14,6 +14,7 @@ import { MemoryNetwork } from './memoryNetwork.ts';
 import { PollingDetector } from './polling.ts';
 import { nextTurn, realTimers } from './realTimers.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
+import type { StoreUse } from './storeUse.ts';
 import { VirtualClock } from './virtualClock.ts';
 
 /** A seeded generator of integers in [0, bound). */
@@ -66,6 +67,7 @@ export class SubjectRuntime implements Environment, InterleaveHost {
   constructor(
     private readonly source: RandomSource,
     { now = defaultNow, autoAdvance = true }: RuntimeOptions = {},
+    readonly storeUse: StoreUse | undefined = undefined,
   ) {
     installGlobals();
     this.clock = new VirtualClock(now);

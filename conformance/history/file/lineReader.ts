@@ -232,7 +232,8 @@ export class LineReader {
     const refuse = (row: number): never => {
       throw new HistoryFileError(this.#file, line[row]!, casResultError);
     };
-    if (this.#isForeign && convertCasResults(columns, refuse)) this.noteIgnoredField('result of cas');
+    if (this.#isForeign && convertCasResults(columns, refuse))
+      this.noteIgnoredField('result of cas');
     const { origin, hasMixedZones } = this.#timestampParser;
     const unansweredLines = [...this.#pending.values()]
       .filter(({ row, time }) => time < this.#lastAnsweredCall && columns.status[row] === INFO)

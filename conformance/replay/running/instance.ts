@@ -141,7 +141,11 @@ export class InstanceFactory<S> {
     const { deterministic } = this.binding;
     runtimeModule ??= import('../../runtime/subjectRuntime.ts');
     const options = typeof deterministic === 'object' ? deterministic : {};
-    return new (await runtimeModule).SubjectRuntime(new Random(seed, -3), options);
+    return new (await runtimeModule).SubjectRuntime(
+      new Random(seed, -3),
+      options,
+      this.options.storeUse,
+    );
   }
 }
 

@@ -8,6 +8,7 @@ import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { InjectedFault } from '../../runtime/controller.ts';
+import { StoreUse } from '../../runtime/storeUse.ts';
 import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
 import { EdgeCoverage } from '../coverage.ts';
@@ -24,6 +25,7 @@ import type { RunnerOptions } from '../runner.ts';
 import { runAsOrigin, currentOrigin, withOriginTracking, type Origin } from '../running/origins.ts';
 import { Session } from '../running/session.ts';
 import { StartTimes } from '../running/startTimes.ts';
+import { runWithoutIdleWrappers, storeUseGaps } from '../running/storeWrappers.ts';
 import {
   countPlannedPaths,
   runStrategies,
@@ -183,8 +185,9 @@ export async function runShard(
     () => countPlannedPaths(context),
     () => onProgress(...progress),
   );
+  const storeUse = new StoreUse();
   const context: ReplayContext = {
-    ...createContext(job, binding, { ...shardOptions, onProgress }, startTimes),
+    ...createContext(job, binding, { ...shardOptions, onProgress }, { startTimes, storeUse }),
     ...(job.settings.goals && { goals: await loadGoals(job.settings.goals) }),
   };
   const conduct = emptyConduct();
@@ -193,10 +196,21 @@ export async function runShard(
       ...context,
       options: { ...context.options, signal: stopSignal, conduct },
     });
-  const found = withGoals(await run(signal), context);
+  const offeredBefore = part?.offered?.slice() ?? [];
+  const compared = await runWithoutIdleWrappers(storeUse, signal, () => {
+    // A repetition must try the disabled actions again.
+    part?.offered?.set(offeredBefore);
+    return run(signal);
+  });
+  const found = withGoals(compared, context);
   const result = {
     ...found,
-    gaps: [...bindingGaps(binding), ...(found.gaps ?? []), ...(adapterOf(binding)?.gaps() ?? [])],
+    gaps: [
+      ...bindingGaps(binding),
+      ...storeUseGaps(storeUse),
+      ...(found.gaps ?? []),
+      ...(adapterOf(binding)?.gaps() ?? []),
+    ],
     conduct,
     binding: bindingFactsOf(binding),
     ignored: binding.ignored,
@@ -228,7 +242,7 @@ function createContext(
   job: ShardJob,
   binding: CodeBinding,
   shardOptions: ShardOptions,
-  startTimes: StartTimes,
+  recorders: Pick<RunnerOptions, 'startTimes' | 'storeUse'>,
 ): ReplayContext {
   const { facts, settings, shard, guided, subjects } = job;
   const { signal, onProgress, part } = shardOptions;
@@ -249,7 +263,7 @@ function createContext(
     offers,
     maxFailures,
     signal,
-    startTimes,
+    ...recorders,
     // `subjects` is the number of instances that may exist at once, and so of concurrent paths.
     ...(subjects !== undefined && { lanes: subjects }),
     ...(onProgress && { onProgress: (done: number) => onProgress(done, traces?.length) }),

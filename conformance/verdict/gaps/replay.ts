@@ -83,6 +83,10 @@ export const replayGaps = {
     meaning: 'An action awaits something at which the search of schedules cannot pause it.',
     next: 'Set `deterministic: true`, and wrap each store in `runtime.interleave`.',
   },
+  'unwrapped-handle': {
+    meaning: 'The code passed only when some objects from its store were not wrapped.',
+    next: 'If no such object leads to the store, pass `handles: false` to `runtime.interleave`.',
+  },
   'unawaited-store-call': {
     meaning: 'An action returned before one of its store calls, which was never made to fail.',
     next: 'Await the store call, or make the background work an action of the spec.',

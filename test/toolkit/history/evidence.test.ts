@@ -289,9 +289,12 @@ describe('a flag means the same in every format', () => {
       { Input: { Op: 'cas', Key: 'k', From: null, To: 1 }, Call: 1, Output, Return: 2 },
     ]);
 
-  it.each([csv('timeout'), csv('-1'), edn(':result {:swapped false}')])('refuses %s', async (text) => {
-    await expect(checkFile(text)).rejects.toThrow('"result"');
-  });
+  it.each([csv('timeout'), csv('-1'), edn(':result {:swapped false}')])(
+    'refuses %s',
+    async (text) => {
+      await expect(checkFile(text)).rejects.toThrow('"result"');
+    },
+  );
 
   it.each([
     ...['false', '0', 'no', 'conflict'].map(csv),
@@ -326,7 +329,11 @@ describe('a flag means the same in every format', () => {
     ['flags of a lock that is not released', [1, 0, 0], ['violation']],
     ['words', ['true', 'false', 'true'], ['ok']],
   ])('reads the results of a lock as %s', async (_, [first, second, third], outcome) => {
-    const history = calls(['acquire', null, first], ['acquire', null, second], ['release', null, third]);
+    const history = calls(
+      ['acquire', null, first],
+      ['acquire', null, second],
+      ['release', null, third],
+    );
     expect(await outcomeOf(history)).toEqual(outcome);
   });
 

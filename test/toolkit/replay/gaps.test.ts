@@ -219,6 +219,52 @@ describe('overlapping calls', () => {
     expect([verdict, gaps]).toEqual(['ok', []]);
   });
 
+  describe('on a store that also returns entities', () => {
+    class Owner {
+      readonly #id = 1;
+      equals(other: Owner): boolean {
+        return this.#id === other.#id;
+      }
+    }
+    const owner = new Owner();
+    const searchAs = (isOwner: (stored: Owner) => boolean, change: Change) =>
+      search(
+        pooled((row) => ({ ...clientOf(row), owner: async () => owner })),
+        async (client, next) =>
+          isOwner(await (client as Client & { owner(): Promise<Owner> }).owner()) &&
+          change(client, next),
+      );
+
+    it.each([
+      ['identity', (stored: Owner) => stored === owner],
+      ['private fields', (stored: Owner) => owner.equals(stored)],
+      ['clone', (stored: Owner) => typeof structuredClone(stored) === 'object'],
+    ])('pass with a gap if the code needs their %s', async (_, isOwner) => {
+      const { verdict, gaps } = await searchAs(isOwner, atomically);
+      expect([verdict, gaps]).toEqual(['ok', ['unwrapped-handle:owner']]);
+    });
+
+    it('still find a race on the handle that returns them', async () => {
+      const { kind, gaps } = await searchAs((stored) => stored === owner, racily);
+      expect([kind, gaps]).toEqual(['forbidden', []]);
+    });
+  });
+
+  it('find a race on a handle that the code first obtains in another way', async () => {
+    const connectorOf = (row: Row, runtime: Runtime) => {
+      const table = clientOf(row);
+      const db = runtime.interleave({ table, open: async () => table });
+      return () => db.table && db.open();
+    };
+    expect((await search(connectorOf, racily)).kind).toBe('forbidden');
+  });
+
+  it('have a gap for an unknown option of `interleave`', async () => {
+    const options = { external: false, method: ['connect'] };
+    const { verdict, gaps } = await search(pooled(clientOf, options), atomically);
+    expect([verdict, gaps]).toEqual(['ok', ['unknown-setting:method']]);
+  });
+
   it('claim no bound for a store that is not wrapped', async () => {
     const change: Change = async (client, next) => {
       await client.read();

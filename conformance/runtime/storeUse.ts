@@ -1,0 +1,51 @@
+/** What the instances of one replay did with `interleave`, and which handles it leaves unwrapped. */
+
+/** Where code obtained a handle: from the method or property `name` of `parent`, or of the store. */
+export interface HandleSource {
+  readonly name: string;
+  readonly parent?: HandleUse | undefined;
+}
+
+export interface HandleUse {
+  /** The parents from which the handle came, by the name of the source. */
+  readonly sources: Map<string, Set<HandleUse | undefined>>;
+  /** Whether a store call went through this handle, or through one that came from it. */
+  leadsToStore: boolean;
+}
+
+export class StoreUse {
+  readonly unknownOptions: Set<string> = new Set();
+  /** The names of the sources whose objects reach the code as they are. */
+  readonly unwrappedSources: Set<string> = new Set();
+  readonly #wrappedSources = new Set<string>();
+  readonly #sourcesOfStoreCalls = new Set<string>();
+
+  noteWrapped(handle: HandleUse, { name, parent }: HandleSource): void {
+    this.#wrappedSources.add(name);
+    if (handle.leadsToStore) this.#noteSourceOfStoreCall(name, parent);
+    else handle.sources.set(name, (handle.sources.get(name) ?? new Set()).add(parent));
+  }
+
+  noteStoreCall(handle: HandleUse | undefined): void {
+    if (handle === undefined || handle.leadsToStore) return;
+    handle.leadsToStore = true;
+    for (const [name, parents] of handle.sources)
+      for (const parent of parents) this.#noteSourceOfStoreCall(name, parent);
+  }
+
+  #noteSourceOfStoreCall(name: string, parent: HandleUse | undefined): void {
+    this.#sourcesOfStoreCalls.add(name);
+    this.noteStoreCall(parent);
+  }
+
+  /**
+   * Stops wrapping the objects of the sources that have never led to a store call, such as the
+   * entities that `get` returns. Returns false if there are none left.
+   */
+  unwrapIdleSources(): boolean {
+    const idle = [...this.#wrappedSources].filter((name) => !this.#sourcesOfStoreCalls.has(name));
+    this.#wrappedSources.clear();
+    for (const name of idle) this.unwrappedSources.add(name);
+    return idle.length > 0;
+  }
+}
