@@ -9,7 +9,7 @@ import { formatColumns, formatInteger } from '../report/columns.ts';
 import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { conclusionText } from '../report/conclusionText.ts';
 import { conclude, type Conclusion } from '../verdict/conclude.ts';
-import { mergeFindings } from '../verdict/findings.ts';
+import { failedInputGap, gap, mergeFindings, type Gap } from '../verdict/findings.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
@@ -33,6 +33,7 @@ export async function runCoverage(
   const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)), from);
   const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
   const results: BindingCoverage[] = [];
+  let unchecked: Gap[] = [];
   try {
     for (const path of paths) {
       const boundModel = await bindingFiles({
@@ -55,10 +56,21 @@ export async function runCoverage(
       });
       results.push(result);
     }
+  } catch (error) {
+    if (!results.some(({ findings }) => conclude(findings).verdict === 'violation')) throw error;
+    const cause: unknown = signal.aborted ? signal.reason : error;
+    const [failed, ...later] = paths.slice(results.length);
+    unchecked = [
+      failedInputGap(failed!, cause),
+      ...later.map((subject) =>
+        gap('unfinished', 'the run ended before its check', { subject, next: 'Run it again.' }),
+      ),
+    ];
   } finally {
     progress.end();
   }
   return buildOutcome(results, policy, {
+    unchecked,
     seconds: (performance.now() - startedAt) / 1000,
     aborted: signal.aborted,
   });
@@ -85,9 +97,9 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
 function buildOutcome(
   results: readonly BindingCoverage[],
   policy: GapPolicy,
-  { seconds, aborted }: { readonly seconds: number; readonly aborted: boolean },
+  { seconds, aborted, unchecked }: { readonly seconds: number; readonly aborted: boolean; readonly unchecked: readonly Gap[] },
 ): Outcome {
-  const findings = mergeFindings(results.map((each) => each.findings));
+  const findings = mergeFindings([...results.map((each) => each.findings), { claims: [], gaps: unchecked }]);
   const { claims, gaps, strict, ...conclusion } = conclude(findings, policy);
   const bindings = results.map(({ covered }) => covered);
   const report: CoverageReport = {

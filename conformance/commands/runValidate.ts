@@ -28,6 +28,7 @@ import {
 } from '../validate/validateTraces.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
 import { rejectedSteps } from '../validate/rejectedRun.ts';
+import { conclude } from '../verdict/conclude.ts';
 import type { ValidateFlags } from './validate.ts';
 
 interface Context {
@@ -65,10 +66,11 @@ export async function runValidate(
   if (flags.follow === true || files.includes('-'))
     return followLog(target, files, options, context);
   const outcome = await validateTraces(target, files, options);
-  // An interrupted validation has no verdict. Throw, so that the command runner reports the
-  // interruption.
-  signal.throwIfAborted();
-  return buildOutcome(outcome, target);
+  // If an interrupted validation has nothing to report, the command runner reports the interruption.
+  if (outcome.verdict !== 'violation') signal.throwIfAborted();
+  if (!signal.aborted) return buildOutcome(outcome, target);
+  const { exitCode } = conclude({ ...outcome, isInterrupted: true });
+  return buildOutcome({ ...outcome, exitCode }, target);
 }
 
 /** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */

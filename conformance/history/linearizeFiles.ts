@@ -5,7 +5,7 @@
  */
 import { conclude } from '../verdict/conclude.ts';
 import { exitCodes } from '../verdict/exitCodes.ts';
-import { gap, withSubject, type Gap } from '../verdict/findings.ts';
+import { failedInputGap, gap, withSubject, type Gap } from '../verdict/findings.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { checkHistory } from './checkHistory.ts';
 import {
@@ -124,22 +124,22 @@ export async function linearizeFiles(
 }
 
 /**
- * Appends the results of a check. If there is a violation already, an input that cannot be checked
- * becomes a gap, because an error would hide the violation.
+ * Appends the results of a check. Once there is a violation, an input whose check fails or is
+ * interrupted becomes a gap, because an error would hide the violation.
  */
 export async function collectResults(
   results: FileResult[],
   file: string,
   check: Promise<readonly FileResult[]>,
+  hasViolation = results.some(({ verdict }) => verdict === 'violation'),
 ): Promise<void> {
   try {
     for (const each of await check) results.push(each);
   } catch (cause) {
-    const hasViolation = results.some(({ verdict }) => verdict === 'violation');
-    if (!hasViolation || !(cause instanceof HistoryError)) throw cause;
-    const reason = cause.message;
-    const gaps = [gap('undecided', reason, { subject: file, next: 'Correct the file.' })];
+    if (!hasViolation) throw cause;
+    const gaps = [failedInputGap(file, cause)];
     const counts = { operations: 0, steps: 0, seconds: 0 };
+    const reason = gaps[0]!.text;
     results.push({ file, model: '', verdict: 'unknown', ...counts, reason, claims: [], gaps });
   }
 }
@@ -178,6 +178,7 @@ export async function linearizeHistoriesInFile(
 
 /** Reads one history completely and then checks it. */
 export async function linearizeFile(file: string, options: LinearizeOptions): Promise<FileResult> {
+  options.signal?.throwIfAborted();
   const startMs = nowMs();
   try {
     return await readAndCheck(file, startMs, options);
@@ -289,14 +290,19 @@ async function checkFile(
     ...(maxMemoryBytes === undefined ? {} : { maxMemoryBytes }),
     ...(signal === undefined ? {} : { signal }),
     ...(options.order === true ? { order: true } : {}),
-    onViolation: (found: HistoryResult): void =>
-      reportProvisional(unexplainedResult(consistencyName, found)),
   };
   let checkedColumns = columns;
   const result = await checkWithNormalization(columns, model, (currentColumns) => {
     checkedColumns = currentColumns;
     const timeLeft = limitMs === undefined ? {} : { limitMs: Math.max(0, deadlineMs - nowMs()) };
-    return checkHistory(currentColumns, model, consistency, { ...settings, ...timeLeft });
+    let unexplained: CheckedHistory | undefined;
+    const onViolation = (violation: HistoryResult): void =>
+      reportProvisional((unexplained = unexplainedResult(consistencyName, violation)));
+    const checkOptions = { ...settings, ...timeLeft, onViolation };
+    return checkHistory(currentColumns, model, consistency, checkOptions).catch((cause: unknown) => {
+      if (signal?.aborted && unexplained !== undefined) return unexplained;
+      throw cause;
+    });
   }).catch((cause: unknown) => {
     if (cause instanceof ModelLimit) return limitResult(columns.count, cause, options);
     throw withErrorLocation(cause, name, columns);
@@ -314,7 +320,7 @@ async function checkFile(
     ...(isWeakened ? [timelessGap] : []),
   ]);
   const fileResult = toFileResult(found, source, options);
-  if (options.timeline === undefined) return fileResult;
+  if (options.timeline === undefined || signal?.aborted) return fileResult;
   // Reporting a result restarts the caller's watchdog before the timeline is drawn. An `ok` is not
   // reported yet: if the watchdog then fired, the file would pass although its later histories were
   // never checked.

@@ -33,24 +33,32 @@ export async function checkInWorkerThreads(
 ): Promise<FileResult[]> {
   signal.throwIfAborted();
   const pool: FilePool = new WorkerPool({ path, threads: count });
-  const listenerCleanup = new AbortController();
-  const aborted = new Promise<never>((_resolve, reject) => {
-    signal.addEventListener('abort', () => reject(signal.reason as Error), listenerCleanup);
-  });
   try {
-    return await Promise.race([runFileJobs(pool, jobs), aborted]);
+    return await runFileJobs(pool, jobs, signal);
   } finally {
-    listenerCleanup.abort();
     await pool.close();
   }
 }
 
-async function runFileJobs(pool: FilePool, jobs: readonly FileJob[]): Promise<FileResult[]> {
-  const checks = jobs.map((job) => runFileJob(pool, job));
-  // Each error is handled in the order of the files, so that it cannot hide an earlier violation.
-  void Promise.allSettled(checks);
+async function runFileJobs(
+  pool: FilePool,
+  jobs: readonly FileJob[],
+  signal: AbortSignal,
+): Promise<FileResult[]> {
+  const checks = jobs.map((job) => runFileJob(pool, job, signal));
+  const settled = Promise.allSettled(checks);
   const results: FileResult[] = [];
-  for (const [at, { file }] of jobs.entries()) await collectResults(results, file, checks[at]!);
+  const isViolation = ({ verdict }: FileResult): boolean => verdict === 'violation';
+  // Each error is handled in the order of the files, so that it cannot hide an earlier violation.
+  // An abort ends all checks at once, and must not hide the violation of a later file either.
+  for (const [at, { file }] of jobs.entries()) {
+    const [{ status }] = await Promise.allSettled([checks[at]!]);
+    const known =
+      status === 'rejected' && signal.aborted
+        ? (await settled).flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+        : results;
+    await collectResults(results, file, checks[at]!, known.some(isViolation));
+  }
   return results;
 }
 
@@ -66,7 +74,7 @@ const graceFactor = 1.06;
  */
 const explainMs = { limited: 2000, unlimited: 20_000 };
 
-async function runFileJob(pool: FilePool, job: FileJob): Promise<FileResult[]> {
+async function runFileJob(pool: FilePool, job: FileJob, signal: AbortSignal): Promise<FileResult[]> {
   const { limitMs = Infinity } = job;
   const timeout = new AbortController();
   let timer: NodeJS.Timeout | undefined;
@@ -86,10 +94,11 @@ async function runFileJob(pool: FilePool, job: FileJob): Promise<FileResult[]> {
     if (timeoutMs !== Infinity) timer = setTimeout(() => timeout.abort(), timeoutMs);
   };
   try {
-    const result = await pool.run(job, { onMessage, stop: timeout.signal });
+    const result = await pool.run(job, { onMessage, stop: AbortSignal.any([timeout.signal, signal]) });
     if ('historyError' in result) throw new HistoryError(result.historyError);
     return result.results;
   } catch (error) {
+    if (partialResult?.verdict !== 'violation') signal.throwIfAborted();
     if (partialResult === undefined || !(error instanceof ThreadEnded)) throw error;
     const seconds = partialResult.seconds + (performance.now() - reportedAtMs) / 1000;
     if (timeout.signal.aborted || partialResult.verdict === 'violation')

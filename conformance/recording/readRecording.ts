@@ -9,6 +9,7 @@
 import type { Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { unpack } from '../history/file/unpack.ts';
+import { noteRetained } from '../history/heapLimit.ts';
 import { HistoryError } from '../history/operation.ts';
 import { LineBlockSplitter, linesOfBlock } from '../sources/lineRuns.ts';
 import { readHead } from '../sources/readHead.ts';
@@ -25,6 +26,9 @@ interface ReadRecordingOptions extends ReaderOptions {
   readonly hash?: Hash;
 }
 
+/** Roughly how much the parsed events take, for each byte of their text. */
+const heapBytesPerByte = 16;
+
 /** Reads and parses a recording for trace validation. */
 export async function readRecording(
   path: string,
@@ -35,6 +39,7 @@ export async function readRecording(
   for await (const bytes of readUtf8Chunks(path, options)) {
     options.hash?.update(bytes);
     reader.lines(splitter.lines(bytes));
+    noteRetained(heapBytesPerByte * bytes.length);
     if (reader.count > eventsMax) {
       throw new UsageError(
         'too-long',

@@ -2,6 +2,7 @@
 // Types are inferred on first use, so a run of plain numbers and strings does not pay for them.
 
 import { TermReader } from '../engine/term.ts';
+import { noteRetained } from '../history/heapLimit.ts';
 import { BadValueError } from '../recording/decodeValue.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import type {
@@ -258,7 +259,10 @@ export function decodeRun(
 ): MergedTrace {
   const decoder = new RunDecoder(model, composed, trace);
   const starts = trace.starts.map((start) => decoder.start(start));
-  const events = trace.events.map((event) => decoder.event(event));
+  const events = trace.events.map((event) => {
+    noteRetained(1024);
+    return decoder.event(event);
+  });
   const { constants, rejectionNotes } = decoder;
   const gaps = [...(trace.gaps ?? []), ...decoder.gaps];
   return { ...trace, constants, starts, events, rejectionNotes, gaps };

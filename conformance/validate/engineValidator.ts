@@ -9,6 +9,7 @@
 
 import { isStackOverflow, shouldFallBackToTlc, LimitReached } from '../engine/errors.ts';
 import { runYielding, type Limits } from '../engine/runYielding.ts';
+import { HeapLimit, noteRetained } from '../history/heapLimit.ts';
 import { causesOf } from '../recording/causes.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -108,11 +109,18 @@ export class EngineValidator {
     const endMs = performance.now() + this.#totalMs;
     const hasMemory = this.#limits.memoryMb >= memoryMbMin;
     const traces = allTraces.filter(({ events }) => hasMemory && events.length > 0);
-    // In a second round, traces that exceeded their time share get the time that the others did not
-    // use.
-    await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
-    const negativeControls = await this.#runNegativeControls();
-    return { decided: this.#decided, errors: this.#errors, knownBad: negativeControls };
+    const results = { decided: this.#decided, errors: this.#errors };
+    try {
+      // In a second round, traces that exceeded their time share get the time that the others did
+      // not use.
+      await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
+      return { ...results, knownBad: await this.#runNegativeControls() };
+    } catch (error) {
+      // An interruption or a full heap must not hide the traces that were already rejected.
+      const hasRejection = [...this.#decided.values()].some(({ rejection }) => rejection);
+      if (!hasRejection || !(this.#limits.signal.aborted || error instanceof HeapLimit)) throw error;
+      return { ...results, knownBad: { rejected: 0, total: 0 } };
+    }
   }
 
   /** Gives each trace an equal share of the remaining time, and returns those that ran out of it. */
@@ -261,7 +269,11 @@ export class EngineValidator {
     options: Pick<MatchOptions, 'stepsMax' | 'interleaving' | 'silentMax'>,
   ): Promise<MatchResult> {
     const runModel = await this.#runModelFor(trace);
-    const lazyEvents = { length: events.length, at: (i: number) => runModel.eventOf(events[i]!) };
+    const at = (i: number): ReturnType<RunModel['eventOf']> => {
+      noteRetained(1024);
+      return runModel.eventOf(events[i]!);
+    };
+    const lazyEvents = { length: events.length, at };
     function* search(): Generator<void, MatchResult> {
       const starts = runModel.starts(recordedStartsOf(trace));
       return yield* matchTrace(runModel.system, lazyEvents, {

@@ -7,6 +7,7 @@
  * - Every name in a recording is checked against the spec before it is written into a module.
  * - A trace of a different spec is rejected, with the first line that uses each unknown name.
  */
+import { noteRetained } from '../history/heapLimit.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { entriesPattern, hasPattern, patternOf, type Pattern } from '../recording/pattern.ts';
 import type {
@@ -265,7 +266,10 @@ export class TracePlan {
     const hidden = this.rules.hidesUnrecorded
       ? new Set(unrecordedVariables(this.#variables, [trace]))
       : this.#hidden;
-    const events = trace.events.map((event) => this.#planEvent(this.#resolveEvent(event, hidden)));
+    const events = trace.events.map((event) => {
+ noteRetained(1024);
+ return this.#planEvent(this.#resolveEvent(event, hidden));
+ });
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
     const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
     const remarks = joinRemarks([

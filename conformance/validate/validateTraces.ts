@@ -6,6 +6,8 @@
  * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
  */
 import { resolve } from 'node:path';
+import { HeapLimit } from '../history/heapLimit.ts';
+import { ModelUndecided } from '../model/modelUndecided.ts';
 import { cacheKey, type Cache } from '../sources/cache.ts';
 import type { RecordedSpec } from '../binding/recordedSpec.ts';
 import type { Allowance } from '../engine/value/budget.ts';
@@ -226,6 +228,22 @@ export async function validateTraces(
   paths: readonly string[],
   options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
+  try {
+    return await readAndValidate(target, paths, options);
+  } catch (error) {
+    if (!(error instanceof HeapLimit)) throw error;
+    throw new ModelUndecided(
+      'memory limit reached: the recordings do not fit in the heap',
+      'Validate fewer at once, use --follow, or set NODE_OPTIONS=--max-old-space-size=MEGABYTES.',
+    );
+  }
+}
+
+async function readAndValidate(
+  target: ValidationTarget,
+  paths: readonly string[],
+  options: ValidateOptions,
+): Promise<ValidateOutcome> {
   const model = await loadTargetModel(target, options);
   // A binding's `lower` converts the program's own log files into recordings.
   const files =
@@ -264,8 +282,9 @@ export async function validateTraces(
     loadedTraces.traces.map((trace) => decodeRun(model, rules.composed, trace)),
     options,
   );
+  const isInterrupted = options.signal?.aborted === true;
   const isFinished =
-    !found.errors?.length && found.traces.every(({ verdict }) => verdict !== 'unknown');
+    !isInterrupted && !found.errors?.length && found.traces.every(({ verdict }) => verdict !== 'unknown');
   if (
     options.cache &&
     isFinished &&

@@ -96,6 +96,17 @@ export function gap(id: GapId, text: string, details: GapDetails = {}): Gap {
   return { id, ...rest, count, text, next, isFatal: kind.isFatal === true };
 }
 
+/**
+ * The gap for an input whose check threw or was interrupted. A run that has found a violation in
+ * another input lists it, instead of ending with an error that would hide the violation.
+ */
+export function failedInputGap(subject: string, cause: unknown): Gap {
+  const { name, message, next } = Object(cause) as Partial<Error> & { next?: string };
+  return name === 'AbortError'
+    ? gap('unfinished', 'its check was interrupted', { subject, next: 'Run it again.' })
+    : gap('undecided', message ?? String(cause), { subject, next: next ?? 'Correct the file.' });
+}
+
 export function mergeFindings(parts: readonly Findings[]): Findings {
   return {
     claims: parts.flatMap(({ claims }) => claims),

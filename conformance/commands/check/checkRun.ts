@@ -9,6 +9,7 @@ import {
 import type { SpecFiles } from '../../model/specFiles.ts';
 import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
+import { failedInputGap, type Gap } from '../../verdict/findings.ts';
 import type { GapPolicy } from '../../verdict/gapPolicy.ts';
 import type { ChecksProgress } from './checkProgress.ts';
 import { concludeModel } from './oneModel.ts';
@@ -116,7 +117,7 @@ export interface CompletedCheck {
 
 /**
  * Checks one spec under several cfgs in parallel. An error is thrown only after all runs have
- * finished.
+ * finished, and becomes a gap (`unchecked`) if it would hide a violation.
  */
 export async function runChecks(
   checks: readonly (CheckOptions & { readonly files: SpecFiles })[],
@@ -127,9 +128,10 @@ export async function runChecks(
     /** Replaces the line of progress that announces the engine's violation. */
     onEngineResult?: ((files: SpecFiles, outcome: SearchOutcome) => void) | undefined;
   },
-): Promise<readonly CompletedCheck[]> {
+): Promise<{ completed: readonly CompletedCheck[]; unchecked: readonly Gap[] }> {
   const completed: CompletedCheck[] = [];
   const errors: unknown[] = [];
+  const unchecked: Gap[] = [];
   let nextIndex = 0;
   const runWorker = async (): Promise<void> => {
     for (let index = nextIndex++; index < checks.length; index = nextIndex++) {
@@ -149,6 +151,8 @@ export async function runChecks(
         status = result.verdict;
       } catch (error) {
         errors.push(error);
+        const { files, signal } = options;
+        unchecked.push(failedInputGap(files.name, signal?.aborted ? signal.reason : error));
       }
       progress.end(status);
     }
@@ -156,8 +160,9 @@ export async function runChecks(
   await Promise.all(
     Array.from({ length: Math.min(scheduling.concurrency, checks.length) }, runWorker),
   );
-  if (errors.length > 0) throw errors[0];
-  return completed;
+  if (errors.length > 0 && !completed.some(({ run }) => run.verdict === 'violation'))
+    throw errors[0];
+  return { completed: Object.values(completed), unchecked };
 }
 
 const verdictsBySeverity: readonly CheckRun['verdict'][] = ['ok', 'unknown', 'error', 'violation'];

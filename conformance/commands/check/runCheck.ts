@@ -13,6 +13,7 @@ import type { SpecFiles } from '../../model/specFiles.ts';
 import { translatePlusCal, type TranslatedSpec } from '../../model/translatePlusCal.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { formatInteger, formatSeconds } from '../../report/columns.ts';
+import { gapText } from '../../report/conclusionText.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import { fixLine } from '../../report/formatError.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
@@ -30,7 +31,7 @@ import { counterexampleTrace } from '../../spec/counterexampleTrace.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
 import { conclude } from '../../verdict/conclude.ts';
-import { mergeFindings } from '../../verdict/findings.ts';
+import { mergeFindings, type Findings } from '../../verdict/findings.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { rejectContradictedChecker } from '../options.ts';
@@ -80,7 +81,7 @@ export async function runCheck(
   });
   try {
     const settings = { cwd: context.cwd, mode, expressions, policy };
-    const checks = await runChecks(options, settings, { concurrency, progress, onEngineResult });
+    const { completed: checks, unchecked } = await runChecks(options, settings, { concurrency, progress, onEngineResult });
     const isCopy = flags.translate === true && !flags.writeTranslation;
     const { save } = flags;
     return buildCheckOutcome(
@@ -88,7 +89,8 @@ export async function runCheck(
       save === undefined ? checks : await saveCounterexamples(checks, { save, cwd: context.cwd }),
       // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
       // translation that exists only in a temporary copy.
-      isCopy ? [] : files,
+      isCopy ? [] : files.filter(({ name }) => !unchecked.some(({ subject }) => subject === name)),
+      { claims: [], gaps: unchecked, isInterrupted: unchecked.length > 0 && context.signal.aborted },
     );
   } finally {
     await translated.remove();
@@ -220,11 +222,13 @@ export function buildCheckOutcome(
   spec: string,
   checks: readonly CompletedCheck[],
   files: readonly SpecFiles[] = [],
+  /** The findings about the cfgs whose check did not complete. */
+  unchecked: Findings = { claims: [], gaps: [] },
 ): Outcome {
   const { run } = mostSevereCheck(checks);
   // The gaps of each run already have the project's reasons for accepting them.
   const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
-  const { exitCode, claims, gaps } = conclude(mergeFindings(findings), { strict: run.strict });
+  const { exitCode, claims, gaps } = conclude(mergeFindings([...findings, unchecked]), { strict: run.strict });
   const report: CheckReport = {
     schema: 'bisim.check.1',
     ...run,
@@ -236,7 +240,7 @@ export function buildCheckOutcome(
   return {
     exitCode,
     report,
-    text: checks.map((each) => checkText(each.run, each.result)).join('\n'),
+    text: checks.map((each) => checkText(each.run, each.result)).join('\n') + unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
     cases: checks.map((each) => toReportCase(spec, each)),
     page: buildPage(checks, run.verdict, files),
   };

@@ -11,7 +11,7 @@ import type { LinearizeRequest } from '../../../conformance/linearize/linearize.
 import { checkLinearizable, checkLinearizableAsync, kv } from '../../../conformance/history.ts';
 import type { Model, Operation, Switches } from '../../../conformance/history.ts';
 import { readHistoryFile } from '../../../conformance/history/file/historyFile.ts';
-import { linearizeFile } from '../../../conformance/history/linearizeFiles.ts';
+import { linearizeFile, linearizeFiles } from '../../../conformance/history/linearizeFiles.ts';
 import { checkLinearizableYielding } from '../../../conformance/history/linearizability.ts';
 import { allOn } from '../../../conformance/history/search/switches.ts';
 import { linearizeReportSchema } from '../../../conformance/report/schemas/linearizeReport.ts';
@@ -143,6 +143,18 @@ describe('bisim linearize', () => {
     const truncatedFile = writeFile('torn.jsonl', `${toJsonLines(put, freshRead)}{"proc`);
     await expect(run([truncatedFile])).rejects.toThrow('torn.jsonl:3: the last line is truncated');
     expect((await run([truncatedFile], { recover: true })).exitCode).toBe(0);
+  });
+
+  it('keeps a violation that it was explaining when its signal was aborted', async () => {
+    const controller = new AbortController();
+    const read = { process: 1, op: 'get', key: 'k', result: 1, invoke: 0, return: 1, status: 'ok' };
+    const path = join(folder, writeFile('unwritten.jsonl', `${JSON.stringify(read)}\n`));
+    const { files } = await linearizeFiles([path, path], {
+      model: 'kv',
+      signal: controller.signal,
+      known: ({ verdict }) => void (verdict === 'violation' && controller.abort()),
+    });
+    expect(files).toMatchObject([{ verdict: 'violation' }, { gaps: [{ id: 'unfinished' }] }]);
   });
 
   it('stops when its signal is aborted', async () => {

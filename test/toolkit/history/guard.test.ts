@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../conformance/history.ts';
@@ -157,5 +158,30 @@ describe('a user-defined model', () => {
     const child = spawn(process.execPath, args, { cwd: folder, stdio: 'ignore' });
 
     expect(await once(child, 'close')).toEqual([1, null]);
+  });
+
+  it('that is interrupted in one file does not hide the violation in another', async () => {
+    writeFileSync(
+      join(folder, 'late.ts'),
+      `import { writeSync } from 'node:fs';
+       export const model = { name: 's', operations: ['push', 'pop'], init: 0,
+         step(state, { value }) { if (value === 9) { writeSync(2, 'hangs'); for (;;); } } };`,
+    );
+    for (const value of [1, 9]) {
+      const line = JSON.stringify({ key: null, ...history[0], value, result: null });
+      writeFileSync(join(folder, `${value}.jsonl`), `${line}\n`);
+    }
+    const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
+    const flags = ['--model', './late.ts', '--workers', '1', '--json'];
+    const args = [cli, 'linearize', '1.jsonl', '9.jsonl', '9.jsonl', ...flags];
+    const child = spawn(process.execPath, args, { cwd: folder });
+    const report = json(child.stdout);
+    await once(child.stderr, 'data');
+    child.kill('SIGINT');
+
+    expect(await once(child, 'close')).toEqual([130, null]);
+    expect(await report).toMatchObject({
+      files: [{ verdict: 'violation' }, { verdict: 'unknown' }, { verdict: 'unknown' }],
+    });
   });
 });

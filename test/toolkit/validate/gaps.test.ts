@@ -1,7 +1,9 @@
 // Whatever an accepted recording leaves unchecked is a gap, and a complete recording has none.
 
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { afterAll, describe, expect, it } from 'vitest';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runValidate } from '../../../conformance/commands/runValidate.ts';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { SkippedLines } from '../../../conformance/recording/skippedLines.ts';
@@ -9,6 +11,7 @@ import { validateReportSchema } from '../../../conformance/report/schemas/valida
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { integerType } from '../../../conformance/types/tlaType.ts';
 import { TypedDecoder } from '../../../conformance/validate/decodeByType.ts';
+import { RunModel } from '../../../conformance/validate/runModel.ts';
 import {
   validateTraces,
   type ValidateOptions,
@@ -177,6 +180,32 @@ describe.skipIf(!hasJava)('an accepted run', () => {
       `export default (t) => t.includes('noise') ? ${skip} : JSON.parse(t);${rest}`,
     );
     expect(openGaps(await validate([log], { map }))).toEqual(expected);
+  });
+
+  it('that is rejected is reported although a later one is interrupted', async () => {
+    const controller = new AbortController();
+    const starts = Reflect.get(RunModel.prototype, 'starts');
+    const spy = vi.spyOn(RunModel.prototype, 'starts');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (this: RunModel, recorded) {
+      if (spy.mock.calls.length > 1) controller.abort();
+      controller.signal.throwIfAborted();
+      return starts.call(this, recorded);
+    });
+    const files = [...run(take, take), recordings.write('later', [header, take, release])];
+    const context = { signal: controller.signal, cwd: from, progress: { write: () => true } };
+    const flags = { cache: false, merge: false };
+    const { exitCode, cases } = await runValidate('Held.tla', files, flags, context);
+    expect([exitCode, cases.map(({ verdict }) => verdict)]).toEqual([130, ['failed', 'skipped']]);
+  });
+
+  it('that does not fit in the heap is inconclusive', () => {
+    const events = Array.from({ length: 60_000 }, (_, i) => (i % 2 === 0 ? take : release));
+    const log = recordings.write('large', [header, ...events]);
+    const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
+    const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
+    const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
+    expect([status, stderr]).toEqual([4, expect.stringContaining('memory limit reached')]);
   });
 
   it('is reported with each gap once', async () => {
