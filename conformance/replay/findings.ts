@@ -215,7 +215,7 @@ function strategyGaps({ gaps, schedules }: Comparison): Gap[] {
 
 function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   // In the other modes, the check of the model has these gaps.
-  const gaps = settings.mode === 'guided' ? [...(run.target.guided?.translationGaps ?? [])] : [];
+  const gaps = settings.mode === 'guided' ? [...(run.target.guided?.specGaps ?? [])] : [];
   const refusals = uncheckedRefusals(run, settings);
   if (refusals !== undefined) {
     const { reason, ...details } = refusals;

@@ -5,7 +5,8 @@
  * Invariants:
  * - A pass under a SYMMETRY says how far the SYMMETRY was tested.
  * - A pass under a SYMMETRY that was found to be false is discarded.
- * - A counterexample that the specification excludes is not a violation.
+ * - A counterexample that the specification excludes is not a violation, and a graph with such
+ *   steps is not replayed.
  * - If the engine cannot evaluate a lint's part of the spec, the lint is silent.
  */
 import { runYielding } from '../../engine/runYielding.ts';
@@ -15,6 +16,7 @@ import { budgetOf, withinBudget } from '../../engine/value/budget.ts';
 import { formatCfg } from '../../spec/cfg.ts';
 import { SpecTexts } from '../../spec/mistakes/specTexts.ts';
 import type { Span } from '../../spec/syntax.ts';
+import type { TlcResult } from '../../tlc/result.ts';
 import type { CheckContext, SearchOutcome, VisitedStates } from '../checkModel.ts';
 import { decideModel } from '../decide.ts';
 import { isModelProblem, modelSource } from '../engineSearch.ts';
@@ -22,7 +24,7 @@ import type { Lint } from '../warnings.ts';
 import { misalignedBullets } from './bullets.ts';
 import { missingFairness } from './fairness.ts';
 import { formulaLints, replacedProperties } from './formulaLints.ts';
-import { doubtExcludedTrace, ignoredConjuncts } from './ignoredConjuncts.ts';
+import { doubtExcludedSteps, doubtExcludedTrace, doubtUntestedTrace, ignoredConjuncts } from './ignoredConjuncts.ts';
 import { impossibleActions } from './impossibleActions.ts';
 import { unknownStrings } from './literals.ts';
 import { ModelTerms, spanKey } from './modelTerms.ts';
@@ -52,10 +54,11 @@ export async function decideAndLint(context: CheckContext): Promise<SearchOutcom
     const { symmetry, lint } = (await checkSymmetry(search)) ?? {};
     if (symmetry?.status === 'false') search = await decide(withoutSymmetry(context));
     const lints = [...(lint ? [lint] : []), ...(await findLints(search))];
+    const { verdict } = search.outcome.tlc;
     const isDoubtful =
-      search.outcome.tlc.verdict === 'violation' &&
+      (verdict === 'violation' || (verdict === 'ok' && context.options.forReplay === true)) &&
       lints.some(({ gap }) => gap === 'ignored-conjunct');
-    const outcome = isDoubtful ? await withoutExcludedTrace(search) : search.outcome;
+    const outcome = isDoubtful ? await doubtExcludedBehaviours(search) : search.outcome;
     return { ...outcome, ...(symmetry && { symmetry }), ...(lints.length > 0 && { lints }) };
   } catch (error) {
     if (!context.options.signal?.aborted) throw error;
@@ -88,13 +91,17 @@ const programOf = (context: CheckContext): Promise<Program> => loadProgram(model
 const termsOf = (context: CheckContext): Promise<ModelTerms> =>
   ModelTerms.load(modelSource(context), context.model.closure);
 
-async function withoutExcludedTrace({ context, outcome }: Search): Promise<SearchOutcome> {
+async function doubtExcludedBehaviours({ context, outcome }: Search): Promise<SearchOutcome> {
   const model = await termsOf(context);
-  const tlc = await unlessUnsupported(() =>
-    withinBudget(budgetOf(context.options), () => doubtExcludedTrace(model, outcome.tlc)),
-  );
-  if (tlc === undefined || tlc === outcome.tlc) return outcome;
-  return { ...outcome, tlc, next: 'Move the conjunct that the warning shows into Init and Next.' };
+  const doubt = (): TlcResult =>
+    outcome.tlc.verdict === 'ok'
+      ? doubtExcludedSteps(model, outcome)
+      : doubtExcludedTrace(model, outcome.tlc);
+  const tlc =
+    (await unlessUnsupported(() => withinBudget(budgetOf(context.options), doubt))) ??
+    doubtUntestedTrace(model, outcome.tlc);
+  if (tlc === outcome.tlc) return outcome;
+  return { ...outcome, tlc, next: 'Move that conjunct into Init and, primed, into Next.' };
 }
 
 /** A violation needs no test, because its trace consists of real steps. */

@@ -12,12 +12,14 @@ import { behaviourText } from '../../report/behaviourText.ts';
 import { toBehaviourView } from '../../report/behaviourView.ts';
 import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
+import { parseCfg } from '../../spec/cfg.ts';
 import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
-import type { SpecSource } from '../../spec/loadSpec.ts';
+import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
+import { findExtraSafetyConjunct } from '../../spec/requirements.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { refreshTranslations } from '../../tlc/currentTranslation.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
-import type { Gap } from '../../verdict/findings.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 
 export interface GuidedModel {
   readonly source: SpecSource;
@@ -29,8 +31,8 @@ export interface GuidedModel {
   readonly facts: ModelFacts;
   /** The time and memory limits for evaluating one state. */
   readonly allowance: Allowance;
-  /** The PlusCal algorithms that differ from their translations. */
-  readonly translationGaps: readonly Gap[];
+  /** The parts of the spec that walks do not follow. */
+  readonly specGaps: readonly Gap[];
 }
 
 export async function loadGuidedModel(
@@ -68,6 +70,13 @@ export async function loadGuidedModel(
     warnings: runArguments.warnings ?? [],
   };
   const allowance = { timeoutMs, memoryMb };
-  const translationGaps = await refreshTranslations({ ...source, signal });
-  return { source, cfgText: readCfgText(cfg), bound, prepared, facts, allowance, translationGaps };
+  const cfgText = readCfgText(cfg);
+  const specGaps = await refreshTranslations({ ...source, signal });
+  const syntax = await loadSyntax({ ...source, signal });
+  const conjunct = findExtraSafetyConjunct(syntax, parseCfg(cfgText, cfg));
+  if (conjunct !== undefined) {
+    const text = `${conjunct.module}.tla:${conjunct.line}: walks ignore this conjunct of the specification`;
+    specGaps.push(gap('ignored-conjunct', text));
+  }
+  return { source, cfgText, bound, prepared, facts, allowance, specGaps };
 }

@@ -10,7 +10,9 @@ import {
 } from '../../../conformance/check/checkModel.ts';
 import { boundsOf } from '../../../conformance/check/modelFindings.ts';
 import { gapsOfAllModels } from '../../../conformance/check/sharedGaps.ts';
+import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { concludeModel } from '../../../conformance/commands/check/oneModel.ts';
+import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { conclude } from '../../../conformance/verdict/conclude.ts';
@@ -38,6 +40,8 @@ Fills == <>Full
 Low == n < 2
 NeverFull == ~Full
 Assuming == Init /\ [][Next]_n /\ []Low
+Staying == Init /\ [][Next]_n /\ [](n = 1 => [](n = 1))
+Redundant == Init /\ [][Next]_n /\ []InRange
 Empty == n = 0 /\ <<n>> # <<>>
 Recovers == Full => <>Empty
 Positive == Max > 0
@@ -151,6 +155,28 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     const assuming = 'CONSTANT Max = 3 SPECIFICATION Assuming INVARIANT';
     expect(await check(`${assuming} NeverFull`)).toMatchObject({ verdict: 'unknown' });
     expect(await check(`${assuming} Empty`)).toMatchObject({ verdict: 'violation' });
+    const untestable = `${assuming.replace('Assuming', 'Staying')} NeverFull`;
+    expect(await check(untestable)).toMatchObject({ verdict: 'unknown', kind: 'doubtful' });
+  });
+
+  it.each([
+    ['Assuming', 'unknown'],
+    ['Redundant', 'ok'],
+  ])('give replay no graph with a step that %s excludes', async (specification, verdict) => {
+    const cfg = `CONSTANT Max = 3 SPECIFICATION ${specification} INVARIANT InRange`;
+    expect(await check(cfg, { output: 'graph', forReplay: true })).toMatchObject({ verdict });
+  });
+
+  it('keep the violation under one cfg if another cannot be checked', async () => {
+    const config = [
+      cfgFile('Violated', 'CONSTANT Max = 3 SPECIFICATION Spec INVARIANT Low'),
+      cfgFile('Huge', 'CONSTANT Max = 3000000000 SPECIFICATION Spec INVARIANT Low'),
+    ];
+    const { signal } = new AbortController();
+    const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
+    const flags: CheckFlags = { config, checker: 'engine', allowOverrides: false, cache: false, continue: false };
+    const { exitCode, report } = await runCheck('Tank.tla', flags, context);
+    expect([exitCode, report.gaps?.[0]]).toMatchObject([1, { id: 'undecided', subject: 'Huge' }]);
   });
 
   it('are inconclusive if the engine refutes a liveness property that TLC passes', async () => {
