@@ -98,6 +98,7 @@ export type {
 export { replayBinding } from './replay/replayBinding.ts';
 export type { ReplayBindingOptions, ReplayOutcome } from './replay/replayBinding.ts';
 export { replayRunning, walkRunning } from './replay/library.ts';
+export type { ReplayFindings } from './replay/library.ts';
 export type { TraceCoverage } from './validate/traceCoverage.ts';
 export { createOracle, StepRefused } from './validate/createOracle.ts';
 export type { Judged, JudgedStep, OracleOptions, StepOracle } from './validate/createOracle.ts';

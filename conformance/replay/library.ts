@@ -4,6 +4,7 @@
  * call the code in the caller's thread, which cannot be terminated, so a `ThreadGuard` enforces
  * their time limit.
  */
+import { reusedStepsText } from '../report/memoText.ts';
 import type { Binding } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
 import type { StateGraph } from '../graph/graph.ts';
@@ -11,10 +12,13 @@ import type { Path } from '../graph/tour.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { TimeLimitError, timerMsMax } from '../sources/watchdog.ts';
+import { conclude, type Conclusion } from '../verdict/conclude.ts';
+import { gap, withSubject, type Claim } from '../verdict/findings.ts';
 import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
+import { bindingGaps } from './findings.ts';
 import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
 import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
-import { replayEdges, type ReplayResult, buildReplayResult } from './pure/replayGraph.ts';
+import { replayEdges, type Failure, type ReplayResult, buildReplayResult } from './pure/replayGraph.ts';
 import { type ReplayOptions, PureReplayContext } from './pure/pureReplayContext.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { timeoutReason, ThreadGuard } from './timeLimit.ts';
@@ -22,11 +26,53 @@ import { runWalks, type WalkOptions } from './walks.ts';
 
 type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
 
+/** What a run established about the binding and each action, and what it did not. */
+export type ReplayFindings = Pick<Conclusion, 'claims' | 'gaps'>;
+
+/** `evidence` counts the run's comparisons. The subject is the binding, since a graph has no name. */
+function withFindings<Run extends ReplayResult | GraphRun>(
+  run: Run,
+  binding: CodeBinding,
+  { evidence, scope, failure }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
+): Run & ReplayFindings {
+  const common = { subject: binding.name, scope };
+  const { reusedSteps = 0 } = run as Partial<ReplayResult>;
+  const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
+  const actionClaims = run.perAction
+    .filter(({ ignored }) => ignored !== true)
+    .map(({ action: name, replayed }): Claim => ({ ...common, kind: 'action', name, evidence: replayed }));
+  const memoized = gap('memoized-steps', reusedStepsText(reusedSteps), { accepted: 'requested with `memoizeSteps`' });
+  const { verdict, claims, gaps } = conclude(
+    withSubject(
+      {
+        claims: [{ ...common, kind: 'binding', name: binding.name, evidence, ...violation }, ...actionClaims],
+        gaps:
+          run.verdict === 'unknown'
+            ? [gap('unfinished', run.reason ?? 'the run was stopped')]
+            : [...bindingGaps(binding), ...(reusedSteps > 0 ? [memoized] : [])],
+      },
+      binding.name,
+    ),
+  );
+  const isVacuous = run.verdict === 'ok' && verdict !== 'ok';
+  return { ...run, ...(isVacuous && { verdict: 'unknown', reason: gaps[0]!.text }), claims, gaps };
+}
+
 /**
  * Checks a pure binding against a whole state graph: in each state, the code must be able to take
  * every transition of the model, and no others.
  */
 export function replayGraph<S>(
+  graph: StateGraph,
+  binding: Binding<S>,
+  options: ReplayOptions,
+): ReplayResult & ReplayFindings {
+  const result = replayGraphGuarded(graph, binding, options);
+  const { replayed: evidence, failures } = result;
+  return withFindings(result, binding, { evidence, scope: 'exhaustive', failure: failures[0] });
+}
+
+function replayGraphGuarded<S>(
   graph: StateGraph,
   binding: Binding<S>,
   options: ReplayOptions,
@@ -88,10 +134,10 @@ export function replayRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,
   options: RunnerOptions & TimeLimit & { readonly paths: Iterable<Path> },
-): Promise<GraphRun> {
+): Promise<GraphRun & ReplayFindings> {
   return runGuarded(graph, binding, options, (driver) =>
     runPaths(driver, options, options.paths, (path) => driver.follow(path)),
-  );
+  ).then((run) => withPathFindings(run, binding));
 }
 
 /** Tests a running binding on seeded random walks that favour edges not yet covered. */
@@ -99,8 +145,15 @@ export function walkRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,
   options: WalkOptions & TimeLimit,
-): Promise<GraphRun> {
-  return runGuarded(graph, binding, options, (driver) => runWalks(driver, options));
+): Promise<GraphRun & ReplayFindings> {
+  return runGuarded(graph, binding, options, (driver) => runWalks(driver, options)).then((run) =>
+    withPathFindings(run, binding),
+  );
+}
+
+function withPathFindings(run: GraphRun, binding: CodeBinding): GraphRun & ReplayFindings {
+  const failure = run.failed[0]?.failure;
+  return withFindings(run, binding, { evidence: run.steps, scope: 'sampled', failure });
 }
 
 async function runGuarded(

@@ -202,7 +202,10 @@ function declaresPrivateFields(prototype: object | null): boolean {
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
 export interface ReplayResult {
-  /** `unknown`: a limit was reached before any failure was found, or blocked code was stopped. */
+  /**
+   * `unknown`: a limit was reached before any failure was found, blocked code was stopped, or
+   * nothing was compared.
+   */
   readonly verdict: 'ok' | 'violation' | 'unknown';
   readonly reason?: string;
   /** A warning about what the verdict does not cover. */

@@ -139,10 +139,10 @@ function undeclared<S>(binding: Binding<S>): Binding<S> {
   };
 }
 
-/** The result without the numbers of calls, which depend on the memo, and the time. */
+/** The result without the time, and without the numbers of calls and gaps, which depend on the memo. */
 function reportOf<S>(binding: Binding<S>, pairs = false) {
   const result = replayGraph(graph, binding, { ...options, pairs });
-  const { calls: _calls, reusedSteps: _reused, seconds: _seconds, ...report } = result;
+  const { calls: _calls, reusedSteps: _reused, gaps: _gaps, seconds: _seconds, ...report } = result;
   // A stack trace names the function that called the code.
   const failures = report.failures.map(({ kind, summary, node, differences }) => ({
     kind,

@@ -69,6 +69,14 @@ describe('replay of correct code', () => {
     expect(result).toMatchObject({ uncovered: [], failures: [], failureCount: 0 });
   });
 
+  it('claims the binding and its actions, and lists an ignored action as a gap', () => {
+    const { Forget: _, ...actions } = voting.actions;
+    const binding = { ...voting, actions, ignored: ['Forget'] };
+    const { verdict, claims, gaps } = replayGraph(votingGraph(), binding, options);
+    expect([verdict, claims.map(({ evidence }) => evidence)]).toEqual(['ok', [80, 20, 60]]);
+    expect(gaps).toMatchObject([{ id: 'ignored-action', name: 'Forget' }]);
+  });
+
   // A shard that gets no state has checked nothing, whatever the other shards did.
   it('counts each state in exactly one shard, and none in an empty shard', () => {
     const shards = [0, 1, 2].map((index) => ({ index, count: 3 }));
@@ -77,7 +85,7 @@ describe('replay of correct code', () => {
     const shardResults = shards.map(run);
     expect(shardResults.map(({ pairs }) => pairs)).toEqual([19, 18, 18]);
     expect(shardResults.reduce((sum, { replayed }) => sum + replayed, 0)).toBe(128);
-    expect(run({ index: 99, count: 100 }).pairs).toBe(0);
+    expect(run({ index: 99, count: 100 })).toMatchObject({ pairs: 0, verdict: 'unknown' });
     const coverage = new EdgeCoverage(votingGraph());
     expect(coverage.uncoveredLabels(100)).toHaveLength(votingGraph().labels.length);
     expect(coverage.uncoveredLabels(2)).toHaveLength(2);
