@@ -52,7 +52,8 @@ export function gapsOfAllModels(
     if (same[0] !== each) return [];
     if (same.length >= each.models) return each.gap;
     const { length: pending } = each.names.filter((name) => unsearched.has(name));
-    const accepted = 'left to the models of models.json that were not searched completely';
+    const what = each.gap.id === 'false-premise' ? 'a premise never held' : 'never taken';
+    const accepted = `${what}, but this run skipped or only sampled other models of the spec`;
     return same.length + pending >= each.models ? { ...gapOfOneModel(each), accepted } : [];
   });
 }

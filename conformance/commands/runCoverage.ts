@@ -97,9 +97,16 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
 function buildOutcome(
   results: readonly BindingCoverage[],
   policy: GapPolicy,
-  { seconds, aborted, unchecked }: { readonly seconds: number; readonly aborted: boolean; readonly unchecked: readonly Gap[] },
+  {
+    seconds,
+    aborted,
+    unchecked,
+  }: { readonly seconds: number; readonly aborted: boolean; readonly unchecked: readonly Gap[] },
 ): Outcome {
-  const findings = mergeFindings([...results.map((each) => each.findings), { claims: [], gaps: unchecked }]);
+  const findings = mergeFindings([
+    ...results.map((each) => each.findings),
+    { claims: [], gaps: unchecked },
+  ]);
   const { claims, gaps, strict, ...conclusion } = conclude(findings, policy);
   const bindings = results.map(({ covered }) => covered);
   const report: CoverageReport = {

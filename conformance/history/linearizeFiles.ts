@@ -299,10 +299,12 @@ async function checkFile(
     const onViolation = (violation: HistoryResult): void =>
       reportProvisional((unexplained = unexplainedResult(consistencyName, violation)));
     const checkOptions = { ...settings, ...timeLeft, onViolation };
-    return checkHistory(currentColumns, model, consistency, checkOptions).catch((cause: unknown) => {
-      if (signal?.aborted && unexplained !== undefined) return unexplained;
-      throw cause;
-    });
+    return checkHistory(currentColumns, model, consistency, checkOptions).catch(
+      (cause: unknown) => {
+        if (signal?.aborted && unexplained !== undefined) return unexplained;
+        throw cause;
+      },
+    );
   }).catch((cause: unknown) => {
     if (cause instanceof ModelLimit) return limitResult(columns.count, cause, options);
     throw withErrorLocation(cause, name, columns);

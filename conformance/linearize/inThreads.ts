@@ -74,7 +74,11 @@ const graceFactor = 1.06;
  */
 const explainMs = { limited: 2000, unlimited: 20_000 };
 
-async function runFileJob(pool: FilePool, job: FileJob, signal: AbortSignal): Promise<FileResult[]> {
+async function runFileJob(
+  pool: FilePool,
+  job: FileJob,
+  signal: AbortSignal,
+): Promise<FileResult[]> {
   const { limitMs = Infinity } = job;
   const timeout = new AbortController();
   let timer: NodeJS.Timeout | undefined;
@@ -94,7 +98,10 @@ async function runFileJob(pool: FilePool, job: FileJob, signal: AbortSignal): Pr
     if (timeoutMs !== Infinity) timer = setTimeout(() => timeout.abort(), timeoutMs);
   };
   try {
-    const result = await pool.run(job, { onMessage, stop: AbortSignal.any([timeout.signal, signal]) });
+    const result = await pool.run(job, {
+      onMessage,
+      stop: AbortSignal.any([timeout.signal, signal]),
+    });
     if ('historyError' in result) throw new HistoryError(result.historyError);
     return result.results;
   } catch (error) {

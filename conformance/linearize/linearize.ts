@@ -82,7 +82,10 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   const results = checked.map((result) => concluded(result, policy));
   const combined = combineFileResults(results, policy);
   if (request.html !== undefined) await writeTimeline(resolve(request.cwd, request.html), results);
-  const { exitCode, strict } = conclude({ ...combined, isInterrupted: request.signal.aborted }, policy);
+  const { exitCode, strict } = conclude(
+    { ...combined, isInterrupted: request.signal.aborted },
+    policy,
+  );
   const modelName =
     model ?? [...new Set(results.map((each) => each.model))].filter(Boolean).join(', ');
   const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;

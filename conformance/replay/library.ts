@@ -18,7 +18,12 @@ import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.t
 import { bindingGaps } from './findings.ts';
 import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
 import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
-import { replayEdges, type Failure, type ReplayResult, buildReplayResult } from './pure/replayGraph.ts';
+import {
+  replayEdges,
+  type Failure,
+  type ReplayResult,
+  buildReplayResult,
+} from './pure/replayGraph.ts';
 import { type ReplayOptions, PureReplayContext } from './pure/pureReplayContext.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { timeoutReason, ThreadGuard } from './timeLimit.ts';
@@ -33,19 +38,33 @@ export type ReplayFindings = Pick<Conclusion, 'claims' | 'gaps'>;
 function withFindings<Run extends ReplayResult | GraphRun>(
   run: Run,
   binding: CodeBinding,
-  { evidence, scope, failure }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
+  {
+    evidence,
+    scope,
+    failure,
+  }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
 ): Run & ReplayFindings {
   const common = { subject: binding.name, scope };
   const { reusedSteps = 0 } = run as Partial<ReplayResult>;
   const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
   const actionClaims = run.perAction
     .filter(({ ignored }) => ignored !== true)
-    .map(({ action: name, replayed }): Claim => ({ ...common, kind: 'action', name, evidence: replayed }));
-  const memoized = gap('memoized-steps', reusedStepsText(reusedSteps), { accepted: 'requested with `memoizeSteps`' });
+    .map(({ action: name, replayed }): Claim => ({
+      ...common,
+      kind: 'action',
+      name,
+      evidence: replayed,
+    }));
+  const memoized = gap('memoized-steps', reusedStepsText(reusedSteps), {
+    accepted: 'requested with `memoizeSteps`',
+  });
   const { verdict, claims, gaps } = conclude(
     withSubject(
       {
-        claims: [{ ...common, kind: 'binding', name: binding.name, evidence, ...violation }, ...actionClaims],
+        claims: [
+          { ...common, kind: 'binding', name: binding.name, evidence, ...violation },
+          ...actionClaims,
+        ],
         gaps:
           run.verdict === 'unknown'
             ? [gap('unfinished', run.reason ?? 'the run was stopped')]

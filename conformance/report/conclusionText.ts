@@ -59,10 +59,16 @@ export function establishedClaims({ claims = [], gaps = [] }: Concluded): Claim[
 }
 
 export function establishedOf(report: Concluded, namesMax = Infinity): Established[] {
-  const groups = groupedBy(establishedClaims(report), ({ subject, bounds }) => [subject, bounds]);
-  return groups.map((claims) => {
-    const { subject, bounds } = claims[0]!;
-    return { subject, bounds, lines: claimLines(claims, namesMax) };
+  return groupedBy(establishedClaims(report), ({ subject }) => subject).flatMap((ofSubject) => {
+    // A witness without bounds of its own, such as a model's mutant, needs no block of its own.
+    const modelBounds = ofSubject.find(({ bounds }) => bounds !== undefined)?.bounds;
+    const boundsOf = ({ kind, bounds }: Claim): string | undefined =>
+      bounds ?? (witnessedKinds.includes(kind) ? modelBounds : undefined);
+    return groupedBy(ofSubject, boundsOf).map((claims) => ({
+      subject: claims[0]!.subject,
+      bounds: boundsOf(claims[0]!),
+      lines: claimLines(claims, namesMax),
+    }));
   });
 }
 

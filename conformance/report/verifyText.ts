@@ -193,6 +193,9 @@ function totals(report: VerifyReport): string[] {
   return formatColumns(rows, { indent: '' });
 }
 
+/** The names of goals are often phrases, and say less than those of properties. */
+const goalNamesMax = 3;
+
 /** Names each protocol's properties. The constants differ by model, so only --verbose has them. */
 function establishedByProtocol(report: VerifyReport): string {
   const claims = establishedClaims(report).filter(({ kind }) =>
@@ -201,10 +204,17 @@ function establishedByProtocol(report: VerifyReport): string {
   const lines = [...checksByDirectory(report), ...checksByCluster(report)].flatMap(
     ({ name, checks }) => {
       const subjects = subjectsOf(name, checks);
-      const own = claimLines(
-        claims.filter(({ subject }) => subjects.has(subject)),
-        namesMax,
-      );
+      const ofProtocol = claims.filter(({ subject }) => subjects.has(subject));
+      const own = [
+        ...claimLines(
+          ofProtocol.filter(({ kind }) => kind !== 'goal'),
+          namesMax,
+        ),
+        ...claimLines(
+          ofProtocol.filter(({ kind }) => kind === 'goal'),
+          goalNamesMax,
+        ),
+      ];
       return own.length === 0
         ? []
         : [`  ${titleOf(name, report)}`, ...own.map((line) => `    ${line}`)];

@@ -118,7 +118,8 @@ export class EngineValidator {
     } catch (error) {
       // An interruption or a full heap must not hide the traces that were already rejected.
       const hasRejection = [...this.#decided.values()].some(({ rejection }) => rejection);
-      if (!hasRejection || !(this.#limits.signal.aborted || error instanceof HeapLimit)) throw error;
+      if (!hasRejection || !(this.#limits.signal.aborted || error instanceof HeapLimit))
+        throw error;
       return { ...results, knownBad: { rejected: 0, total: 0 } };
     }
   }

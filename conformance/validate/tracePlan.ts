@@ -267,9 +267,9 @@ export class TracePlan {
       ? new Set(unrecordedVariables(this.#variables, [trace]))
       : this.#hidden;
     const events = trace.events.map((event) => {
- noteRetained(1024);
- return this.#planEvent(this.#resolveEvent(event, hidden));
- });
+      noteRetained(1024);
+      return this.#planEvent(this.#resolveEvent(event, hidden));
+    });
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
     const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
     const remarks = joinRemarks([

@@ -284,7 +284,9 @@ async function readAndValidate(
   );
   const isInterrupted = options.signal?.aborted === true;
   const isFinished =
-    !isInterrupted && !found.errors?.length && found.traces.every(({ verdict }) => verdict !== 'unknown');
+    !isInterrupted &&
+    !found.errors?.length &&
+    found.traces.every(({ verdict }) => verdict !== 'unknown');
   if (
     options.cache &&
     isFinished &&

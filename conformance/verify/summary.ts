@@ -1,4 +1,5 @@
 /** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
+import { gapsOfAllModels } from '../check/sharedGaps.ts';
 import type { Project } from '../model/project.ts';
 import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
 import { neverEnabledMessage } from '../replay/coverage.ts';
@@ -6,6 +7,7 @@ import type { Shard } from '../replay/shards/shard.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../runtime/tiers.ts';
 import { conclude, unusedAcceptances } from '../verdict/conclude.ts';
+import type { Gap } from '../verdict/findings.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
 import type { TaskResult } from './task.ts';
@@ -29,11 +31,12 @@ export interface SummaryInput {
 
 export function summarize(input: SummaryInput): VerifyReport {
   const { project, results, tier, shard, policy = {} } = input;
+  const sharedGaps = gapsOfAllModels(results.flatMap((result) => result.sharedGaps ?? []));
   const models = sortByNames(
     results.flatMap((result) => result.models),
     project.models.map(({ name }) => name),
   )
-    .map(withPremiseWarnings)
+    .map((model) => withPremiseWarnings(model, sharedGaps))
     .map((model) => (input.complete ? model : withNeverEnabledWarnings(model)));
   const proofs = sortByNames(
     results.flatMap((result) => result.proofs ?? []),
@@ -132,19 +135,13 @@ function sortByNames<T extends Check>(checks: readonly T[], names: readonly stri
   return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
 }
 
-/** Warns, on the first such model, of each premise that holds in no model that checks it. */
-function withPremiseWarnings(
-  model: ModelReport,
-  _index: number,
-  all: readonly ModelReport[],
-): ModelReport {
-  const added = (model.falsePremises ?? []).flatMap(({ place, models, warning }) => {
-    const listing = all.filter(
-      ({ room, falsePremises }) =>
-        room === model.room && falsePremises?.some((each) => each.place === place),
+/** For programs that read `warnings`: repeats the gaps of premises that held in no model. */
+function withPremiseWarnings(model: ModelReport, gaps: readonly Gap[]): ModelReport {
+  const added = (model.falsePremises ?? [])
+    .map(({ warning }) => warning)
+    .filter((warning) =>
+      gaps.some(({ subject, text }) => subject === model.name && text === warning),
     );
-    return listing.length >= models && listing[0] === model ? [warning] : [];
-  });
   return added.length === 0 ? model : { ...model, warnings: [...(model.warnings ?? []), ...added] };
 }
 

@@ -24,7 +24,12 @@ import type { Lint } from '../warnings.ts';
 import { misalignedBullets } from './bullets.ts';
 import { missingFairness } from './fairness.ts';
 import { formulaLints, replacedProperties } from './formulaLints.ts';
-import { doubtExcludedSteps, doubtExcludedTrace, doubtUntestedTrace, ignoredConjuncts } from './ignoredConjuncts.ts';
+import {
+  doubtExcludedSteps,
+  doubtExcludedTrace,
+  doubtUntestedTrace,
+  ignoredConjuncts,
+} from './ignoredConjuncts.ts';
 import { impossibleActions } from './impossibleActions.ts';
 import { unknownStrings } from './literals.ts';
 import { ModelTerms, spanKey } from './modelTerms.ts';

@@ -81,7 +81,11 @@ export async function runCheck(
   });
   try {
     const settings = { cwd: context.cwd, mode, expressions, policy };
-    const { completed: checks, unchecked } = await runChecks(options, settings, { concurrency, progress, onEngineResult });
+    const { completed: checks, unchecked } = await runChecks(options, settings, {
+      concurrency,
+      progress,
+      onEngineResult,
+    });
     const isCopy = flags.translate === true && !flags.writeTranslation;
     const { save } = flags;
     return buildCheckOutcome(
@@ -90,7 +94,11 @@ export async function runCheck(
       // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
       // translation that exists only in a temporary copy.
       isCopy ? [] : files.filter(({ name }) => !unchecked.some(({ subject }) => subject === name)),
-      { claims: [], gaps: unchecked, isInterrupted: unchecked.length > 0 && context.signal.aborted },
+      {
+        claims: [],
+        gaps: unchecked,
+        isInterrupted: unchecked.length > 0 && context.signal.aborted,
+      },
     );
   } finally {
     await translated.remove();
@@ -228,7 +236,9 @@ export function buildCheckOutcome(
   const { run } = mostSevereCheck(checks);
   // The gaps of each run already have the project's reasons for accepting them.
   const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
-  const { exitCode, claims, gaps } = conclude(mergeFindings([...findings, unchecked]), { strict: run.strict });
+  const { exitCode, claims, gaps } = conclude(mergeFindings([...findings, unchecked]), {
+    strict: run.strict,
+  });
   const report: CheckReport = {
     schema: 'bisim.check.1',
     ...run,
@@ -240,7 +250,9 @@ export function buildCheckOutcome(
   return {
     exitCode,
     report,
-    text: checks.map((each) => checkText(each.run, each.result)).join('\n') + unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
+    text:
+      checks.map((each) => checkText(each.run, each.result)).join('\n') +
+      unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
     cases: checks.map((each) => toReportCase(spec, each)),
     page: buildPage(checks, run.verdict, files),
   };

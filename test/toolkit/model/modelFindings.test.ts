@@ -174,7 +174,13 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     ];
     const { signal } = new AbortController();
     const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
-    const flags: CheckFlags = { config, checker: 'engine', allowOverrides: false, cache: false, continue: false };
+    const flags: CheckFlags = {
+      config,
+      checker: 'engine',
+      allowOverrides: false,
+      cache: false,
+      continue: false,
+    };
     const { exitCode, report } = await runCheck('Tank.tla', flags, context);
     expect([exitCode, report.gaps?.[0]]).toMatchObject([1, { id: 'undecided', subject: 'Huge' }]);
   });

@@ -1,6 +1,6 @@
 /** Every reporter shows the same claims and gaps, and shows users' text as text. */
 import { describe, expect, it } from 'vitest';
-import { conclusionText } from '../../../conformance/report/conclusionText.ts';
+import { conclusionText, establishedOf } from '../../../conformance/report/conclusionText.ts';
 import { githubAnnotations, githubSummary } from '../../../conformance/report/github.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import { formatJunit } from '../../../conformance/report/junit.ts';
@@ -52,6 +52,11 @@ describe.each([
     const outcome = outcomeOf(false, [claim, { ...claim, name: 'Live', violation: 'it starves' }]);
     expect(await render(outcome)).not.toContain('WithinCapacity');
   });
+});
+
+it("lists a model's mutants in the same block as its properties", () => {
+  const mutant: Claim = { ...claim, kind: 'mutant', name: 'oversell', bounds: undefined };
+  expect(establishedOf({ claims: [claim, mutant] })).toMatchObject([{ bounds: claim.bounds }]);
 });
 
 it('makes an open gap an error only in a strict project', () => {

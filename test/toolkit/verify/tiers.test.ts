@@ -9,6 +9,7 @@ import type { Model, Mutant, Project } from '../../../conformance/model/project.
 import type { Tier, TierSelection } from '../../../conformance/runtime/tiers.ts';
 import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
 import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
+import { gap } from '../../../conformance/verdict/findings.ts';
 import { plan, type PlanOptions } from '../../../conformance/verify/plan.ts';
 import { summarize } from '../../../conformance/verify/summary.ts';
 import { emptyReport, emptyResult } from '../../../conformance/verify/task.ts';
@@ -155,10 +156,18 @@ describe('the report', () => {
       { ...emptyReport(tiny), falsePremises: [shared, partly] },
       { ...emptyReport(usual), falsePremises: [shared] },
     ];
+    const sharedGaps = models.flatMap(({ name: subject, falsePremises }) =>
+      falsePremises.map(({ place, warning }) => ({
+        gap: gap('false-premise', warning, { subject }),
+        key: place,
+        models: 2,
+        names: [tiny.name, usual.name],
+      })),
+    );
     const report = summarize({
       project,
       titles: new Map(),
-      results: [{ ...emptyResult, models }],
+      results: [{ ...emptyResult, models, sharedGaps }],
       skipped: [],
       tier: 'fast',
       omitted: [],
