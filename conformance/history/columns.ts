@@ -57,7 +57,7 @@ export interface Columns {
   readonly skippedLines?: readonly number[];
   /** The lines of calls that have no response, although later calls have one. */
   readonly unansweredLines?: readonly number[];
-  /** The number of calls that were merged as retries of an operation that had already succeeded. */
+  /** The number of operations with a retry after their success, or with successes in two processes. */
   readonly repeatedCalls?: number;
   /** Whether only some of the file's dates have a time zone. */
   readonly hasMixedZones?: boolean;
@@ -104,7 +104,8 @@ export class ColumnBuilder {
   readonly #rowByToken = new Map<string, number>();
   /** For each row that has retries, the number of attempts that are not known to have failed. */
   readonly #possiblyAppliedAttempts = new Map<number, number>();
-  #repeatedCalls = 0;
+  readonly #rowsOfSeveralProcesses = new Set<number>();
+  readonly #repeatedRows = new Set<number>();
 
   constructor(capacity = 1024) {
     this.#capacity = Math.max(1, capacity);
@@ -207,6 +208,7 @@ export class ColumnBuilder {
     const hasSucceeded = this.#status[row] === OK;
     if (status === 'ok') {
       if (hasSucceeded) this.#checkSameResult(row, result);
+      if (hasSucceeded && this.#rowsOfSeveralProcesses.has(row)) this.#repeatedRows.add(row);
       if (!hasSucceeded || (end as number) < (this.#end[row] as number)) {
         this.finish(row, status, end, result);
       }
@@ -224,7 +226,9 @@ export class ColumnBuilder {
     }
     const isLater = retry.invoke > this.#end[row]! && retry.status !== 'fail';
     const isEarlier = retry.status === 'ok' && retry.return! < this.#invoke[row]!;
-    if (this.#status[row] === OK && (isLater || isEarlier)) this.#repeatedCalls += 1;
+    if (this.#status[row] === OK && (isLater || isEarlier)) this.#repeatedRows.add(row);
+    if (this.table.intern(retry.process) !== this.#intColumns[0]![row])
+      this.#rowsOfSeveralProcesses.add(row);
     const hasFailed = this.#status[row] === FAIL;
     this.#possiblyAppliedAttempts.set(
       row,
@@ -278,7 +282,7 @@ export class ColumnBuilder {
       ...(this.#position === undefined
         ? {}
         : { position: this.#position.subarray(0, this.#count) }),
-      ...(this.#repeatedCalls === 0 ? {} : { repeatedCalls: this.#repeatedCalls }),
+      ...(this.#repeatedRows.size === 0 ? {} : { repeatedCalls: this.#repeatedRows.size }),
       table: this.table,
     };
   }

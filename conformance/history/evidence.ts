@@ -194,8 +194,8 @@ interface Tally {
   calls: number;
   completed: number;
   evidence: number;
-  /** How often each part of a result was ignored. */
-  readonly ignored: Map<string, number>;
+  /** How often each part of a result was ignored, and why. */
+  readonly ignored: Map<string, { count: number; readonly cause: ResultUse['cause'] }>;
 }
 
 const readOperations = new Set(['get', 'read', 'dequeue', 'pop']);
@@ -214,6 +214,7 @@ class Ledger {
   #count = 0;
   #observations = 0;
   #eventualReads = 0;
+  #hasEventualWrite = false;
   /** The calls made at the same time as the previous call of their process. */
   #simultaneousCalls = 0;
   #completed = 0;
@@ -232,13 +233,16 @@ class Ledger {
     this.#count = 'table' in history ? history.count : history.length;
     const writes: number[] = [];
     const unansweredReads: Operation[] = [];
+    const readsWithValue: Operation[] = [];
     for (let row = 0; row < this.#count; row += 1) {
       if ((row & yieldMask) === yieldMask) yield;
       const operation = at(row);
-      const { op, status, result } = operation;
+      const { op, status, value = null, result = null } = operation;
       if (this.#add(operation)) writes.push(row);
-      if (status !== 'ok' && (result ?? null) !== null && readOperations.has(op))
+      if (status !== 'ok' && result !== null && readOperations.has(op))
         unansweredReads.push(operation);
+      if (status === 'ok' && result === null && Boolean(value) && readOperations.has(op))
+        readsWithValue.push(operation);
     }
     for (const [index, row] of writes.entries()) {
       if ((index & yieldMask) === yieldMask) yield;
@@ -248,11 +252,14 @@ class Ledger {
         until !== undefined && (until >= operation.invoke || !this.#accounting.usesRealTime);
       if (isObserved) this.#tallyOf(operation.op).evidence += 1;
     }
-    if (unansweredReads.length === 0) return;
+    if (unansweredReads.length + readsWithValue.length === 0) return;
     // A failed read often carries an error message. A written value shows that it was answered.
     const written = new Set(writes.map((row) => at(row).value));
     for (const { op, status, result } of unansweredReads) {
       if (written.has(result)) this.#ignore(op, `result with the status ${status}`);
+    }
+    for (const { op, value } of readsWithValue) {
+      if (written.has(value)) this.#ignore(op, 'result in the field "value"');
     }
   }
 
@@ -272,9 +279,12 @@ class Ledger {
     if (this.#equalWrites >= 0 && !readOperations.has(op)) this.#noteWrite(operation);
     this.#types.note(operation.value);
     this.#types.note(operation.result);
-    const { role, ignored } = this.#accounting.useOf(operation);
-    if (ignored !== undefined) for (const part of ignored) this.#ignore(op, part);
-    if (operation.eventual === true) this.#eventualReads += 1;
+    const { role, ignored, cause } = this.#accounting.useOf(operation);
+    if (ignored !== undefined) for (const part of ignored) this.#ignore(op, part, cause);
+    if (operation.eventual === true) {
+      this.#eventualReads += 1;
+      this.#hasEventualWrite ||= role === 'write';
+    }
     if (role !== 'observation') return role === 'write';
     this.#observations += 1;
     tally.evidence += 1;
@@ -303,10 +313,11 @@ class Ledger {
     return tally;
   }
 
-  #ignore(op: string, part: string): void {
+  #ignore(op: string, part: string, cause?: ResultUse['cause']): void {
     const { ignored } = this.#tallyOf(op);
-    if (ignored.has(part) || ignored.size < ignoredPartsMax)
-      ignored.set(part, (ignored.get(part) ?? 0) + 1);
+    const known = ignored.get(part);
+    if (known !== undefined) known.count += 1;
+    else if (ignored.size < ignoredPartsMax) ignored.set(part, { count: 1, cause });
   }
 
   claims(violation: string | undefined): Claim[] {
@@ -353,10 +364,10 @@ class Ledger {
     const { consistency, usesRealTime, usesProcesses, excusesEventualReads } = this.#accounting;
     const gaps: Gap[] = [];
     for (const [name, { ignored }] of this.#tallies) {
-      for (const [part, count] of ignored) {
+      for (const [part, { count, cause }] of ignored) {
         const what = part.startsWith(wholeResult) ? part : `${wholeResult}'s field ${part}`;
-        const text = `${name} has a ${what} that is not compared`;
-        gaps.push(gap('ignored-result', text, { name, count }));
+        const text = `${name} has a ${what} that is not compared${cause ? `: ${cause.text}` : ''}`;
+        gaps.push(gap('ignored-result', text, { name, count, ...(cause && { next: cause.next }) }));
       }
     }
     if (this.#observations === 0) return gaps;
@@ -369,7 +380,7 @@ class Ledger {
       );
     if (excusesEventualReads === true && this.#eventualReads > 0) {
       const text = `an operation marked "eventual" need not be ${consistency}`;
-      const isExplicit = this.#eventualReads < this.#observations;
+      const isExplicit = this.#eventualReads < this.#observations && !this.#hasEventualWrite;
       const accepted = isExplicit ? { accepted: 'marked "eventual" in the history' } : {};
       gaps.push(gap('eventual-reads', text, { count: this.#eventualReads, ...accepted }));
     }

@@ -23,7 +23,14 @@ const callsMin = 3;
 /** A recorder spells keys alike throughout, so this many show its habits. */
 const keysMax = 20_000;
 const processesMax = 100;
+/** Among more keys than this, chance leaves some only written and others only read. */
+const fewKeysMax = 16;
+/** A log is rotated between two calls, whereas a new run takes the time of more than this many. */
+const rotationCallsMax = 10;
+/** A time is suspect if it is this many times as far from the others as they are from each other. */
+const outlierRatioMin = 100_000;
 const readOperations = ['get', 'read'];
+const writeOperations = ['put', 'write', 'append'];
 
 export function auditFile(
   columns: Columns,
@@ -39,9 +46,11 @@ export function auditFile(
   }
   const processes = distinctValues(columns, process, processesMax);
   const isNamed = suggested?.nameless !== true;
+  const [clockGaps, keyGaps] = [clock.gaps(), lookalikeGaps('keys', keysOf(columns))];
+  const timeGaps = clockGaps.length > 0 ? clockGaps : outlierGaps(columns);
   const gaps = [
-    ...(dependsOnRealTime(consistency) ? [...zoneGaps(columns), ...clock.gaps()] : []),
-    ...lookalikeGaps('keys', keysOf(columns)),
+    ...(dependsOnRealTime(consistency) ? [...zoneGaps(columns), ...timeGaps] : []),
+    ...(keyGaps.length > 0 ? keyGaps : oneSidedKeyGaps(columns)),
     ...(dependsOnProcesses(consistency) ? lookalikeGaps('processes', processes) : []),
     ...(isNamed ? isolationGaps(columns, model, consistency) : []),
     ...readerGaps(columns),
@@ -51,17 +60,39 @@ export function auditFile(
   return { gaps, activity: { processes: processes.map(String), period: clock.period } };
 }
 
-/** Notices files that seem to be the logs of the clients of one run. */
-export function separateFileGaps(files: readonly (Activity | undefined)[]): Gap[] {
-  const parts = files.filter((each) => each !== undefined);
+interface AuditedFile {
+  readonly activity?: Activity;
+  readonly operations: number;
+}
+
+/** Notices files that seem to be parts of one run: the logs of its clients, or a rotated log. */
+export function separateFileGaps(files: readonly AuditedFile[]): Gap[] {
+  const parts = files.flatMap(({ activity }) => activity ?? []);
   if (parts.length < 2 || parts.length < files.length) return [];
   const areSingle = parts.every(({ processes }) => processes.length === 1);
   const isOneRun = haveDistinctProcesses(parts)
     ? areSingle || areSimultaneous(parts)
     : areSingle && areSimultaneous(parts) && epochUnitOf(parts[0]!.period!.from) >= 0;
-  const text = `the ${parts.length} histories seem to be clients of one run, but are checked separately`;
+  const text = `the ${parts.length} histories seem to be parts of one run, but are checked separately`;
   const next = 'If the clients used the same system, concatenate their files.';
-  return isOneRun ? [gap('isolated-processes', text, { next })] : [];
+  return isOneRun || hasContinuation(files) ? [gap('isolated-processes', text, { next })] : [];
+}
+
+/** Whether one file begins where another ends. */
+function hasContinuation(files: readonly AuditedFile[]): boolean {
+  const periods = files
+    .flatMap(({ activity, operations }) =>
+      activity?.period === undefined ? [] : { ...activity.period, operations },
+    )
+    .sort((a, b) => a.from - b.from);
+  return periods.slice(1).some((later, at) => {
+    const earlier = periods[at]!;
+    const [one, other] = [earlier.to - earlier.from, later.to - later.from];
+    const callInterval = (one + other) / (earlier.operations + later.operations);
+    const pause = later.from - earlier.to;
+    // The calls that were pending at a rotation make the files overlap a little.
+    return Math.abs(pause) <= rotationCallsMax * callInterval && -pause < Math.min(one, other) / 4;
+  });
 }
 
 function distinctValues({ count, table }: Columns, column: Int32Array, max: number): unknown[] {
@@ -86,12 +117,12 @@ function keysOf(columns: Columns): unknown[] {
   return keys;
 }
 
-/** Finds two names that differ only in their type, or in the white space around them. */
+/** Finds two names that differ only in type, case, Unicode form or surrounding white space. */
 function lookalikeGaps(what: string, names: readonly unknown[]): Gap[] {
   const byText = new Map<string, unknown>();
   for (const name of names) {
     if (typeof name !== 'string' && typeof name !== 'number' && typeof name !== 'boolean') continue;
-    const spelling = String(name).trim();
+    const spelling = String(name).trim().normalize().toLowerCase();
     const other = byText.get(spelling) ?? name;
     byText.set(spelling, name);
     if (other === name) continue;
@@ -99,6 +130,32 @@ function lookalikeGaps(what: string, names: readonly unknown[]): Gap[] {
     return [gap('mixed-types', text, { next: `Record all ${what} in the same way.` })];
   }
   return [];
+}
+
+/** Finds a key that is only written beside one that is only read, which may be two names of one. */
+function oneSidedKeyGaps({ count, key, op, names, status, table }: Columns): Gap[] {
+  const isRead = names.map((name) => readOperations.includes(name));
+  const isWrite = names.map((name) => writeOperations.includes(name));
+  const uses = new Map<number, { onlyRead: boolean; onlyWritten: boolean; isServed: boolean }>();
+  for (let row = 0; row < count; row += 1) {
+    let use = uses.get(key[row]!);
+    if (use === undefined) {
+      if (uses.size === fewKeysMax) return [];
+      uses.set(key[row]!, (use = { onlyRead: true, onlyWritten: true, isServed: false }));
+    }
+    use.onlyRead &&= isRead[op[row]!]!;
+    use.onlyWritten &&= isWrite[op[row]!]!;
+    use.isServed ||= status[row] === OK;
+  }
+  const served = [...uses].filter(([, { isServed }]) => isServed);
+  const [written] = served.find(([, { onlyWritten }]) => onlyWritten) ?? [];
+  const [read] = served.find(([, { onlyRead }]) => onlyRead) ?? [];
+  // If no key has both, the writes have a gap already.
+  const hasBoth = served.some(([, use]) => !use.onlyRead && !use.onlyWritten);
+  if (written === undefined || read === undefined || !hasBoth) return [];
+  const text = `the key ${showValue(table.value(written))} is only written, and ${showValue(table.value(read))} is only read`;
+  const next = 'Read each key after it is written, and record all keys in the same way.';
+  return [gap('unchecked-operation', text, { next })];
 }
 
 /** Returns a function that gives the independently checked parts which a row touches. */
@@ -137,6 +194,26 @@ function isolationGaps(columns: Columns, model: Model, consistency: Consistency)
   return [gap('isolated-processes', 'no two processes use the same key or partition')];
 }
 
+/** Finds a time far from all others, such as a field that was left at 0. */
+function outlierGaps({ count, invoke, end, status }: Columns): Gap[] {
+  const whole = { from: Infinity, to: -Infinity };
+  const [early, late] = [{ ...whole }, { ...whole }];
+  const forEachTime = (visit: (time: number) => void): void => {
+    for (let row = 0; row < count; row += 1) {
+      if (status[row] === FAIL) continue;
+      visit(invoke[row]!);
+      if (status[row] === OK) visit(end[row]!);
+    }
+  };
+  forEachTime((time) => extend(whole, time));
+  const middle = (whole.from + whole.to) / 2;
+  forEachTime((time) => extend(time < middle ? early : late, time));
+  const busy = early.to - early.from + (late.to - late.from);
+  if (!(busy > 0 && late.from - early.to > outlierRatioMin * busy)) return [];
+  const text = 'some times are far from all others, as if they had been left at a default';
+  return [gap('mixed-clocks', text)];
+}
+
 function zoneGaps({ hasMixedZones }: Columns): Gap[] {
   const text = 'only some dates have a time zone, and the others are read as UTC';
   return hasMixedZones === true ? [gap('mixed-clocks', text)] : [];
@@ -145,7 +222,7 @@ function zoneGaps({ hasMixedZones }: Columns): Gap[] {
 function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {
   const gaps: Gap[] = [];
   if (repeatedCalls !== undefined) {
-    const text = 'a call has the token of one that had already succeeded, and counts as its retry';
+    const text = 'a call has the token of another that succeeded, and counts as its retry';
     gaps.push(gap('merged-operations', text, { count: repeatedCalls }));
   }
   if (unansweredLines.length > 0) {

@@ -7,6 +7,7 @@ import { conclude } from '../verdict/conclude.ts';
 import { exitCodes } from '../verdict/exitCodes.ts';
 import { failedInputGap, gap, withSubject, type Gap } from '../verdict/findings.ts';
 import type { GapPolicy } from '../verdict/gapPolicy.ts';
+import { assumptionGaps } from './assumptions.ts';
 import { checkHistory } from './checkHistory.ts';
 import {
   dependsOnRealTime,
@@ -285,7 +286,8 @@ async function checkFile(
     spent: 'time',
   });
   reportProvisional(timeoutResult);
-  const deadlineMs = nowMs() + (limitMs ?? Infinity);
+  const checkStartMs = nowMs();
+  const deadlineMs = checkStartMs + (limitMs ?? Infinity);
   const settings = {
     ...(maxMemoryBytes === undefined ? {} : { maxMemoryBytes }),
     ...(signal === undefined ? {} : { signal }),
@@ -312,13 +314,16 @@ async function checkFile(
   const originNotes = result.verdict === 'ok' ? [] : originNote(columns);
   const notes = [...modelNotes, ...originNotes, ...(result.notes ?? [])];
   const isWeakened = lacksTimestamps && requestedConsistency.kind === 'linearizable';
-  const { gaps: auditGaps, ...activity } =
-    result.verdict === 'ok' && comparedResults(result) > 0
-      ? auditFile(columns, model, consistency)
-      : { gaps: [] };
+  const isPass = result.verdict === 'ok' && comparedResults(result) > 0;
+  const budget = { spentMs: nowMs() - checkStartMs, limitMs, signal };
+  const check = { columns: checkedColumns, model, consistency };
+  const { gaps: auditGaps, ...activity } = isPass
+    ? auditFile(columns, model, consistency)
+    : { gaps: [] };
   const found = withGaps({ ...result, ...activity, notes }, [
     ...modelGaps,
     ...auditGaps,
+    ...(isPass ? await assumptionGaps(check, result, budget) : []),
     ...(isWeakened ? [timelessGap] : []),
   ]);
   const fileResult = toFileResult(found, source, options);
@@ -523,7 +528,7 @@ export function combineFileResults(
       claims: files.flatMap((each) => each.claims),
       gaps: [
         ...files.flatMap((each) => each.gaps),
-        ...separateFileGaps(files.map(({ activity }) => activity)),
+        ...separateFileGaps(files),
       ],
     },
     policy,

@@ -21,6 +21,8 @@ export interface ResultUse {
   readonly role: 'observation' | 'write' | 'none';
   /** The fields of the recorded result that are not compared, or `result` for all of it. */
   readonly ignored?: readonly string[];
+  /** Why they are not compared, and what the user can do about it. */
+  readonly cause?: { readonly text: string; readonly next: string };
 }
 
 /**

@@ -10,6 +10,7 @@
  * (findOrder.ts) or by a version order without cycles (versionOrder.ts).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
+import { gap } from '../../verdict/findings.ts';
 import {
   dependsOnProcesses,
   dependsOnRealTime,
@@ -90,14 +91,20 @@ export function checkTransactions(
 ): TransactionResult & HistoryFindings {
   requireOneOf('isolation level', level, [...isolationLevels, 'causal']);
   const consistency = { kind: 'transactions', level } as const;
+  const result = decideLevel(history, level, options);
+  const isTrivial =
+    result.verdict === 'ok' &&
+    history.some((each) => each.status === 'ok' && transactionUse(each).role === 'observation') &&
+    history.every(({ value, status }) => status === 'fail' || (value as unknown[]).length <= 1);
   const accounting = {
     consistency: level,
     useOf: transactionUse,
     isKeyed: false,
     usesRealTime: dependsOnRealTime(consistency),
     usesProcesses: dependsOnProcesses(consistency),
+    gaps: isTrivial ? [gap('trivial-transactions', 'no transaction has more than one statement')] : [],
   };
-  return runSync(withFindings(decideLevel(history, level, options), history, accounting, options));
+  return runSync(withFindings(result, history, accounting, options));
 }
 
 function decideLevel(

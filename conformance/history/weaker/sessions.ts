@@ -14,6 +14,7 @@
  * guarantees across keys, see causal.ts.
  */
 import { adjacency, components, type Arc } from '../../value/components.ts';
+import { gap, type Gap } from '../../verdict/findings.ts';
 import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
 import { withFindings, type GapOptions } from '../evidence.ts';
@@ -65,7 +66,49 @@ export function checkSessions(
       ? { ...searchAmbiguousKeys(versions, guarantees, options.limitMs), ...counts }
       : { verdict: 'violation', ...counts, ...found };
   const accounting = sessionAccounting(`session=${guarantees.join(',')}`);
-  return runSync(withFindings(result, history, accounting, options));
+  const gaps = result.verdict === 'ok' ? vacuousGuaranteeGaps(versions, guarantees) : [];
+  return runSync(withFindings(result, history, { ...accounting, gaps }, options));
+}
+
+/** The two accesses of a process to a key that each guarantee puts in order. */
+const orderedAccesses: Readonly<Record<SessionGuarantee, string>> = {
+  'read-your-writes': 'writes and then reads',
+  'monotonic-reads': 'reads and then reads',
+  'monotonic-writes': 'writes and then writes',
+  'writes-follow-reads': 'reads and then writes',
+};
+
+/** Finds the guarantees that apply to no two operations. */
+function vacuousGuaranteeGaps(
+  { operations, sessions, keys, writes, candidateWriters }: Versions,
+  guarantees: readonly SessionGuarantee[],
+): Gap[] {
+  // Sessions of one operation each have a gap already.
+  if (sessions.length === operations.length) return [];
+  const missing = new Set(guarantees.map((each) => orderedAccesses[each]));
+  for (const session of sessions) {
+    const keysByAccess = { reads: new Set<number>(), writes: new Set<number>() };
+    for (const op of session) {
+      if (missing.size === 0) return [];
+      const accesses = (['reads', 'writes'] as const).filter((access) =>
+        access === 'reads' ? candidateWriters[op] !== undefined : writes[op],
+      );
+      for (const [earlier, accessed] of Object.entries(keysByAccess)) {
+        if (!accessed.has(keys[op]!)) continue;
+        for (const later of accesses) missing.delete(`${earlier} and then ${later}`);
+      }
+      for (const access of accesses) keysByAccess[access].add(keys[op]!);
+    }
+  }
+  // A user who asks for all guarantees needs no workload for each.
+  if (guarantees.length === sessionGuarantees.length && missing.size < guarantees.length) return [];
+  const next = 'Let each client read and write the same keys, and record it as one process.';
+  return guarantees
+    .filter((name) => missing.has(orderedAccesses[name]))
+    .map((name) => {
+      const text = `${name} could not fail: no process ${orderedAccesses[name]} the same key`;
+      return gap('no-process-order', text, { name, next });
+    });
 }
 
 /**

@@ -89,8 +89,33 @@ export function checkStaleness(
   const report = measureAndCompare(operations, bounds);
   const answered = operations.filter((each) => each.status === 'ok' && isEventualRead(each));
   const accounting = stalenessAccounting(bounds, answered.length - report.reads);
-  return runSync(withFindings(report, history, accounting, bounds));
+  const gaps = [...(accounting.gaps ?? []), ...looseBoundGaps(operations, bounds)];
+  return runSync(withFindings(report, history, { ...accounting, gaps }, bounds));
 }
+
+/** No read can be staler than the time from the first write to the last eventual read. */
+function looseBoundGaps(history: readonly Operation[], { staleness }: StalenessBounds): Gap[] {
+  let [firstWrite, lastRead] = [Infinity, -Infinity];
+  for (const operation of history) {
+    if (operation.status !== 'ok') continue;
+    if (isEventualRead(operation)) lastRead = Math.max(lastRead, operation.invoke);
+    else if (operation.op !== 'get' && operation.op !== 'read')
+      firstWrite = Math.min(firstWrite, endOf(operation));
+  }
+  const span = lastRead - firstWrite;
+  if (staleness === undefined || span === -Infinity || span > staleness) return [];
+  const text = `no read could exceed the bound ${staleness}: the last one begins ${Math.max(0, span)} after the first write`;
+  const next = "Give the bound in the unit of the history's times, or record a longer run.";
+  return [gap('unbounded-staleness', text, { next })];
+}
+
+const unmarkedRead: ResultUse = {
+  ...ignoredRead,
+  cause: {
+    text: 'this level checks only the reads that are marked "eventual"',
+    next: 'Check the other reads with --consistency linearizable, or mark them "eventual".',
+  },
+};
 
 export function stalenessAccounting(
   { staleness, sessions = [] }: StalenessBounds,
@@ -100,7 +125,7 @@ export function stalenessAccounting(
   const useOf = (operation: Operation): ResultUse => {
     const use = versionUse(operation);
     if (use.role !== 'observation' || usesProcesses || isEventualRead(operation)) return use;
-    return operation.op === 'cas' ? write : ignoredRead;
+    return operation.op === 'cas' ? write : unmarkedRead;
   };
   const gaps: Gap[] = [];
   if (staleness === undefined && !usesProcesses)

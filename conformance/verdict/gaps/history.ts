@@ -23,7 +23,7 @@ export const historyGaps = {
     next: 'Write distinct values, and record them as "value".',
   },
   'mixed-types': {
-    meaning: 'A history has the same value both as a number and as a string.',
+    meaning: 'A history has one value or key in two forms, such as a number and a string.',
     next: 'Record each value with one type, in arguments and in results.',
   },
   'normalized-values': {
@@ -51,19 +51,27 @@ export const historyGaps = {
     next: 'Let the clients share keys, and do not partition by client.',
   },
   'merged-operations': {
-    meaning: 'A call counts as a retry of an operation that had already succeeded.',
+    meaning: 'A call counts as a retry of another that succeeded.',
     next: 'Give each operation its own token, and repeat it only in retries.',
   },
   'missing-outcomes': {
     meaning: 'Responses are missing, or the calls of one kind or process systematically fail.',
     next: 'Check that the recorder logs each response with its real status.',
   },
+  'decisive-assumption': {
+    meaning: 'A history is consistent only under an assumption, such as that equal times overlap.',
+    next: 'Record the history so that it needs no such assumption.',
+  },
+  'trivial-transactions': {
+    meaning: 'Each transaction has one read or write, so none could be split by another.',
+    next: 'Record all statements of a transaction in one operation.',
+  },
   'no-process-order': {
-    meaning: 'Each operation has a process of its own, so there is no session order to check.',
+    meaning: 'No process has two operations whose order could be checked.',
     next: 'Record the client as the process, and not the request.',
   },
   'unbounded-staleness': {
-    meaning: 'Staleness was measured, but not compared with a bound.',
+    meaning: 'Staleness was measured, but not compared with a bound that a read could exceed.',
     next: 'Pass the bound as "staleness", or session guarantees as "sessions".',
   },
 } as const satisfies GapKindTable;

@@ -68,9 +68,11 @@ export class NamedFieldsAdapter implements Adapter {
   readonly #requiredFields = new RequiredFieldTracker();
   readonly #presentKeys = new Set<string>();
   readonly #usedKeys = new Set<string>();
+  /** The value fields that were dropped from a read without a result, which they may have held. */
+  readonly #droppedKeys = new Set<string>();
 
   get ignoredFields(): readonly string[] {
-    return [...this.#presentKeys].filter((name) => !this.#usedKeys.has(name));
+    return [...this.#presentKeys].filter((name) => !this.#usedKeys.has(name) || this.#droppedKeys.has(name));
   }
 
   get formatDefaults(): FormatDefaults | undefined {
@@ -120,6 +122,8 @@ export class NamedFieldsAdapter implements Adapter {
       throw new HistoryError(`${description}, and no field contains the key: name it "key"`);
     }
     const observed = resultOf(fields, getField, isRead);
+    if (isRead && status === 'ok' && observed === null && fields.has('result') && call.value)
+      this.#droppedKeys.add(fields.get('value') ?? '');
     this.#requiredFields.noteCall(call.op, hasAny(fields, ['value', 'to']));
     if (status === 'ok')
       this.#requiredFields.noteResult(call.op, hasAny(fields, ['value', 'result']));
