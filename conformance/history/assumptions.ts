@@ -82,7 +82,11 @@ export async function assumptionGaps(
   const budgetMs = Math.min(recheckMsMax, limitMs / 4);
   if (check.columns.count > operationsMax || spentMs > budgetMs) return [];
   const deadlineMs = nowMs() + budgetMs;
-  const options = { maxSteps: result.steps + extraStepsMax, explainMs: 0, ...(signal && { signal }) };
+  const options = {
+    maxSteps: result.steps + extraStepsMax,
+    explainMs: 0,
+    ...(signal && { signal }),
+  };
   const gaps: Gap[] = [];
   for (const { name, text, next, without } of assumptions) {
     if (nowMs() >= deadlineMs) break;
@@ -95,7 +99,9 @@ export async function assumptionGaps(
       const { verdict, key = null } = await checkHistory(columns, model, consistency, limits);
       if (verdict !== 'violation') continue;
       const part = key === null ? 'the history' : `the key ${showValue(key)}`;
-      gaps.push(gap('decisive-assumption', `${part} is consistent only if ${text}`, { name, next }));
+      gaps.push(
+        gap('decisive-assumption', `${part} is consistent only if ${text}`, { name, next }),
+      );
     } catch (cause) {
       // A model need not be defined for a history that was never recorded.
       if (!(cause instanceof HistoryError)) throw cause;

@@ -114,8 +114,11 @@ function parseGuarantees(value: string | undefined): readonly SessionGuarantee[]
 
 function parseStalenessBound(value: string | undefined): number {
   const bound = Number(value);
-  if (value !== undefined && /^\d+(?:\.\d+)?$/.test(value) && bound <= Number.MAX_SAFE_INTEGER) return bound;
-  throw new HistoryError('staleness needs a bound, as a plain number in the time unit of the history: staleness=500');
+  if (value !== undefined && /^\d+(?:\.\d+)?$/.test(value) && bound <= Number.MAX_SAFE_INTEGER)
+    return bound;
+  throw new HistoryError(
+    'staleness needs a bound, as a plain number in the time unit of the history: staleness=500',
+  );
 }
 
 function unknownNameError(text: string): HistoryError {

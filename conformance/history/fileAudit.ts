@@ -75,17 +75,18 @@ export function separateFileGaps(files: readonly AuditedFile[]): Gap[] {
     : areSingle && areSimultaneous(parts) && epochUnitOf(parts[0]!.period!.from) >= 0;
   const text = `the ${parts.length} histories seem to be parts of one run, but are checked separately`;
   const next = 'If the clients used the same system, concatenate their files.';
-  return isOneRun || hasContinuation(files) ? [gap('isolated-processes', text, { next })] : [];
+  return isOneRun || areConsecutive(files) ? [gap('isolated-processes', text, { next })] : [];
 }
 
-/** Whether one file begins where another ends. */
-function hasContinuation(files: readonly AuditedFile[]): boolean {
+/** Whether each file but the first begins where another ends. */
+function areConsecutive(files: readonly AuditedFile[]): boolean {
   const periods = files
     .flatMap(({ activity, operations }) =>
       activity?.period === undefined ? [] : { ...activity.period, operations },
     )
     .sort((a, b) => a.from - b.from);
-  return periods.slice(1).some((later, at) => {
+  if (periods.length < files.length) return false;
+  return periods.slice(1).every((later, at) => {
     const earlier = periods[at]!;
     const [one, other] = [earlier.to - earlier.from, later.to - later.from];
     const callInterval = (one + other) / (earlier.operations + later.operations);

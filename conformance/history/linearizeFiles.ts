@@ -526,10 +526,7 @@ export function combineFileResults(
   const { verdict, claims, gaps } = conclude(
     {
       claims: files.flatMap((each) => each.claims),
-      gaps: [
-        ...files.flatMap((each) => each.gaps),
-        ...separateFileGaps(files),
-      ],
+      gaps: [...files.flatMap((each) => each.gaps), ...separateFileGaps(files)],
     },
     policy,
   );

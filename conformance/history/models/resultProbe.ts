@@ -138,7 +138,14 @@ export class ResultProbe {
     const type = result === null ? 'undefined' : typeof result;
     let observed = byType.get(type);
     if (observed === undefined) {
-      observed = { probes: 0, canFail: false, rejectsWrongResult: false, storesResult: false, rivalProbes: 0, isInexact: false };
+      observed = {
+        probes: 0,
+        canFail: false,
+        rejectsWrongResult: false,
+        storesResult: false,
+        rivalProbes: 0,
+        isInexact: false,
+      };
       byType.set(type, observed);
     }
     return observed;

@@ -102,7 +102,9 @@ export function checkTransactions(
     isKeyed: false,
     usesRealTime: dependsOnRealTime(consistency),
     usesProcesses: dependsOnProcesses(consistency),
-    gaps: isTrivial ? [gap('trivial-transactions', 'no transaction has more than one statement')] : [],
+    gaps: isTrivial
+      ? [gap('trivial-transactions', 'no transaction has more than one statement')]
+      : [],
   };
   return runSync(withFindings(result, history, accounting, options));
 }

@@ -280,12 +280,19 @@ describe("a recorder's mistake is a gap", () => {
 
 describe('a pass that rests on an assumption, or could not have failed, has a gap', () => {
   const other = { process: 2 };
-  const at = (invoke: number, end: number, process = 2): object => ({ process, invoke, return: end });
+  const at = (invoke: number, end: number, process = 2): object => ({
+    process,
+    invoke,
+    return: end,
+  });
   const epoch = 1_790_000_000_000;
   const put: Call = ['put', 1];
   const get: Call = ['get', null, 1];
   const overwrite: Call = ['put', 2];
-  const twoWrites = [['w', 'x', 1], ['w', 'y', 1]];
+  const twoWrites = [
+    ['w', 'x', 1],
+    ['w', 'y', 1],
+  ];
   const abort: Call = ['txn', twoWrites, null, timedOut];
   const readX: Call = ['txn', [['r', 'x', null]], [1]];
   const eventual: Call = ['get', null, 1, { eventual: true }];
@@ -309,7 +316,10 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       step: (isHeld, { result }) => (result === !isHeld ? true : undefined),
     },
   });
-  const twoGrants: Call[] = [['acquire', 10, true], ['acquire', 30, true]];
+  const twoGrants: Call[] = [
+    ['acquire', 10, true],
+    ['acquire', 30, true],
+  ];
   const positions = (second: number): Call[] => [
     ['put', 1, null, { position: 9 }],
     ['put', 2, null, { position: second }],
@@ -321,19 +331,36 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
 
   it.each<[string, string[], readonly Call[], LinearizeOptions?]>([
     ['a tie', assumed('ties'), [put, overwrite, ['get', null, 1, at(3, 4)]]],
-    ['a tie of instants', assumed('ties'), [put, ['put', 2, null, at(3, 3, 1)], ['get', null, 1, at(3, 3)]]],
+    [
+      'a tie of instants',
+      assumed('ties'),
+      [put, ['put', 2, null, at(3, 3, 1)], ['get', null, 1, at(3, 3)]],
+    ],
     ['a harmless tie', [], [put, overwrite, ['get', null, 2, at(3, 4)]]],
     ['a position that restarts', assumed('positions'), positions(0), monotonic],
     ['a constant position', assumed('positions'), positions(9), monotonic],
     ['a position that grows', [], positions(10), monotonic],
     ['an abort as a timeout', assumed('outcomes'), [abort, readX]],
-    ['a timeout that ends its process', [], [['txn', twoWrites, null, { ...timedOut, ...other }], readX]],
-    ['a timeout beside an abort', [], [abort, ['txn', [['w', 'x', 2]], null, { status: 'fail' }], readX]],
+    [
+      'a timeout that ends its process',
+      [],
+      [['txn', twoWrites, null, { ...timedOut, ...other }], readX],
+    ],
+    [
+      'a timeout beside an abort',
+      [],
+      [abort, ['txn', [['w', 'x', 2]], null, { status: 'fail' }], readX],
+    ],
     ['a put that timed out', [], [put, ['put', 2, null, timedOut], ['get', null, 2]]],
     ['a partition by value', assumed('partitions'), twoGrants, lock(({ value }) => value)],
     ['a partition within a key', [], twoGrants, lock(({ key, value }) => [key, value])],
     ['single statements', ['trivial-transactions'], [['txn', [['w', 'x', 1]], []], readX]],
-    ['a bound in another unit', ['unbounded-staleness'], [put, eventual], { consistency: 'staleness=500' }],
+    [
+      'a bound in another unit',
+      ['unbounded-staleness'],
+      [put, eventual],
+      { consistency: 'staleness=500' },
+    ],
     ['a fractional bound', [], [put, eventual], { consistency: 'staleness=0.5' }],
     [
       'a writer that never reads',
@@ -346,7 +373,11 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       ['merged-operations'],
       [['put', 1, null, token], ['put', 1, null, { ...token, ...at(0, 2) }], get],
     ],
-    ['a retry by a new process', [], [['put', 1, null, { ...token, ...timedOut, ...other }], ['put', 1, null, token], get]],
+    [
+      'a retry by a new process',
+      [],
+      [['put', 1, null, { ...token, ...timedOut, ...other }], ['put', 1, null, token], get],
+    ],
     ['a key in upper case', ['mixed-types'], [put, get, ['get', null, null, { key: 'K' }]]],
     [
       'a key with two names',
@@ -356,7 +387,10 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     [
       'a call time left at 0',
       ['mixed-clocks'],
-      [['put', 1, null, at(epoch, epoch + 1, 1)], ['get', null, null, at(0, epoch + 3)]],
+      [
+        ['put', 1, null, at(epoch, epoch + 1, 1)],
+        ['get', null, null, at(0, epoch + 3)],
+      ],
     ],
     ['a result as the value', ['ignored-result:get'], [put, get, ['get', 1, null, { key: 'j' }]]],
     ['0 as an unknown result', ['ignored-result:get'], [put, get, ['get', null, 0]], lenient],
@@ -375,7 +409,8 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
   });
 
   it('a result in the value column of a table', async () => {
-    const table = 'client,op,key,value,result,start,end\n1,put,k,a,,1,2\n1,get,k,,a,3,4\n1,get,j,a,,5,6\n';
+    const table =
+      'client,op,key,value,result,start,end\n1,put,k,a,,1,2\n1,get,k,,a,3,4\n1,get,j,a,,5,6\n';
     expect(gapsOf(await checkFile(table))).toEqual(['ignored-field:value']);
   });
 
@@ -388,7 +423,10 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     const from = (start: number): string =>
       write(
         `from${start}`,
-        calls(['put', 1, null, at(start, start + 1, 1)], ['get', null, 1, at(start + 2, start + 3)]),
+        calls(
+          ['put', 1, null, at(start, start + 1, 1)],
+          ['get', null, 1, at(start + 2, start + 3)],
+        ),
       );
     expect(gapsOf(await linearizeFiles([from(4), from(0)], {}))).toEqual(['isolated-processes']);
     expect(gapsOf(await linearizeFiles([from(0), from(500)], {}))).toEqual([]);

@@ -72,7 +72,9 @@ export class NamedFieldsAdapter implements Adapter {
   readonly #droppedKeys = new Set<string>();
 
   get ignoredFields(): readonly string[] {
-    return [...this.#presentKeys].filter((name) => !this.#usedKeys.has(name) || this.#droppedKeys.has(name));
+    return [...this.#presentKeys].filter(
+      (name) => !this.#usedKeys.has(name) || this.#droppedKeys.has(name),
+    );
   }
 
   get formatDefaults(): FormatDefaults | undefined {
