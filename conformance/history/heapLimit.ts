@@ -43,19 +43,29 @@ export function noteRetained(bytes: number): void {
   if (usedShare() > stopAbove) throw new HeapLimit();
 }
 
+/**
+ * Call before one step that allocates about this much, such as the parsing of a whole file.
+ * @throws {@link HeapLimit} if the heap has no room for it.
+ */
+export function reserveHeap(bytes: number): void {
+  if (bytes < megabyte || usedShare(bytes) < collectAbove) return;
+  collectGarbage();
+  if (usedShare(bytes) >= collectAbove) throw new HeapLimit();
+}
+
 /** Undefined in a browser. Modules are loaded on demand, because a short check needs none. */
 const nodeProcess = globalThis.process as NodeJS.Process | undefined;
 let limitBytes: number | undefined;
 
 /** Only the old generation counts: it is what overflows, and it can be smaller than the young one. */
-function usedShare(): number {
+function usedShare(extraBytes = 0): number {
   const v8 = nodeProcess?.getBuiltinModule('node:v8');
   if (v8 === undefined) return 0;
   limitBytes ??= configuredLimitBytes() ?? v8.getHeapStatistics().heap_size_limit;
   const oldSpaces = v8
     .getHeapSpaceStatistics()
     .filter((each) => !each.space_name.startsWith('new'));
-  return oldSpaces.reduce((sum, each) => sum + each.space_used_size, 0) / limitBytes;
+  return oldSpaces.reduce((sum, each) => sum + each.space_used_size, extraBytes) / limitBytes;
 }
 
 function configuredLimitBytes(): number | undefined {

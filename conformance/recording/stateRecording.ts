@@ -4,6 +4,7 @@
  * and each later state becomes an event that sets the variables to its values.
  */
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
+import { noteRetained } from '../history/heapLimit.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { isModelValue } from '../value/value.ts';
@@ -29,6 +30,7 @@ export function stateRecording(
     return state;
   };
   const events = Array.from({ length: length - 1 }, (_, i) => {
+    noteRetained(1024);
     const step = trace.named[i];
     const changed = [...stateAt(i + 1)].map(([name, value]): [string, RecordedChange] => [
       name,

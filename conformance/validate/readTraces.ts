@@ -10,6 +10,7 @@ import { statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { readItf } from '../graph/traces/itf.ts';
 import { readNdjsonTraces } from '../graph/traces/ndjsonTrace.ts';
+import { reserveHeap } from '../history/heapLimit.ts';
 import { requireFile } from '../model/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../recording/mergeRecordings.ts';
 import { createReader, readOpeningText, readRecording } from '../recording/readRecording.ts';
@@ -34,6 +35,8 @@ interface ReadTracesOptions {
 }
 
 const stateFileBytesMax = 256 << 20;
+/** Roughly how much a parsed file of states takes, for each byte of its text. */
+const heapBytesPerStateByte = 6;
 
 export async function readTraces(
   paths: readonly string[],
@@ -99,6 +102,7 @@ async function readTraceFile(path: string, file: ReadFileOptions): Promise<Recor
   }
   const bytes = readDecompressed(path, file.name);
   file.hash.update(bytes);
+  reserveHeap(heapBytesPerStateByte * bytes.length);
   const text = decodeText(bytes);
   const options = { file: file.name, modelValues: file.modelValues };
   const traces = format === 'itf' ? [readItf(text, options)] : readNdjsonTraces(text, options);

@@ -199,9 +199,11 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     expect([exitCode, cases.map(({ verdict }) => verdict)]).toEqual([130, ['failed', 'skipped']]);
   });
 
-  it('that does not fit in the heap is inconclusive', () => {
+  it.each(['events', 'states'])('whose %s do not fit in the heap is inconclusive', (format) => {
     const events = Array.from({ length: 60_000 }, (_, i) => (i % 2 === 0 ? take : release));
     const log = recordings.write('large', [header, ...events]);
+    const states = [...events, ...events, ...events].map(({ changed }) => changed);
+    if (format === 'states') writeFileSync(log, JSON.stringify({ vars: ['holder'], states }));
     const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
     const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
