@@ -91,6 +91,8 @@ function titleOf({ kind, property, verdict, diagnostic }: TlcFinding): string {
     // TLC reported a liveness counterexample that could not be confirmed.
     case 'doubtful':
       return `${property ?? 'A temporal property'} may well hold`;
+    case 'excluded':
+      return 'A conjunct of the specification was ignored';
     case 'deadlock':
       return 'A state has no successor';
     case 'postcondition':

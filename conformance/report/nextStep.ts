@@ -25,6 +25,7 @@ export function nextStep(kind: string, message = ''): string {
     memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',
     disk: 'Free space on the disk, or point TMPDIR elsewhere.',
     doubtful: 'Search all states, without SYMMETRY and VIEW in the cfg.',
+    excluded: 'Move that conjunct into Init and, primed, into Next.',
     goal: 'Raise the constants or relax the constraints of the cfg, and check the goal and the guards of the actions that should lead to it.',
     crash: javaFailureAdvice,
     interrupted: 'Run again.',

@@ -23,6 +23,8 @@ export type TlcKind =
   | 'empty'
   /** TLC reports a violation that its own counterexample does not confirm. */
   | 'doubtful'
+  /** The result may rest on steps that a conjunct such as `[]P` of the specification excludes. */
+  | 'excluded'
   /** TLC and the toolkit's own evaluator give different results. */
   | 'disagreement'
   /** The spec uses an operator whose Java code is not loaded. */

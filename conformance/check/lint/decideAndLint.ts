@@ -13,6 +13,7 @@ import { runYielding } from '../../engine/runYielding.ts';
 import { loadProgram } from '../../engine/loadProgram.ts';
 import type { Program } from '../../engine/program.ts';
 import { budgetOf, withinBudget } from '../../engine/value/budget.ts';
+import { nextStep } from '../../report/nextStep.ts';
 import { formatCfg } from '../../spec/cfg.ts';
 import { SpecTexts } from '../../spec/mistakes/specTexts.ts';
 import type { Span } from '../../spec/syntax.ts';
@@ -105,8 +106,7 @@ async function doubtExcludedBehaviours({ context, outcome }: Search): Promise<Se
   const tlc =
     (await unlessUnsupported(() => withinBudget(budgetOf(context.options), doubt))) ??
     doubtUntestedTrace(model, outcome.tlc);
-  if (tlc === outcome.tlc) return outcome;
-  return { ...outcome, tlc, next: 'Move that conjunct into Init and, primed, into Next.' };
+  return tlc === outcome.tlc ? outcome : { ...outcome, tlc, next: nextStep('excluded') };
 }
 
 /** A violation needs no test, because its trace consists of real steps. */

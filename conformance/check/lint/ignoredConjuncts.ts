@@ -51,7 +51,7 @@ function restrictionOf(model: ModelTerms): Restriction {
 
 function doubted(tlc: TlcResult, reason: string): TlcResult {
   const message = `${tlc.message ?? ''} ${reason}`.trim();
-  return { ...tlc, verdict: 'unknown', kind: 'doubtful', message };
+  return { ...tlc, verdict: 'unknown', kind: 'excluded', message };
 }
 
 /** For a result that could not be compared with the conjuncts. A liveness check applies them itself. */
@@ -101,6 +101,6 @@ export function doubtExcludedSteps(
     );
   };
   if (!traces.some(isTraceExcluded) && !(graph && isGraphExcluded(graph))) return tlc;
-  const reason = `The model has steps that ${model.cfg.specification} excludes by a conjunct that the search ignores, so code cannot be compared with it.`;
+  const reason = `The model has steps that ${model.cfg.specification} excludes, so code cannot be compared with it.`;
   return doubted(tlc, reason);
 }

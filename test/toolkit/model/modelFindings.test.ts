@@ -156,7 +156,7 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     expect(await check(`${assuming} NeverFull`)).toMatchObject({ verdict: 'unknown' });
     expect(await check(`${assuming} Empty`)).toMatchObject({ verdict: 'violation' });
     const untestable = `${assuming.replace('Assuming', 'Staying')} NeverFull`;
-    expect(await check(untestable)).toMatchObject({ verdict: 'unknown', kind: 'doubtful' });
+    expect(await check(untestable)).toMatchObject({ verdict: 'unknown', kind: 'excluded' });
   });
 
   it.each([
