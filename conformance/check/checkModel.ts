@@ -34,7 +34,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelMetadata } from '../spec/graphOf.ts';
 import type { GoalSpec } from '../system/goals.ts';
-import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../tlc/sourceGaps.ts';
 import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
 import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
@@ -371,8 +371,8 @@ async function createContext(modelFiles: ModelFiles, options: CheckOptions): Pro
   const jar = await jarFor(options);
   const { signal } = options;
   const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
-  const translationGaps = await refreshTranslations(source);
-  const original = { ...input, gaps: [...input.gaps, ...translationGaps] };
+  const sourceGaps = await findSourceGaps(source);
+  const original = { ...input, gaps: [...input.gaps, ...sourceGaps] };
   return {
     options: { ...options, files },
     model: applyOptions(original, options, jar),

@@ -1,13 +1,11 @@
 // The gaps of a successful proof that follow from the text of its spec and cfg.
 
-import { formulaLints, gapsOfLints, replacedDefinitions } from '../check/lint/formulaLints.ts';
-import { unknownStrings } from '../check/lint/literals.ts';
-import { conjunctsOf, SpecTerms } from '../check/lint/modelTerms.ts';
+import { gapsOfLints, replacedDefinitions } from '../check/lint/formulaLints.ts';
+import { conjunctsOf, type SpecTerms } from '../check/lint/modelTerms.ts';
+import { staticLints, type StaticLint } from '../check/lint/staticLints.ts';
 import { repeatedConstants, type Lint } from '../check/warnings.ts';
-import { UnsupportedError } from '../engine/errors.ts';
 import type { Term } from '../engine/term.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
-import { ValueError } from '../value/valueError.ts';
 import type { Gap } from '../verdict/findings.ts';
 import type { ProofRequest } from './request.ts';
 
@@ -35,26 +33,52 @@ function hiddenAssumptions(model: SpecTerms, open: readonly string[]): Lint[] {
     });
 }
 
+const temporalLevel = 3;
+/** As in `None = None`, which stands for a value that the definition only describes. */
+const modelValuePattern = /^(?!TRUE$|FALSE$)[A-Za-z_]\w*$/;
+
 export function specGaps(
-  request: Pick<ProofRequest, 'syntax' | 'cfg' | 'invariants' | 'properties'>,
+  request: Pick<ProofRequest, 'source' | 'syntax' | 'cfg' | 'invariants' | 'properties'>,
   { result, constants, obligations }: Pick<ProofReport, 'result' | 'constants' | 'obligations'>,
 ): Gap[] {
   if (result !== 'proved') return [];
   const open = constants.filter(({ isOpen }) => isOpen).map(({ name }) => name);
-  // These have the gap `trivial-property`.
+  // These have the gaps `fixed-constant` and `trivial-property`.
+  const fixed = constants
+    .filter((each) => each.reason ?? each.isGeneralizable)
+    .map(({ name }) => name);
   const trivial = obligations.filter(({ isTrivial }) => isTrivial).map(({ goal }) => goal);
   const names = [...request.properties, ...request.invariants];
-  const lints: Lint[] = [];
-  try {
-    const model = new SpecTerms(request.syntax, request.cfg);
-    const properties = model.propertyTerms(names.filter((name) => !trivial.includes(name)));
-    const isKept = (id: string): boolean => !open.includes(request.syntax.definition(id)!.name);
-    lints.push(...replacedDefinitions(model, isKept));
-    lints.push(...formulaLints(model, properties), ...unknownStrings(model, properties));
-    lints.push(...hiddenAssumptions(model, open));
-  } catch (error) {
-    if (!(error instanceof UnsupportedError || error instanceof ValueError)) throw error;
-  }
-  const repeated = repeatedConstants(request.cfg).filter(({ name }) => !open.includes(name!));
+  const checked = names.filter((name) => !trivial.includes(name));
+  const isTemporal = (name: string): boolean => request.syntax.named(name)?.level === temporalLevel;
+  const cfg = {
+    ...request.cfg,
+    invariants: checked.filter((name) => !isTemporal(name)),
+    properties: checked.filter(isTemporal),
+    constraints: [],
+    actionConstraints: [],
+  };
+  const replaced: StaticLint = (model) =>
+    replacedDefinitions(
+      model,
+      ({ name, level }, { kind, value }) =>
+        !open.includes(name) &&
+        (level > 0 || !(fixed.includes(name) || (kind === '=' && modelValuePattern.test(value)))),
+    );
+  const own: StaticLint[] = [replaced, (model) => hiddenAssumptions(model, open)];
+  // A lemma that the steps assume, such as a type, matters only if it is all that is claimed.
+  const isAssumedLemma = ({ gap, property = '' }: Lint): boolean =>
+    gap === 'assumed-property' &&
+    request.properties.length > 0 &&
+    !request.properties.includes(property);
+  const goals = [
+    ...request.cfg.invariants,
+    ...request.cfg.properties,
+    ...request.cfg.actionConstraints,
+  ];
+  const lints = staticLints({ ...request, cfg }, own, goals).filter(
+    (each) => !isAssumedLemma(each),
+  );
+  const repeated = repeatedConstants(cfg).filter(({ name }) => !open.includes(name!));
   return [...repeated, ...gapsOfLints(lints)];
 }

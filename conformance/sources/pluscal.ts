@@ -40,6 +40,10 @@ export const hasChecksum = (text: string): boolean => /BEGIN TRANSLATION.*\bchks
 
 export const isTranslated = (text: string): boolean => hasAlgorithm(text) && !isUntranslated(text);
 
+/** Whether the module has a translation, but a marker that ties it to an algorithm is missing. */
+export const hasDetachedTranslation = (text: string): boolean =>
+  /\*[ \t]*(?:BEGIN|END) TRANSLATION/.test(text) && !isTranslated(text);
+
 const algorithmChecksum = (text: string): string | undefined =>
   /BEGIN TRANSLATION.*\bchksum\(pcal\)\s*=\s*"(\w+)"/.exec(text)?.[1];
 

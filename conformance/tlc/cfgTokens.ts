@@ -99,7 +99,8 @@ class Lexer {
     }
     if (text.startsWith('(*', from)) {
       const end = commentEnd(text, from);
-      if (end === undefined) throw this.lexicalError(from, 'an unterminated comment');
+      if (end === undefined)
+        throw this.lexicalError(from, 'an unterminated comment', 'Close it with *).');
       return { kind: 'comment', text: text.slice(from, end), from };
     }
     return { kind: 'token', text: this.tokenAt(from), from };
@@ -121,6 +122,7 @@ class Lexer {
       throw this.lexicalError(
         from,
         'a string that does not end on its line, or contains a stray ` or \\',
+        'Close it with " on the same line, and remove any stray ` or \\.',
       );
     }
     for (let index = 0; index < found.length; index += 1) {
@@ -131,12 +133,16 @@ class Lexer {
     return found;
   }
 
-  private lexicalError(from: number, description: string): UsageError {
+  private lexicalError(
+    from: number,
+    description: string,
+    fix = 'Remove it; a cfg contains only names and values separated by whitespace, and TLA+ comments.',
+  ): UsageError {
     return diagnosedError('cfg-unread', {
       severity: 'error',
       message: `found ${description}, which TLC treats as the end of the file: it would ignore everything after it`,
       ...excerptAt(this.file, this.text, lineAndColumn(this.text, from)),
-      fix: 'Remove it; a cfg contains only names and values separated by whitespace, and TLA+ comments.',
+      fix,
     });
   }
 }

@@ -17,7 +17,7 @@ import { jarFor, type JarOptions } from './jar.ts';
 import { makeStage, type GeneratedModule } from './stage.ts';
 import { translate } from './translate.ts';
 
-interface Spec {
+export interface Spec {
   readonly module: string;
   readonly libraryPaths?: readonly string[];
   readonly modules?: readonly GeneratedModule[];
@@ -28,13 +28,16 @@ interface Spec {
 type TranslationStatus = ReturnType<typeof compareTranslations>;
 
 /** The paths of the spec's modules, extended and instantiated ones too, whose text matches. */
-export function modulesWhere(spec: Spec, matches: (text: string) => boolean): string[] {
+export function modulesWhere(
+  spec: Spec,
+  matches: (text: string, path: string) => boolean,
+): string[] {
   const { module, libraryPaths = [], modules = [] } = spec;
   // The caller reports a missing spec.
   if (!statSync(module, { throwIfNoEntry: false })?.isFile()) return [];
   const isWanted = (path: string): boolean =>
     !modules.some(({ name }) => name === basename(path, '.tla')) &&
-    matches(readFileSync(path, 'utf8'));
+    matches(readFileSync(path, 'utf8'), path);
   // The first closure is cheaper, but includes the modules that only a comment mentions.
   if (!specClosure(module, libraryPaths).files.some(isWanted)) return [];
   return specClosure(module, libraryPaths, withoutComments).files.filter(isWanted);

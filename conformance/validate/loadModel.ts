@@ -26,7 +26,7 @@ import { readSources, type TextAt } from '../spec/sourceText.ts';
 import { spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { type JarOptions, getJar } from '../tlc/jar.ts';
 import { cfgText } from '../tlc/cfgText.ts';
-import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../tlc/sourceGaps.ts';
 import { specOrder } from '../tlc/stringOrder/specOrder.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
@@ -66,8 +66,8 @@ export interface LoadedModel {
    * The order of strings under which the model is checked, which determines the result of CHOOSE.
    */
   readonly stringOrder: readonly string[];
-  /** The PlusCal algorithms that differ from their translations. */
-  readonly translationGaps: readonly Gap[];
+  /** The mistakes that the files of the spec show without a search. */
+  readonly sourceGaps: readonly Gap[];
 }
 
 const modelCacheKey = async (source: ModelSource, cfg: Cfg): Promise<string> =>
@@ -124,7 +124,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
     })),
     unsupported,
     stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
-    translationGaps: await refreshTranslations(source),
+    sourceGaps: await findSourceGaps(source),
   };
 }
 

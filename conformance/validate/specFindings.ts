@@ -2,6 +2,8 @@
  * What accepted traces establish about the spec. Its properties and actions are claims, and whatever
  * the recordings leave for the spec to choose is a gap.
  */
+import { gapsOfLints } from '../check/lint/formulaLints.ts';
+import { staticLints } from '../check/lint/staticLints.ts';
 import { gap, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
 import type { CoverageCounter } from './traceCoverage.ts';
 import type { TracePlan } from './tracePlan.ts';
@@ -16,8 +18,7 @@ interface SpecFindingsInput {
 
 export function specFindings(input: SpecFindingsInput): Findings {
   const subject = input.target.files.name;
-  const translation = { claims: [], gaps: input.plan.model.translationGaps };
-  const parts: Part[] = [translation, propertyFindings(input), actionFindings(input)];
+  const parts: Part[] = [textFindings(input), propertyFindings(input), actionFindings(input)];
   return {
     claims: parts.flatMap(({ claims }) =>
       claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),
@@ -32,6 +33,21 @@ export function specFindings(input: SpecFindingsInput): Findings {
 interface Part {
   readonly claims: readonly Pick<Claim, 'kind' | 'name' | 'evidence'>[];
   readonly gaps: readonly Gap[];
+}
+
+/** An omitted action or an assumed property can only make the spec reject more traces. */
+const harmlessLints: readonly (string | undefined)[] = ['omitted-action', 'assumed-property'];
+
+function textFindings({ target, plan: { model } }: SpecFindingsInput): Part {
+  const isChecked = (name: string): boolean => model.required.some((each) => each.name === name);
+  const cfg = {
+    ...model.cfg,
+    invariants: model.cfg.invariants.filter(isChecked),
+    properties: model.cfg.properties.filter(isChecked),
+  };
+  const lints = staticLints({ source: target.files, syntax: model.syntax, cfg });
+  const gaps = gapsOfLints(lints.filter((each) => !harmlessLints.includes(each.gap)));
+  return { claims: [], gaps: [...model.sourceGaps, ...gaps] };
 }
 
 function propertyFindings({ target, plan, counter, options }: SpecFindingsInput): Part {

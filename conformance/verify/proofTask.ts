@@ -21,7 +21,7 @@ import { proofFindings } from '../report/proofFindings.ts';
 import { proofSummary } from '../report/proofText.ts';
 import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
-import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../tlc/sourceGaps.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { ProofTask, TaskResult } from './task.ts';
@@ -78,7 +78,7 @@ async function proveWithMutants(
 ): Promise<TaskResult> {
   const { proof, context, prover, tools } = taskContext;
   const request = await buildProofRequest(taskContext);
-  const translationGaps = await refreshTranslations(request.source);
+  const sourceGaps = await findSourceGaps(request.source);
   const { report } = await proveWithStoredHints(
     { ...request, skipInstance: true },
     prover,
@@ -88,7 +88,7 @@ async function proveWithMutants(
     subject: proof.name,
     scopeReason: 'not listed under "any" in models.json',
     needsEveryAction: true,
-    sourceGaps: [...translationGaps, ...specGaps(request, report)],
+    sourceGaps: [...sourceGaps, ...specGaps(request, report)],
   });
   const verifiedProof = {
     name: proof.name,

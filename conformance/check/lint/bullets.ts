@@ -9,7 +9,7 @@
 import { operandsOf, type Term } from '../../engine/term.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Lint } from '../warnings.ts';
-import { descendants, isBuiltin, subterms, type ModelTerms } from './modelTerms.ts';
+import { descendants, isBuiltin, subterms, type SpecTerms } from './modelTerms.ts';
 
 interface Junction {
   readonly symbol: string;
@@ -47,7 +47,7 @@ const isBefore = (a: Position, b: Position): boolean =>
 
 const nameOf = (term: Term): string => ('name' in term ? term.name : '');
 
-export function misalignedBullets(model: ModelTerms): Lint[] {
+export function misalignedBullets(model: SpecTerms): Lint[] {
   return model.usedBodies().flatMap((body) => {
     let inner = body;
     while (inner.kind === 'instance') inner = inner.body;
@@ -57,12 +57,12 @@ export function misalignedBullets(model: ModelTerms): Lint[] {
 
 /** The layout of one definition's body. */
 class Layout {
-  readonly #model: ModelTerms;
+  readonly #model: SpecTerms;
   readonly #lines: readonly string[];
   readonly #terms: readonly Term[];
   readonly #parents = new Map<Term, Term>();
 
-  constructor(body: Term, model: ModelTerms) {
+  constructor(body: Term, model: SpecTerms) {
     this.#model = model;
     this.#lines = model.lines(body.span.module);
     this.#terms = descendants(body);

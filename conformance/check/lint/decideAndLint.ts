@@ -16,15 +16,12 @@ import { budgetOf, withinBudget } from '../../engine/value/budget.ts';
 import { nextStep } from '../../report/nextStep.ts';
 import { formatCfg } from '../../spec/cfg.ts';
 import { SpecTexts } from '../../spec/mistakes/specTexts.ts';
-import type { Span } from '../../spec/syntax.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import type { CheckContext, SearchOutcome, VisitedStates } from '../checkModel.ts';
 import { decideModel } from '../decide.ts';
 import { isModelProblem, modelSource } from '../engineSearch.ts';
 import type { Lint } from '../warnings.ts';
-import { misalignedBullets } from './bullets.ts';
 import { missingFairness } from './fairness.ts';
-import { formulaLints, replacedProperties } from './formulaLints.ts';
 import {
   doubtExcludedSteps,
   doubtExcludedTrace,
@@ -32,20 +29,17 @@ import {
   ignoredConjuncts,
 } from './ignoredConjuncts.ts';
 import { impossibleActions } from './impossibleActions.ts';
-import { unknownStrings } from './literals.ts';
 import { ModelTerms, spanKey } from './modelTerms.ts';
-import { stringsForModelValues } from './modelValues.ts';
-import { omittedActions } from './omittedActions.ts';
 import { falsePremises } from './premises.ts';
 import { settledProperties } from './settledProperties.ts';
-import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
 import {
-  constantProperties,
-  existentialImplications,
-  initialPremises,
-  statePredicateProperties,
-} from './trivialProperties.ts';
-import { changedAndUnchanged } from './unchanged.ts';
+  fallbackLints,
+  passLints,
+  textLints,
+  unexplained,
+  type StaticLint,
+} from './staticLints.ts';
+import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
 
 interface Search {
   readonly context: CheckContext;
@@ -131,27 +125,6 @@ async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefine
   }
 }
 
-const asSuspect = (lint: Lint): Lint => ({ ...lint, gap: 'suspect-formula' });
-
-const isSameLine = (first: Span, second: Span): boolean =>
-  first.module === second.module && first.line === second.line;
-
-/** One mistake often trips several lints, so these are dropped where another one was found. */
-function fallbackLints(
-  model: ModelTerms,
-  context: CheckContext,
-  visited: VisitedStates | undefined,
-): (() => Lint[] | Promise<Lint[]>)[] {
-  const names = [...model.cfg.invariants, ...model.cfg.properties];
-  return [
-    () => replacedProperties(model),
-    () => formulaLints(model, model.propertyTerms(names)),
-    () => unknownStrings(model, model.propertyTerms(names)),
-    () => omittedActions(model, context.options.reach ?? []),
-    () => (visited ? settledProperties(model, visited.states, () => programOf(context)) : []),
-  ];
-}
-
 async function findLints({ context, outcome: { tlc }, visited }: Search): Promise<Lint[]> {
   const { explain, files, signal } = context.options;
   // The files on disk are not the text of a mutant or a generated module.
@@ -160,19 +133,11 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   const model = await unlessUnsupported(() => termsOf(context));
   if (model === undefined) return [];
   const program = (): Promise<Program> => programOf(context);
+  const bind = (lint: StaticLint) => (): Lint[] => lint(model, context.options.reach ?? []);
   const lints: (() => Lint[] | Promise<Lint[]>)[] = [
     () => ignoredConjuncts(model),
-    () => misalignedBullets(model).map(asSuspect),
-    () => changedAndUnchanged(model).map(asSuspect),
-    () => stringsForModelValues(model).map(asSuspect),
+    ...[...textLints, ...(tlc.verdict === 'ok' ? passLints : [])].map(bind),
   ];
-  if (tlc.verdict === 'ok')
-    lints.push(
-      () => statePredicateProperties(model),
-      () => initialPremises(model),
-      () => constantProperties(model),
-      () => existentialImplications(model),
-    );
   // A VIEW hides states in which a premise may hold.
   if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)
     lints.push(() =>
@@ -184,11 +149,12 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
     lints.push(async () => runWithinLimits(context, missingFairness(model, await program(), tlc)));
   const found: Lint[] = [];
   for (const lint of lints) found.push(...((await unlessUnsupported(lint)) ?? []));
-  for (const lint of tlc.verdict === 'ok' ? fallbackLints(model, context, visited) : []) {
-    const isExplained = ({ property, span }: Lint): boolean =>
-      found.some((each) => (property && each.property === property) || isSameLine(each.span, span));
-    found.push(...((await unlessUnsupported(lint)) ?? []).filter((each) => !isExplained(each)));
-  }
+  const fallbacks: typeof lints = [
+    ...fallbackLints.map(bind),
+    () => (visited ? settledProperties(model, visited.states, program) : []),
+  ];
+  for (const lint of tlc.verdict === 'ok' ? fallbacks : [])
+    found.push(...unexplained((await unlessUnsupported(lint)) ?? [], found));
   // A module that is instantiated twice has each of its mistakes twice.
   return [...new Map(found.map((each) => [`${spanKey(each.span)} ${each.gap}`, each])).values()];
 }

@@ -21,6 +21,9 @@ const makesStrings = (term: Term): boolean =>
     (['ToString', 'TLCGet'].includes(term.operator.name) ||
       (term.operator.name === '\\o' && term.args.some(isString))));
 
+export const mayMakeStrings = ({ reader }: SpecTerms, terms: readonly Term[]): boolean =>
+  reader.syntax.modules.some((name) => inputModules.includes(name)) || terms.some(makesStrings);
+
 /** The part of a term that selects the cases to which the rest of a formula applies. */
 export const conditionOf = (term: Term): Term | undefined =>
   isBuiltin(term, '=>', '~>', '$SubsetOf', '$IfThenElse') ? operandsOf(term)[0] : undefined;
@@ -87,10 +90,9 @@ function allTerms({ reader }: SpecTerms): Term[] {
 }
 
 export function unknownStrings(model: SpecTerms, properties: readonly PropertyTerms[]): Lint[] {
-  if (model.reader.syntax.modules.some((name) => inputModules.includes(name))) return [];
   const system = model.bodiesFrom(model.systemRoots()).flatMap((body) => descendants(body));
   const used = [...system, ...properties.flatMap(({ terms }) => terms)];
-  if (used.some(makesStrings)) return [];
+  if (mayMakeStrings(model, used)) return [];
   const inSystem = new Set(system);
   const comparisons = properties.flatMap(({ name, terms }) =>
     terms

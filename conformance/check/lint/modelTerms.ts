@@ -44,6 +44,16 @@ export const conjunctsOf = (term: Term): readonly Term[] =>
 export const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
   [module, line, column, endLine, endColumn].join();
 
+/** Equal only for terms that are written alike, or with `ignoresPrimes` alike but for primes. */
+export function keyOf(term: Term, ignoresPrimes = false): string {
+  if (term.kind === 'number' || term.kind === 'string') return JSON.stringify(term.value);
+  if (!('args' in term) || term.kind === 'binding') return spanKey(term.span);
+  const keys = term.args.map((each) => keyOf(each, ignoresPrimes)).join();
+  if (ignoresPrimes && isBuiltin(term, "'")) return keys;
+  const head = term.kind === 'call' ? term.operator.id : 'id' in term ? term.id : term.name;
+  return `${head}(${keys})`;
+}
+
 /** Turns a subformula into a term that can be evaluated in the root module. */
 export const withinInstances = ({ term, instances }: Subformula): Term =>
   instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);
@@ -61,9 +71,13 @@ export class SpecTerms {
   readonly analysis: Analysis;
   readonly variables: readonly string[];
   readonly cfg: Cfg;
+  readonly #closure: readonly string[];
+  readonly #lines = new Map<string, readonly string[]>();
   #behaviour: Behaviour | undefined;
 
-  constructor(syntax: SpecSyntax, cfg: Cfg) {
+  /** `closure` lists the files of the spec and of the modules that it imports. */
+  constructor(syntax: SpecSyntax, cfg: Cfg, closure: readonly string[] = []) {
+    this.#closure = closure;
     this.cfg = cfg;
     const { reader, c, variables } = writerFor(syntax, this.cfg);
     this.reader = reader;
@@ -135,45 +149,19 @@ export class SpecTerms {
     });
   }
 
+  /** The conjuncts of a term, with each name of a formula followed by the conjuncts of its body. */
+  namedConjuncts(term: Term, callers: readonly string[] = []): Term[] {
+    return conjunctsOf(term).flatMap((each) => {
+      const operator = this.callee(each);
+      if (operator?.params.length !== 0 || callers.includes(operator.id)) return each;
+      return [each, ...this.namedConjuncts(operator.body, [...callers, operator.id])];
+    });
+  }
+
   /** Whether the term has the same value in every state and for all values of bound variables. */
   isConstant(term: Term): boolean {
     const { free, readsState } = this.analysis.dependencies(term);
     return free.size === 0 && !readsState;
-  }
-}
-
-/** Adds the source text of the modules, and the evaluation of terms. */
-export class ModelTerms extends SpecTerms {
-  readonly #closure: readonly string[];
-  readonly #rules: OrderRules;
-  readonly #lines = new Map<string, readonly string[]>();
-
-  /** `closure` lists the files of the spec and of the modules that it imports. */
-  static async load(source: ModelSource, closure: readonly string[]): Promise<ModelTerms> {
-    return new ModelTerms(
-      parseCfg(source.cfgText),
-      closure,
-      await loadSyntax(source),
-      await orderRules(source),
-    );
-  }
-
-  private constructor(cfg: Cfg, closure: readonly string[], syntax: SpecSyntax, rules: OrderRules) {
-    super(syntax, cfg);
-    this.#closure = closure;
-    this.#rules = rules;
-  }
-
-  /** Compiles a term to a function of a step. Throws `UnsupportedError` if it cannot. */
-  compile(term: Term): (current: State, next: State) => Value {
-    const code = writeTerm(this.reader.syntax, this.declared, term, { mode: 'value' });
-    const { setStep, run } = instantiateCode(code, {
-      order: new FirstSeenOrder(this.#rules),
-    }).functions;
-    return (current, next) => {
-      setStep!(current, next);
-      return run!() as Value;
-    };
   }
 
   /** A module's lines with blanks for comments. A standard module has none. */
@@ -197,6 +185,37 @@ export class ModelTerms extends SpecTerms {
         text.slice(i === 0 ? column - 1 : 0, line + i === endLine ? endColumn : undefined).trim(),
       )
       .join(' ');
+  }
+}
+
+/** Adds the evaluation of terms. */
+export class ModelTerms extends SpecTerms {
+  readonly #rules: OrderRules;
+
+  static async load(source: ModelSource, closure: readonly string[]): Promise<ModelTerms> {
+    return new ModelTerms(
+      parseCfg(source.cfgText),
+      closure,
+      await loadSyntax(source),
+      await orderRules(source),
+    );
+  }
+
+  private constructor(cfg: Cfg, closure: readonly string[], syntax: SpecSyntax, rules: OrderRules) {
+    super(syntax, cfg, closure);
+    this.#rules = rules;
+  }
+
+  /** Compiles a term to a function of a step. Throws `UnsupportedError` if it cannot. */
+  compile(term: Term): (current: State, next: State) => Value {
+    const code = writeTerm(this.reader.syntax, this.declared, term, { mode: 'value' });
+    const { setStep, run } = instantiateCode(code, {
+      order: new FirstSeenOrder(this.#rules),
+    }).functions;
+    return (current, next) => {
+      setStep!(current, next);
+      return run!() as Value;
+    };
   }
 }
 

@@ -11,8 +11,16 @@ import { operandsOf, type Term } from '../../engine/term.ts';
 import { asFunction } from '../../engine/value/functions.ts';
 import { elements } from '../../engine/value/sets.ts';
 import { Atom, FcnLike, type Value } from '../../engine/value/value.ts';
+import { closestName } from '../../value/closestName.ts';
 import type { Lint } from '../warnings.ts';
-import { descendants, isBuiltin, spanKey, type ModelTerms } from './modelTerms.ts';
+import { mayMakeStrings } from './literals.ts';
+import {
+  descendants,
+  isBuiltin,
+  spanKey,
+  type PropertyTerms,
+  type SpecTerms,
+} from './modelTerms.ts';
 
 const comparisons = ['=', '/=', '\\in', '\\notin', '\\subseteq'];
 /** The operators whose result has the elements of their first operand. */
@@ -34,7 +42,7 @@ const combinations = [
   '$NonRecursiveFcnSpec',
 ];
 
-export function stringsForModelValues(model: ModelTerms): Lint[] {
+export function stringsForModelValues(model: SpecTerms): Lint[] {
   const cfgAtoms = [...model.declared.values].flatMap(([id, value]) =>
     atomsIn(value).map((atom) => ({ id, atom })),
   );
@@ -74,6 +82,42 @@ export function stringsForModelValues(model: ModelTerms): Lint[] {
   return [...lints.values()];
 }
 
+/** Finds a value of the cfg that a property compares with the state, but that cannot get into one. */
+export function unreachableValues(model: SpecTerms, properties: readonly PropertyTerms[]): Lint[] {
+  const { values } = model.declared;
+  const idOf = (term: Term): string =>
+    term.kind === 'call' ? term.operator.id : term.kind === 'constant' ? term.id : '';
+  const atomsOf = (term: Term): Atom[] => atomsIn(values.get(idOf(term)) ?? false);
+  const system = model.bodiesFrom(model.systemRoots()).flatMap((body) => descendants(body));
+  if (mayMakeStrings(model, system)) return [];
+  const known = new Set([
+    ...[...new Map(system.map((term) => [idOf(term), term])).values()]
+      .flatMap(atomsOf)
+      .map(({ text }) => text),
+    ...[...system, ...properties.flatMap(({ terms }) => terms)].flatMap((term) =>
+      term.kind === 'string' ? term.value : [],
+    ),
+  ]);
+  // A single value may be an option, or a null value of a refinement mapping.
+  const isSuspect = (term: Term, { isModel, text }: Atom): boolean =>
+    !(values.get(idOf(term)) instanceof Atom) ||
+    (isModel &&
+      text !== model.reader.syntax.definition(idOf(term))?.name &&
+      closestName(text, known) !== undefined);
+  const reported = new Set<string>();
+  return properties.flatMap(({ name: property, terms }) =>
+    terms.flatMap((term): Lint[] => {
+      const atom = atomsOf(term).find((each) => !known.has(each.text) && isSuspect(term, each));
+      if (atom === undefined || reported.has(atom.text)) return [];
+      reported.add(atom.text);
+      const closest = closestName(atom.text, known);
+      const message = `the cfg gives this constant of ${property} the value ${atom.text}, which no action can produce`;
+      const fix = closest === undefined ? 'Correct it in the cfg.' : `Did you mean ${closest}?`;
+      return [{ span: term.span, property, gap: 'unknown-string', message, fix }];
+    }),
+  );
+}
+
 function atomsIn(value: Value): Atom[] {
   if (typeof value !== 'object') return [];
   if (value instanceof Atom) return [value];
@@ -84,11 +128,11 @@ const fieldKey = (name: Term | undefined): string[] =>
   name?.kind === 'string' ? [`.${name.value}`] : [];
 
 class Groups {
-  readonly #model: ModelTerms;
+  readonly #model: SpecTerms;
   readonly #parents = new Map<string, string>();
   readonly #sourcesByOperator = new Map<string, readonly string[]>();
 
-  constructor(model: ModelTerms, terms: readonly Term[]) {
+  constructor(model: SpecTerms, terms: readonly Term[]) {
     this.#model = model;
     for (const term of terms) this.#relate(term);
   }

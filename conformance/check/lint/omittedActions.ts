@@ -1,11 +1,33 @@
 /** Finds an action that is defined among the others, but is missing from the next-state relation. */
+import { operandsOf, type Term } from '../../engine/term.ts';
 import { variableBit } from '../../engine/variableBit.ts';
 import type { Definition } from '../../spec/syntax.ts';
 import type { XmlElement } from '../../spec/xml.ts';
 import type { Lint } from '../warnings.ts';
-import type { SpecTerms } from './modelTerms.ts';
+import { isBuiltin, type SpecTerms } from './modelTerms.ts';
 
 const actionLevel = 2;
+
+/** Finds the rest of Next, if the cfg's next-state relation is only one of its disjuncts. */
+function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string>): Lint[] {
+  const { cfg, reader, behaviour } = model;
+  const checked = cfg.next ?? (behaviour.next && model.callee(behaviour.next.term)?.name);
+  const disjunctsOf = (term: Term): readonly Term[] =>
+    isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
+      ? operandsOf(term).flatMap(disjunctsOf)
+      : [term];
+  const disjuncts = next.kind === 'operator' ? disjunctsOf(reader.operator(next).body) : [];
+  if (!checked || !disjuncts.some((each) => model.callee(each)?.name === checked)) return [];
+  return disjuncts.flatMap((term): Lint[] => {
+    const { id, name } = model.callee(term) ?? {};
+    if (id !== undefined && used.has(id)) return [];
+    const message = `the model takes only the steps of ${checked}, so this part of Next was not checked`;
+    const fix = `Use Next instead of ${checked}.`;
+    return [
+      { span: term.span, ...(name && { property: name }), gap: 'omitted-action', message, fix },
+    ];
+  });
+}
 
 /** `goals` are used although neither the spec nor the cfg names them. */
 export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
@@ -16,7 +38,7 @@ export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint
   const used = new Set(
     model.systemRoots().flatMap((root) => [...analysis.reachableOperators(root)]),
   );
-  if (!used.has(next.id)) return [];
+  if (!used.has(next.id)) return partOfNext(model, next, used);
   const cfgWords = new Set([...(JSON.stringify(cfg).match(/\w+/g) ?? []), ...goals]);
   const allVariables = model.variables.reduce((bits, _, i) => bits | variableBit(i), 0);
   const isWholeAction = (definition: Definition | undefined): boolean =>

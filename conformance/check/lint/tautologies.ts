@@ -2,21 +2,13 @@
 import { operandsOf, type Term } from '../../engine/term.ts';
 import { volatileBit } from '../../engine/variableBit.ts';
 import type { Lint } from '../warnings.ts';
-import { isBuiltin, spanKey, subterms, type PropertyTerms, type SpecTerms } from './modelTerms.ts';
+import { isBuiltin, keyOf, subterms, type PropertyTerms, type SpecTerms } from './modelTerms.ts';
 
 /** A truth table has a row for each combination of the atoms. */
 const atomsMax = 8;
 
 const nameOf = (term: Term): string | undefined =>
   term.kind === 'call' ? term.operator.name : term.kind === 'builtin' ? term.name : undefined;
-
-/** Equal only for terms that are written alike. */
-function keyOf(term: Term): string {
-  if (term.kind === 'number' || term.kind === 'string') return JSON.stringify(term.value);
-  if (!('args' in term) || term.kind === 'binding') return spanKey(term.span);
-  const head = term.kind === 'call' ? term.operator.id : 'id' in term ? term.id : term.name;
-  return `${head}(${term.args.map(keyOf).join()})`;
-}
 
 type Formula = (isTrue: (atom: string) => boolean) => boolean;
 
@@ -76,7 +68,7 @@ class TruthTable {
     if (!isComparison(term)) return this.#atom(keyOf(term));
     const [relation, isNegated, isSwapped] = comparisons[nameOf(term)!]!;
     const operands = operandsOf(term);
-    const keys = (isSwapped ? operands.toReversed() : operands).map(keyOf);
+    const keys = (isSwapped ? operands.toReversed() : operands).map((each) => keyOf(each));
     if (keys[0] === keys[1] && relation !== '\\in') return () => !isNegated;
     const key = [relation, ...(relation === '=' ? keys.toSorted() : keys)].join(' ');
     const others = operands.filter((each) => !isLiteral(each));
@@ -89,7 +81,8 @@ const isComparison = (term: Term): boolean => Object.hasOwn(comparisons, nameOf(
 
 export function tautologies(model: SpecTerms, properties: readonly PropertyTerms[]): Lint[] {
   const fixedValue = (term: Term): boolean | undefined => {
-    if (isBuiltin(term, '~>')) return new Set(operandsOf(term).map(keyOf)).size === 1 || undefined;
+    if (isBuiltin(term, '~>'))
+      return new Set(operandsOf(term).map((each) => keyOf(each))).size === 1 || undefined;
     if (!isComparison(term) && !isBuiltin(term, ...connectives)) return undefined;
     const value = new TruthTable().valueOf(term);
     if (value === undefined || model.isConstant(term)) return undefined;

@@ -8,10 +8,10 @@ import {
   isBuiltin,
   isConjunction,
   withinInstances,
-  type ModelTerms,
+  type SpecTerms,
 } from './modelTerms.ts';
 
-export function constantProperties(model: ModelTerms): Lint[] {
+export function constantProperties(model: SpecTerms): Lint[] {
   const { invariants, initialProperties, steps, temporal } = model.behaviour;
   const parts = [...invariants, ...initialProperties, ...steps, ...temporal];
   const variable = new Set(
@@ -30,7 +30,7 @@ export function constantProperties(model: ModelTerms): Lint[] {
 const stateLevel = 1;
 
 /** A PROPERTY applies to whole behaviours, so a state predicate is about their first state. */
-export function statePredicateProperties({ reader: { syntax }, cfg }: ModelTerms): Lint[] {
+export function statePredicateProperties({ reader: { syntax }, cfg }: SpecTerms): Lint[] {
   return cfg.properties.flatMap((name): Lint[] => {
     const named = cfg.invariants.includes(name) ? undefined : syntax.named(name);
     const definition = named && resolveOverride(syntax, named, cfg);
@@ -42,7 +42,7 @@ export function statePredicateProperties({ reader: { syntax }, cfg }: ModelTerms
 }
 
 /** Finds `P => <>Q`, which was probably meant as `P ~> Q`. */
-export function initialPremises(model: ModelTerms): Lint[] {
+export function initialPremises(model: SpecTerms): Lint[] {
   const find = (term: Term, property: string): Lint[] => {
     const [premise, conclusion] = operandsOf(term) as [Term, Term];
     if (isBuiltin(term, '$BoundedForall') || isConjunction(term))
@@ -57,7 +57,7 @@ export function initialPremises(model: ModelTerms): Lint[] {
 }
 
 /** `\E x \in S : P => Q` is true as soon as P is false for one element. */
-export function existentialImplications(model: ModelTerms): Lint[] {
+export function existentialImplications(model: SpecTerms): Lint[] {
   const { invariants, steps, temporal } = model.behaviour;
   // The actions of a refined spec are checked through its own model.
   const own = [...invariants, ...temporal, ...steps.filter(({ instances }) => !instances.length)];

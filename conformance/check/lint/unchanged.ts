@@ -13,7 +13,7 @@ import {
   isBuiltin,
   isConjunction,
   withinInstances,
-  type ModelTerms,
+  type SpecTerms,
 } from './modelTerms.ts';
 
 type Variable = Term & { readonly id: string; readonly name: string };
@@ -25,7 +25,7 @@ interface Mention {
   readonly isCertain: boolean;
 }
 
-export function changedAndUnchanged(model: ModelTerms): Lint[] {
+export function changedAndUnchanged(model: SpecTerms): Lint[] {
   const { next } = model.behaviour;
   return model
     .bodiesFrom(next ? [withinInstances(next)] : [])
@@ -34,7 +34,7 @@ export function changedAndUnchanged(model: ModelTerms): Lint[] {
     .flatMap((conjunction) => findConflicts(model, conjunctsOf(conjunction)));
 }
 
-function findConflicts(model: ModelTerms, conjuncts: readonly Term[]): Lint[] {
+function findConflicts(model: SpecTerms, conjuncts: readonly Term[]): Lint[] {
   const mentions = conjuncts.map((each) => mentionsIn(model, each, true));
   return mentions.flatMap((own, i) => {
     const assignments = mentions
@@ -56,7 +56,7 @@ function findConflicts(model: ModelTerms, conjuncts: readonly Term[]): Lint[] {
 }
 
 /** The assignments `x' = e` and the UNCHANGED variables of an action. */
-function mentionsIn(model: ModelTerms, term: Term, isCertain: boolean): Mention[] {
+function mentionsIn(model: SpecTerms, term: Term, isCertain: boolean): Mention[] {
   const operands = operandsOf(term);
   const within = (terms: readonly Term[], areCertain: boolean): Mention[] =>
     terms.flatMap((each) => mentionsIn(model, each, areCertain));
@@ -74,7 +74,7 @@ function mentionsIn(model: ModelTerms, term: Term, isCertain: boolean): Mention[
   return isKept ? [] : [{ variable, term, isCertain }];
 }
 
-function variablesIn(model: ModelTerms, term: Term): Variable[] {
+function variablesIn(model: SpecTerms, term: Term): Variable[] {
   if (term.kind === 'variable') return [term];
   if (isBuiltin(term, '$Tuple'))
     return operandsOf(term).flatMap((each) => variablesIn(model, each));

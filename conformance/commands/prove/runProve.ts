@@ -24,7 +24,7 @@ import type { Translation } from '../../smt/translation.ts';
 import { Cache } from '../../sources/cache.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { refreshTranslations } from '../../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../../tlc/sourceGaps.ts';
 import type { CommandContext } from '../command.ts';
 import type { ProveFlags } from '../prove.ts';
 
@@ -93,7 +93,7 @@ export async function runProve(
         cfg,
         flags.assume,
       );
-      const translationGaps = await refreshTranslations(input.source);
+      const sourceGaps = await findSourceGaps(input.source);
       const invariants = [...new Set(flags.invariant)];
       const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
       const uses = Object.fromEntries(flags.uses ?? []);
@@ -121,7 +121,7 @@ export async function runProve(
       return proveOutcome(files, proof.report, {
         origin: originOf({ module, cfg, libraryPaths }),
         policy,
-        sourceGaps: [...translationGaps, ...specGaps(request, proof.report)],
+        sourceGaps: [...sourceGaps, ...specGaps(request, proof.report)],
         hasPropertyFlag: flags.property !== undefined,
       });
     } finally {

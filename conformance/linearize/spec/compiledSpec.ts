@@ -15,7 +15,7 @@ import { SpecError } from '../../spec/specError.ts';
 import { levelOf, spanLocation, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
 import { EngineSystem, fixedTable } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
-import { refreshTranslations } from '../../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../../tlc/sourceGaps.ts';
 import type { Gap } from '../../verdict/findings.ts';
 import type { Signature } from './mapping.ts';
 
@@ -28,8 +28,8 @@ export interface CompiledSpec extends Signature {
    */
   readonly ranges: ReadonlyMap<string, readonly (RangeAction | undefined)[]>;
   readonly cfg: Cfg;
-  /** The PlusCal algorithms that differ from their translations. */
-  readonly translationGaps: readonly Gap[];
+  /** The mistakes that the files of the spec show without a search. */
+  readonly sourceGaps: readonly Gap[];
 }
 
 /**
@@ -93,8 +93,8 @@ export async function compileSpec(
     { ...source, cfgText: text },
     fixedTable(allActions, specActions),
   );
-  const translationGaps = await refreshTranslations(source);
-  return { system, ranges, actions, variables: system.variables, cfg, translationGaps };
+  const sourceGaps = await findSourceGaps(source);
+  return { system, ranges, actions, variables: system.variables, cfg, sourceGaps };
 }
 
 /**

@@ -93,7 +93,7 @@ export async function specModel(
     describeState: String,
     ...(mapping.isPerKey && { partition: ({ key }) => key }),
   };
-  const gaps = [...spec.translationGaps, ...mapping.gaps, ...unusedPartGaps(spec, mapping, silent)];
+  const gaps = [...spec.sourceGaps, ...mapping.gaps, ...unusedPartGaps(spec, mapping, silent)];
   return { model, notes: mapping.notes, gaps };
 }
 

@@ -3,6 +3,9 @@
  * receive. Guided walks test code on paths through a model that is evaluated on demand, without a
  * state graph.
  */
+import { gapsOfLints } from '../../check/lint/formulaLints.ts';
+import { staticLints } from '../../check/lint/staticLints.ts';
+import { repeatedConstants } from '../../check/warnings.ts';
 import { constantValues } from '../../engine/constantValues.ts';
 import type { Allowance } from '../../engine/value/budget.ts';
 import { type GraphSettings, type ModelFacts, findTlcIfAvailable } from '../../check/modelGraph.ts';
@@ -17,7 +20,7 @@ import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
 import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
 import { findExtraSafetyConjunct } from '../../spec/requirements.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
-import { refreshTranslations } from '../../tlc/currentTranslation.ts';
+import { findSourceGaps } from '../../tlc/sourceGaps.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 import { gap, type Gap } from '../../verdict/findings.ts';
 
@@ -31,7 +34,7 @@ export interface GuidedModel {
   readonly facts: ModelFacts;
   /** The time and memory limits for evaluating one state. */
   readonly allowance: Allowance;
-  /** The parts of the spec that walks do not follow. */
+  /** The spec's likely mistakes, and the parts of it that walks do not follow. */
   readonly specGaps: readonly Gap[];
 }
 
@@ -71,9 +74,14 @@ export async function loadGuidedModel(
   };
   const allowance = { timeoutMs, memoryMb };
   const cfgText = readCfgText(cfg);
-  const specGaps = await refreshTranslations({ ...source, signal });
   const syntax = await loadSyntax({ ...source, signal });
-  const conjunct = findExtraSafetyConjunct(syntax, parseCfg(cfgText, cfg));
+  const parsedCfg = parseCfg(cfgText, cfg);
+  const specGaps = [
+    ...(await findSourceGaps({ ...source, signal })),
+    ...repeatedConstants(parsedCfg),
+    ...gapsOfLints(staticLints({ source, syntax, cfg: parsedCfg })),
+  ];
+  const conjunct = findExtraSafetyConjunct(syntax, parsedCfg);
   if (conjunct !== undefined) {
     const text = `${conjunct.module}.tla:${conjunct.line}: walks ignore this conjunct of the specification`;
     specGaps.push(gap('ignored-conjunct', text));

@@ -32,23 +32,28 @@ export const checkGaps = {
     next: 'Look for a forgotten prime or a repeated name.',
   },
   'unknown-string': {
-    meaning: 'A property compares with a string, or an EXCEPT names a field, that never occurs.',
+    meaning:
+      'A property compares with a string or a model value, or an EXCEPT names a field, that never occurs.',
     next: 'Correct its spelling.',
   },
   'unrelated-subscript': {
-    meaning: 'The subscript of an action property has none of the variables of its action.',
+    meaning: 'The subscript of an action property omits variables that its action is about.',
     next: 'Use the tuple of all variables as the subscript.',
   },
   'replaced-definition': {
-    meaning: 'The cfg overrides a part of a property, or in a proof any formula about the state.',
+    meaning: 'The cfg overrides a part of a property, or in a proof any definition.',
     next: 'Remove the override, or accept the gap if the replacement is what you mean to check.',
+  },
+  'assumed-property': {
+    meaning: 'The specification has a property as a conjunct, so that property cannot fail.',
+    next: 'Remove the conjunct from the specification.',
   },
   'repeated-constant': {
     meaning: 'The cfg gives a constant several values, of which only the last was checked.',
     next: 'Keep one value, and check the others in cfgs of their own.',
   },
   'omitted-action': {
-    meaning: 'An action is defined before Next, but nothing uses it.',
+    meaning: 'An action is missing from Next, or the cfg names only a part of Next.',
     next: 'Add it to Next, or remove it.',
   },
   'action-never-taken': {
@@ -70,6 +75,10 @@ export const checkGaps = {
   'different-translation': {
     meaning: 'The TLA+ that was checked is not the translation of its PlusCal algorithm.',
     next: 'Run bisim check with --write-translation, or accept the gap if the translation was edited on purpose.',
+  },
+  'shadowed-module': {
+    meaning: 'A module hides a different one of the same name in a library folder.',
+    next: 'Remove or rename the copy that is out of date.',
   },
   'override-not-loaded': {
     meaning: 'A Java override lies next to a module, but the TLA+ definitions were evaluated.',
