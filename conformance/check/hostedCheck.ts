@@ -28,7 +28,7 @@ import { gap } from '../verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
-import { describeUnmatchedEvents, explainRejectedLog } from './rejectedLog.ts';
+import { explainRejectedLog, uncheckedEventGaps } from './rejectedLog.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
@@ -123,11 +123,8 @@ async function search(
   }
   if (simulation && simulation.depth > 1 && stats.diameter === 1)
     return { verdict: 'unknown', kind: 'empty', message: 'No behaviour took a single step.' };
-  if (!simulation && options.explain !== false) {
-    const canReject = program.postconditions.length + program.behaviour.temporal.length > 0;
-    const warning = describeUnmatchedEvents(model, hostedSearch, canReject);
-    if (warning !== undefined) model.host.gaps.push(gap('log-not-matched', warning));
-  }
+  if (!simulation && options.explain !== false)
+    model.host.gaps.push(...uncheckedEventGaps(model, hostedSearch));
   return { verdict: 'ok' };
 }
 

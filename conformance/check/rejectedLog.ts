@@ -7,6 +7,7 @@
  * if no step leads from there to another entry.
  */
 import type { ProbeListener } from '../engine/compile/probes.ts';
+import { isSame, valueIfAny } from '../engine/filters.ts';
 import type { Functions, HostedModel } from '../engine/host/hostedModel.ts';
 import type { HostedSearch, Path } from '../engine/host/hostedSearch.ts';
 import type { State } from '../engine/program.ts';
@@ -17,11 +18,15 @@ import { writeProbedStep, type ProbedCode } from '../engine/writeProbed.ts';
 import { entryLocation } from '../report/conjunctText.ts';
 import { DeepestFailure, quotedConjunct } from '../system/explain.ts';
 import type { LogEntry, LogRejection } from '../value/conjunct.ts';
+import { gap, type Gap } from '../verdict/findings.ts';
 import { isBeyondEngine } from './falseConjunct.ts';
 
 const limits = { timeoutMs: 20_000, memoryMb: 1_024 };
 /** The number of states that are examined: those that the search found last. */
 const candidatesMax = 500;
+/** Each entry that seems to be skipped is tested against that many steps. */
+const suspectsMax = 3;
+const fieldsMax = 16;
 const silentListener = { enter: (): void => {}, leave: (): void => {}, fail: (): void => {} };
 
 export interface RejectedLog {
@@ -34,6 +39,21 @@ function statesOf(path: Path): State[] {
   const states: State[] = [];
   for (let each: Path | undefined = path; each; each = each.prefix()) states.push(each.state);
   return states.reverse();
+}
+
+interface Step {
+  readonly from: Path;
+  readonly to: State;
+}
+
+function lastSteps(end: Path): Step[] {
+  const steps: Step[] = [];
+  let to = end;
+  for (let from = to.prefix(); from && steps.length < candidatesMax; from = to.prefix()) {
+    steps.push({ from, to: to.state });
+    to = from;
+  }
+  return steps.reverse();
 }
 
 /** Evaluates Next in the last state of a path. The path itself matters to TLCGet("level"). */
@@ -72,6 +92,59 @@ class LogStepper {
       if (entry !== undefined && entry !== event) return entry;
     }
     return undefined;
+  }
+
+  /**
+   * Returns the next line of a log that a path reads line by line, if the path ends without asking
+   * for it. A path that leaves out lines has a filtered log, which may end anywhere.
+   */
+  findUnread(end: Path): LogEntry | undefined {
+    if (this.entryAt(end) !== undefined) return undefined;
+    const { host } = this.model;
+    const steps = lastSteps(end);
+    const entries = [...new Set(steps.flatMap(({ from }) => this.entryAt(from) ?? []))];
+    const isInTurn = entries.every(({ number }, i) => number === entries[0]!.number + i);
+    const last = entries.at(-1);
+    const next = last?.line !== undefined && isInTurn ? host.logs.entryAfter(last) : undefined;
+    if (next === undefined) return undefined;
+    const readsNext = ({ from }: Step): boolean =>
+      host.logs.withCorrupted(
+        { entry: next, word: 0 },
+        () => valueIfAny(() => this.successors(from)) ?? [],
+      ) !== undefined;
+    return steps.some(readsNext) ? undefined : next;
+  }
+
+  /**
+   * Returns an entry that the last steps of a path consume whatever it says, as an OTHER arm does:
+   * they read it, and are all still possible if it is corrupted. Only a file of lines counts as a log.
+   */
+  findSkipped(end: Path): LogEntry | undefined {
+    const { host } = this.model;
+    const word = host.intern('no such word');
+    const steps = lastSteps(end);
+    const survives = ({ from, to }: Step, entry: LogEntry, field?: number): boolean | undefined =>
+      host.logs.withCorrupted({ entry, word, field }, () =>
+        (valueIfAny(() => this.successors(from)) ?? []).some((next) =>
+          next.every((value, i) => isSame(value, to[i]!)),
+        ),
+      );
+    const fields = Array.from({ length: fieldsMax }, (_, field) => field);
+    const isSuspect = new Map<LogEntry, boolean>();
+    for (const step of steps) {
+      const entry = this.entryAt(step.from);
+      if (entry?.line === undefined) continue;
+      // An event that changes nothing may reach an OTHER arm only because its name was corrupted.
+      isSuspect.set(
+        entry,
+        [undefined, ...fields].every((field) => survives(step, entry, field)),
+      );
+    }
+    const unconsumed = this.entryAt(end);
+    return [...isSuspect.keys()]
+      .filter((entry) => isSuspect.get(entry) && entry !== unconsumed)
+      .slice(0, suspectsMax)
+      .find((entry) => steps.every((step) => survives(step, entry) !== false));
   }
 
   /** Returns the entry at which the search ended, and those of the paths that end there. */
@@ -127,38 +200,53 @@ export async function explainRejectedLog(
   }
 }
 
-/**
- * Returns a warning if the spec has passed without matching its whole log: it has ended the search
- * itself, or is stuck although the cfg has nothing that would report that.
- */
-export function describeUnmatchedEvents(
-  model: HostedModel,
-  search: HostedSearch,
-  canReject: boolean,
+/** Says where the search has ended the log early, or is stuck in it. */
+function describeUnmatched(
+  stepper: LogStepper,
+  paths: readonly Path[],
+  hasExited: boolean,
 ): string | undefined {
+  const entries = paths.map((path) => stepper.entryAt(path));
+  if (entries.includes(undefined)) {
+    const unread = stepper.findUnread(paths[0]!);
+    return (
+      unread &&
+      `no step of the spec reads ${entryLocation(unread)}, so the log was not checked from there on`
+    );
+  }
+  const [furthest] = (entries as LogEntry[]).sort((a, b) => b.number - a.number);
+  if (furthest && hasExited)
+    return `the spec ended the search before it matched ${entryLocation(furthest)}, so the log was not checked from there on`;
+  const { event, paths: [path] = [] } = stepper.findStuck(paths) ?? {};
+  // Without a failure as evidence, only a file of lines that is read forwards counts as a log.
+  if (event?.line === undefined || path === undefined) return undefined;
+  if ((stepper.entryBefore(path, event)?.number ?? Infinity) > event.number) return undefined;
+  return `no step of the spec matches ${entryLocation(event)}, so the log was not checked from there on`;
+}
+
+/** The events of its log that a spec has passed without checking, whatever its properties say. */
+export function uncheckedEventGaps(model: HostedModel, search: HostedSearch): Gap[] {
   const { logs, hasExited } = model.host;
-  if (logs.isEmpty || (canReject && !hasExited)) return undefined;
+  if (logs.isEmpty) return [];
   const { firstTruncatedUse } = logs;
+  const gaps: Gap[] = [];
   try {
     const stepper = new LogStepper(model);
-    return withinBudget(budgetOf(limits), () => {
+    withinBudget(budgetOf(limits), () => {
       const paths = search.lastPaths(candidatesMax);
-      const entries = paths.map((path) => stepper.entryAt(path));
-      if (entries.includes(undefined)) return undefined;
-      const [furthest] = (entries as LogEntry[]).sort((a, b) => b.number - a.number);
-      if (furthest && hasExited)
-        return `the spec ended the search before it matched ${entryLocation(furthest)}, so the log was not checked from there on`;
-      const { event, paths: [path] = [] } = stepper.findStuck(paths) ?? {};
-      // Without a failure as evidence, only a file of lines that is read forwards counts as a log.
-      if (event?.line === undefined || path === undefined) return undefined;
-      if ((stepper.entryBefore(path, event)?.number ?? Infinity) > event.number) return undefined;
-      return `no step of the spec matches ${entryLocation(event)}, so the log was not checked from there on: add a POSTCONDITION that requires its end`;
+      const unmatched = describeUnmatched(stepper, paths, hasExited);
+      if (unmatched !== undefined) gaps.push(gap('log-not-matched', unmatched));
+      const skipped = paths[0] && stepper.findSkipped(paths[0]);
+      if (skipped === undefined) return;
+      const text = `the spec accepts ${entryLocation(skipped)} whatever it says`;
+      const next = 'Name each kind of event that the spec may skip, and let it reject all others.';
+      gaps.push(gap('unconstrained-event', text, { next }));
     });
   } catch (error) {
-    if (isBeyondEngine(error)) return undefined;
-    throw error;
+    if (!isBeyondEngine(error)) throw error;
   } finally {
     // The verdict does not depend on what was evaluated here.
     logs.firstTruncatedUse = firstTruncatedUse;
   }
+  return gaps;
 }

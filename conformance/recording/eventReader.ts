@@ -9,7 +9,7 @@ import { repeatedKeys, repeatedKeyText, withExactValues } from '../value/exactJs
 import { isObject } from '../value/isObject.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
-import { gap, type Gap } from '../verdict/findings.ts';
+import { gap, type Gap, type GapDetails } from '../verdict/findings.ts';
 import type { GapId } from '../verdict/gapKinds.ts';
 import type { ChangeKind, PartChange } from './change.ts';
 import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
@@ -187,6 +187,7 @@ export class EventReader {
       run,
       constants: this.#constants,
       start: this.#start,
+      ...(this.#startClock !== undefined && { hasStartClock: true }),
       events: assignLanes(this.#events),
       ...this.remarks,
       // The reasons why validation is inconclusive even if every event conforms.
@@ -208,11 +209,11 @@ export class EventReader {
   }
 
   /** The first gap of each kind is kept even beyond the limit on notes. */
-  #addGap(id: GapId, line: number, text: string): void {
+  #addGap(id: GapId, line: number, text: string, details: GapDetails = {}): void {
     if (this.#notes.length >= notesMax && this.#gapIds.has(id)) return;
     this.#gapIds.add(id);
     const file = this.#options.name;
-    this.#notes.push(gap(id, `${file}:${line}: ${text}`, { location: { file, line } }));
+    this.#notes.push(gap(id, `${file}:${line}: ${text}`, { ...details, location: { file, line } }));
   }
 
   /** Adds a gap for only the first line with this topic. */
@@ -297,7 +298,14 @@ export class EventReader {
     const text = 'the process restarted its recording here';
     if (state === undefined) this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
     else
-      this.#addGap('ignored-field', this.#line, `${text}; the state in this header is not checked`);
+      this.#addGap(
+        'ignored-field',
+        this.#line,
+        `${text}; the state in this header is not checked`,
+        {
+          next: 'Record the restart as an event, with the variables that it changed.',
+        },
+      );
   }
 
   #mergeRestartConstants(constants: unknown): void {
@@ -309,6 +317,7 @@ export class EventReader {
           'ignored-field',
           this.#line,
           `the constant ${name} differs; using the value from the first header`,
+          { next: 'Start a new recording when the constants change.' },
         );
     }
     this.#constants = new Map([...restartConstants, ...this.#constants]);

@@ -93,11 +93,48 @@ export function reorderedLines(order: readonly RecordedEvent[]): Gap[] {
       count += 1;
     }
   }
-  if (first === undefined) return [];
+  if (first === undefined) return delayedLine(order);
   const [{ file, line, process }, later] = first;
   const text = `${file}:${line}: this event of ${process} was matched after line ${later.line}, as their times overlap`;
   return [gap('reordered-process', text, { count, location: { file, line } })];
 }
+
+/**
+ * Finds an event that `order` lets take effect after the next line of its process has begun, in a
+ * process that seems sequential because its events begin and end in the order of their lines.
+ */
+function delayedLine(order: readonly RecordedEvent[]): Gap[] {
+  if (!order.some(({ lane = 0 }) => lane > 0)) return [];
+  const timed = order.filter(hasTimes);
+  const nextLines = new Map<RecordedEvent, RecordedEvent>();
+  const inOneLane = (event: RecordedEvent): RecordedEvent => ({
+    ...event,
+    file: `${event.file}\n${event.process}`,
+    lane: 0,
+  });
+  for (const events of groupLanes(timed, inOneLane)) {
+    const lines = events.toSorted((a, b) => a.clock - b.clock);
+    const pairs = lines.slice(1).map((next, i) => [lines[i]!, next] as const);
+    const isSequential = pairs.every(
+      ([a, b]) => beginsBefore(a, b) && compareTimes(a.span!, 'end', b.span!, 'end') <= 0,
+    );
+    if (isSequential) for (const [event, next] of pairs) nextLines.set(event, next);
+  }
+  let lastToBegin = timed[0];
+  for (const event of timed) {
+    const next = nextLines.get(event);
+    if (next !== undefined && beginsBefore(next, lastToBegin!)) {
+      const { file, line, process } = event;
+      const text = `${file}:${line}: this event of ${process} was matched after ${lastToBegin!.file}:${lastToBegin!.line}, by when its line ${next.line} had begun`;
+      return [gap('reordered-process', text, { location: { file, line } })];
+    }
+    if (beginsBefore(lastToBegin!, event)) lastToBegin = event;
+  }
+  return [];
+}
+
+const beginsBefore = (a: RecordedEvent, b: RecordedEvent): boolean =>
+  compareTimes(a.span!, 'begin', b.span!, 'begin') < 0;
 
 function throwCycleError(waiting: readonly RecordedEvent[]): never {
   const locations = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);

@@ -4,7 +4,7 @@
  * recording. An unknown or undefined field is a bug in the mapping, and ignoring it would leave
  * part of the step unchecked.
  */
-import type { Hash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { basename } from 'node:path';
 import { createContext, Script, type Context } from 'node:vm';
 import { UsageError } from '../sources/usageError.ts';
@@ -21,10 +21,11 @@ import {
   isCompleteJsonObject,
   type ReaderOptions,
 } from './eventReader.ts';
-import type { MappedLine, MappingModule } from './logMapping.ts';
+import { loadMapping, type MappedLine, type MappingModule } from './logMapping.ts';
 import type { Recording } from './recording.ts';
 import { joinRemarks } from './remarks.ts';
-import { SkippedLines } from './skippedLines.ts';
+import { SkippedLines, type Ending } from './skippedLines.ts';
+import { LogSample } from './unreadValues.ts';
 
 type Json = Record<string, unknown>;
 
@@ -41,6 +42,7 @@ interface MappedReaderOptions extends ReaderOptions {
 
 export class MappedReader extends EventReader {
   readonly #mapping: MappingModule;
+  readonly #options: MappedReaderOptions;
   readonly #file: string;
   readonly #lineMsMax: number;
   readonly #hash: Hash | undefined;
@@ -53,10 +55,13 @@ export class MappedReader extends EventReader {
   readonly #unmapped = { count: 0, first: 0 };
   /** The lines that it skipped on purpose. */
   readonly #skipped = new SkippedLines();
+  readonly #sample = new LogSample();
+  #ending: Ending = 'missing';
 
   constructor(mapping: MappingModule, options: MappedReaderOptions) {
     super(options);
     this.#mapping = mapping;
+    this.#options = options;
     this.#file = options.name;
     this.#hash = options.hash;
     this.#lineMsMax = options.lineMsMax ?? 10_000;
@@ -86,6 +91,7 @@ export class MappedReader extends EventReader {
 
   override line(text: string): void {
     this.#line += 1;
+    this.#sample.noteLine(text, this.#line);
     if (text.trim() === '') return;
     const position = { file: this.#file, line: this.#line };
     let result: MappedLine;
@@ -100,7 +106,9 @@ export class MappedReader extends EventReader {
       this.#unmapped.count += 1;
       this.#unmapped.first ||= this.#line;
     }
-    for (const item of items) this.#addItem(item, text);
+    let hasOwnItem = false;
+    for (const item of items) hasOwnItem = this.#addItem(item, text) || hasOwnItem;
+    if (items.length > 0 && !hasOwnItem) this.#skipped.noteReleasing(this.#line);
   }
 
   /** A mapping that parses JSON sees only the last value of a key. */
@@ -160,7 +168,11 @@ export class MappedReader extends EventReader {
   override end(): void {
     const { end } = this.#mapping;
     if (end !== undefined)
-      this.#runWithTimeout(() => this.#callMapping(end).forEach((item) => this.#addItem(item)));
+      this.#runWithTimeout(() => {
+        const items = this.#callMapping(end);
+        this.#ending = items.length > 0 ? 'events' : 'nothing';
+        for (const item of items) this.#addItem(item);
+      });
     this.#emitHeader();
     // These decide the gaps, which are cached with the verdict.
     this.#hash?.update(
@@ -184,11 +196,28 @@ export class MappedReader extends EventReader {
       }),
     );
     const { notes, gaps } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
-    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()] };
+    const probeMapping = (): Promise<Gap[]> =>
+      this.#sample.gaps(file, (lines) => this.#mapAgain(lines));
+    return { ...recording, notes, gaps: [...gaps, ...this.#skipGaps()], probeMapping };
+  }
+
+  /** Hashes the events of a new instance of the mapping. Undefined if it refuses the lines. */
+  async #mapAgain(lines: readonly string[]): Promise<string | undefined> {
+    const hash = createHash('sha256');
+    try {
+      const mapping = await loadMapping(this.#mapping.path);
+      const reader = new MappedReader(mapping, { ...this.#options, hash });
+      reader.lines(lines);
+      reader.end();
+    } catch (error) {
+      if (error instanceof UsageError) return undefined;
+      throw error;
+    }
+    return hash.digest('hex');
   }
 
   #skipGaps(): Gap[] {
-    return this.#skipped.gaps(this.#file, this.#mapping.end !== undefined);
+    return this.#skipped.gaps(this.#file, this.#ending, () => this.#sample.values());
   }
 
   override fail(message: string): never {
@@ -237,23 +266,28 @@ export class MappedReader extends EventReader {
     return items;
   }
 
-  #addItem(item: unknown, text = ''): void {
+  /** Returns false for an event of an earlier line. `text` is empty at the end of the log. */
+  #addItem(item: unknown, text = ''): boolean {
     if (item instanceof Promise) {
       item.catch(() => {});
       this.fail('found a promise: a mapping must be synchronous');
     }
     if (isPlainObject(item) && 'header' in item) {
       if (Object.keys(item).length > 1) this.fail('`header` and an event must be separate objects');
-      return this.#addHeader(item['header']);
+      this.#addHeader(item['header']);
+      return true;
     }
     const { line = this.#line, ...event } = this.#parseFields(item, 'an event', mappedEventFields);
     if (typeof line !== 'number' || !Number.isSafeInteger(line) || line < 0)
       this.fail('`line` is not a line number');
-    this.#skipped.holdsEvents ||= line < this.#line;
+    const isHeld = line < this.#line || (text === '' && 'line' in (item as Json));
+    if (isHeld) this.#skipped.noteHeld(line);
+    this.#sample.noteEvent(event, line);
     this.#restoreTime(event, 'begin', text);
     this.#restoreTime(event, 'end', text);
     this.#emitHeader();
     this.#emit(event, line);
+    return !isHeld;
   }
 
   #addHeader(header: unknown): void {

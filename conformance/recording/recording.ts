@@ -2,6 +2,7 @@
  * The types of a parsed recording: the events that a program reported, each with its file and line.
  */
 import type { TlaValue } from '../value/value.ts';
+import type { Gap } from '../verdict/findings.ts';
 import type { PartChange } from './change.ts';
 import type { Remarks } from './remarks.ts';
 import type { Span } from './times.ts';
@@ -67,6 +68,10 @@ export interface RecordedStart {
 }
 
 export interface Recording extends Remarks {
+  /** Whether a header gives the clock, as those of Bisim's own recorder do. */
+  readonly hasStartClock?: boolean;
+  /** Looks for values that the log's mapping loses. This may evaluate the mapping's file again. */
+  readonly probeMapping?: () => Promise<Gap[]>;
   readonly file: string;
   readonly process: string;
   /** The name that the recordings of all processes of one run share. */

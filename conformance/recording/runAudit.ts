@@ -27,7 +27,27 @@ export function auditRun(name: string, recordings: readonly Recording[]): Gap[] 
     ...empty.map(({ file }) => gap('empty-recording', `${file} has no events`)),
     ...clockGaps.map((each) => ({ ...each, text: `${name}: ${each.text}` })),
     ...missingOrder(name, active),
+    ...unknownClocks(active),
   ];
+}
+
+/**
+ * Finds a `heardFrom` that cites a clock which no event has, so that the sender's last event may not
+ * be ordered before it. Bisim's own recorder also sends such values, but correctly.
+ */
+function unknownClocks(active: readonly Recording[]): Gap[] {
+  if (active.length < 2 || active.some(({ hasStartClock }) => hasStartClock)) return [];
+  const events = active.flatMap((each) => each.events);
+  const clocks = new Set(events.map(({ clock }) => clock));
+  const processes = new Set(events.map(({ process }) => process));
+  for (const { file, line, heardFrom = {} } of events)
+    for (const [sender, clock] of Object.entries(heardFrom)) {
+      if (clocks.has(clock) || !processes.has(sender)) continue;
+      const text = `${file}:${line}: heardFrom cites clock ${clock} of ${sender}, which no event has`;
+      const next = "Send the clock of the sender's last event, and flush every recording.";
+      return [gap('unordered-processes', text, { next, location: { file, line } })];
+    }
+  return [];
 }
 
 const hasMessages = ({ heard, heardFrom = {}, jumped }: RecordedEvent): boolean =>

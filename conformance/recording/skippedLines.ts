@@ -15,49 +15,89 @@ const messageOf = (text: string): string => text.slice(0, lineLengthMax).replace
 const wordsOf = (message: string): string[] =>
   message.split(/\P{L}+/u).flatMap((word, at) => (word.length > 3 ? `${at} ${word}` : []));
 
+/** The words that remain without numbers and `values`, which tell what kind of line it is. */
+const formOf = (message: string, values: ReadonlySet<string>): string =>
+  (message.match(/[\p{L}\d_]+/gu) ?? [])
+    .flatMap((word) => (values.has(word) ? '*' : word.replace(/\d/g, '') || []))
+    .join(' ');
+
+/** What the mapping's `end` returned. */
+export type Ending = 'missing' | 'nothing' | 'events';
+
 export class SkippedLines {
   count = 0;
-  /** Whether the mapping has returned an event for an earlier line. */
-  holdsEvents = false;
-  readonly #lineBySkipped = new Map<string, number>();
+  readonly #skippedByLine = new Map<number, string>();
   readonly #mapped = new Set<string>();
+  /** Whether the mapping has returned an event for an earlier line. */
+  #holdsEvents = false;
+  /** The latest line that gave only events of earlier lines, unless its own event has followed. */
+  #releasingLine: number | undefined;
+  /** Whether the own events of all earlier such lines have followed. Undefined if there is none. */
+  #isOneLineBehind: boolean | undefined;
 
   noteSkipped(text: string, line: number): void {
     this.count += 1;
-    if (this.count > linesMax) return;
-    const message = messageOf(text);
-    if (!this.#lineBySkipped.has(message)) this.#lineBySkipped.set(message, line);
+    if (this.count <= linesMax) this.#skippedByLine.set(line, messageOf(text));
   }
 
   noteMapped(text: string): void {
     if (this.#mapped.size < linesMax) this.#mapped.add(messageOf(text));
   }
 
-  /** `hasEnd` says whether the mapping can return the events that it still holds. */
-  gaps(file: string, hasEnd: boolean): Gap[] {
-    const [first] = this.#lineBySkipped.values();
-    if (first === undefined) return [];
+  /** Notes that this line gave only events of earlier lines. */
+  noteReleasing(line: number): void {
+    if (this.#releasingLine !== undefined) this.#isOneLineBehind = false;
+    this.#releasingLine = line;
+  }
+
+  /** Notes an event that was held back since this line. */
+  noteHeld(line: number): void {
+    this.#holdsEvents = true;
+    if (line === this.#releasingLine) {
+      this.#isOneLineBehind ??= true;
+      this.#releasingLine = undefined;
+    }
+    const message = this.#skippedByLine.get(line);
+    if (message === undefined) return;
+    this.#skippedByLine.delete(line);
+    this.count -= 1;
+    this.noteMapped(message);
+  }
+
+  /** `valuesOfEvents` tells the names in a line from its fixed words. */
+  gaps(file: string, ending: Ending, valuesOfEvents: () => ReadonlySet<string>): Gap[] {
     const at = (line: number, details: { next: string } | { accepted: string }): Gap[] => [
       gap('skipped-lines', `${file}: a line gave no event, such as line ${line}`, {
-        count: this.count,
+        count: Math.max(1, this.count),
         location: { file, line },
         ...details,
       }),
     ];
-    const skipped = [...this.#lineBySkipped];
-    // Only a mapping with state can treat equal lines differently.
-    if (!hasEnd && (this.holdsEvents || skipped.some(([message]) => this.#mapped.has(message))))
-      return at(first, {
-        next: 'The mapping seems to hold events back. Export a function `end` that returns the rest.',
-      });
-    const words = new Set([...this.#mapped].flatMap(wordsOf));
-    const lowerCaseWords = new Set([...words].map((word) => word.toLowerCase()));
-    const lookalike = skipped.find(([message]) =>
-      wordsOf(message).some((word) => !words.has(word) && lowerCaseWords.has(word.toLowerCase())),
-    );
+    const next =
+      'The mapping seems to hold events back. Return the rest from an exported function `end`.';
+    if (this.#isOneLineBehind && this.#releasingLine !== undefined && ending !== 'events')
+      return at(this.#releasingLine, { next });
+    const [first] = this.#skippedByLine.keys();
+    if (first === undefined) return [];
+    if (this.#holdsEvents && ending === 'missing') return at(first, { next });
+    // Held events that do not cite their lines make those lines seem skipped.
+    const mayBeHeld = ending === 'events' && !this.#holdsEvents;
+    const lookalike = this.#findLookalike(mayBeHeld ? undefined : valuesOfEvents());
     if (lookalike === undefined) return at(first, { accepted: 'skipped by the mapping' });
-    return at(lookalike[1], {
-      next: 'That line resembles a mapped one. Return null only for lines that the mapping recognizes.',
+    return at(lookalike, {
+      next: 'That line resembles a mapped one. Return null only for lines that the mapping recognizes, and return held events from `end`.',
     });
+  }
+
+  /** Finds a skipped line with a mapped word in another case or, given `values`, a mapped form. */
+  #findLookalike(values: ReadonlySet<string> | undefined): number | undefined {
+    const mapped = [...this.#mapped];
+    const forms = new Set(values && mapped.map((message) => formOf(message, values)));
+    const words = new Set(mapped.flatMap(wordsOf));
+    const lowerCaseWords = new Set([...words].map((word) => word.toLowerCase()));
+    const isLookalike = (message: string): boolean =>
+      (values !== undefined && forms.has(formOf(message, values))) ||
+      wordsOf(message).some((word) => !words.has(word) && lowerCaseWords.has(word.toLowerCase()));
+    return [...this.#skippedByLine].find(([, message]) => isLookalike(message))?.[0];
   }
 }

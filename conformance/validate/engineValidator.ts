@@ -12,8 +12,10 @@ import { runYielding, type Limits } from '../engine/runYielding.ts';
 import { HeapLimit, noteRetained } from '../history/heapLimit.ts';
 import { causesOf } from '../recording/causes.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
+import type { Requirement } from '../spec/requirements.ts';
 import { SpecError } from '../spec/specError.ts';
 import { ValueError } from '../value/valueError.ts';
+import type { Gap } from '../verdict/findings.ts';
 import { corruptedCopies, corruptedStepsMax, type TlcLimits } from './batch.ts';
 import { explainEvent, explainStart } from './explain.ts';
 import {
@@ -25,6 +27,7 @@ import {
 import { matchTrace, type MatchOptions, type MatchResult } from './matchTrace.ts';
 import type { Rejection } from './rejection.ts';
 import { RunModel } from './runModel.ts';
+import { stricterReadings } from './stricterReadings.ts';
 import {
   hasUnboundedSilentSteps,
   type PlannedEvent,
@@ -114,7 +117,13 @@ export class EngineValidator {
       // In a second round, traces that exceeded their time share get the time that the others did
       // not use.
       await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
-      return { ...results, knownBad: await this.#runNegativeControls() };
+      const knownBad = await this.#runNegativeControls();
+      for (const [original, result] of this.#decided) {
+        if (result.matched < original.events.length) continue;
+        const gaps = await this.#tryStricterReadings(result.trace);
+        if (gaps.length > 0) this.#decided.set(original, { ...result, gaps });
+      }
+      return { ...results, knownBad };
     } catch (error) {
       // An interruption or a full heap must not hide the traces that were already rejected.
       const hasRejection = [...this.#decided.values()].some(({ rejection }) => rejection);
@@ -207,6 +216,18 @@ export class EngineValidator {
     return explainEvent(runModel, { event, lastMatched, states, assertion }, this.#options.explain);
   }
 
+  /** Matches the start of an accepted trace again, under each stricter reading that it has. */
+  async #tryStricterReadings(trace: PlannedTrace): Promise<Gap[]> {
+    const gaps: Gap[] = [];
+    for (const { events, requirements, gapAt } of stricterReadings(this.#options.plan, trace)) {
+      const options = { stepsMax: corruptedStepsMax + events.length };
+      const result = await catchUndecided(this.#match(trace, events, options, requirements));
+      if (!(result instanceof Error) && result.verdict === 'rejected')
+        gaps.push(gapAt(Math.max(0, result.matched)));
+    }
+    return gaps;
+  }
+
   /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
   async #runNegativeControls(): Promise<EngineResults['knownBad']> {
     const decided = [...this.#decided];
@@ -247,14 +268,17 @@ export class EngineValidator {
     return { verdict, isBounded: true };
   }
 
-  #runModelFor({ constants, trace }: PlannedTrace): Promise<RunModel> {
-    const key = JSON.stringify(constants);
+  #runModelFor(
+    { constants, trace }: PlannedTrace,
+    requirements?: readonly Requirement[],
+  ): Promise<RunModel> {
+    const key = JSON.stringify([constants, requirements?.map(({ name }) => name)]);
     let runModel = this.#runModels.get(key);
     if (runModel === undefined) {
       const limits = { ...this.#options.limits, ...this.#limits, timeoutMs: this.#totalMs };
       this.#runModels.set(
         key,
-        (runModel = RunModel.load(this.#options.plan, trace.constants, limits)),
+        (runModel = RunModel.load(this.#options.plan, trace.constants, limits, requirements)),
       );
     }
     return runModel;
@@ -268,8 +292,9 @@ export class EngineValidator {
     trace: PlannedTrace,
     events: readonly PlannedEvent[],
     options: Pick<MatchOptions, 'stepsMax' | 'interleaving' | 'silentMax'>,
+    requirements?: readonly Requirement[],
   ): Promise<MatchResult> {
-    const runModel = await this.#runModelFor(trace);
+    const runModel = await this.#runModelFor(trace, requirements);
     const at = (i: number): ReturnType<RunModel['eventOf']> => {
       noteRetained(1024);
       return runModel.eventOf(events[i]!);

@@ -315,7 +315,7 @@ export class IncrementalValidator {
     };
     const knownBad = { ...this.#negativeControls };
     const findings = describeFindings(
-      { target, plan, options, counter: this.#coverage },
+      { target, plan, options, counter: this.#coverage, constants: [this.#constants] },
       { traces: [{ ...counts, ...(violation && { rejection: violation }) }], knownBad, gaps },
     );
     const rest = {

@@ -55,6 +55,13 @@ export async function readTraces(
     hash.update(`\n${name}\n`);
     recordings.push(...(await readTraceFile(path, { ...options, name, hash, map: mappingFile })));
   }
+  // This comes last, because a mapping may keep state in a module that all its instances share.
+  for (const [i, recording] of recordings.entries()) {
+    const found = (await recording.probeMapping?.()) ?? [];
+    if (found.length === 0) continue;
+    hash.update(JSON.stringify(found));
+    recordings[i] = { ...recording, gaps: [...(recording.gaps ?? []), ...found] };
+  }
   return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
 }
 

@@ -113,12 +113,13 @@ export class RunModel {
   private constructor(
     readonly system: EngineSystem,
     readonly plan: TracePlan,
+    private readonly required: readonly Requirement[],
   ) {
     const { silent, silentMax } = plan.rules;
     this.rules = {
       silent: silent.map((action) => ({ action, args: new Map() })),
       silentMax,
-      ...(plan.model.required.length > 0 && {
+      ...(required.length > 0 && {
         violatedBy: (current, next) => this.#violatedBy(current, next),
       }),
     };
@@ -129,8 +130,9 @@ export class RunModel {
     plan: TracePlan,
     constants: Values,
     limits: TlcLimits & Limits,
+    requirements: readonly Requirement[] = plan.model.required,
   ): Promise<RunModel> {
-    const { cfg, actions, required: requirements } = plan.model;
+    const { cfg, actions } = plan.model;
     const cfgText = formatCfg(cfgWithConstants(cfg, constants));
     const source = {
       ...limits,
@@ -140,7 +142,7 @@ export class RunModel {
     };
     const system = await EngineSystem.load(source, recordableTable(actions, plan.usedActions));
     const violatedAssumption = await runYielding(falseAssumption(system.program), limits);
-    if (violatedAssumption === undefined) return new RunModel(system, plan);
+    if (violatedAssumption === undefined) return new RunModel(system, plan, requirements);
     throw new UsageError(
       'spec',
       `Assumption ${violatedAssumption.module}.tla:${violatedAssumption.line} is false`,
@@ -178,7 +180,7 @@ export class RunModel {
     next: State,
     changedBits?: number,
   ): Requirement | undefined {
-    const { required } = this.plan.model;
+    const { required } = this;
     if (required.length === 0) return undefined;
     this.system.program.setStep(current, next);
     return required.find((each, i) => {

@@ -4,7 +4,12 @@
  */
 import { gapsOfLints } from '../check/lint/formulaLints.ts';
 import { staticLints } from '../check/lint/staticLints.ts';
+import { boundsOf } from '../check/modelFindings.ts';
+import type { Values } from '../recording/recording.ts';
+import { canonicalText, ValueTable } from '../value/table.ts';
+import { ValueError } from '../value/valueError.ts';
 import { gap, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
+import { cfgWithConstants } from './loadModel.ts';
 import type { CoverageCounter } from './traceCoverage.ts';
 import type { TracePlan } from './tracePlan.ts';
 import type { ValidateOptions, ValidationTarget } from './validateTraces.ts';
@@ -14,6 +19,15 @@ interface SpecFindingsInput {
   readonly plan: TracePlan;
   readonly counter: CoverageCounter;
   readonly options: ValidateOptions;
+  /** The constants that each run's header gives. */
+  readonly constants: readonly Values[];
+}
+
+/** The constants under which the runs were checked, if they are the same for all. */
+export function commonBounds({ plan, constants }: SpecFindingsInput): string | undefined {
+  const cfg = { ...plan.model.cfg, constraints: [], actionConstraints: [] };
+  const [first, ...others] = constants.map((each) => boundsOf(cfgWithConstants(cfg, each)));
+  return first && others.every((each) => each === first) ? first : undefined;
 }
 
 export function specFindings(input: SpecFindingsInput): Findings {
@@ -23,10 +37,12 @@ export function specFindings(input: SpecFindingsInput): Findings {
     claims: parts.flatMap(({ claims }) =>
       claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),
     ),
-    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input)].map((each) => ({
-      ...each,
-      subject,
-    })),
+    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input), ...constantGaps(input)].map(
+      (each) => ({
+        ...each,
+        subject,
+      }),
+    ),
   };
 }
 
@@ -108,6 +124,27 @@ function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInpu
     })),
     gaps: [...unmatchedGaps, ...silentGaps],
   };
+}
+
+/** A header is expected to name a run's participants, but a limit there replaces the one under test. */
+function constantGaps({ target, plan, constants }: SpecFindingsInput): Gap[] {
+  const table = new ValueTable();
+  const gaps = new Map<string, Gap>();
+  for (const [name, value] of constants.flatMap((each) => [...each])) {
+    const inCfg = plan.model.cfg.constants.findLast((each) => each.name === name);
+    if (typeof value === 'object' || inCfg?.kind !== '=' || gaps.has(name)) continue;
+    try {
+      if (table.parse(inCfg.value) === table.intern(value)) continue;
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+    }
+    const text = `a header sets ${name} to ${canonicalText(value)}, but the cfg to ${inCfg.value}`;
+    // Such a binding describes a program whose runs have their own constants.
+    const isExpected = target.binding !== undefined && !('actions' in target.binding);
+    const accepted = 'the binding leaves the constants to its recordings';
+    gaps.set(name, gap('overridden-constant', text, { name, ...(isExpected && { accepted }) }));
+  }
+  return [...gaps.values()];
 }
 
 export function ignoredActionsOf(binding: ValidationTarget['binding']): readonly string[] {

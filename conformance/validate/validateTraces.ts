@@ -32,7 +32,7 @@ import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
 import { readTraces } from './readTraces.ts';
 import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
-import { ignoredActionsOf, specFindings } from './specFindings.ts';
+import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
 import { argumentTexts, TracePlan, unrecordedVariables, type TraceRules } from './tracePlan.ts';
 import {
@@ -368,7 +368,7 @@ async function runValidators(
   const gaps = remarksByTrace.flatMap((each) => each.gaps);
   return {
     ...describeFindings(
-      { target, plan, counter, options },
+      { target, plan, counter, options, constants: recorded.map((each) => each.constants) },
       { traces, knownBad: negativeControls, gaps },
     ),
     traces,
@@ -402,7 +402,10 @@ function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
   if (!isMatched && rejection === undefined && doubtful.length === 0)
     doubtful.push(...doubtGaps(name, { unfinished: [`${name}: the search was stopped`] }));
   const reordered = isMatched ? reorderedLines(planned.events.map(({ event }) => event)) : [];
-  return { notes, gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered])] };
+  return {
+    notes,
+    gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered, ...(result.gaps ?? [])])],
+  };
 }
 
 export const namedAfter = (name: string, gaps: readonly Gap[]): Gap[] =>
@@ -456,8 +459,11 @@ export function describeFindings(
   const { problems, ...ofTraces } = traceFindings({ ...matched, subject: target.files.name });
   // Runs that were cut short leave most of the spec uncovered, which needs no second explanation.
   const isComplete = problems.length === 0 && !matched.traces.some(({ rejection }) => rejection);
+  const findings = mergeFindings(isComplete ? [ofTraces, specFindings(input)] : [ofTraces]);
+  const bounds = commonBounds(input);
   return {
-    ...mergeFindings(isComplete ? [ofTraces, specFindings(input)] : [ofTraces]),
+    ...findings,
+    ...(bounds && { claims: findings.claims.map((claim) => ({ ...claim, bounds })) }),
     problems,
     ...describeModel(target, plan),
     coverage: counter.coverage(),

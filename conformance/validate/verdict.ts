@@ -27,6 +27,8 @@ export interface TraceResult {
   readonly note?: string;
   /** Why the search of this trace's corrupted copy was not complete. */
   readonly controlNote?: string;
+  /** What the trace's acceptance relies on. */
+  readonly gaps?: readonly Gap[];
   readonly rejection?: Rejection;
   readonly prefix?: RejectedRun['prefix'];
   /** Why the trace has no verdict. */

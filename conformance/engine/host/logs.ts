@@ -10,6 +10,15 @@ interface Log {
   readonly entryAt: (index: number) => LogEntry;
 }
 
+/** Changes the scalars in an entry that `mostRead` has returned. */
+interface Corruption {
+  readonly entry: LogEntry;
+  /** Replaces the strings. */
+  readonly word: Value;
+  /** The index of the only field to change. Default: all fields. */
+  readonly field?: number | undefined;
+}
+
 export interface TruncatedNumber {
   readonly text: string;
   readonly value: number;
@@ -29,6 +38,7 @@ export class Logs {
   /** The entries of each log that has been instrumented. */
   readonly #watchedEntries: (readonly LogEntry[])[] = [];
   #readCounts: Map<LogEntry, number> | undefined;
+  #corruption: (Corruption & { isRead: boolean }) | undefined;
 
   add(file: string, sequence: Fcn, entryAt: Log['entryAt']): Fcn {
     if (sequence.values.length === 0) this.emptyFiles.push(file);
@@ -65,6 +75,35 @@ export class Logs {
     return [...counts].sort(([, a], [, b]) => a - b).at(-1)?.[0];
   }
 
+  /** Undefined if `evaluate` reads no part of the corrupted entry. */
+  withCorrupted<T>(change: Corruption, evaluate: () => T): T | undefined {
+    const corruption = (this.#corruption = { ...change, isRead: false });
+    try {
+      const result = evaluate();
+      return corruption.isRead ? result : undefined;
+    } finally {
+      this.#corruption = undefined;
+    }
+  }
+
+  /** The entry after one that `mostRead` has returned. */
+  entryAfter(entry: LogEntry): LogEntry | undefined {
+    const entries = this.#watchedEntries.find((each) => each.includes(entry))!;
+    return entries[entries.indexOf(entry) + 1];
+  }
+
+  #partsAsRead(entry: LogEntry, parts: readonly Value[]): readonly Value[] {
+    const corruption = this.#corruption;
+    if (corruption?.entry !== entry) return parts;
+    corruption.isRead = true;
+    return parts.map((part, index) => {
+      if (index !== (corruption.field ?? index)) return part;
+      if (typeof part === 'number') return part ^ 0x5555;
+      if (typeof part === 'boolean') return !part;
+      return part instanceof Fcn ? part : corruption.word;
+    });
+  }
+
   /**
    * Instruments the values in place, because the spec may have copied them into other sequences,
    * registers or variables. This happens only after the search, which it would slow down.
@@ -81,7 +120,9 @@ export class Logs {
       // The empty sequence is shared.
       if (values.length === 0) return;
       for (const part of values) watchParts(part, entry);
-      Object.defineProperty(value, 'values', { get: () => (count(entry), values) });
+      Object.defineProperty(value, 'values', {
+        get: () => (count(entry), this.#partsAsRead(entry, values)),
+      });
     };
     const items = sequence.values;
     for (const [index, item] of items.entries()) watchParts(item, entries[index]!);

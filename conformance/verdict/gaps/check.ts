@@ -111,7 +111,7 @@ export const checkGaps = {
   },
   'log-not-matched': {
     meaning: 'A trace spec passed without reading or matching a whole log.',
-    next: 'Check the path of the log, and add a POSTCONDITION that requires its end.',
+    next: 'Check the path of the log, and that a POSTCONDITION requires its very end.',
   },
   'tlc-only': {
     meaning:

@@ -10,12 +10,20 @@ export const validateGaps = {
     meaning: 'A mapping returned null for lines of a log, so they were not checked.',
     next: 'Check that none of those lines is a step of the spec.',
   },
+  'unread-value': {
+    meaning: 'A mapping gives the same events whether or not a value in the log agrees with them.',
+    next: 'Take each value whole from its line, and map every entry of a line.',
+  },
+  'overridden-constant': {
+    meaning: "A run was checked with a constant from its header, which differs from the cfg's.",
+    next: 'Remove the constant from the header, or give it the same value in the cfg.',
+  },
   'empty-recording': {
     meaning: 'One file of a run has a header, but no events.',
     next: 'Flush the recorder before the process ends, or omit the file of an idle process.',
   },
   'incomplete-event': {
-    meaning: 'An event lacks an argument or "changed", which other events of its action give.',
+    meaning: 'An event lacks an argument or "changed", which other events give.',
     next: 'Record it in every event. If nothing changed, write "changed": {}.',
   },
   'repeated-element': {
@@ -35,7 +43,7 @@ export const validateGaps = {
     next: 'Record every process, with begin and end or with heardFrom.',
   },
   'reordered-process': {
-    meaning: 'A run is accepted with lines of one process out of order, as their times overlap.',
+    meaning: 'A run is accepted in an order that relies on overlapping times within a process.',
     next: 'If the process is sequential, record times that do not overlap.',
   },
   'snapshot-start': {
@@ -43,7 +51,7 @@ export const validateGaps = {
     next: 'Record the run from its start.',
   },
   'unconstrained-event': {
-    meaning: 'An event names no action and no value, so it matches any step.',
+    meaning: 'An event names no action and no value, or a trace spec accepts it whatever it says.',
     next: 'Record the action or the changed variables of every event.',
   },
   'constant-state': {
@@ -75,7 +83,8 @@ export const validateGaps = {
     next: 'Make the view total, or make the spec faster to evaluate.',
   },
   'beyond-graph': {
-    meaning: "A recorded run leaves the model's graph, so the rest of it adds no coverage.",
+    meaning:
+      "A recorded run leaves the model's graph, so model checking says nothing about the rest.",
     next: 'Record runs within the constants and constraints of the model.',
   },
 } as const satisfies GapKindTable;

@@ -74,6 +74,8 @@ Roomy == Fits(1)
 Indexed == Init /\ [][Put \/ Drain \/ Check]_<<n, turns>>
 Ends == [](turns < Len(Events) => [](TLCGet("queue") > 0 \/ turns = Len(Events)))
 Lookup == Init /\ [][\E i \in DOMAIN Log : Log[i].n = n + 1 /\ Add(1)]_<<n, turns>>
+Lenient == Level <= Len(Log) /\ CASE Log[Level].op = "set" -> n' = Log[Level].n [] OTHER -> n' = n
+Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
 const logOf = (...values: number[]): string => values.map((n) => `{"n": ${n}}\n`).join('');
@@ -200,11 +202,31 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['INVARIANT Stop POSTCONDITION True', [1], []],
     ['CHECK_DEADLOCK FALSE', [1, 2, 9, 0], ['no step of the spec matches log:3']],
     ['CHECK_DEADLOCK FALSE', [1, 2, 0], []],
+    ['POSTCONDITION True', [1, 9], ['no step of the spec matches log:2']],
+    ['POSTCONDITION Accepted', [1, 1, 2], []],
   ])('names the events that a pass with %s leaves unchecked in %j', async (cfg, log, warnings) => {
     expect(await check(`${followLogCfg} ${cfg}`, logOf(...log))).toMatchObject({
       exitCode: 0,
       warnings: warnings.map((text) => expect.stringContaining(text)),
     });
+  });
+
+  it('names the last line of a log if the spec stops before it', async () => {
+    const cfg = 'ACTION_CONSTRAINT Short Logged VIEW View POSTCONDITION True';
+    const { warnings } = await check(cfg, logOf(1, 2, 9));
+    expect(warnings).toEqual([expect.stringContaining('log:3')]);
+  });
+
+  it.each([
+    ['set', []],
+    ['Set', ['unconstrained-event']],
+  ])('has a gap only if an OTHER arm skips the event %s', async (op, expected) => {
+    const { exitCode, gaps = [] } = await check(
+      'ACTION_CONSTRAINT Lenient VIEW View POSTCONDITION Accepted',
+      `{"op": "set", "n": 1}\n{"op": "${op}", "n": 1}\n{"op": "set", "n": 2}\n`,
+    );
+    const ids = gaps.map(({ id }) => id).filter((id) => id === 'unconstrained-event');
+    expect([exitCode, ids]).toEqual([0, expected]);
   });
 
   it('converts numbers as TLC does, but does not pass with them', async () => {

@@ -47,6 +47,40 @@ describe('a mapping', () => {
     expect(trace.notes).toEqual(['log: the mapping returned nothing for 2 of 4 lines']);
   });
 
+  const openGapLines = ({ gaps = [] }: MergedTrace): string[] =>
+    gaps.flatMap(({ id, location, accepted }) => (accepted ? [] : `${id} ${location?.line}`));
+  const reading = (value: string): string =>
+    `let sum = 0; export default (t) => ({ action: 'A', changed: { n: ${value} } })`;
+  const lastNumber = String.raw`Number(/-?\d+$/.exec(t)[0])`;
+
+  it.each([
+    ['one digit', 'set 1\nset 20', String.raw`Number(/\d/.exec(t)[0])`, 2],
+    ['no sign', 'set 1\nset -2', `Math.abs(${lastNumber})`, 2],
+    ['its own count', 'inc n=5\ninc n=6', '++sum', 1],
+    ['a fixed name', 'ann took it\nbob took it', '"ann"', 2],
+    ['a string as a boolean', 'on=true\non=false', 'Boolean(t.slice(3))', 2],
+    ['part of a batch', '[{"v":1}]\n[{"v":2},{"v":3}]', 'JSON.parse(t)[0].v', 2],
+    ['all but a counter', '1 set 1\n2 set 7\n3 set 2', lastNumber, undefined],
+    ['a sum of the values', 'add 1\nadd 2', `(sum += ${lastNumber})`, undefined],
+    ['one of two records', '{"old":{"n":0},"new":{"n":1}}', 'JSON.parse(t).new.n', undefined],
+  ])('that reads %s has a gap only if it loses a value', async (_, log, value, line) => {
+    const trace = await traceOf(log, reading(value));
+    expect(openGapLines(trace)).toEqual(line ? [`unread-value ${line}`] : []);
+  });
+
+  it.each([
+    ['held', []],
+    ['[]', ['skipped-lines 3']],
+  ])('that is one line behind and ends with %s has the gaps %j', async (rest, expected) => {
+    const trace = await traceOf(
+      'A\nB\nC\n',
+      `let held = [];
+      export default (action, { line }) => held.splice(0, 1, { action, line });
+      export const end = () => ${rest};`,
+    );
+    expect(openGapLines(trace)).toEqual(expected);
+  });
+
   it('collects header fields until the first event', async () => {
     const log = '{"header":{"state":{"y":{"#set":[1]}},"snapshot":true}}\n{"action":"A"}\n';
     const header = '{ state: { x: new Map([[1n, new Set([2])]]) }, constants: { N: 3 } }';

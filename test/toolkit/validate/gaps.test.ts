@@ -29,23 +29,32 @@ const cache = new Cache({ folder: recordings.path('cache') });
 writeFileSync(
   recordings.path('Held.tla'),
   `---- MODULE Held ----
+CONSTANT Spare
 VARIABLE holder
 Init == holder = "nobody"
 Take(c) == holder = "nobody" /\\ holder' = c
 Release == holder # "nobody" /\\ holder' = "nobody"
 Next == (\\E c \\in {"ann", "bob"} : Take(c)) \\/ Release
+NotBob == holder # "bob"
 Known == holder \\in {"nobody", "ann", "bob"}
 ====
 `,
 );
-writeFileSync(recordings.path('Held.cfg'), 'INIT Init\nNEXT Next\nINVARIANT Known\n');
+const cfgText = 'INIT Init NEXT Next INVARIANT Known CONSTANT Spare = 2';
+writeFileSync(recordings.path('Held.cfg'), cfgText);
+writeFileSync(recordings.path('Bounded.cfg'), `${cfgText} CONSTRAINT NotBob`);
 
 async function validate(
   paths: readonly string[],
-  { silent = [], ...options }: ValidateOptions & { silent?: string[] } = {},
+  {
+    silent = [],
+    cfg = 'Held.cfg',
+    ...options
+  }: ValidateOptions & { silent?: string[]; cfg?: string } = {},
 ): Promise<ValidateOutcome> {
   const files = await specFiles({ spec: recordings.path('Held.tla'), from });
-  return validateTraces({ files, silent }, paths, { from, cache, ...options });
+  const target = { files: { ...files, cfg: recordings.path(cfg) }, silent };
+  return validateTraces(target, paths, { from, cache, ...options });
 }
 
 const run = (...lines: Line[]): string[] => [recordings.write('run', [header, ...lines])];
@@ -59,13 +68,17 @@ it.each([
   ['10:02 health check passed', false],
   ['10:02 bob Acquired it', true],
   ['10:02 ann acquired it', true],
+  ['10:02 bob acquired it -1', true],
+  ['10:02 bob pinged it', false],
 ])('decides whether skipping "%s" is suspect', (text, isSuspect) => {
   const lines = new SkippedLines();
   lines.noteMapped('10:01 ann acquired it');
   lines.noteSkipped(text, 2);
-  expect(lines.gaps('log', false).map(({ accepted }) => accepted === undefined)).toEqual([
-    isSuspect,
-  ]);
+  expect(
+    lines
+      .gaps('log', 'missing', () => new Set(['ann', 'bob']))
+      .map(({ accepted }) => accepted === undefined),
+  ).toEqual([isSuspect]);
 });
 
 it.each<[TlaValue, boolean]>([
@@ -99,9 +112,19 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     ['unchecked-action', [take]],
     ['ignored-field', [{ ...take, holder: 'bob' }, release]],
     ['unrecorded-variable', [{ action: 'Take', args: { c: 'ann' } }, { action: 'Release' }]],
-    ['unrecorded-argument', [{ action: 'Take' }, release]],
+    ['unrecorded-argument', [{ action: 'Take', partial: true }, release]],
     ['incomplete-event', [take, release, { ...take, args: {} }]],
     ['incomplete-event', [take, release, take, { action: 'Release' }]],
+    ['incomplete-event', [take, { action: 'Release' }]],
+    [
+      'reordered-process',
+      [
+        { ...take, process: 'a', begin: 10, end: 11 },
+        { ...release, process: 'a', begin: 40, end: 41 },
+        { ...take, process: 'b', begin: 20, end: 60 },
+        { ...release, process: 'b', begin: 30, end: 70 },
+      ],
+    ],
     [
       'mixed-clocks',
       [
@@ -127,6 +150,34 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     const outcome = await validate(run(...lines), { silent });
     expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
     expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  });
+
+  it.each([
+    [2, []],
+    [5, ['overridden-constant']],
+  ])('names the constant %d of its header as its bounds', async (Spare, expected) => {
+    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+    const outcome = await validate([file]);
+    expect([outcome.claims[0]!.bounds, openGaps(outcome)]).toEqual([`Spare = ${Spare}`, expected]);
+  });
+
+  it.each([
+    ['ann', []],
+    ['bob', [['beyond-graph', 4]]],
+  ])('has a gap only if %s takes it beyond a constraint', async (c, expected) => {
+    const files = run(take, release, { ...take, args: { c }, changed: { holder: c } });
+    const { gaps } = await validate(files, { cfg: 'Bounded.cfg' });
+    expect(gaps.map(({ id, location }) => [id, location?.line])).toEqual(expected);
+  });
+
+  it.each([
+    [1, []],
+    [0, ['unordered-processes']],
+  ])('has a gap only if no event has the clock %d that it heard', async (p0, expected) => {
+    const files = [take, { ...release, clock: 2, heardFrom: { p0 } }].map((line, i) =>
+      recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
+    );
+    expect(openGaps(await validate(files, { merge: true }))).toEqual(expected);
   });
 
   it('has a gap if nothing orders its files', async () => {
