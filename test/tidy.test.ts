@@ -3,7 +3,7 @@
  * rule catches.
  */
 import { fileURLToPath } from 'node:url';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadConfig } from '../conformance/config.ts';
@@ -91,6 +91,9 @@ describe('recorded graphs', () => {
     const { models } = await loadProject(config, transpiled);
     const recorded = models.filter(isRecorded);
     expect(recorded.length).toBeGreaterThan(0);
+    // `npm run record` updates no other graph, so one that is left over would become stale.
+    const leftOver = models.filter((each) => !isRecorded(each) && existsSync(recordingPath(each)));
+    expect(leftOver.map(({ name }) => name)).toEqual([]);
     let total = 0;
     for (const model of recorded) {
       const bytes = readFileSync(recordingPath(model));
