@@ -24,6 +24,8 @@ export interface RunSetup {
   readonly rules: Rules | undefined;
   readonly waivers: ReadonlySet<string>;
   readonly constantFields?: ConstantFields;
+  /** Replaces the values of the writes, which are otherwise 1, 2, 3 and so on. */
+  readonly renameValue?: (value: number) => number;
 }
 
 export type CallCounts = Record<'write' | 'read', number>;
@@ -54,6 +56,8 @@ export class ClusterRun {
   faultyEvents = Infinity;
   /** Whether the healing ran to its end, which another failure can prevent. */
   isProgressJudged = false;
+  /** The field that must converge by default, if `converge` omits it and the run left it unequal. */
+  unequalField: string | undefined;
   /** The calls that the check of the history depended on. Undefined if nothing was read. */
   historyCheck: (CallCounts & { readonly isDecided: boolean }) | undefined;
   /** The number of states and steps that the rules have judged. */
@@ -222,7 +226,8 @@ export class ClusterRun {
   private async submit(op: 'write' | 'read', node: string): Promise<boolean> {
     const { history } = this;
     const id = history.length;
-    const value = history.filter((each) => each.op === 'write').length + 1;
+    const ordinal = history.filter((each) => each.op === 'write').length + 1;
+    const value = this.setup.renameValue?.(ordinal) ?? ordinal;
     const invoke = 2 * this.decisions.length;
     history.push({
       process: id,

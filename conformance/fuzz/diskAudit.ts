@@ -22,6 +22,16 @@ function refersTo(value: unknown, targets: readonly unknown[], depth = 0): boole
   );
 }
 
+/** Returns undefined for plain data. An object with methods of its own may buffer its writes. */
+function describeStore(value: unknown): string | undefined {
+  const { name = 'Object' } =
+    (Object(value) as { constructor?: { name?: string } }).constructor ?? {};
+  if (Object(value) !== value || ArrayBuffer.isView(value)) return undefined;
+  if (!['Object', 'Array', 'Map', 'Set'].includes(name)) return `an instance of ${name}`;
+  const hasMethods = Object.values(value as object).some((each) => typeof each === 'function');
+  return hasMethods ? 'an object with methods' : undefined;
+}
+
 export class Disk extends Map<string, unknown> {
   readonly #audit: DiskAudit;
   /** The content of each value when it was last set, if that write was audited. */
@@ -51,7 +61,8 @@ export class DiskAudit {
   private crashes = 0;
   /** The keys that nodes save by setting them again, as opposed to those of an in-memory store. */
   private readonly rewrittenKeys = new Set<string>();
-  private readonly keysChangedInPlace = new Set<string>();
+  /** Each with a description of its value, if that is a store. */
+  private readonly keysChangedInPlace = new Map<string, string | undefined>();
   private readonly keysWithNode = new Set<string>();
   private hasStopWritten = false;
 
@@ -66,7 +77,7 @@ export class DiskAudit {
     if (disk.size === 0 || (this.stops += 1) > auditedStopsMax) return;
     for (const [key, value] of disk) {
       if (refersTo(value, volatile)) this.keysWithNode.add(key);
-      else if (disk.hasChangedInPlace(key)) this.keysChangedInPlace.add(key);
+      else if (disk.hasChangedInPlace(key)) this.keysChangedInPlace.set(key, describeStore(value));
     }
   }
 
@@ -84,12 +95,17 @@ export class DiskAudit {
         name,
       }),
     );
-    const unsavedGaps = [...this.keysChangedInPlace]
-      .filter((key) => this.rewrittenKeys.has(key))
-      .map((name) => {
+    const unsavedGaps = [...this.keysChangedInPlace].flatMap(([name, store]) => {
+      if (this.rewrittenKeys.has(name)) {
         const text = `nodes save ${name} with disk.set, but a change without it also reached the disk`;
         return gap('state-survives-crash', text, { name });
-      });
+      }
+      if (store === undefined) return [];
+      const text = `the disk holds ${store} under the key ${name}, so whatever that buffers or caches survived each crash`;
+      const next =
+        'Create the store in `start`, over plain data on the disk. If it keeps nothing volatile, accept this gap.';
+      return gap('state-survives-crash', text, { name, next });
+    });
     const stopGap = gap('state-survives-crash', '`stop` writes to the disk of a crashed node', {
       name: 'stop',
       next: 'Write to the disk in the handlers, because a real crash runs no code.',

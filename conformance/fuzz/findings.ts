@@ -255,7 +255,7 @@ class Accounting {
 
   private addProgress(): void {
     const { gaps, notChecked, converging, description } = this;
-    const { healedRuns } = this.totals;
+    const { healedRuns, unequalField } = this.totals;
     const name = 'progress';
     if (converging.length > 0 || description.write) {
       this.claim('property', name, healedRuns);
@@ -269,6 +269,10 @@ class Accounting {
       const text = `the nodes' final states were not compared: ${reason}`;
       if (description.write && description.nodes.length > 1 && this.result.failure === undefined)
         gaps.push(gap('no-convergence-check', text, { ...accepted }));
+    } else if (unequalField !== undefined && this.result.failure === undefined) {
+      const text = `runs ended with ${unequalField} unequal, because \`converge\` omits it`;
+      const next = `Add ${unequalField} to \`converge\`, which replaces the default.`;
+      gaps.push(gap('no-convergence-check', text, { name: unequalField, next }));
     }
     if (!description.write)
       notChecked.push({ name: 'service after healing', reason: 'the cluster has no client' });

@@ -27,7 +27,10 @@ const calmRoundsMin = 60;
 /** If progress is waived, healing only serves the other judges, and is not worth a long wait. */
 const waivedRoundsMax = 12;
 
-export function convergingFields({ converge }: Description, view: View): readonly string[] {
+export function convergingFields(
+  { converge }: Pick<Description, 'converge'>,
+  view: View,
+): readonly string[] {
   return converge ?? ['applied', 'commit'].filter((field) => field in view).slice(0, 1);
 }
 
@@ -71,6 +74,7 @@ class Healing {
       await this.deliverAll();
       if (this.isServed && this.hasConverged) {
         run.isProgressJudged = true;
+        run.unequalField = convergingFields({}, this.views[0]!).find((each) => !this.isEqual(each));
         return this.servedWrite;
       }
       for (const choice of timers) await this.run.takeIfPossible(choice);
@@ -108,10 +112,14 @@ class Healing {
     return this.views.map((view) => this.fields.map((field) => view[field] ?? null));
   }
 
-  /** The order of an object's keys does not matter. */
   private get areStatesEqual(): boolean {
-    const [first, ...others] = this.states;
-    return others.every((state) => isDeepStrictEqual(state, first));
+    return this.fields.every((field) => this.isEqual(field));
+  }
+
+  /** The order of an object's keys does not matter. */
+  private isEqual(field: string): boolean {
+    const [first, ...others] = this.views.map((view) => view[field] ?? null);
+    return others.every((value) => isDeepStrictEqual(value, first));
   }
 
   private get servedWrite(): ClientOperation | undefined {

@@ -15,6 +15,7 @@ import { Disk, DiskAudit } from './diskAudit.ts';
 import { descriptionSchema, NodeError, nodesMax, protocolVersion } from './protocol.ts';
 import type { ClientAnswer, Description, NodeRequest, Nodes } from './protocol.ts';
 import type { Reply, ResetRequest, SentMessage } from './protocol.ts';
+import { SharingAudit } from './sharingAudit.ts';
 
 export type AnyCluster = Cluster<unknown>;
 
@@ -48,6 +49,7 @@ export class LocalNodes implements Nodes {
   private hasTimePassed = false;
   private hasUsedDisk = false;
   private readonly diskAudit = new DiskAudit();
+  private readonly sharingAudit = new SharingAudit();
   private messages: unknown[] = [];
   private sent: SentMessage[] = [];
   private answers: ClientAnswer[] = [];
@@ -81,10 +83,16 @@ export class LocalNodes implements Nodes {
         );
       await this.limit.enforce('action', runtime.settle());
       if (this.uncaught !== undefined) throw this.uncaught.error;
+      if (answers.some((answer) => isPromise(answer.result)))
+        throw new UsageError(
+          'cluster',
+          `node ${request.node} answered a read with a promise`,
+          'Await the result before you pass it to reply.ok.',
+        );
       if (result === false && sent.length + answers.length === 0 && request.op !== 'deliver')
         return { skipped: true };
-      const view = runtime.enter(() => this.cluster.view(host.node), false);
-      host.view = copyView(view, host.view);
+      host.view = this.viewOf(host);
+      this.sharingAudit.noteEvent(this.isViewStale);
       return { view: host.view as Reply['view'], sent, answers };
     } catch (error) {
       if (error instanceof UsageError) throw error;
@@ -95,10 +103,10 @@ export class LocalNodes implements Nodes {
   }
 
   gaps(): Gap[] {
-    const gaps: Gap[] = [];
+    const gaps = this.sharingAudit.gaps();
     if (this.hasLeftTimers && !this.hasTimePassed)
       gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
-    if (this.hasUsedDisk && this.cluster.restarts === undefined)
+    if (this.hasUsedDisk && !this.description.restarts)
       gaps.push(gap('no-restarts', 'the nodes write to their disks, but never restart'));
     return this.cluster.restarts === true ? [...gaps, ...this.diskAudit.gaps()] : gaps;
   }
@@ -108,6 +116,17 @@ export class LocalNodes implements Nodes {
     this.limit.end();
     process.off('uncaughtException', this.onUncaught).off('unhandledRejection', this.onUncaught);
   }
+
+  /** Returns `host.view` itself if nothing has changed. */
+  private viewOf({ runtime, node, view }: Host): unknown {
+    const current = runtime.enter(() => this.cluster.view(node), false);
+    return copyView(current, view);
+  }
+
+  private readonly isViewStale = (turn: number): boolean => {
+    const host = [...this.hosts.values()][turn % this.hosts.size]!;
+    return this.viewOf(host) !== host.view;
+  };
 
   private readonly onUncaught = (error: unknown): void => {
     const runtime = currentEnvironment.getStore();
@@ -121,6 +140,7 @@ export class LocalNodes implements Nodes {
     await nextTurn();
     this.run = run;
     this.messages = [];
+    this.sharingAudit.startRun();
     this.nowMs = epochMs;
     this.starts = 0;
     this.uncaught = undefined;
@@ -173,15 +193,16 @@ export class LocalNodes implements Nodes {
         return true;
       }
       case 'deliver':
+        this.sharingAudit.noteDelivery(request.id, this.messages[request.id]);
         return cluster.receive(node, request.from, this.messages[request.id]);
       case 'timer':
         return this.timers.get(request.name)!(node);
       case 'fault':
         return cluster.faults![request.name]!(node);
       case 'write':
-        return cluster.write!(node, request.value, this.replyTo(host, request.id));
+        return cluster.write!(node, request.value, this.replyTo(host, request));
       case 'read':
-        return cluster.read!(node, this.replyTo(host, request.id));
+        return cluster.read!(node, this.replyTo(host, request));
       case 'reconnect':
         return void cluster.reconnect!(node, request.peer);
       case 'time':
@@ -193,15 +214,17 @@ export class LocalNodes implements Nodes {
   private send(host: Host, to: string, message: unknown): void {
     if (host.isStopped) return;
     const id = this.messages.push(message) - 1;
+    this.sharingAudit.noteSend(id, message);
     const text = this.run.detail
       ? inspect(message, { depth: 4, breakLength: Infinity, compact: true })
       : undefined;
     this.sent.push({ to, id, text });
   }
 
-  private replyTo(host: Host, id: number): ClientReply {
+  private replyTo(host: Host, { op, id }: { op: string; id: number }): ClientReply {
     const answer = (ok: boolean, result?: unknown): void => {
-      if (!host.isStopped) this.answers.push({ id, ok, result });
+      if (!host.isStopped)
+        this.answers.push({ id, ok, result: op === 'read' ? result : undefined });
     };
     return {
       ok: (result) => answer(true, Array.isArray(result) ? [...(result as number[])] : result),

@@ -7,6 +7,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { ClusterRun, type CallCounts, type RunSetup } from './clusterRun.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
+import { Probes } from './probes.ts';
 import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
 
 export interface SearchOptions {
@@ -37,6 +38,8 @@ export interface Totals {
   /** For each node, the reads that it accepted, and those that it answered in either way. */
   readonly readsByNode: ReadonlyMap<string, { accepted: number; answered: number }>;
   conflictingAnswers: number;
+  /** See `ClusterRun.unequalField`. */
+  unequalField?: string | undefined;
   readonly eventCounts: Record<string, number>;
   /** For each waiver, the number of runs in which it applied. */
   readonly waivedRuns: Map<string, number>;
@@ -55,6 +58,7 @@ const delayedSpeeds = [1, 4];
 export class Search {
   readonly guidance: Guidance;
   readonly totals: Totals;
+  readonly probes: Probes;
   /** Describes the first run that did not repeat. */
   nondeterminism: string | undefined;
   /** The events of saved schedules that were left out. */
@@ -71,6 +75,7 @@ export class Search {
     this.random = new Random(options.seed ?? 1, options.shard?.index ?? 0);
     this.delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
     this.guidance = new Guidance(this.random);
+    this.probes = new Probes(setup);
     this.totals = {
       runs: 0,
       events: 0,
@@ -193,6 +198,8 @@ export class Search {
       reads.accepted += 1;
       if (status !== 'info') reads.answered += 1;
     }
+    totals.unequalField ??= run.unequalField;
+    this.probes.observe(run);
     totals.observations += run.observations;
     totals.conflictingAnswers += run.conflictingAnswers;
     for (const { take } of decisions) totals.eventCounts[choiceById.get(take)!.kind]! += 1;

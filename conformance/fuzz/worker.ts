@@ -1,4 +1,5 @@
 /** The worker thread that loads a cluster's file and fuzzes it. See fuzzInThread.ts. */
+import { repeatedKeyGaps } from '../model/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { createJobHandler } from '../model/workerJob.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
@@ -74,7 +75,11 @@ function watched(nodes: Nodes, { cells, fatal, path }: FuzzJob): Nodes {
       const subject = isReset ? 'the stop function of a node' : `node ${request.node}`;
       throw new NodeError(known.kind, `${subject} ${known.problem}`);
     },
-    gaps: () => [...(nodes.gaps?.() ?? []), ...shadowedSourceGaps(codeClosure(path))],
+    gaps: () => [
+      ...(nodes.gaps?.() ?? []),
+      ...shadowedSourceGaps(codeClosure(path)),
+      ...repeatedKeyGaps(path),
+    ],
     // After a fatal request, stopping the nodes might cost this thread too.
     close: () => (fatal.length > 0 ? Promise.resolve() : watch(() => nodes.close())),
   };

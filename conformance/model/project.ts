@@ -95,6 +95,8 @@ export interface SpecDirectory {
 export interface Project {
   readonly root: string;
   readonly directories: readonly SpecDirectory[];
+  /** The absolute paths of the config and of the manifests. */
+  readonly settingsFiles?: readonly string[];
   readonly gaps?: Config['gaps'];
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
@@ -166,6 +168,11 @@ export async function loadProject(
   return {
     root,
     directories: config.rooms.map((entry) => describeDirectory(root, entry, usedFiles, folders)),
+    settingsFiles: [
+      loadedConfig.path,
+      ...folders.map((folder) => join(folder, 'models.json')),
+      ...mutantManifests.map(({ path }) => path),
+    ],
     gaps: config.gaps,
     libraries,
     limits: { timeoutMs, memoryMb },

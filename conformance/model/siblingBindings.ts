@@ -14,6 +14,27 @@ const isSource = (name: string): boolean =>
  * functions take precedence over bindings of a running system.
  */
 export function findSiblingBindings(configuredPaths: readonly string[], spec: string): string[] {
+  const pureBindings = siblingsMatching(configuredPaths, [spec], /\bdefineBinding\b/);
+  return pureBindings.length > 0
+    ? pureBindings
+    : siblingsMatching(configuredPaths, [spec], /\bdefineRunningBinding\b/);
+}
+
+/** Finds the files beside these bindings that define one for any of the specs, and are not `used`. */
+export function unusedSiblingBindings(
+  configuredPaths: readonly string[],
+  specs: readonly string[],
+  used: readonly string[],
+): string[] {
+  return siblingsMatching(configuredPaths, specs, /\bdefine(Running)?Binding\s*[(<]/, used);
+}
+
+function siblingsMatching(
+  configuredPaths: readonly string[],
+  specs: readonly string[],
+  definition: RegExp,
+  excluded = configuredPaths,
+): string[] {
   const folders = [...new Set(configuredPaths.map((path) => dirname(path)))];
   const siblings = folders
     .flatMap((folder) =>
@@ -21,12 +42,9 @@ export function findSiblingBindings(configuredPaths: readonly string[], spec: st
         .filter(isSource)
         .map((name) => join(folder, name)),
     )
-    .filter((path) => !configuredPaths.includes(path));
-  const filesMatching = (definition: RegExp): string[] =>
-    siblings.filter((path) => {
-      const text = readFileSync(path, 'utf8');
-      return definition.test(text) && text.includes(spec);
-    });
-  const pureBindings = filesMatching(/\bdefineBinding\b/);
-  return pureBindings.length > 0 ? pureBindings : filesMatching(/\bdefineRunningBinding\b/);
+    .filter((path) => !excluded.includes(path));
+  return siblings.filter((path) => {
+    const text = readFileSync(path, 'utf8');
+    return definition.test(text) && specs.some((spec) => text.includes(spec));
+  });
 }

@@ -143,7 +143,7 @@ async function checkExhaustively(
       facts: checkResult,
       codeResults: codeRun?.result,
     }),
-    line: progressLine(report),
+    line: progressLine(report, task.model),
   };
 }
 
@@ -427,10 +427,11 @@ function buildModelReport(
   };
 }
 
-function progressLine(report: ModelReport): string {
+function progressLine(report: ModelReport, { row }: Model): string {
   const { verdict, distinct, edges, replayed, histories, cached } = report;
+  const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
   const parts = [
-    `${verdict}, ${distinct} states`,
+    `${isExpectedFailure ? 'violated as expected' : verdict}, ${distinct} states`,
     edges > 0 ? `${replayed} of ${edges} edges` : '',
     histories > 0 ? `${histories} histories` : '',
     cached ? 'cached' : '',
@@ -484,7 +485,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
   const guidedParts = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(
     Boolean,
   );
-  const line = isGuided ? guidedParts.join(', ') : progressLine(report);
+  const line = isGuided ? guidedParts.join(', ') : progressLine(report, model);
   return {
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),

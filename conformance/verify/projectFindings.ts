@@ -2,14 +2,16 @@
  * The claims and gaps that no single task can report: what the config asks for although no check
  * does it, and what the plan left out.
  */
-import { relative } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../model/project.ts';
 import { shadowedSourceGaps } from '../model/shadowedSources.ts';
+import { unusedSiblingBindings } from '../model/siblingBindings.ts';
 import { counted } from '../report/columns.ts';
 import { groupedBy } from '../report/conclusionText.ts';
 import { omittedChecksText } from '../report/protocolChecks.ts';
 import type { ModelReport, OmittedTier, VerifyReport } from '../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../runtime/tiers.ts';
+import { specClosure, type SpecClosure } from '../sources/specClosure.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../verdict/findings.ts';
 
 interface Run {
@@ -30,10 +32,13 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
   const usersOf = (uses: (model: Model) => boolean): Model[] => run.project.models.filter(uses);
   const code = [
     ...bindings.map((path) => ({
+      kind: 'binding',
       name: relative(run.project.root, path),
       users: usersOf(({ binding }) => binding?.path === path),
     })),
-    ...(exec === undefined ? [] : [{ name: exec, users: usersOf((model) => model.exec === exec) }]),
+    ...(exec === undefined
+      ? []
+      : [{ kind: 'adapter', name: exec, users: usersOf((model) => model.exec === exec) }]),
   ];
   const gaps = [
     ...(hasUnboundCode ? [gap('code-without-binding', 'its code was not run', { subject })] : []),
@@ -44,23 +49,68 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
       }),
     ),
     ...(unlistedMutants ? [gap('unlisted-mutants', 'mutants.json was not read', { subject })] : []),
+    ...unlistedBindingGaps(subject, run.project),
+    ...failingSpecGaps(subject, run.project),
   ];
   return mergeFindings([
-    ...code.map(({ name, users }) => bindingFindings({ name, subject, users }, run)),
+    ...code.map((each) => bindingFindings({ ...each, subject }, run)),
     { claims: [], gaps },
   ]);
 }
 
+/** The modules of a model that are in its own directory, and not in a library. */
+const ownModules = ({ module, closure }: Model): string[] =>
+  closure.files.filter((file) => dirname(file) === dirname(module));
+
+function unlistedBindingGaps(subject: string, { root, models, directories }: Project): Gap[] {
+  const specs = new Set(models.filter(({ room }) => room === subject).flatMap(ownModules));
+  const configured = directories.flatMap(({ bindings }) => bindings);
+  const imported = [...new Set(models.map(({ binding }) => binding))].flatMap(
+    (binding) => binding?.closure.files ?? [],
+  );
+  const names = [...specs].map((path) => basename(path));
+  return unusedSiblingBindings(configured, names, [...configured, ...imported])
+    .map((path) => relative(root, path))
+    .map((name) =>
+      gap('unlisted-binding', `${name} is not in the config, so it was not run`, { subject, name }),
+    );
+}
+
+/** Two checks are of the same spec if they share a module of their directory. */
+function failingSpecGaps(subject: string, { models, proofs, libraries }: Project): Gap[] {
+  const mustFail = ({ row }: Model): boolean => row.expect.verdict === 'violation';
+  const hasPassingCheck = (model: Model): boolean => {
+    const modules = ownModules(model);
+    const isOfSpec = ({ files }: SpecClosure): boolean =>
+      files.some((each) => modules.includes(each));
+    return (
+      models.some((other) => !mustFail(other) && isOfSpec(other.closure)) ||
+      proofs.some(({ module }) => isOfSpec(specClosure(module, libraries)))
+    );
+  };
+  return models
+    .filter((model) => model.room === subject && mustFail(model) && !hasPassingCheck(model))
+    .map(({ name }) => {
+      const text = `${name} is expected to fail, and no model of its spec has to pass`;
+      return gap('only-expected-violations', text, { subject, name });
+    });
+}
+
 /** The models that ran the code have claims of their own, so this reports only the lack of any. */
 function bindingFindings(
-  { name, subject, users }: { name: string; subject: string; users: readonly Model[] },
+  {
+    kind,
+    name,
+    subject,
+    users,
+  }: { kind: string; name: string; subject: string; users: readonly Model[] },
   { project, models, tier }: Run,
 ): Findings {
   const reports = models.filter((report) => users.some((model) => model.name === report.name));
   const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelReport): boolean =>
     verdict === 'ok' && replayed + behaviours + (guided?.steps ?? 0) === 0;
   if (reports.length === users.length && reports.every(passedWithoutCode)) {
-    const text = `the binding ${name} was never run: no model replays it`;
+    const text = `the ${kind} ${name} was never run: no model replays it`;
     const isDisplaced =
       users.length === 0 &&
       project.directories.some(({ room, exec }) => room === subject && exec === name) &&
@@ -71,7 +121,7 @@ function bindingFindings(
     return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name, ...advice })] };
   }
   const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
-  const text = `the binding ${name} was not run: all of its models are in the long tier`;
+  const text = `the ${kind} ${name} was not run: all of its models are in the long tier`;
   if (isLongOnly)
     return { claims: [], gaps: [gap('binding-in-long-tier', text, { subject, name })] };
   const binding = users[0]?.binding;

@@ -4,6 +4,7 @@
  */
 import { gapsOfAllModels } from '../check/sharedGaps.ts';
 import type { Project } from '../model/project.ts';
+import { repeatedKeyGaps } from '../model/repeatedKeys.ts';
 import type { TaskError } from '../model/runContext.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import { fuzzProblems } from '../report/fuzzText.ts';
@@ -62,6 +63,7 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
     ),
     ...actionFindings(run),
     ...directories.map((directory) => directoryFindings(directory, run)),
+    { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
     ...nothingRanFindings(checksOf(run)),
     { claims: [], gaps: skipGaps(run.skipped, run.omitted), isInterrupted: interrupted },
   ];

@@ -7,6 +7,7 @@ import { fuzzText } from '../report/fuzzText.ts';
 import type { FuzzReport } from '../report/schemas/fuzzReport.ts';
 import { terminalText } from '../report/terminalText.ts';
 import { ConformanceError } from './conformanceError.ts';
+import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 
 /**
@@ -19,7 +20,8 @@ export async function checkCluster<Node, Message>(
 ): Promise<FuzzReport> {
   const from = resolve(dirname(testFile()), options.from ?? '.');
   const isSource = 'file' in cluster || 'exec' in cluster || 'cluster' in cluster;
-  const report = await fuzzCluster(isSource ? cluster : { cluster }, { ...options, from });
+  const search = fuzzCluster(isSource ? cluster : { cluster }, { ...options, from });
+  const report = await requireAwait('checkCluster', search);
   if (report.verdict !== 'ok') throw new ConformanceError(fuzzText(report).trimEnd());
   const gaps = terminalText(gapsText(report));
   if (gaps !== '') process.stderr.write(`${report.cluster}:\n${gaps}`);

@@ -11,11 +11,13 @@ import type { Operation } from '../history/operation.ts';
 import { withModelFindings } from '../replay/findings.ts';
 import { GraphSystem } from '../system/graphSystem.ts';
 import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
+import { gap, type Findings } from '../verdict/findings.ts';
 import { assertConcluded, gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayInThisThread, suiteSettings } from './replayTests.ts';
+import { afterTestPasses, requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
 
@@ -138,19 +140,35 @@ function toBeLinearizable(
     throw new ConformanceError('the history has no operations: nothing was checked');
   const result = checkLinearizable(history, historyModelOf(model), { gaps: {} });
   if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
-  if (result.verdict === 'ok' && result.gaps.length > 0 && !this.isNot) {
-    // This matcher is synchronous, but reading the project's policy is not.
-    const from = testFile();
-    const title = `a history of ${history.length} operations`;
-    const check = async (): Promise<void> =>
-      void assertConcluded(title, result, await gapPolicyOf(from));
-    if (!afterTestPasses(this, check)) assertConcluded(title, result, {});
-  }
+  if (result.verdict === 'ok' && result.gaps.length > 0 && !this.isNot)
+    concludeAfterTest(this, `a history of ${history.length} operations`, result);
   const negatedMessage = `the history of ${history.length} operations is linearizable, and should not be`;
   return matcherResult(result.verdict === 'ok' ? undefined : historyText(result), negatedMessage);
 }
 
+/** For a synchronous matcher, which cannot wait for the project's policy to be read. */
+function concludeAfterTest({ task }: MatcherState, title: string, findings: Findings): void {
+  const from = testFile();
+  const check = async (): Promise<void> =>
+    void assertConcluded(title, findings, await gapPolicyOf(from));
+  if (task === undefined || !afterTestPasses(check, task)) assertConcluded(title, findings, {});
+}
+
+/** A test may check many steps, and reports this gap once. */
+const testsWithUnnamedAction = new WeakSet<object>();
+
+function reportUnnamedAction(state: MatcherState, oracle: object, name: string): void {
+  const test = state.task ?? oracle;
+  if (testsWithUnnamedAction.has(test)) return;
+  testsWithUnnamedAction.add(test);
+  concludeAfterTest(state, 'toBeStepOf', {
+    claims: [{ kind: 'action', name, subject: 'toBeStepOf', evidence: 1, scope: 'sampled' }],
+    gaps: [gap('unnamed-action', `a step matched ${name}, but any other action would have passed`)],
+  });
+}
+
 function toBeStepOf(
+  this: MatcherState,
   received: unknown,
   oracle: StepOracle<unknown>,
   action?: string,
@@ -161,6 +179,7 @@ function toBeStepOf(
     throw new ConformanceError('toBeStepOf needs the result of createOracle');
   try {
     const matchedAction = oracle.step(received[0], received[1], action).action;
+    if (action === undefined && !this.isNot) reportUnnamedAction(this, oracle, matchedAction);
     const negatedMessage = `the step is ${matchedAction}, and should not be`;
     const wrongActionMessage = `the step is ${matchedAction}, not ${action}`;
     return matcherResult(
@@ -191,41 +210,13 @@ function asBinding(value: unknown, matcher: string): BindingUnderTest {
  */
 export function registerMatchers(): void {
   expect.extend({
-    toConform: requireAwait('toConform', toConform),
-    toBeBehaviorOf: requireAwait('toBeBehaviorOf', toBeBehaviorOf),
+    toConform(...args: Parameters<typeof toConform>) {
+      return requireAwait('toConform', toConform.apply(this, args), this.task);
+    },
+    toBeBehaviorOf(...args: Parameters<typeof toBeBehaviorOf>) {
+      return requireAwait('toBeBehaviorOf', toBeBehaviorOf.apply(this, args), this.task);
+    },
     toBeLinearizable,
     toBeStepOf,
   });
-}
-
-/** Returns false if the check cannot be scheduled. */
-function afterTestPasses({ task }: MatcherState, check: () => void | Promise<void>): boolean {
-  // Vitest cannot tell which of several concurrent tests called `expect`.
-  if (task === undefined || task.concurrent === true) return false;
-  try {
-    task.context.onTestFinished(() => (task.result?.state === 'pass' ? check() : undefined));
-    return true;
-  } catch {
-    // The matcher was called inside an `onTestFinished` hook, where Vitest does not accept further
-    // hooks.
-    return false;
-  }
-}
-
-/**
- * Wraps an asynchronous matcher so that a test fails if it ends before the matcher does. Otherwise,
- * a missing `await` would make anything pass.
- */
-export function requireAwait<A extends unknown[], R>(
-  name: string,
-  matcher: (this: MatcherState, ...args: A) => Promise<R>,
-): (this: MatcherState, ...args: A) => Promise<R> {
-  return function (...args) {
-    let isSettled = false;
-    afterTestPasses(this, () => {
-      if (!isSettled)
-        throw new ConformanceError(`the test ended before ${name} completed: await it`);
-    });
-    return matcher.apply(this, args).finally(() => (isSettled = true));
-  };
 }

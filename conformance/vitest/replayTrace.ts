@@ -23,6 +23,7 @@ import type { GapPolicy } from '../verdict/gapPolicy.ts';
 import { assertConcluded, gapPolicyOf } from './conclusion.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { assertPassed, replayInThisThread } from './replayTests.ts';
+import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 
 /** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
@@ -52,10 +53,18 @@ const timeoutMs = 120_000;
  * every step. `trace` is an ITF object, a saved schedule, or the path of either, relative to the
  * test file. If a schedule passes, other interleavings of its calls are tried too.
  */
-export async function replayTrace<S>(
+export function replayTrace<S>(
   code: Binding<S> | RunningBinding<S> | ExecProgram,
   trace: object | string,
-  { model, libraries = [], seed = 1 }: ReplayTraceOptions = {},
+  options: ReplayTraceOptions = {},
+): Promise<void> {
+  return requireAwait('replayTrace', runTrace(code, trace, options));
+}
+
+async function runTrace<S>(
+  code: Binding<S> | RunningBinding<S> | ExecProgram,
+  trace: object | string,
+  { model, libraries = [], seed = 1 }: ReplayTraceOptions,
 ): Promise<void> {
   const path = testFile();
   const from = dirname(path);

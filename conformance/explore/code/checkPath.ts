@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { specFiles } from '../../model/specFiles.ts';
 import { ConformanceError } from '../../vitest/conformanceError.ts';
 import type { ReplayTraceOptions } from '../../vitest/replayTrace.ts';
+import { requireAwait } from '../../vitest/requireAwait.ts';
 import { testFile } from '../../vitest/testFile.ts';
 import type { GivenStep, PathVerdict } from '../model/importedPath.ts';
 
@@ -10,10 +11,18 @@ import type { GivenStep, PathVerdict } from '../model/importedPath.ts';
  * file, and values are TLA+ text. If the spec rejects a state, the path is also followed by its
  * actions alone, so that an unrelated edit does not hide a violation. Liveness is not checked.
  */
-export async function checkPath(
+export function checkPath(
   spec: string,
   steps: readonly GivenStep[],
-  { model, libraries = [] }: Omit<ReplayTraceOptions, 'seed'> = {},
+  options: Omit<ReplayTraceOptions, 'seed'> = {},
+): Promise<PathVerdict> {
+  return requireAwait('checkPath', followPath(spec, steps, options));
+}
+
+async function followPath(
+  spec: string,
+  steps: readonly GivenStep[],
+  { model, libraries = [] }: Omit<ReplayTraceOptions, 'seed'>,
 ): Promise<PathVerdict> {
   if (steps.length === 0) throw new ConformanceError('the path is empty: nothing was checked');
   const { loadExplorerModel } = await import('../model/loadModel.ts');

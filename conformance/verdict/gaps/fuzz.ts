@@ -55,12 +55,25 @@ export const fuzzGaps = {
     next: 'Answer each call once.',
   },
   'no-convergence-check': {
-    meaning: 'A cluster has clients, but no field of its views must become equal on all nodes.',
+    meaning:
+      'A cluster has clients, but the state that they write need not become equal on all nodes.',
     next: 'Add `applied` or `commit` to the view, or name other fields in `converge`.',
   },
   'event-never-happened': {
     meaning: 'A timer, a fault or another kind of event of a cluster took place in no run.',
     next: 'Check that its handler does not always return false, or raise --steps.',
+  },
+  'event-without-effect': {
+    meaning: 'Runs were the same without a timer, a fault or the passing of time.',
+    next: 'Check that its handler calls the library, or show what it changes in the view.',
+  },
+  'sorted-values': {
+    meaning: 'A view or a read orders the writes by value, which would hide a wrong order.',
+    next: 'Report the values in the order in which the node applied them, without sorting.',
+  },
+  'shared-state': {
+    meaning: 'A message or a view changed by other means than an event of its node.',
+    next: 'Give each node its own objects and copies of messages. A handler that returns false must change nothing.',
   },
   'unfired-timers': {
     meaning:
@@ -68,11 +81,11 @@ export const fuzzGaps = {
     next: "Set `tickMs`, or call runtime.nextTimer() in one of the cluster's timers.",
   },
   'no-restarts': {
-    meaning: 'Nodes persist their state, but the cluster does not say whether they restart.',
-    next: 'Set `restarts` to true, or to false if recovery is not to be tested.',
+    meaning: 'Nodes persist their state, but never restart.',
+    next: 'Set `restarts` to true, or accept this gap if recovery is not to be tested.',
   },
   'state-survives-crash': {
-    meaning: 'A restarted node got state from its `disk` that a real crash would have lost.',
+    meaning: 'A restarted node got state from its `disk` that a real crash might have lost.',
     next: 'Put a copy of the persistent state on the disk, for example with structuredClone.',
   },
   'silent-node': {

@@ -87,4 +87,8 @@ export const validateGaps = {
       "A recorded run leaves the model's graph, so model checking says nothing about the rest.",
     next: 'Record runs within the constants and constraints of the model.',
   },
+  'unnamed-action': {
+    meaning: '`toBeStepOf` was given no action, so a step of the wrong action would pass.',
+    next: 'Pass the name of the action as the second argument.',
+  },
 } as const satisfies GapKindTable;

@@ -26,6 +26,19 @@ export const verifyGaps = {
     meaning: 'A model must fail, and the violation of any of several properties would do.',
     next: 'Name the `property` under `expect` in models.json.',
   },
+  'only-expected-violations': {
+    meaning: 'Every model of a spec must fail, so nothing shows that any of its properties holds.',
+    next: 'Remove `expect` from the model in models.json, or add a model that must pass.',
+  },
+  'unlisted-binding': {
+    meaning: 'A binding of a checked spec lies beside a configured one, but no check uses it.',
+    next: 'Give it a spec directory in bisim.config.ts, or move it to another directory.',
+  },
+  'repeated-key': {
+    meaning:
+      'An object in a config, a manifest or a cluster has a key twice. Only the last counts.',
+    next: 'Merge the two entries.',
+  },
   'code-without-binding': {
     meaning: 'A spec directory names its `code`, but nothing runs that code.',
     next: 'Give the directory a binding, an exec or a harness in bisim.config.ts.',

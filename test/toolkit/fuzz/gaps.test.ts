@@ -21,6 +21,25 @@ const keysOf = ({ gaps = [] }: FuzzReport): string[] =>
   gaps.map(({ id, name }) => (name === undefined ? id : `${id}:${name}`));
 const misnamedView = ({ applied }: Replica): Record<string, unknown> => ({ values: applied });
 
+class BufferedStore {
+  readonly buffer: number[] = [];
+}
+
+function withSharedCounter(): ToyCluster {
+  let shared = { beats: 0 };
+  const cluster = primaryBackup();
+  return {
+    ...cluster,
+    restarts: false,
+    start(context) {
+      if (context.name === 'a') shared = { beats: 0 };
+      return cluster.start(context);
+    },
+    timers: { ...cluster.timers, count: () => (shared.beats += 1) },
+    view: ({ applied }) => ({ applied, ...shared }),
+  };
+}
+
 it.each<[string, string, ToyCluster]>([
   ['reads are never answered', 'unanswered-operation:read', withFields({ read: () => true })],
   ['reads always fail', 'unanswered-operation:read', withFields({ read: (_, to) => to.fail() })],
@@ -39,6 +58,41 @@ it.each<[string, string, ToyCluster]>([
 it.each<[string, ToyCluster]>([
   ['no-rules', withFields({ view: ({ applied }) => ({ applied, size: applied.length }) })],
   ['no-restarts', without('restarts')],
+  ['no-restarts', withFields({ restarts: false })],
+  [
+    'no-convergence-check:applied',
+    withFields({ view: ({ applied }) => ({ applied, leader: 'a' }), converge: ['leader'] }),
+  ],
+  ['event-without-effect:fault compact', withFields({ faults: { compact: () => () => true } })],
+  ['event-without-effect:time', withFields({ tickMs: 100 })],
+  [
+    'sorted-values',
+    withFields({ view: ({ applied }) => ({ applied: applied.toSorted((a, b) => a - b) }) }),
+  ],
+  [
+    'shared-state:message',
+    withFields({
+      timers: {
+        heartbeat({ context, applied }) {
+          const list: number[] = [];
+          for (const peer of context.peers) context.send(peer, list);
+          list.push(...applied);
+        },
+      },
+    }),
+  ],
+  ['shared-state:view', withSharedCounter()],
+  [
+    'state-survives-crash:store',
+    withFields({
+      faults: {
+        buffer({ context: { disk } }) {
+          if (!disk.has('store')) disk.set('store', new BufferedStore());
+          (disk.get('store') as BufferedStore).buffer.push(1);
+        },
+      },
+    }),
+  ],
   ['no-convergence-check', withFields({ view: misnamedView })],
   ['no-history-check:linearizability', without('write')],
   [
@@ -87,6 +141,18 @@ it.each<[string, ToyCluster]>([
   const report = await run(cluster);
   expect(report.verdict).toBe('ok');
   expect(keysOf(report)).toContain(key);
+});
+
+it('counts an effect that shows only after a restart', async () => {
+  const cluster = withFields({
+    faults: { flush: ({ context, applied }) => void context.disk.set('list', applied) },
+  });
+  expect(keysOf(await run(cluster))).toEqual([]);
+});
+
+it('blames the adapter for a read that is answered with a promise', async () => {
+  const cluster = withFields({ read: (_, reply) => reply.ok(Promise.resolve([]) as never) });
+  await expect(run(cluster)).rejects.toMatchObject({ name: 'UsageError' });
 });
 
 it("applies the project's policy", async () => {

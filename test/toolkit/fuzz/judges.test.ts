@@ -208,6 +208,10 @@ describe('checkCluster', () => {
     expect(await checkCluster(primaryBackup(), { traces, gaps: {} })).toMatchObject({ runs: 1 });
   });
 
+  it.fails('fails a test that does not await it', () => {
+    void checkCluster({ exec: `${process.execPath} -e 0` }, small).catch(() => undefined);
+  });
+
   it('rejects an inconclusive result', async () => {
     const running = checkCluster(primaryBackup(), { steps: 1e9, timeoutMs: 100 });
     await expect(running).rejects.toThrow('the time limit of 0.1 s was exceeded');

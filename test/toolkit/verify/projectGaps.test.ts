@@ -75,4 +75,21 @@ describe.skipIf(!hasJava)('verify', () => {
     const { ids } = await verify({ rooms: [room] }, models, files);
     expect(ids).toContain('binding-model-not-replayed');
   });
+
+  it('lists an unused binding, and a spec that only has to fail', async () => {
+    const failing = {
+      model: 'Bad',
+      cfg: 'Bad.cfg',
+      mode: 'check',
+      expect: { verdict: 'violation' },
+    };
+    const files = {
+      'specs/Bad.tla':
+        "---- MODULE Bad ----\nVARIABLE x\nInit == x = 0\nNext == x' = 1\nZero == x = 0\n====",
+      'specs/Bad.cfg': 'INIT Init NEXT Next INVARIANT Zero',
+      'test/bad.ts': "defineBinding({ spec: 'specs/Bad.tla' });",
+    };
+    const { ids } = await verify({ rooms: [room] }, [toyModel, failing], files);
+    expect(ids).toEqual(expect.arrayContaining(['unlisted-binding', 'only-expected-violations']));
+  });
 });

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { nestedCfgs } from '../../../conformance/model/nestedCfgs.ts';
+import { repeatedKeyGaps } from '../../../conformance/model/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../../../conformance/model/shadowedSources.ts';
 import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
 import { ToyProject } from '../toyProject.ts';
@@ -10,6 +11,11 @@ const cfg = 'INIT Init\nNEXT Next\n';
 const project = new ToyProject({
   'lock.ts': '',
   'lock.js': '',
+  'keys.ts': `export default {
+    rooms: [{ specs: 'a' }, { specs: '{ specs: 1, specs: 2 }' }], // rooms: [],
+    seed: isLong ? seed : pick((seed: number, rooms: number) => 1),
+    "rooms": [],
+  };`,
   'compiled.ts': "import './lock.js';",
   'source.ts': "import './lock.ts';",
   'models/Top.cfg': cfg,
@@ -23,6 +29,12 @@ it('reports a compiled file only if it runs in place of its source', () => {
   const gapsOf = (entry: string) => shadowedSourceGaps(codeClosure(join(project.root, entry)));
   expect(gapsOf('compiled.ts')).toMatchObject([{ id: 'shadowed-source', name: 'lock.ts' }]);
   expect(gapsOf('source.ts')).toEqual([]);
+});
+
+it('finds a key only if one object has it twice', () => {
+  expect(repeatedKeyGaps(join(project.root, 'keys.ts'))).toMatchObject([
+    { id: 'repeated-key', name: 'rooms', location: { line: 4 } },
+  ]);
 });
 
 it('finds the cfgs of models in subdirectories that are not spec directories', () => {
