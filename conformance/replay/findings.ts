@@ -223,8 +223,11 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   }
   const { mode, allPhases, histories, schedules } = settings;
   const isPrescribed = mode === 'trace' || schedules !== undefined || histories !== undefined;
-  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1)
-    gaps.push(...conductGaps(run.conduct));
+  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1) {
+    const isNew = (found: Gap): boolean =>
+      !run.gaps.some(({ id, name }) => id === found.id && name === found.name);
+    gaps.push(...conductGaps(run.conduct).filter(isNew));
+  }
   if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && allPhases !== true) {
     const text = 'calls were not overlapped, so no race was looked for';
     const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];

@@ -18,6 +18,7 @@ import type { Trace } from '../graph/traces/simulation.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Goals } from '../system/goals.ts';
 import { gap } from '../verdict/findings.ts';
+import { auditBinding } from './audit/auditBinding.ts';
 import { type EdgeCoverage, sumByAction, unnamedAction } from './coverage.ts';
 import { capabilitiesOf, driverFor, rejectSimulationIfRefining } from './driver.ts';
 import type { CodeBinding, Driver, Probe } from './driver.ts';
@@ -323,7 +324,7 @@ function resultOf({ verdict, reason, paths, steps, diverged, ...run }: GraphRun)
 
 /**
  * Runs the strategies that the settings select, up to the first that fails, and then the negative
- * controls.
+ * controls and the audit of the binding.
  */
 export async function runStrategies(context: ReplayContext): Promise<ShardResult> {
   const { binding, options, settings, coverage } = context;
@@ -345,7 +346,8 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   }
   if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
     return sumResults(results);
-  return sumResults([...results, await negativeControlStrategy.run(context)]);
+  results.push(await negativeControlStrategy.run(context));
+  return sumResults([...results, { ...emptyResult, gaps: await auditBinding(context) }]);
 }
 
 /** The result of the search of schedules if it is turned off. An adapter never has one. */

@@ -6,6 +6,7 @@
  */
 import { type Context, createContext, runInContext } from 'node:vm';
 import { declarationOf, withDeclaration } from '../binding/declaration.ts';
+import { withLoadOf } from '../sources/loadModule.ts';
 import { TimeLimitError, timerMsMax, withWatchdog } from '../sources/watchdog.ts';
 import type { CodeBinding } from './driver.ts';
 
@@ -151,9 +152,6 @@ export function withActivity<B extends CodeBinding>(binding: B, cells: Int32Arra
     ...wrapFunctions(binding, bindingHookNames),
   };
   // Keeps the prototype, because the binding may be an instance of the user's own class.
-  return Object.assign(
-    Object.create(Object.getPrototypeOf(binding) as object) as B,
-    binding,
-    wrapped,
-  );
+  const copy = Object.create(Object.getPrototypeOf(binding) as object) as B;
+  return withLoadOf(binding, Object.assign(copy, binding, wrapped));
 }

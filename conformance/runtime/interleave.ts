@@ -62,11 +62,29 @@ export function interleave<T extends object>(
           : member;
       // Private fields work only if `this` is the store itself.
       const method = member.bind(target) as Method;
-      return methods?.includes(key) === false ? method : wrapper.paused({ name: key }, method);
+      return methods?.includes(key) === false
+        ? unlisted(host, key, method)
+        : wrapper.paused({ name: key }, method);
     },
   });
   wrappers.set(proxy, undefined);
+  wrappedStoreCount += 1;
   return proxy;
+}
+
+let wrappedStoreCount = 0;
+
+/** Reports an asynchronous method that `methods` omits, unless it hands out a wrapped client. */
+function unlisted(host: InterleaveHost, name: string, method: Method): Method {
+  return new Proxy(method, {
+    apply: (_method, _this, args: unknown[]) => {
+      const countBefore = wrappedStoreCount;
+      const result = method(...args);
+      if (isThenable(result) && wrappedStoreCount === countBefore)
+        host.noteUnpaused({ method: name, args, site: {} }, true);
+      return result;
+    },
+  });
 }
 
 /** A proxy must return the value of a frozen property as it is. */

@@ -144,7 +144,7 @@ function addPackage(importer: string, name: string, walk: Walk): void {
  * The toolkit reads nothing that would change a result. Its files are therefore trusted, as they
  * are when it is imported by its package name.
  */
-function isToolkit(path: string): boolean {
+export function isToolkit(path: string): boolean {
   return toolkitRoots.some((root) => path.startsWith(join(root, 'conformance') + sep));
 }
 

@@ -30,11 +30,33 @@ const loadMsDefault = 120_000;
 /** A short time limit is meant for the run itself, so loading always gets at least this long. */
 const loadMsMin = 10_000;
 
-const modulesByExport = new WeakMap<object, ModuleCache>();
+const loadByExport = new WeakMap<object, { entry: string; modules: ModuleCache }>();
 
 /** The real paths of the modules that the loader has evaluated for the module that exports `value`. */
 export function filesLoadedFor(value: object): string[] {
-  return Object.keys(modulesByExport.get(value) ?? {}).map((path) => resolve(path));
+  return [...(loadedModulesOf(value)?.exportsByFile.keys() ?? [])];
+}
+
+/** The real path of the module that exports `value`, and the exports of all modules of that load. */
+export function loadedModulesOf(
+  value: object,
+): { entry: string; exportsByFile: Map<string, unknown> } | undefined {
+  const load = loadByExport.get(value);
+  if (load === undefined) return undefined;
+  const exportsByFile = new Map(
+    Object.entries(load.modules).map(([path, module]) => [
+      resolve(path),
+      module.exports as unknown,
+    ]),
+  );
+  return { entry: load.entry, exportsByFile };
+}
+
+/** Makes a copy of an exported value belong to the same load. */
+export function withLoadOf<T extends object>(original: object, copy: T): T {
+  const load = loadByExport.get(original);
+  if (load !== undefined) loadByExport.set(copy, load);
+  return copy;
 }
 
 /**
@@ -75,8 +97,9 @@ export async function loadModule(
       ? withDefaultSignals(() => withWatchdog(load, watchOptions))
       : load();
     const exports = (await loading) as Record<string, unknown>;
+    const entry = realpathSync(path);
     for (const value of Object.values(exports ?? {})) {
-      if (typeof value === 'object' && value !== null) modulesByExport.set(value, modules);
+      if (typeof value === 'object' && value !== null) loadByExport.set(value, { entry, modules });
     }
     return exports;
   } catch (cause) {

@@ -34,7 +34,7 @@ export function noGreeting(
   error: AdapterError,
   protocolAdvice: string,
 ): UsageError {
-  const message = `no greeting from ${command}: ${error.message}\n${error.details}`.trimEnd();
+  const message = `no valid greeting from ${command}: ${error.message}\n${error.details}`.trimEnd();
   const next = error.isExit
     ? `Check that the program is installed and that the paths are correct, and read any output above. If it does run, check its greeting. ${protocolAdvice}`
     : protocolAdvice;

@@ -24,6 +24,7 @@ import type { Failure, FailureCount } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
+import { KeyAudit } from './keyAudit.ts';
 import { MemoPolicy } from './memoPolicy.ts';
 import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 
@@ -54,6 +55,7 @@ class PairReplay<S> {
   /** For each key of a state with private fields, the number of extra states that were expanded. */
   private readonly extraByKey = new Map<string, number>();
   private extraTotal = 0;
+  private readonly keyAudit = new KeyAudit();
   /**
    * Parallel arrays, indexed by pair: the node, the code state (until it is expanded), and the
    * parent and step by which the pair was reached.
@@ -94,7 +96,7 @@ class PairReplay<S> {
         this.expansion.expand(state, node, this.location);
     }
     onProgress?.(pairIndex, this.nodes.length);
-    return { pairs: pairIndex, reason, warning: this.warning };
+    return { pairs: pairIndex, reason, warning: this.warning ?? this.keyAudit.warning };
   }
 
   private readonly location: LazyLocation = () =>
@@ -125,6 +127,7 @@ class PairReplay<S> {
       this.context.reportException(new BindingCallError('key', error), undefined, this.location);
       return;
     }
+    if (this.context.binding.key !== undefined) this.keyAudit.add(key, state);
     if (!this.isNew(key, state)) return;
     if (this.isNodeReached[node] === 0) {
       this.isNodeReached[node] = 1;

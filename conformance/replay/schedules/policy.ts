@@ -34,7 +34,7 @@ export interface Traits {
   /** It has awaited something other than a pause or a virtual timer. */
   awaitsUnpaused: boolean;
   awaitsRealIo: boolean;
-  /** A method of a store's handle that it calls, and whose result cannot be paused. */
+  /** A method of a store or a handle that it calls, and whose result is not paused. */
   unpausedMethod?: string | undefined;
   /** A store method that it has called without waiting for the result. */
   unawaitedMethod?: string | undefined;
@@ -62,6 +62,9 @@ export class SchedulePolicy<S> {
   readonly keptApartByChoice = new Set<string>();
   /** The variables that a call changes outside its store calls. A fault may leave them behind. */
   readonly memoryColumns = new Set<number>();
+  /** Whether two calls were ever paused at once, and whether one had to wait for a paused one. */
+  hasInterleaved = false;
+  hasQueued = false;
   /** The shortest virtual time by which an action has advanced the clock. */
   tickMs = Infinity;
   /** Calls wait for something that the runtime does not control, such as a socket or a thread. */
@@ -69,7 +72,7 @@ export class SchedulePolicy<S> {
   readonly traitsByAction = new Map<string, Traits>();
   private readonly outcomesByLabel = new Map<number, number[]>();
   readonly excluded: ReadonlySet<string>;
-  private readonly callerParameters: readonly string[] | undefined;
+  readonly callerParameters: readonly string[] | undefined;
   /** The actions that have an edge to another state. */
   private writingActions: ReadonlySet<string> | undefined;
   private identities: ReadonlySet<number> | undefined;

@@ -68,8 +68,9 @@ export function uncontrolledGaps<S>({ context, driver }: ScheduleRunner<S>): Gap
     const { awaitsUnpaused, pauses, awaitsRealIo, unpausedMethod } = traits;
     if (policy.excluded.has(name)) return [];
     if (unpausedMethod !== undefined) {
-      const text = `${name} calls ${unpausedMethod}, whose lazy result cannot be paused`;
-      const next = 'Run the query inside an async method, and wrap that in `runtime.interleave`.';
+      const text = `${name} calls ${unpausedMethod}, which is neither paused nor made to fail`;
+      const next =
+        'List the method in `methods`. If it returns a lazy query, run that inside an async method of the store.';
       return gap('uncontrolled-await', text, { name, next });
     }
     const isUncontrolled = awaitsRealIo || (awaitsUnpaused && !pauses);
@@ -80,7 +81,7 @@ export function uncontrolledGaps<S>({ context, driver }: ScheduleRunner<S>): Gap
 /** The gaps of a search that ran to the end of its budget. */
 export function searchGaps<S>(runner: ScheduleRunner<S>, coverage: ScheduleCoverage): Gap[] {
   const { policy } = runner.context;
-  const gaps = [...uncontrolledGaps(runner), ...pairGaps(policy, coverage)];
+  const gaps = [...uncontrolledGaps(runner), ...pairGaps(policy, coverage), ...serialGaps(runner)];
   for (const [name, { unawaitedMethod }] of policy.traitsByAction) {
     if (unawaitedMethod === undefined) continue;
     const text = `${name} returns before its store call ${unawaitedMethod} has finished`;
@@ -91,6 +92,22 @@ export function searchGaps<S>(runner: ScheduleRunner<S>, coverage: ScheduleCover
     gaps.push(gap('faults-not-injected', 'no store call was made to fail', { ...accepted }));
   }
   return gaps;
+}
+
+/** The calls that only ever ran one after another, because of a declared caller or of a queue. */
+function serialGaps<S>({ context: { policy } }: ScheduleRunner<S>): Gap[] {
+  const mayRace = [...policy.traitsByAction.values()].some(({ awaits }) => awaits);
+  const gaps = (mayRace ? (policy.callerParameters ?? []) : []).map((name) =>
+    gap('calls-not-overlapped', `calls with the same ${name} were never overlapped`, {
+      name,
+      accepted: '`overlap.caller` says that calls with the same value never overlap',
+    }),
+  );
+  if (policy.hasInterleaved || !policy.hasQueued) return gaps;
+  const text = 'each call waited for the one before it, so their store calls never interleaved';
+  const next =
+    'Remove any queue from the binding. If the code has a lock in memory, give each caller its own instance.';
+  return [...gaps, gap('calls-not-overlapped', text, { next })];
 }
 
 /** Calls that await nothing cannot race, and two waits at once are only one wait. */

@@ -120,10 +120,21 @@ export class ScheduledRun<S> {
         if (call === undefined || call.held.length === 0) continue;
       }
       await ('call' in move ? runner.perform(move) : runner.settle());
+      if (!this.context.policy.hasInterleaved) this.noteInterleaving();
       if (this.options.watchedAction !== undefined) await this.watchMemory();
       if (runner.open.length === 0 && !(await this.judge())) return;
     }
     if (this.episode.calls.length > 0) await this.judge();
+  }
+
+  private noteInterleaving(): void {
+    const { policy } = this.context;
+    const { open } = this.runner;
+    const pausedCount = open.filter(({ held }) => held.length > 0).length;
+    const isQueued = (call: ScheduledCall): boolean =>
+      call.isWaiting && !call.hasPaused && policy.traitsOf(call.label).usesStore;
+    policy.hasInterleaved = pausedCount > 1;
+    policy.hasQueued ||= pausedCount === 1 && open.some(isQueued);
   }
 
   /** Whether further calls may begin. In real time, a blocked call could wake at any moment. */

@@ -31,8 +31,20 @@ export const replayGaps = {
       "The binding seems to refuse an action itself, so the code's own guard was not tested.",
     next: 'Call the code in every state, and let it refuse.',
   },
+  'discarded-result': {
+    meaning: 'The code crashed or returned several states, and replay did not get to see it.',
+    next: 'Catch only the errors that mean a refusal, and return every possible state.',
+  },
+  'uncalled-code': {
+    meaning: 'A binding imports a function that it never uses, and seems to do its work itself.',
+    next: 'Call the function from the binding, or remove the import.',
+  },
+  'unobserved-field': {
+    meaning: 'The code has a field with the name of a variable, but the binding never reads it.',
+    next: "Take the variable from the code's field in `view` or `observe`.",
+  },
   'shadowed-source': {
-    meaning: 'A JavaScript file ran in place of the TypeScript file beside it, and may be stale.',
+    meaning: 'A JavaScript file ran in place of its TypeScript source, and may be stale.',
     next: 'Delete the compiled file, or import the source with its extension.',
   },
   'repeated-elements': {
@@ -52,7 +64,7 @@ export const replayGaps = {
     next: 'Bind the ignored actions and expose the hidden variables, or shorten the trace.',
   },
   'indistinct-states': {
-    meaning: 'Code states that differ only in private fields may have been taken for one.',
+    meaning: 'Code states were taken for one, although they differ or have private fields.',
     next: 'Give the binding a `key` that distinguishes them.',
   },
   'memoized-steps': {

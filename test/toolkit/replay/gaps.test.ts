@@ -79,6 +79,15 @@ describe('pure code', () => {
     expect((await run(counter, { ...binding, choices })).gaps).toEqual(['guard-in-binding:Clear']);
   });
 
+  it.each([
+    [({ n }: State) => n, ['indistinct-states']],
+    [({ n, laps }: State) => `${n} ${laps ?? ''}`, []],
+  ])('has a gap only if its `key` merges different states (%#)', async (key, gaps) => {
+    const Clear = (s: State) => (s.n === 2 ? { n: 0, laps: 1 } : undefined);
+    const keyed = { ...binding, key, actions: { ...actions, Clear } };
+    expect((await run(counter, keyed)).gaps).toEqual(gaps);
+  });
+
   it('has a gap for the refusals that tours do not try', async () => {
     expect((await run(counter, binding, { mode: 'tours' })).gaps).toEqual(['unchecked-refusals']);
   });
@@ -300,6 +309,24 @@ describe('overlapping calls', () => {
     };
     const { gaps } = await search(wrapped, atomically, { actions }, 'tours');
     expect(gaps).toEqual(['guard-in-binding:Clear', 'calls-not-overlapped']);
+  });
+
+  it('report a method that `methods` omits', async () => {
+    const partly = (row: Row, runtime: Runtime) => {
+      const client = runtime.interleave(clientOf(row), { methods: ['swap'] });
+      return () => client;
+    };
+    expect((await search(partly, atomically)).gaps).toContain('uncontrolled-await:Add');
+  });
+
+  it('report a queue that hides a race', async () => {
+    const tails = new WeakMap<Client, Promise<unknown>>();
+    const queued: Change = (client, next) => {
+      const result = (tails.get(client) ?? Promise.resolve()).then(() => racily(client, next));
+      tails.set(client, Promise.allSettled([result]));
+      return result;
+    };
+    expect((await search(wrapped, queued)).gaps).toEqual(['calls-not-overlapped']);
   });
 
   it('report a swallowed failure of the store', async () => {

@@ -18,6 +18,10 @@ const project = new ToyProject({
   };`,
   'compiled.ts': "import './lock.js';",
   'source.ts': "import './lock.ts';",
+  'src/queue.ts': '',
+  'dist/queue.js': '',
+  'dist/vendor.js': '',
+  'built.ts': "import './dist/queue.js'; import './dist/vendor.js';",
   'models/Top.cfg': cfg,
   'models/more/Few.cfg': cfg,
   'models/more/setup.cfg': '[metadata]\n',
@@ -28,6 +32,7 @@ afterAll(() => project.remove());
 it('reports a compiled file only if it runs in place of its source', () => {
   const gapsOf = (entry: string) => shadowedSourceGaps(codeClosure(join(project.root, entry)));
   expect(gapsOf('compiled.ts')).toMatchObject([{ id: 'shadowed-source', name: 'lock.ts' }]);
+  expect(gapsOf('built.ts')).toMatchObject([{ id: 'shadowed-source', name: 'queue.ts' }]);
   expect(gapsOf('source.ts')).toEqual([]);
 });
 
