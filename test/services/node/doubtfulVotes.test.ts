@@ -10,6 +10,7 @@ import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
 import type { PromiseMessage } from '../../../src/protocol/replication/state.ts';
 import { DoubtTracker } from '../../../src/services/node/hosting/doubtTracker.ts';
+import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 
 const ballotOf = (round: number, replica: string) => ({ epoch: 1, round, replica });
@@ -84,10 +85,25 @@ it('a candidate that is not in doubt counts the deferred promises once the last 
   expect(state().phase).toBe('leader');
 });
 
-it.each([
-  ['is not waited for', false, 'leader'],
-  ['is waited for again once it sends a message', true, 'candidate'],
-])('a member that was declared lost %s', (_, sendsMessage, phase) => {
+it.each<[string, GroupMessage | undefined, string]>([
+  ['is not waited for', undefined, 'leader'],
+  ['is waited for again once it asks', { type: 'question', from: 'a', number: 0 }, 'candidate'],
+  [
+    'is waited for again once it leads',
+    { type: 'commit', ballot: ballotOf(1, 'a'), slot: 0 },
+    'candidate',
+  ],
+  [
+    'is not waited for if its replacement copies the log',
+    { type: 'copyRequest', epoch: 0, chosenThrough: 0 },
+    'leader',
+  ],
+  [
+    'is not waited for if its replacement answers',
+    { type: 'answer', from: 'a-new', number: 0, hears: false },
+    'leader',
+  ],
+])('a member that was declared lost %s', (_, messageOfItsNode, phase) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
   const doubtTracker = new DoubtTracker({
     replicas: new Map([[1, replica]]),
@@ -96,7 +112,7 @@ it.each([
     onDoubtResolved: () => undefined,
   });
   doubtTracker.proceedWithout(1, ['a']);
-  if (sendsMessage) doubtTracker.intercept(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
+  if (messageOfItsNode) doubtTracker.intercept(1, messageOfItsNode, 'a', 0);
   doubtTracker.intercept(1 + doubtChannel, promise('b', 3, 0), 'b', 0);
   expect(state().phase).toBe(phase);
 });

@@ -95,6 +95,16 @@ function ballotToJoin(message: GroupMessage): Ballot | undefined {
 }
 
 /**
+ * The replica that sent a message, if the message shows it. Every message by which a member votes,
+ * campaigns or leads does.
+ */
+function senderOf(message: GroupMessage): string | undefined {
+  if (message.type === 'partial') return senderOf(message.message);
+  if ('from' in message && typeof message.from === 'string') return message.from;
+  return 'ballot' in message ? message.ballot.replica : undefined;
+}
+
+/**
  * Messages that a replica in doubt may handle, because they make no member rely on it: failure
  * detection, the end of a ballot, catching up with a later epoch (membership configuration), and
  * rebuilding lost items.
@@ -304,7 +314,7 @@ export class DoubtTracker {
    * promises. Returns false for any other message.
    */
   intercept(group: number, message: GroupMessage, node: string, nowMs: number): boolean {
-    if (this.#lostMembers.size > 0) this.#markAlive(group % doubtChannelOffset, node);
+    if (this.#lostMembers.size > 0) this.#markAlive(group % doubtChannelOffset, message, node);
     if (group >= doubtChannelOffset) {
       this.#receiveOnDoubtChannel(group - doubtChannelOffset, message, node, nowMs);
       return true;
@@ -321,13 +331,15 @@ export class DoubtTracker {
   }
 
   /**
-   * Revokes the declaration that a node's members are lost, because the node has sent a message.
-   * Such a member may accept entries that only one other member has.
+   * Revokes the declaration that a member is lost, if it has sent the message. Such a member may
+   * accept entries that only one other member has. A message from its node is not enough: a node
+   * that has lost its disk may be building the member's replacement.
    */
-  #markAlive(group: number, node: string): void {
+  #markAlive(group: number, message: GroupMessage, node: string): void {
+    const sender = senderOf(message);
     const lostMembers = this.#lostMembers
       .get(group)
-      ?.filter((member) => this.#options.nodeOf(group, member) !== node);
+      ?.filter((member) => member !== sender || this.#options.nodeOf(group, member) !== node);
     if (lostMembers?.length === 0) this.#lostMembers.delete(group);
     else if (lostMembers !== undefined) this.#lostMembers.set(group, lostMembers);
   }
