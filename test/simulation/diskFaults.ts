@@ -76,6 +76,21 @@ export function corruptFile(
   content.pending = [];
 }
 
+/** Overwrites the last records of the log, including the headers that name their groups. */
+export function garbleLogTail({ disk }: Machine, random: SeededRandom): void {
+  const name = [...disk.files.keys()]
+    .filter((each) => each.endsWith('.wal'))
+    .sort()
+    .at(-1);
+  const content = disk.files.get(name ?? '');
+  if (content === undefined) return;
+  const end = content.cached.findLastIndex((byte) => byte !== 0) + 1;
+  const start = Math.max(segmentHeaderBytes, end - random.between(100, 600));
+  if (start < end) random.bytes(end - start).copy(content.cached, start);
+  content.durable = Buffer.from(content.cached);
+  content.pending = [];
+}
+
 /** Starts damage that becomes visible only at the node's next start. */
 function damageSilently(
   region: SimulatedRegion,
@@ -185,21 +200,8 @@ export const diskFaults = {
   // A bit flips in a value of the item store.
   rotItems: (region, random, node) =>
     damageWhileDown(region, node, ({ itemEngine }) => itemEngine.corruptValue(random), 'items'),
-  /** The last records of the log are overwritten, including the headers that name their groups. */
   garbleTail: (region, random, node) =>
-    damageWhileDown(region, node, ({ disk }) => {
-      const name = [...disk.files.keys()]
-        .filter((each) => each.endsWith('.wal'))
-        .sort()
-        .at(-1);
-      const content = disk.files.get(name ?? '');
-      if (content === undefined) return;
-      const end = content.cached.findLastIndex((byte) => byte !== 0) + 1;
-      const start = Math.max(segmentHeaderBytes, end - random.between(100, 600));
-      if (start < end) random.bytes(end - start).copy(content.cached, start);
-      content.durable = Buffer.from(content.cached);
-      content.pending = [];
-    }),
+    damageWhileDown(region, node, (machine) => garbleLogTail(machine, random)),
   /** A misdirected write: a block of a file is also written at another offset. */
   misdirect: (region, random, node) =>
     damageWhileDown(region, node, (machine) => {

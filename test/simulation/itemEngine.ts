@@ -34,6 +34,20 @@ const journalBatchesMax = 64;
 
 const textOf = (key: Buffer): string => key.toString('latin1');
 
+function trackResources(level: MemoryLevel<Buffer, Buffer>): ReadonlySet<object> {
+  const resources = new Set<object>();
+  const [attach, detach] = [level.attachResource.bind(level), level.detachResource.bind(level)];
+  level.attachResource = (resource) => {
+    resources.add(resource);
+    attach(resource);
+  };
+  level.detachResource = (resource) => {
+    resources.delete(resource);
+    detach(resource);
+  };
+  return resources;
+}
+
 export class SimulatedItemEngine {
   /** Keys are stored as latin1 text, which sorts in the order of their bytes. */
   readonly #durable = new Map<string, Buffer>();
@@ -44,6 +58,9 @@ export class SimulatedItemEngine {
   readonly #undoLog: Map<string, Buffer | undefined>[] = [];
   /** The view of the running process. */
   #level: MemoryLevel<Buffer, Buffer> | undefined;
+
+  /** The snapshots and iterators that the running process has not closed. */
+  openResources: ReadonlySet<object> = new Set();
 
   /** Copies the store as the file system currently shows it, including unsynced changes. */
   copy(): SimulatedItemEngine {
@@ -155,6 +172,7 @@ export class SimulatedItemEngine {
     });
     await level.batch(operationsToWrite);
     this.#level = level;
+    this.openResources = trackResources(level);
     const write = async (change: Change, { sync = false }: WriteOptions = {}): Promise<void> => {
       await proc.wait(1 + random.exponential(state.times.cachedUs) + state.itemStallUs());
       state.beginOperation(true);

@@ -28,6 +28,8 @@ export class Machine {
   config: RegionConfig | undefined;
   proc: SimulatedProcess | undefined;
   node: StorageNode | undefined;
+  /** The number of periodic timers that the process had once its node had started. */
+  initialTimerCount = 0;
   /** The log that the current process has open. */
   log: Log | undefined;
   /** What the health check needs to know about the rest of the region. */

@@ -251,6 +251,8 @@ export class Network {
   readonly #dialledEnds = new WeakSet<ConnectionEnd>();
   /** The number of active cuts in each direction, keyed by `from to`. */
   readonly #cuts = new Map<string, number>();
+  /** The extra latency of slow directions, with the same keys. */
+  readonly #extraDelaysUs = new Map<string, number>();
   /** Machines that are powered off. They send no response at all, not even a refusal. */
   readonly poweredOffHosts = new Set<string>();
   readonly traps = new Traps();
@@ -277,6 +279,7 @@ export class Network {
       delayUs +
       this.#random.exponential(jitterUs) +
       (involvesControlPlane ? controlPlaneDelayUs : 0);
+    if (this.#extraDelaysUs.size > 0) delay += this.#extraDelaysUs.get(`${from} ${to}`) ?? 0;
     for (let backoffUs = retransmitUs; this.#random.chance(lost); backoffUs *= 2)
       delay += backoffUs;
     return delay;
@@ -291,6 +294,12 @@ export class Network {
     const direction = `${from} ${to}`;
     this.#cuts.set(direction, (this.#cuts.get(direction) ?? 0) + 1);
     return () => this.#cuts.set(direction, (this.#cuts.get(direction) ?? 0) - 1);
+  }
+
+  /** Slows one direction between two hosts, and returns a function that restores its latency. */
+  delay(from: string, to: string, extraUs: number): () => void {
+    this.#extraDelaysUs.set(`${from} ${to}`, extraUs);
+    return () => void this.#extraDelaysUs.delete(`${from} ${to}`);
   }
 
   /** Resets all connections of a host, as when a firewall loses its state. */

@@ -3,6 +3,7 @@
  * resent forever and that no lost message stays missing.
  */
 import type { Machine } from './machine.ts';
+import type { SimulatedRegion } from './simulatedRegion.ts';
 
 /**
  * Whether the leader knows that every member has the whole log, and every member knows that all of
@@ -16,5 +17,16 @@ export function isQuiescent(groupNumber: number, machines: readonly Machine[]): 
   return group.members.every((id) => {
     const commit = states.find((state) => state.group.id === id)?.commit;
     return commit === log.length && (id === group.id || acked[id] === log.length);
+  });
+}
+
+/** Whether every replica is a member in its group's latest epoch, so that none awaits retirement. */
+export function hasOnlyMembers({ groups, machines }: SimulatedRegion): boolean {
+  return groups.every((group) => {
+    const states = [...machines.values()].flatMap(
+      (machine) => machine.replica(group)?.stateWithoutLeases ?? [],
+    );
+    const [latest] = states.toSorted((a, b) => b.epoch - a.epoch);
+    return states.every(({ group: { id } }) => latest!.group.members.includes(id));
   });
 }

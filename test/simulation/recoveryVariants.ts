@@ -70,7 +70,7 @@ export const laggingLogReplica = (members: number, truncateAfterSlots: 1 | 4): V
 
 export const recoveryVariants: Readonly<Record<string, Variant>> = {
   'lost-items': { ...lostItems(3), held: true },
-  'lost-items-of-five': lostItems(5),
+  'lost-items-of-five': { ...lostItems(5), drills: ['copyAbortedMidway'] },
   'lost-items-of-seven': lostItems(7),
   'lost-items-in-splits': {
     ...lostItems(3),

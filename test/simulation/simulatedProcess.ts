@@ -38,6 +38,7 @@ export class SimulatedProcess {
   readonly clock: Clock;
   readonly #events: EventQueue;
   readonly #clocks: MachineClocks;
+  readonly #periodicTimers = new Set<() => void>();
   #callbackCount = 0;
   #hasExited = false;
   #isPaused = false;
@@ -58,7 +59,12 @@ export class SimulatedProcess {
           run();
         };
         timer = this.#timer(periodMs, repeat, true);
-        return { cancel: () => timer.cancel() };
+        this.#periodicTimers.add(repeat);
+        const cancel = (): void => {
+          this.#periodicTimers.delete(repeat);
+          timer.cancel();
+        };
+        return { cancel };
       },
       after: (delayMs, run) => this.#timer(Math.max(1, delayMs), run, delayMs > shortTimeoutMs),
       soon: (run) => void this.schedule(1 + random.below(loopDelayUsMax), run),
@@ -77,6 +83,10 @@ export class SimulatedProcess {
   /** The number of callbacks that have run in this process. */
   get callbackCount(): number {
     return this.#callbackCount;
+  }
+
+  get periodicTimerCount(): number {
+    return this.#periodicTimers.size;
   }
 
   get isPaused(): boolean {

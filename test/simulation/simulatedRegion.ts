@@ -240,6 +240,7 @@ export class SimulatedRegion {
       fetchRuntimeGroups,
     });
     machine.node = node;
+    machine.initialTimerCount = proc.periodicTimerCount;
     machine.healthContext = {
       peerCount: region.nodes.length - 1,
       get lacking() {

@@ -26,13 +26,14 @@ import { constantsOf } from './directed/specValues.ts';
 import { runDisasterSimulation } from './disasters/disasters.ts';
 import { stallItemStores } from './diskFaults.ts';
 import { runTargetedFaults } from './drills/targetedFaults.ts';
-import { runDrill } from './drills/drills.ts';
+import { runDrill, runRareStateDrills } from './drills/drills.ts';
 import { EventQueue } from './events.ts';
 import { failureContext } from './failureContext.ts';
 import { clientHosts, faultInjectors, faultScheduleOf } from './faults.ts';
 import type { Fault, FaultKind } from './faults.ts';
 import { checkReplicaSteps } from './stepChecker.ts';
 import type { StepChecker } from './stepChecker.ts';
+import { checkAllReleased } from './heldResources.ts';
 import { InvariantWatch } from './invariantWatch.ts';
 import { SeededRandom } from './seededRandom.ts';
 import { randomFastRegionTimes, randomRegionTimes, randomSmallLimits } from './randomTimes.ts';
@@ -140,6 +141,7 @@ class Simulation {
     this.#stepCheckers = stepCheckers;
     this.#seed = seed;
     this.#hasTargetedFaults = aimed;
+    this.#drills = runOptions.drills;
     const random = new SeededRandom(seed);
     const hasKeysInTable = splits && TableWorkloadClass === undefined;
     const hasSpareNode = hasKeysInTable || [...(layout?.nodes.values() ?? [])].includes(spareNode);
@@ -369,7 +371,8 @@ class Simulation {
     () => this.#checkTables(),
     () => this.#checkReplicasEqual(),
     () => this.#checkQuiescent(),
-    async () => (this.#isBrief ? undefined : this.#runDrill()),
+    () => checkAllReleased(this.#region, this.#until.bind(this)),
+    () => this.#runDrills(),
     () => this.#checkServedWithoutMinority(),
     async () => this.#checkHistories(),
   ];
@@ -377,6 +380,7 @@ class Simulation {
   readonly #stepCheckers: readonly StepChecker[];
   readonly #seed: number;
   readonly #hasTargetedFaults: boolean;
+  readonly #drills: SimulationOptions['drills'];
   readonly #random: SeededRandom;
   readonly #scrubs: ScrubRunner;
   readonly #scrubPeriodMs: number;
@@ -569,9 +573,11 @@ class Simulation {
    * A drill is a scripted operational scenario. Drills know only the groups in the config, so runs
    * with tables skip them.
    */
-  async #runDrill(): Promise<string | undefined> {
+  async #runDrills(): Promise<string | undefined> {
     if (this.#tableWorkload !== undefined || this.#tableKeys !== undefined) return undefined;
-    return runDrill(this.#region, this.#seed, this.#until.bind(this));
+    const [region, seed, until] = [this.#region, this.#seed, this.#until.bind(this)];
+    if (this.#drills !== undefined) return runRareStateDrills(region, seed, until, this.#drills);
+    return this.#isBrief ? undefined : runDrill(region, seed, until);
   }
 
   /** Checks that the region still serves after as many nodes are lost as its groups tolerate. */

@@ -6,6 +6,7 @@ import type { Deviation, ModelBehaviour } from 'bisim';
 import type { Operation } from '../../conformance/history.ts';
 import type { FrameTransit, LogLine } from './diagram.ts';
 import type { DisasterKind } from './disasters/kinds.ts';
+import type { RareStateDrill } from './drills/rareStateDrills.ts';
 import type { TriggeredFaults, Fault, FaultKind, ScriptedFault } from './faults.ts';
 import type { StepChecker } from './stepChecker.ts';
 import type { SeededRandom } from './seededRandom.ts';
@@ -48,9 +49,11 @@ export interface SimulationOptions {
   readonly behaviour?: ModelBehaviour;
   /**
    * Makes this a "brief" run: its faults last this long, its size and time thresholds are lowered,
-   * and it runs no drill (a scripted operational scenario).
+   * and its seed chooses no drill (a scripted operational scenario).
    */
   readonly briefUs?: number;
+  /** The drills that a brief run ends with. */
+  readonly drills?: readonly RareStateDrill[];
   /** Clients write batches of large items, and read them back in pages. */
   readonly bulk?: boolean;
   /** Only these faults happen, to any node or the leader. Default: a subset chosen by the seed. */

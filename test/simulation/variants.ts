@@ -98,10 +98,19 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     briefUs: 5_000_000,
     prepare: isolateLeader,
   },
-  failovers: hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
-  'log-damage': hasty(...logDamageFaults, 'garbleTail', 'wipe'),
+  failovers: {
+    ...hasty('isolate', 'mute', 'kill', 'close', 'powerOff', 'powerOffAtIo', 'blackout'),
+    drills: ['copyAbortedAtStart'],
+  },
+  'log-damage': {
+    ...hasty(...logDamageFaults, 'garbleTail', 'wipe'),
+    drills: ['doubtWithShorterLog', 'doubtWithOlderLog'],
+  },
   partitions: hasty('unplug', 'deafen', 'part', 'fade', 'unseen', 'overtaken', 'stopControl'),
-  pauses: hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
+  pauses: {
+    ...hasty('suspend', 'stop', 'setClock', 'relinquish', 'startTwice'),
+    drills: ['lapsedLease'],
+  },
   'bad-disks': hasty('fullDisk', 'slowDisk', 'failingDisk', 'oldDisk', 'rotItems', 'noArchive'),
   // A few such values exceed every size limit of a message, a batch or a snapshot chunk.
   copies: {

@@ -9,6 +9,7 @@ import { isQuiescent } from '../quiescence.ts';
 import type { Until } from '../events.ts';
 import { clientHosts, faultInjectors } from '../faults.ts';
 import type { FaultKind } from '../faults.ts';
+import { cutBoth } from '../recoveryFaults.ts';
 import type { SeededRandom } from '../seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from '../simulatedRegion.ts';
 import { Workload } from '../workload.ts';
@@ -162,6 +163,19 @@ export class DrillContext {
     };
     this.region.events.schedule(forUs, endOnce);
     return endOnce;
+  }
+
+  /**
+   * Cuts the node's links to `others` in both directions. Returns a function that heals them. Healing
+   * resets the connections, because the old ones would deliver all delayed messages.
+   */
+  partition(node: string, others: readonly string[]): () => void {
+    this.region.log(`${node} is partitioned from ${others.join(', ')}`);
+    const heal = cutBoth(this.region, node, others);
+    return () => {
+      heal();
+      this.region.network.reset(node);
+    };
   }
 
   /** Runs `work` with a new client, which is stopped afterwards. */

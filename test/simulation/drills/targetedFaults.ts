@@ -97,20 +97,6 @@ const faultAtMessage =
   };
 
 /**
- * Cuts the node's links to `others` in both directions. Returns a function that heals them. Healing
- * resets the connections, because the old ones would deliver all delayed messages.
- */
-function partition({ region }: DrillContext, node: string, others: readonly string[]): () => void {
-  region.log(`${node} is partitioned from ${others.join(', ')}`);
-  const { network } = region;
-  const heals = others.flatMap((other) => [network.cut(node, other), network.cut(other, node)]);
-  return () => {
-    for (const heal of heals) heal();
-    network.reset(node);
-  };
-}
-
-/**
  * A partitioned leader appends writes that reach no follower, and returns just as its successor
  * steps down. Its log is then the longest, but from an older ballot.
  */
@@ -118,7 +104,7 @@ const longerLogFromOlderBallot: TargetedFault = async (context, clients) => {
   const { region, leaseUs } = context;
   const oldLeader = region.leader;
   const others = hosts.filter((host) => host !== oldLeader);
-  const heal = partition(context, oldLeader, others);
+  const heal = context.partition(oldLeader, others);
   void clients.write(oldLeader, 4);
   const isServing = (node: string): boolean =>
     region.machine(node).node?.replicas.get(targetGroup)?.serving === true;

@@ -21,6 +21,7 @@ import { isSecondRegionRunning } from '../secondRegion.ts';
 import type { SimulatedProcess } from '../simulatedProcess.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { LeaseFrameChecker } from './leaseFrames.ts';
+import { checkReadIsLeased, watchUnloggedReplies } from './leasedResponses.ts';
 import { OutcomeChecker } from './outcomes.ts';
 import type { Outcome } from './outcomes.ts';
 import { ResponseChecker } from './responses.ts';
@@ -100,7 +101,7 @@ export class TrafficWatch {
   constructor(region: SimulatedRegion) {
     this.#region = region;
     region.network.tap = (dialler, host) =>
-      region.machines.has(host) ? [this.#diallerTap(dialler), this.#nodeTap()] : undefined;
+      region.machines.has(host) ? [this.#diallerTap(dialler), this.#nodeTap(host)] : undefined;
     const clientOn = region.clientOn.bind(region);
     region.clientOn = (...args) => {
       const simulatedClient = clientOn(...args);
@@ -141,13 +142,15 @@ export class TrafficWatch {
     return { sent: onSent, read: matcher.onResponseFrame };
   }
 
-  #nodeTap(): Tap {
+  #nodeTap(host: string): Tap {
+    const machine = this.#region.machine(host);
     const matcher = new RequestMatcher((request) => {
       const check = this.#responseChecker.onRequestArrived(request);
       if (check === undefined) return undefined;
+      const checkLease = checkReadIsLeased(machine, request);
       return (response) => {
         this.counts['responses checked'] += 1;
-        this.#report(check(response));
+        this.#report(check(response) ?? checkLease?.(response));
       };
     });
     return { sent: matcher.onResponseFrame, read: matcher.onRequestFrame };
@@ -210,6 +213,7 @@ export class TrafficWatch {
     const onApplied = (group: number, slot: number, command: Command): void =>
       this.#report(this.#responseChecker.onApplied(group, slot, command));
     const stopRoundTripChecks = watchRoundTrips((failure) => this.#report(failure));
+    const stopReplyChecks = watchUnloggedReplies((failure) => this.#report(failure));
     const onStepTaken = (step: unknown): void => {
       if (!isSecondRegionRunning()) this.#responseChecker.onStepTaken(step as AppliedStep);
     };
@@ -231,6 +235,7 @@ export class TrafficWatch {
       Replica.prototype.wake = wake;
       Items.prototype.copy = copy;
       stopRoundTripChecks();
+      stopReplyChecks();
       appliedStepsChannel.unsubscribe(onStepTaken);
     };
   }
