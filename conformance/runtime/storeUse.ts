@@ -39,13 +39,20 @@ export class StoreUse {
   }
 
   /**
-   * Stops wrapping the objects of the sources that have never led to a store call, such as the
-   * entities that `get` returns. Returns false if there are none left.
+   * Returns the sources that were wrapped since the last call, and have never led to a store call,
+   * such as a `get` that returns entities.
    */
-  unwrapIdleSources(): boolean {
+  takeIdleSources(): string[] {
     const idle = [...this.#wrappedSources].filter((name) => !this.#sourcesOfStoreCalls.has(name));
     this.#wrappedSources.clear();
-    for (const name of idle) this.unwrappedSources.add(name);
-    return idle.length > 0;
+    return idle;
+  }
+
+  unwrap(sources: readonly string[]): void {
+    for (const name of sources) this.unwrappedSources.add(name);
+  }
+
+  wrapAgain(sources: readonly string[]): void {
+    for (const name of sources) this.unwrappedSources.delete(name);
   }
 }

@@ -11,8 +11,8 @@ import type { ShardResult } from '../shards/shard.ts';
 const repetitionsMax = 4;
 
 /**
- * Repeats a failed run without the wrappers that have paused nothing. The repetition has the same
- * schedules up to the failure, so it fails again unless one of those wrappers was the cause.
+ * Repeats a failed run without the wrappers that have paused nothing. They are blamed only if the
+ * run passes without them and then fails with them again, since a real failure may be intermittent.
  */
 export async function runWithoutIdleWrappers(
   storeUse: StoreUse,
@@ -20,19 +20,32 @@ export async function runWithoutIdleWrappers(
   run: () => Promise<ShardResult>,
 ): Promise<ShardResult> {
   let result = await run();
-  for (let count = 0; count < repetitionsMax; count += 1) {
-    if (result.verdict !== 'violation' || !storeUse.unwrapIdleSources()) break;
+  for (let count = 0; count < repetitionsMax && result.verdict === 'violation'; count += 1) {
+    const idle = storeUse.takeIdleSources();
+    if (idle.length === 0) break;
+    storeUse.unwrap(idle);
     const repeated = await run();
-    const ranOutOfTime = repeated.gaps?.some(({ id }) => id === 'replay-time-budget') === true;
-    const isCutShort = signal.aborted || (ranOutOfTime && repeated.steps < result.steps);
-    if (repeated.verdict === 'unknown' || (repeated.verdict === 'ok' && isCutShort)) {
-      // The failure stands, and must recur when it is shrunk.
-      storeUse.unwrappedSources.clear();
-      break;
+    if (repeated.verdict === 'violation') {
+      result = repeated;
+      continue;
     }
-    result = repeated;
+    // A failure that stands must also recur when it is shrunk.
+    storeUse.wrapAgain(idle);
+    const hasPassed = repeated.verdict === 'ok' && !signal.aborted && !endsBefore(repeated, result);
+    if (!hasPassed || (await run()).verdict !== 'violation') break;
+    storeUse.unwrap(idle);
+    return repeated;
   }
   return result;
+}
+
+/** Whether a time budget ended a run before the step at which another one failed. */
+function endsBefore(run: ShardResult, failed: ShardResult): boolean {
+  const phase = failed.phases?.at(-1)?.name;
+  const stepsOf = ({ phases, steps }: ShardResult): number =>
+    phases?.find(({ name }) => name === phase)?.steps ?? steps;
+  const ranOutOfTime = run.gaps?.some(({ id }) => id === 'replay-time-budget') === true;
+  return ranOutOfTime && stepsOf(run) < stepsOf(failed);
 }
 
 export function storeUseGaps({ unknownOptions, unwrappedSources }: StoreUse): Gap[] {

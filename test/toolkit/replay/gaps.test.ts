@@ -236,12 +236,14 @@ describe('overlapping calls', () => {
       }
     }
     const owner = new Owner();
-    const searchAs = (isOwner: (stored: Owner) => boolean, change: Change) =>
+    const searchAs = (isOwner: (stored: Owner) => boolean, change: Change, mode?: 'tours') =>
       search(
         pooled((row) => ({ ...clientOf(row), owner: async () => owner })),
         async (client, next) =>
           isOwner(await (client as Client & { owner(): Promise<Owner> }).owner()) &&
           change(client, next),
+        {},
+        mode,
       );
 
     it.each([
@@ -251,6 +253,15 @@ describe('overlapping calls', () => {
     ])('pass with a gap if the code needs their %s', async (_, isOwner) => {
       const { verdict, gaps } = await searchAs(isOwner, atomically);
       expect([verdict, gaps]).toEqual(['ok', ['unwrapped-handle:owner']]);
+    });
+
+    it('still report a failure that does not recur', async () => {
+      let calls = 0;
+      const failOnce = (): boolean => {
+        if ((calls += 1) === 1) throw new Error('the cache was cold');
+        return true;
+      };
+      expect((await searchAs(failOnce, atomically, 'tours')).verdict).toBe('violation');
     });
 
     it('still find a race on the handle that returns them', async () => {
