@@ -34,7 +34,7 @@ export async function auditBinding(context: ReplayContext): Promise<Gap[]> {
   const hasRealTimers = isRunning(binding) && !binding.deterministic;
   const timers = new RealTimers(hasRealTimers ? tap.files : []);
   try {
-    const { onProgress: _, startTimes: __, ...quiet } = options;
+    const { onProgress: _, startTimes: __, conduct: ___, ...quiet } = options;
     const walkOptions = {
       ...quiet,
       ...sample,
@@ -44,9 +44,10 @@ export async function auditBinding(context: ReplayContext): Promise<Gap[]> {
     const watched = watchedBinding(binding, calls, fields, timers);
     const run = await runWalks(driverFor(graph, watched, walkOptions), walkOptions);
     if (run.verdict !== 'ok') return [];
-    const isCutShort = run.steps < sample.steps && run.seconds * 1000 >= sample.budgetMs;
-    const absences = isCutShort ? [] : calls.absenceGaps(tap);
-    return [...calls.observedGaps, ...absences, ...fields.gaps, ...timers.gaps];
+    // What never happened in only some of the walks would depend on the speed of the machine.
+    const isCutShort = run.seconds * 1000 >= sample.budgetMs;
+    const absences = isCutShort ? [] : [...calls.absenceGaps(tap), ...fields.gaps];
+    return [...calls.observedGaps, ...absences, ...timers.gaps];
   } finally {
     tap.remove();
     timers.remove();

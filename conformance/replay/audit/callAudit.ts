@@ -64,7 +64,9 @@ export class CallAudit {
     };
     try {
       const result = (open.result = run());
-      if (result instanceof Promise) this.#followPromise(open, call, result.catch(onError));
+      // A subclass may be a lazy query, which `catch` would start.
+      if (result instanceof Promise && result.constructor === Promise)
+        this.#followPromise(open, call, result.catch(onError));
       return result;
     } catch (error) {
       onError(error);

@@ -15,6 +15,10 @@ export const setOrCrash = (s, on) => set(s, on) ?? s.missing.field;
 export const setOrThrow = (s, on) => { if (s.on === on) throw new TypeError('no'); return set(s, on); };
 export const outcomes = (s, on) => set(s, on) && [set(s, on), s];
 export const withOutput = (s, on) => set(s, on) && [set(s, on), { sent: 1 }];
+class Query extends Promise {
+  then() { throw new Error('a query was started'); }
+}
+export const query = () => new Query(() => {});
 export class Row {
   on = false;
   async get() { return this.on; }
@@ -90,6 +94,7 @@ const running = (on: string, overrides = ''): string => `...{
 it.each([
   ['lamp.setInTime(true)', []],
   ['!row.on && lamp.set(true)', ['guard-in-binding:On']],
+  ['!row.on && code.query() && lamp.set(true)', ['guard-in-binding:On']],
   ['lamp.setOrCrash(true).catch(() => false)', ['discarded-result:On']],
   ['lamp.setAndRemind(true)', ['unfired-timers']],
 ])('gives the running action %s the gaps %j', async (action, gaps) => {
