@@ -54,15 +54,11 @@ export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzRepo
 
   const search = new Search(setup, options);
   let failure: FuzzFailure | undefined;
-  let probeGaps: Gap[] = [];
   try {
     const failed = probe.isOver
       ? probe
       : await (schedules ? search.replayAll(schedules) : search.explore());
     failure = failed && (await describeFailure(setup, failed, signal));
-    // A probe compares two runs, which says nothing if they differ anyway.
-    if (!failed && !schedules && !signal.aborted && search.nondeterminism === undefined)
-      probeGaps = await search.probes.gaps();
   } catch (error) {
     if (!(error instanceof ModelUndecided && signal.aborted)) throw error;
   }
@@ -109,7 +105,7 @@ export async function fuzz(nodes: Nodes, options: FuzzOptions): Promise<FuzzRepo
     waivers,
     ...(failure && { failure }),
     claims: [...claims],
-    gaps: [...searchGaps, ...gaps, ...probeGaps].map((each) => ({ ...each, subject })),
+    gaps: [...searchGaps, ...gaps, ...search.probeGaps].map((each) => ({ ...each, subject })),
     seconds: (performance.now() - startedMs) / 1000,
   });
 }

@@ -19,6 +19,8 @@ const omissionRunsMax = 30;
 const reversalRunsMax = 3;
 
 export class Probes {
+  /** The first repeated run in which a node crashed or hung. Its schedule is as valid as any other. */
+  failedRun: ClusterRun | undefined;
   /** For each kind of event that has not had a visible effect yet, some runs in which it occurred. */
   private readonly runsByIdleKind: Map<string, ClusterRun[]>;
   private readonly runsWithLists: ClusterRun[] = [];
@@ -45,14 +47,15 @@ export class Probes {
     }
   }
 
-  async gaps(): Promise<Gap[]> {
+  /** A probe that `shouldStop` ends gives no gap. */
+  async gaps(shouldStop: () => boolean): Promise<Gap[]> {
     const gaps: Gap[] = [];
     for (const [name, runs] of this.runsByIdleKind) {
-      if (runs.length === 0 || (await this.hasIndirectEffect(name, runs))) continue;
+      if (runs.length === 0 || (await this.mayHaveEffect(name, runs, shouldStop))) continue;
       const text = `the event "${name}" never affected a view, a message or an answer`;
       gaps.push(gap('event-without-effect', text, { name }));
     }
-    if (await this.isOrderedByValue())
+    if (await this.isOrderedByValue(shouldStop))
       gaps.push(gap('sorted-values', 'the order in `applied` or in a read depends on the values'));
     return gaps;
   }
@@ -61,22 +64,27 @@ export class Probes {
     return this.setup.network.choiceById.get(take)!.kind;
   }
 
-  private async hasIndirectEffect(kind: string, runs: readonly ClusterRun[]): Promise<boolean> {
+  private async mayHaveEffect(kind: string, runs: readonly ClusterRun[], shouldStop: () => boolean): Promise<boolean> {
     // A final restart of every node shows what is on its disk.
     const restarts = this.setup.network.choices
       .filter(({ event }) => event.type === 'restart')
       .map(({ id }) => ({ take: id }));
     for (const { seed, decisions } of runs) {
-      const outcome = async (taken: typeof decisions): Promise<unknown> =>
-        outcomeOf(await replaySchedule(this.setup, { seed, decisions: [...taken, ...restarts] }));
+      if (shouldStop()) return true;
+      const outcome = async (taken: typeof decisions): Promise<unknown> => {
+        const run = await replaySchedule(this.setup, { seed, decisions: [...taken, ...restarts] });
+        if (run.finding !== undefined) this.failedRun ??= run;
+        return outcomeOf(run);
+      };
       const others = decisions.filter((decision) => this.kindOf(decision) !== kind);
       if (!isDeepStrictEqual(await outcome(others), await outcome(decisions))) return true;
     }
     return false;
   }
 
-  private async isOrderedByValue(): Promise<boolean> {
+  private async isOrderedByValue(shouldStop: () => boolean): Promise<boolean> {
     for (const run of this.runsWithLists) {
+      if (shouldStop()) break;
       const count = run.history.filter(({ op }) => op === 'write').length;
       const reverse = (value: number): number => count + 1 - value;
       const lists = listsOf(await replaySchedule({ ...this.setup, renameValue: reverse }, run));

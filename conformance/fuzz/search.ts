@@ -4,6 +4,7 @@ import type { SavedSchedule } from '../report/schemas/schedule.ts';
 import { Random } from '../runtime/random.ts';
 import { SwarmScheduler } from '../schedule/swarm.ts';
 import { UsageError } from '../sources/usageError.ts';
+import type { Gap } from '../verdict/findings.ts';
 import { ClusterRun, type CallCounts, type RunSetup } from './clusterRun.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
@@ -54,15 +55,19 @@ const guidedDepthFraction = 0.15;
 const delayedShare = 0.25;
 /** These runs have no slow links, so that the other nodes get far enough during a delay. */
 const delayedSpeeds = [1, 4];
+/** The share of a time budget that the probes may add to it. */
+const probeTimeShare = 0.1;
 
 export class Search {
   readonly guidance: Guidance;
   readonly totals: Totals;
-  readonly probes: Probes;
+  /** What the probes found after a search that passed. */
+  probeGaps: readonly Gap[] = [];
   /** Describes the first run that did not repeat. */
   nondeterminism: string | undefined;
   /** The events of saved schedules that were left out. */
   inapplicableEvents = 0;
+  private readonly probes: Probes;
   private readonly random: Random;
   /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
   private readonly delayedRandom: Random;
@@ -115,11 +120,22 @@ export class Search {
         this.nondeterminism ??= await differenceOnRepeat(run);
       onProgress?.(`${totals.runs} runs, ${totals.events} events, ${guidance.stateCount} states`);
     }
-    return suspect;
+    // A probe compares two runs, which says nothing if they differ anyway.
+    if (suspect !== undefined || this.nondeterminism !== undefined) return suspect;
+    return this.probe(performance.now() + probeTimeShare * budgetMs);
+  }
+
+  /** Returns a run of the probes that failed. */
+  private async probe(deadline: number): Promise<ClusterRun | undefined> {
+    const { probes, options } = this;
+    const gaps = await probes.gaps(() => options.signal.aborted || performance.now() > deadline);
+    const failed = probes.failedRun && (await this.replayAll([probes.failedRun]));
+    if (failed === undefined) this.probeGaps = gaps;
+    return failed;
   }
 
   /** Returns the first failed run. */
-  async replayAll(schedules: readonly SavedSchedule[]): Promise<ClusterRun | undefined> {
+  async replayAll(schedules: readonly Pick<SavedSchedule, 'seed' | 'decisions'>[]): Promise<ClusterRun | undefined> {
     const { choiceById } = this.setup.network;
     for (const schedule of schedules) {
       const unknown = schedule.decisions.find(({ take }) => !choiceById.has(take));

@@ -150,6 +150,24 @@ it('counts an effect that shows only after a restart', async () => {
   expect(keysOf(await run(cluster))).toEqual([]);
 });
 
+it('reports a crash in a run that only probes an event', async () => {
+  const cluster = primaryBackup();
+  const lastEvents: string[] = [];
+  const fragile = withFields({
+    start(context) {
+      lastEvents.push(context.disk.has('used') ? context.name : 'start');
+      context.disk.set('used', true);
+      // A probe ends by restarting the nodes in turn, and each event is followed by a view.
+      if (lastEvents.slice(-5).join() === 'a,view,b,view,c') throw new Error('all nodes were down');
+      return cluster.start(context);
+    },
+    view: (node) => (lastEvents.push('view'), cluster.view(node)),
+  });
+  expect((await run(fragile, { steps: 300 })).verdict).toBe('ok');
+  const { failure } = await run({ ...fragile, faults: { idle: () => true } }, { steps: 300 });
+  expect(failure?.kind).toBe('crash');
+});
+
 it('blames the adapter for a read that is answered with a promise', async () => {
   const cluster = withFields({ read: (_, reply) => reply.ok(Promise.resolve([]) as never) });
   await expect(run(cluster)).rejects.toMatchObject({ name: 'UsageError' });
