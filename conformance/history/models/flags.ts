@@ -57,22 +57,27 @@ const flagOperations: Readonly<Record<string, readonly string[]>> = {
   bank: ['transfer'],
 };
 
+const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result as string | number);
+
 /**
- * Replaces the flags of locks and transfers by booleans. A 0 is false only among flags of which
- * some are true, because it is also the success of a C function, and the first fencing token.
+ * Replaces the flags of locks and transfers by booleans. A 0 is also the success of a C function,
+ * and the first fencing token. It is therefore false only if all results are flags, and there is a
+ * 1, or another call of its operation returned true.
  */
 export function convertFlagResults(columns: Columns, model: Model): void {
   // A user's model may have the name of a built-in one.
   if (model.resultUse === undefined || !Object.hasOwn(flagOperations, model.name)) return;
-  const { table, result } = columns;
+  const { table, result, op } = columns;
   const recorded = completedRows(columns, flagOperations[model.name]!)
     .map((row) => ({ row, value: table.value(result[row]!) }))
-    .filter(({ value }) => value !== null);
-  const flags = recorded.map(({ value }) => flagOf(value));
-  const areDigitsFlags = flags.includes(true) && !flags.includes(undefined);
-  for (const [at, { row, value }] of recorded.entries()) {
-    const isDigit = [0, 1, '0', '1'].includes(value as string | number);
-    if (flags[at] !== undefined && (areDigitsFlags || !isDigit))
-      result[row] = table.intern(flags[at]);
+    .filter(({ value }) => value !== null)
+    .map((each) => ({ ...each, flag: flagOf(each.value) }));
+  const areAllFlags = recorded.every(({ flag }) => flag !== undefined);
+  const successes = recorded.filter(({ flag }) => flag === true);
+  const hasOne = successes.some(({ value }) => isDigit(value));
+  const succeededOps = new Set(successes.map(({ row }) => op[row]));
+  for (const { row, value, flag } of recorded) {
+    const areDigitsFlags = areAllFlags && (hasOne || succeededOps.has(op[row]));
+    if (flag !== undefined && (areDigitsFlags || !isDigit(value))) result[row] = table.intern(flag);
   }
 }

@@ -493,6 +493,8 @@ describe('a flag means the same in every format', () => {
   });
 
   it('has a gap for a lock or a transfer that always returns 0', async () => {
+    const lock = calls(['acquire', null, 0], ['release', null, 'OK']);
+    expect(await outcomeOf(lock)).toEqual(['ok', 'ignored-result']);
     expect(await outcomeOf(calls(['acquire', null, 0]))).toEqual(['ok', 'ignored-result']);
     const transfer = calls(['transfer', { from: 'a', to: 'b', amount: 1 }, 0]);
     const options = { model: 'bank', init: { a: 1, b: 0 } };
