@@ -64,7 +64,11 @@ export class Probes {
     return this.setup.network.choiceById.get(take)!.kind;
   }
 
-  private async mayHaveEffect(kind: string, runs: readonly ClusterRun[], shouldStop: () => boolean): Promise<boolean> {
+  private async mayHaveEffect(
+    kind: string,
+    runs: readonly ClusterRun[],
+    shouldStop: () => boolean,
+  ): Promise<boolean> {
     // A final restart of every node shows what is on its disk.
     const restarts = this.setup.network.choices
       .filter(({ event }) => event.type === 'restart')

@@ -135,7 +135,9 @@ export class Search {
   }
 
   /** Returns the first failed run. */
-  async replayAll(schedules: readonly Pick<SavedSchedule, 'seed' | 'decisions'>[]): Promise<ClusterRun | undefined> {
+  async replayAll(
+    schedules: readonly Pick<SavedSchedule, 'seed' | 'decisions'>[],
+  ): Promise<ClusterRun | undefined> {
     const { choiceById } = this.setup.network;
     for (const schedule of schedules) {
       const unknown = schedule.decisions.find(({ take }) => !choiceById.has(take));

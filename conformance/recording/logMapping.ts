@@ -43,7 +43,7 @@ export type MappedLine = MappedItem | Iterable<MappedItem>;
 
 /**
  * The default export of a `--map` file, called with each non-blank line of a log. The file is
- * evaluated once per log, so its variables can hold state. It may also export a constant `header`,
+ * evaluated afresh for each log, so its variables can hold state. It may also export a constant `header`,
  * and a function `end` that returns the events still buffered when the log ends.
  */
 export type LogMapping = (

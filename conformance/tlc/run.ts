@@ -255,9 +255,10 @@ export function checkSideEffects(
 export async function runTlc(options: TlcOptions): Promise<TlcResult> {
   const cfg = cfgText(options.cfg);
   const [jar, java] = await Promise.all([jarFor(options), findJava()]);
+  // An edited algorithm may have side effects that its stored translation lacks.
+  await refreshTranslations(options);
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);
   if (sideEffectRefusal !== undefined) return sideEffectRefusal;
-  await refreshTranslations(options);
   const stage = await makeStage(options, jar);
   try {
     const root = await stageRoot(stage, options, cfg, jar);

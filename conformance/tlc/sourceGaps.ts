@@ -8,7 +8,7 @@ import { modulesWhere, refreshTranslations, type Spec } from './currentTranslati
 function detachedTranslation(path: string): Gap {
   const text = `the translation in ${basename(path)} was not compared with an algorithm, because the marker --algorithm or \\* BEGIN TRANSLATION is missing`;
   const next =
-    'Restore the marker. If the algorithm is gone, remove the translation’s markers too.';
+    'Restore the marker. If the algorithm is gone, remove the markers of its translation too.';
   return gap('different-translation', text, { name: basename(path, '.tla'), next });
 }
 
