@@ -28,7 +28,8 @@ export class HashRing {
   serversOf(id: string): readonly string[] {
     const at = crc32(id);
     const first = this.#points.findIndex((point) => point.at >= at);
-    const inOrder = [...this.#points.slice(first), ...this.#points.slice(0, Math.max(0, first))];
+    // Beyond the last point, `first` is -1, which starts at that point as in all earlier releases.
+    const inOrder = [...this.#points.slice(first), ...this.#points.slice(0, first)];
     return [...new Set(inOrder.map(({ server }) => server))];
   }
 }
