@@ -8,12 +8,14 @@
  * - `DebtInv` of Settlement bounds what an endpoint serves beyond the tokens that it was granted.
  * - `WindowInv` of GlobalAdmission bounds the table in every window of time, and `CapWindowInv` of
  *   PartitionAdmission its partitions, each plus Settlement's `Overdraft`.
- * - Without faults, the nodes have charged their partitions at least the cost of what was served.
+ * - The nodes have charged their partitions at least the cost of what was served, and exactly that
+ *   for a request that runs alone.
  * - A table's bucket pays for each grant and refills at the provisioned rate, also when its token
- *   server restarts or another one takes over.
+ *   server restarts or another one takes over, and after UpdateTable has changed that rate.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AdmissionClient, Payer } from '../../src/services/admission/admissionClient.ts';
+import type { Consumption } from '../../src/services/admission/consumption.ts';
 import type { TokenResponse } from '../../src/services/admission/tableBuckets.ts';
 import {
   decodeTokenRequest,
@@ -27,6 +29,7 @@ import { clientHosts } from './faults.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { EndpointResponse } from './simulatedEndpoint.ts';
 import { SimulatedRegion } from './simulatedRegion.ts';
+import { WrongResponse } from './tables/plan.ts';
 
 /** DynamoDB's documented limits. They are repeated here so that a change in `src` is noticed. */
 const burstSeconds = 300;
@@ -39,6 +42,12 @@ const creditSeconds = 1;
 const refundSeconds = 1;
 /** Clocks are read in whole milliseconds. */
 const roundingUs = 3_000;
+/** An endpoint's cached definition of a table is at most this old. */
+const definitionCacheUs = 1_000_000;
+/** Every message between hosts arrives within this time. */
+const deliveryUs = 20_000;
+/** Each further attempt or page of a request carries a thousandth of a unit to its partition. */
+const carriedUnitsMax = 0.01;
 
 interface Load {
   /** Provisioned units per second, for reads and for writes. */
@@ -53,6 +62,10 @@ interface Load {
   readonly durationUs: number;
   /** How many times a token server is restarted during the load. */
   readonly restarts: number;
+  /** Whether the load begins with one request of each kind, alone. The table must have no index. */
+  readonly beginsAlone?: boolean;
+  /** If set, the load ends with a change to these units per second, and with full batches. */
+  readonly laterUnits?: Cost;
   /**
    * The minimum number of units that must be served: half of what the bounds allow, if demand
    * exceeds that.
@@ -80,7 +93,7 @@ const partitionExceedingLoad: Load = {
 };
 /** Seeds start at 1. The first tier runs the first load. */
 const loads: readonly Load[] = [
-  { ...tableExhaustingLoad, restarts: 1 },
+  { ...tableExhaustingLoad, restarts: 1, beginsAlone: true, laterUnits: { 'table read': 1, 'table write': 6 } },
   partitionExceedingLoad,
   { ...tableExhaustingLoad, units: 20, indexUnits: 2, servedMin: { 'index write': 300 } },
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
@@ -98,6 +111,9 @@ const limitUs = 120_000_000;
 const rateOf = ({ units, indexUnits = 0 }: Load, account: Account): number =>
   account.startsWith('table') ? units : indexUnits;
 
+const highestRateOf = (load: Load, account: Account): number =>
+  Math.max(rateOf(load, account), load.laterUnits?.[account] ?? 0);
+
 interface ServedRequest {
   readonly host: string;
   readonly account: Account;
@@ -113,6 +129,9 @@ export interface CapacityResult {
   /** How many times an endpoint got its tokens from a different server than before. */
   readonly serverChanges: number;
   readonly blindWritesOverLargerItems: number;
+  readonly fullBatchesServedInPart: number;
+  /** The responses of token servers that were checked against a rate that had been changed. */
+  readonly grantsAtChangedRate: number;
   /** The requests whose cost no client can know, since a node was killed or no reply came. */
   readonly unjudged: number;
 }
@@ -154,6 +173,10 @@ class GrantWatch {
   /** The token server that responded last. */
   server: string | undefined;
   serverChanges = 0;
+  grantsAtChangedRate = 0;
+  /** While this is set, endpoints may use a bucket's old rate or its new one. */
+  isRateChanging = false;
+  #hasRateChanged = false;
   failure: string | undefined;
   /** The last response for each host and bucket, and the time of its request. */
   readonly #lastResponses = new Map<string, { answer: TokenResponse; requestedUs: number }>();
@@ -173,17 +196,27 @@ class GrantWatch {
         this.server = node;
         const name = `${host} ${request.bucket}`;
         this.units.set(name, (this.units.get(name) ?? 0) + answer.tokens / 1_000);
-        this.#check(request.bucket, host, answer, requestedUs);
+        if (!this.isRateChanging) this.#check(request.bucket, host, answer, requestedUs);
         return text;
       };
       return simulatedClient;
     };
   }
 
+  /** Call once every endpoint must be using the new `rates`. */
+  endRateChange(): void {
+    this.isRateChanging = false;
+    this.#hasRateChanged = true;
+    this.#lastResponses.clear();
+  }
+
   #check(name: string, host: string, answer: TokenResponse, requestedUs: number): void {
     const [bucket, rate] = [`${name} as ${host} sees it`, this.rates.get(name)!];
     const previous = this.#lastResponses.get(bucket);
     this.#lastResponses.set(bucket, { answer, requestedUs });
+    if (this.#hasRateChanged) this.grantsAtChangedRate += 1;
+    if (answer.units !== rate)
+      this.failure ??= `the bucket ${bucket} refills at ${answer.units} units a second, but ${rate} are provisioned`;
     let allowed = rate * burstSeconds;
     if (previous !== undefined) {
       // `run` identifies a server process, and `left` is the tokens remaining in its bucket.
@@ -229,7 +262,7 @@ function violatedBound(
     const [total, costMax, units] = [
       totalUnits(served),
       largestUnits(served),
-      rateOf(load, account),
+      highestRateOf(load, account),
     ];
     if (total < (load.servedMin[account] ?? 0)) return `only ${total} ${account} units were served`;
     const overdraft = costMax + units * (creditSeconds + refundSeconds);
@@ -267,6 +300,8 @@ class Overload {
   readonly #buckets = new Map<Account, string>();
   readonly #served: ServedRequest[] = [];
   readonly #counts = { served: 0, throttled: 0, unjudged: 0 };
+  /** The totals of the nodes that were killed. */
+  readonly #lostConsumptions: Consumption[] = [];
   #partitions = 0;
   #lastKillUs = -1;
 
@@ -303,12 +338,16 @@ class Overload {
         (endpoints.running > 0 ? 'a request is not answered' : undefined) ??
         violatedBound(this.#served, this.#load, this.#partitions) ??
         this.#undercharged();
-      const blindWritesOverLargerItems = this.#clients.reduce(
-        (sum, client) => sum + client.blindWritesOverLargerItems,
-        0,
-      );
-      const { serverChanges } = grants;
-      return { failure, ...this.#counts, serverChanges, blindWritesOverLargerItems };
+      const sumOf = (count: 'blindWritesOverLargerItems' | 'fullBatchesServedInPart'): number =>
+        this.#clients.reduce((sum, client) => sum + client[count], 0);
+      return {
+        failure,
+        ...this.#counts,
+        serverChanges: grants.serverChanges,
+        grantsAtChangedRate: grants.grantsAtChangedRate,
+        blindWritesOverLargerItems: sumOf('blindWritesOverLargerItems'),
+        fullBatchesServedInPart: sumOf('fullBatchesServedInPart'),
+      };
     } finally {
       this.#payments.disable();
       region.dispose();
@@ -334,6 +373,8 @@ class Overload {
 
   async #sendLoad(): Promise<void> {
     const [clients, endpoints, { events }] = [this.#clients, this.#endpoints, this.#region];
+    if (this.#load.beginsAlone === true)
+      for (const request of clients[0]!.everyKind()) await this.#sendAlone(request);
     for (const volley of clients[0]!.volleys.keys())
       await Promise.all(
         clients.flatMap((client, i) =>
@@ -351,6 +392,47 @@ class Overload {
       }
     };
     await Promise.all(clients.map(sendUntilEnd));
+    if (this.#load.laterUnits !== undefined) await this.#changeRates(this.#load.laterUnits);
+  }
+
+  /** Sends a request while no other is running, and checks what its partitions were charged. */
+  async #sendAlone(request: Request): Promise<void> {
+    const chargedBefore = accounts.map((account) => this.#chargedUnits(account));
+    const cost = await this.#send(0, request);
+    if (cost === undefined || !this.#isEnforced) return;
+    // Each partition rounds up its own part of a page.
+    const excessMax = carriedUnitsMax + (request.operation === 'Scan' ? this.#partitions : 0);
+    for (const [i, account] of accounts.entries()) {
+      const [charged, units] = [this.#chargedUnits(account) - chargedBefore[i]!, cost[account] ?? 0];
+      if (charged < units - carriedUnitsMax || charged > units + excessMax)
+        this.#endpoints.fail(
+          `${request.operation} costs ${units} ${account} units, but its partitions were charged ${charged}`,
+        );
+    }
+  }
+
+  /** Changes the table's throughput while the endpoints hold tokens for it, and exhausts it again. */
+  async #changeRates(units: Cost): Promise<void> {
+    const [clients, endpoints, grants] = [this.#clients, this.#endpoints, this.#grants];
+    const ProvisionedThroughput = {
+      ReadCapacityUnits: units['table read'],
+      WriteCapacityUnits: units['table write'],
+    };
+    const sendBatches = (kind: 'read' | 'write', count: number): Promise<unknown> =>
+      Promise.all(clients.slice(0, count).map((each, i) => this.#send(i, each.fullBatch(kind))));
+    grants.isRateChanging = true;
+    await endpoints.askUntilDone('UpdateTable', { TableName, ProvisionedThroughput });
+    await endpoints.wait(definitionCacheUs);
+    // An endpoint learns a bucket's rate from the next request that draws on it.
+    await sendBatches('write', endpointCount);
+    await sendBatches('read', 2 * endpointCount);
+    await endpoints.wait(deliveryUs);
+    for (const account of accounts)
+      grants.rates.set(this.#buckets.get(account)!, units[account] ?? 0);
+    grants.endRateChange();
+    // An endpoint that was refused tokens asks again when a whole unit has been refilled.
+    const lowestRate = Math.min(...Object.values(units));
+    await Promise.all([sendBatches('read', endpointCount), endpoints.wait(1e6 / lowestRate)]);
   }
 
   async #restartServers(): Promise<void> {
@@ -360,14 +442,16 @@ class Overload {
       const { server } = this.#grants;
       if (server === undefined) continue;
       this.#lastKillUs = this.#region.events.nowUs;
+      const { node } = this.#region.machine(server);
+      if (node !== undefined) this.#lostConsumptions.push(node.admission.consumption);
       this.#region.kill(server);
       this.#region.startIn(this.#random.pick([1, 300_000]), server);
     }
   }
 
-  /** Sends a client's request to its endpoint, and checks what it paid. */
-  async #send(client: number, request: Request): Promise<void> {
-    const { operation, body, expectedError, onServed } = request;
+  /** Sends a client's request to its endpoint, and checks what it paid. Returns its cost, if known. */
+  async #send(client: number, request: Request): Promise<Cost | undefined> {
+    const { operation, body, expectedError } = request;
     const [endpoints, { events }] = [this.#endpoints, this.#region];
     const [endpoint, host] = [
       endpoints.all[client % endpointCount]!,
@@ -381,10 +465,10 @@ class Overload {
       endpoints.expectTransient(operation, error ?? 'none', json);
       this.#clients[client]!.forgetItems();
       this.#counts.unjudged += 1;
-      return;
+      return undefined;
     }
     this.#counts[isServed ? 'served' : 'throttled'] += 1;
-    const cost = isServed ? onServed(json) : {};
+    const cost = isServed ? this.#costOf(request, json) : {};
     const paidOf = (account: Account): number =>
       (payments.get(this.#buckets.get(account)!) ?? 0) / 1_000;
     const wrong = accounts.find((account) => paidOf(account) !== (cost[account] ?? 0));
@@ -392,7 +476,7 @@ class Overload {
     const mayHaveLostReply = isServed && fromUs <= this.#lastKillUs && wrong?.endsWith('write');
     if (mayHaveLostReply === true) {
       this.#counts.unjudged += 1;
-      return;
+      return undefined;
     }
     if (wrong !== undefined && this.#isEnforced)
       endpoints.fail(
@@ -404,29 +488,44 @@ class Overload {
       this.#served.push({ host, account, units, fromUs, untilUs: events.nowUs });
       if (this.#isEnforced) this.#checkDebt(host, account);
     }
+    return cost;
+  }
+
+  #costOf({ operation, onServed }: Request, json: EndpointResponse['json']): Cost {
+    try {
+      return onServed(json);
+    } catch (error) {
+      if (!(error instanceof WrongResponse)) throw error;
+      this.#endpoints.fail(`a response to ${operation} is wrong: ${error.message}`);
+      return {};
+    }
   }
 
   #checkDebt(host: string, account: Account): void {
     const served = this.#served.filter((each) => each.host === host && each.account === account);
     const granted = this.#grants.units.get(`${host} ${this.#buckets.get(account)}`) ?? 0;
-    const debtMax = largestUnits(served) + creditSeconds * rateOf(this.#load, account);
+    const debtMax = largestUnits(served) + creditSeconds * highestRateOf(this.#load, account);
     if (totalUnits(served) - granted > debtMax)
       this.#endpoints.fail(
         `DebtInv does not hold: ${host} has served ${totalUnits(served)} ${account} units, but was granted ${granted} and may owe ${debtMax}`,
       );
   }
 
-  /** A node that restarts forgets its totals, so this checks only runs without restarts. */
-  #undercharged(): string | undefined {
-    if (this.#lastKillUs >= 0) return undefined;
-    const totals = [...this.#region.machines.values()].flatMap(
-      ({ node }) => node?.admission.consumption.all ?? [],
+  /** What all nodes have charged the partitions of an account so far. */
+  #chargedUnits(account: Account): number {
+    const kind = account.endsWith('read') ? 'read' : 'write';
+    const running = [...this.#region.machines.values()].flatMap(
+      ({ node }) => node?.admission.consumption ?? [],
     );
+    return [...new Set([...this.#lostConsumptions, ...running])]
+      .flatMap(({ all }) => all)
+      .filter(({ table }) => `${kind} ${table}` === this.#buckets.get(account))
+      .reduce((sum, { units }) => sum + units[kind], 0);
+  }
+
+  #undercharged(): string | undefined {
     for (const account of ['table read', 'table write', 'index read'] as const) {
-      const kind = account === 'table write' ? 'write' : 'read';
-      const charged = totals
-        .filter(({ table }) => `${kind} ${table}` === this.#buckets.get(account))
-        .reduce((sum, { units }) => sum + units[kind], 0);
+      const charged = this.#chargedUnits(account);
       const served = totalUnits(this.#served.filter((each) => each.account === account));
       if (this.#isEnforced && charged < served)
         return `${served} ${account} units were served, but the partitions were charged ${charged}`;

@@ -5,10 +5,13 @@
  */
 import type { SeededRandom } from './seededRandom.ts';
 import type { EndpointResponse } from './simulatedEndpoint.ts';
+import { ensure } from './tables/plan.ts';
 
 export const TableName = 'limited';
 const IndexName = 'global';
 const itemsPerClient = 3;
+/** The most keys that DynamoDB accepts in one batch. */
+const batchKeysMax = { read: 100, write: 25 };
 
 export const accounts = ['table read', 'table write', 'index read', 'index write'] as const;
 export type Account = (typeof accounts)[number];
@@ -24,7 +27,10 @@ export interface Request {
   readonly body: object;
   /** The error that the request gets unless it is throttled. */
   readonly expectedError?: string | undefined;
-  /** Call once if the request is served. Updates the client's items, and returns the cost. */
+  /**
+   * Call once if the request is served. Updates the client's items, and returns the cost. Throws
+   * `WrongResponse` if the response is wrong.
+   */
   readonly onServed: (response: Json) => Cost;
 }
 
@@ -47,6 +53,18 @@ const total = (costs: readonly Cost[]): Cost =>
   Object.fromEntries(accounts.map((each) => [each, sum(costs.map((cost) => cost[each] ?? 0))]));
 
 const ofTable = <T>(byTable: unknown): T | undefined => (byTable as Record<string, T>)[TableName];
+
+/** Returns the members of a batch that its response does not list as unprocessed. */
+function processedOf<T>(requested: readonly T[], unprocessed: readonly T[] = []): readonly T[] {
+  const left = new Set(unprocessed.map((each) => JSON.stringify(each)));
+  const processed = requested.filter((each) => !left.has(JSON.stringify(each)));
+  ensure(
+    processed.length + unprocessed.length === requested.length,
+    'an unprocessed key is listed twice, or was not requested',
+  );
+  ensure(processed.length > 0, 'a batch succeeds without processing a key');
+  return processed;
+}
 
 export function tableOf(units: number, indexUnits: number | undefined): object {
   const keys = (...names: string[]): object[] =>
@@ -106,6 +124,8 @@ export interface ClientOptions {
 export class CapacityClient {
   /** The served writes that cost more than their requests show, and that asked for no result. */
   blindWritesOverLargerItems = 0;
+  /** The batches of the largest size in which some keys were served and others throttled. */
+  fullBatchesServedInPart = 0;
   readonly #options: ClientOptions;
   readonly #items = new Map<string, Item | undefined>();
   #partitionKey: string;
@@ -179,6 +199,70 @@ export class CapacityClient {
     };
   }
 
+  /** One request of each kind, on large items. Each must be answered before the next is drawn. */
+  *everyKind(): Generator<Request> {
+    const indexes = [0, 1];
+    const kb = Math.max(...this.#options.sizes);
+    for (const index of indexes) yield this.#single(this.#writeOf(index, 'Put', kb), {});
+    for (const isConsistent of [true, false]) yield* this.#readRequests(indexes, isConsistent);
+    for (let kind = 0; ; kind += 1) {
+      const request = this.#writeRequests(indexes, {})[kind];
+      if (request === undefined) return;
+      yield request;
+    }
+  }
+
+  /** The largest batch, with the client's items at random positions among keys that have none. */
+  fullBatch(kind: 'read' | 'write'): Request {
+    const { random } = this.#options;
+    const length = batchKeysMax[kind];
+    const offset = random.below(length);
+    const indexes = Array.from({ length }, (_, i) => (i + offset) % length);
+    const writeOf = (index: number): Write =>
+      this.#writeOf(index, index < itemsPerClient ? 'Put' : 'Delete', 1);
+    return kind === 'read' ? this.#batchGet(indexes, true) : this.#batchWrite(indexes.map(writeOf));
+  }
+
+  #countBatch(kind: 'read' | 'write', requested: number, processed: number): void {
+    if (requested === batchKeysMax[kind] && processed < requested)
+      this.fullBatchesServedInPart += 1;
+  }
+
+  #batchWrite(writes: readonly Write[]): Request {
+    const batch = writes.map(({ Key, after }): object =>
+      after === undefined ? { DeleteRequest: { Key } } : { PutRequest: { Item: after } },
+    );
+    return {
+      ...{ operation: 'BatchWriteItem', body: { RequestItems: { [TableName]: batch } } },
+      onServed: ({ UnprocessedItems }) => {
+        const processed = processedOf(batch, ofTable<object[]>(UnprocessedItems));
+        this.#countBatch('write', batch.length, processed.length);
+        return total(processed.map((each) => this.#apply(writes[batch.indexOf(each)]!)));
+      },
+    };
+  }
+
+  #batchGet(indexes: readonly number[], ConsistentRead: boolean): Request {
+    const Keys = indexes.map((index) => this.#keyOf(index));
+    return {
+      operation: 'BatchGetItem',
+      body: { RequestItems: { [TableName]: { Keys, ConsistentRead } } },
+      onServed: ({ Responses, UnprocessedKeys }) => {
+        const found = ofTable<Item[]>(Responses) ?? [];
+        const processed = processedOf(Keys, ofTable<{ Keys: Item[] }>(UnprocessedKeys)?.Keys);
+        this.#countBatch('read', Keys.length, processed.length);
+        const items = processed.map(({ s }) => {
+          const item = found.find((each) => each['s']!.S === s!.S);
+          const isLatest = item?.['v']!.S === this.#items.get(s!.S)?.['v']!.S;
+          ensure(isLatest || !ConsistentRead, `the item ${s!.S} is missing or out of date`);
+          return item;
+        });
+        ensure(items.filter(Boolean).length === found.length, 'an unprocessed item is returned');
+        return { 'table read': sum(items.map((item) => readUnits([item], ConsistentRead))) };
+      },
+    };
+  }
+
   next(): Request {
     const { random } = this.#options;
     const first = random.below(itemsPerClient);
@@ -204,9 +288,6 @@ export class CapacityClient {
       writeUnits(write.before),
       write.kind === 'Put' ? writeUnits(write.after) : 1,
     );
-    const batch = writes.map(({ Key, after }) =>
-      after === undefined ? { DeleteRequest: { Key } } : { PutRequest: { Item: after } },
-    );
     const TransactItems = writes.map((each) => ({
       [each.kind]: { TableName, ...parametersOf(each) },
     }));
@@ -218,13 +299,7 @@ export class CapacityClient {
         ...{ operation: `${write.kind}Item`, body: never, expectedError: 'ConditionalCheckFailed' },
         onServed: () => ({ 'table write': failedUnits }),
       },
-      {
-        ...{ operation: 'BatchWriteItem', body: { RequestItems: { [TableName]: batch } } },
-        onServed: ({ UnprocessedItems }) => {
-          const left = ofTable<object[]>(UnprocessedItems)?.map((each) => JSON.stringify(each));
-          return applyAll(writes.filter((_, i) => !left?.includes(JSON.stringify(batch[i]))));
-        },
-      },
+      this.#batchWrite(writes),
       {
         ...{ operation: 'TransactWriteItems', body: { TransactItems } },
         onServed: () => applyAll(writes, 2),
@@ -292,16 +367,7 @@ export class CapacityClient {
         body: { TableName, ConsistentRead: true, Select: 'COUNT', ...query },
         onServed: () => ({ 'table read': readUnits([...this.#items.values()], true) }),
       },
-      {
-        operation: 'BatchGetItem',
-        body: { RequestItems: { [TableName]: { Keys, ConsistentRead } } },
-        onServed: ({ Responses, UnprocessedKeys }) => {
-          const found = ofTable<Item[]>(Responses) ?? [];
-          const unprocessed = ofTable<{ Keys: Item[] }>(UnprocessedKeys)?.Keys ?? [];
-          const processed = Keys.slice(unprocessed.length).map((_, i) => found[i]);
-          return { 'table read': sum(processed.map((item) => readUnits([item], ConsistentRead))) };
-        },
-      },
+      this.#batchGet(indexes, ConsistentRead),
       {
         ...{ operation: 'TransactGetItems', onServed: transactionCost },
         body: { TransactItems: Keys.map((Key) => ({ Get: { TableName, Key } })) },

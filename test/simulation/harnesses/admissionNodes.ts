@@ -15,6 +15,8 @@ async function runOverload(seed: number, isEnforced = true): Promise<HarnessRun>
       'requests throttled': throttled,
       'token server changes': serverChanges,
       'blind writes over larger items': result.blindWritesOverLargerItems,
+      'full batches served in part': result.fullBatchesServedInPart,
+      'grants at a changed rate': result.grantsAtChangedRate,
     },
     skipped: unjudged > 0 ? { 'requests whose cost no client can know': unjudged } : undefined,
   };
@@ -25,6 +27,8 @@ const goals = [
   'requests throttled',
   'token server changes',
   'blind writes over larger items',
+  'full batches served in part',
+  'grants at a changed rate',
 ];
 
 export const harness = defineHarness({
