@@ -93,7 +93,12 @@ const partitionExceedingLoad: Load = {
 };
 /** Seeds start at 1. The first tier runs the first load. */
 const loads: readonly Load[] = [
-  { ...tableExhaustingLoad, restarts: 1, beginsAlone: true, laterUnits: { 'table read': 1, 'table write': 6 } },
+  {
+    ...tableExhaustingLoad,
+    restarts: 1,
+    beginsAlone: true,
+    laterUnits: { 'table read': 1, 'table write': 6 },
+  },
   partitionExceedingLoad,
   { ...tableExhaustingLoad, units: 20, indexUnits: 2, servedMin: { 'index write': 300 } },
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
@@ -403,7 +408,10 @@ class Overload {
     // Each partition rounds up its own part of a page.
     const excessMax = carriedUnitsMax + (request.operation === 'Scan' ? this.#partitions : 0);
     for (const [i, account] of accounts.entries()) {
-      const [charged, units] = [this.#chargedUnits(account) - chargedBefore[i]!, cost[account] ?? 0];
+      const [charged, units] = [
+        this.#chargedUnits(account) - chargedBefore[i]!,
+        cost[account] ?? 0,
+      ];
       if (charged < units - carriedUnitsMax || charged > units + excessMax)
         this.#endpoints.fail(
           `${request.operation} costs ${units} ${account} units, but its partitions were charged ${charged}`,

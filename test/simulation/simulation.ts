@@ -211,6 +211,7 @@ class Simulation {
         hosts,
         aimed,
         restores: runOptions.restores,
+        losesReplies: runOptions.losesReplies,
         traffic: this.traffic,
         isBrief: this.#isBrief,
       });

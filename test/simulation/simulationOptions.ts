@@ -24,6 +24,8 @@ export interface SimulationOptions {
   readonly tables?: boolean;
   /** Ends their run with items that expire, and with a backup that is restored. */
   readonly restores?: boolean;
+  /** Ends their run with writes whose first response is lost. The run must be `watched`. */
+  readonly losesReplies?: boolean;
   /**
    * Adds the bank workload instead. Its transaction steps are checked against their spec: see
    * transactionStep.

@@ -126,6 +126,7 @@ export const firstVariants: Readonly<Record<string, Variant>> = {
     clients: 1,
     tables: true,
     restores: true,
+    losesReplies: true,
     faultKinds: ['kill'],
     triggeredFaults: { forUs: 1_500_000, types: ['steps', 'accept'], kinds: interruptingFaults },
   },

@@ -93,6 +93,11 @@ export class TableHistory {
     return [...this.#pending].map(exchangeText);
   }
 
+  /** Whether a request has named the partition key of a stored key. */
+  hasPartitionOf(storedKey: string): boolean {
+    return this.#partitionsByHash.has(keyHashOfKey(storedKey));
+  }
+
   /** The writes of pending transactions to the partition key of a stored key. */
   transactionalWritesNear(storedKey: string): readonly Write[] {
     const k = this.#partitionsByHash.get(keyHashOfKey(storedKey));

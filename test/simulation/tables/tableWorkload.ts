@@ -18,6 +18,7 @@ import { Generator } from './generator.ts';
 import { createTable, TableName, toJson } from './items.ts';
 import type { Json } from './items.ts';
 import { changeLaterIndex, raceWithIndexCreation } from './laterIndex.ts';
+import { loseRepliesDuring } from './lostReplies.ts';
 import { isApplied, unlessError } from './plan.ts';
 import type { Outcome, Plan } from './plan.ts';
 import { planRequest } from './planners.ts';
@@ -46,6 +47,12 @@ const meanPauseUs = 150_000;
  */
 const burst = { requestsPerClient: 45, meanPauseUs: 3_000, splits: 2, splitUs: 300_000 };
 const chasingOperations = ['UpdateItem', 'UpdateItem', 'UpdateItem', 'DeleteItem', 'PutItem'];
+/** The requests that each client sends while replies are lost. Transactions lose theirs to faults. */
+const lostReplyRounds = 4;
+const lostReplyOperations = [
+  ...chasingOperations,
+  ...['PutItem', 'DeleteItem', 'BatchWriteItem', 'ExecuteStatement', 'BatchExecuteStatement'],
+];
 /** Delayed index updates arrive within this time, after which the indexes must still match. */
 const lateUpdateUs = 10_000_000;
 
@@ -58,6 +65,8 @@ export interface TableWorkloadOptions {
   readonly aimed: boolean;
   /** Whether the run ends with items that expire, and with a backup that is restored. */
   readonly restores?: boolean | undefined;
+  /** Whether the run ends with writes whose first response is lost. This needs `traffic`. */
+  readonly losesReplies?: boolean | undefined;
   /** The hosts on which the endpoints run. */
   readonly hosts: readonly string[];
   /** Whether the run lasts only a few seconds. */
@@ -81,6 +90,7 @@ export class TableWorkload {
   readonly #partitions = new Map<string, Partition>();
   readonly #activePartitions: Partition[] = [];
   #streamReader: StreamReader<Json> | undefined;
+  #lostReplyCount = 0;
 
   constructor(options: TableWorkloadOptions) {
     const { region, seed, splits, traffic } = options;
@@ -105,7 +115,7 @@ export class TableWorkload {
   }
 
   get counts(): Readonly<Record<string, number>> {
-    return this.#history.counts;
+    return { ...this.#history.counts, 'replies to table writes lost': this.#lostReplyCount };
   }
 
   get pendingCalls(): readonly string[] {
@@ -157,10 +167,14 @@ export class TableWorkload {
     }
   }
 
-  #clients(pauseUs: number, isOver: (round: number) => boolean): (() => Promise<void>)[] {
+  #clients(
+    pauseUs: number,
+    isOver: (round: number) => boolean,
+    operations: readonly string[] = dataOperations,
+  ): (() => Promise<void>)[] {
     return Array.from({ length: clientCount }, (_, i) => async () => {
       for (let round = 0; !isOver(round); round += 1) {
-        const operation = this.#random.pick(dataOperations);
+        const operation = this.#random.pick(operations);
         const plan = planRequest(operation, this.#generator);
         const outcomes = await this.#send(`t${i}`, operation, plan);
         // A transaction that is sent again with its token must not be applied again.
@@ -233,7 +247,7 @@ export class TableWorkload {
 
   /** Call after all clients have stopped. Returns the first difference in the derived data. */
   async checkConvergence(): Promise<string | undefined> {
-    const { aimed, restores, isBrief } = this.#options;
+    const { aimed, restores, losesReplies, isBrief } = this.#options;
     const data = this.#derivedData;
     let problem = await data.eventually(() => data.checkLedger());
     if (restores === true) problem ??= await data.checkExpiry();
@@ -248,8 +262,26 @@ export class TableWorkload {
       data.checkStream(this.#streamReader!, this.#history.uniqueWrites),
     );
     if (restores === true) problem ??= await data.checkRestore();
-    await Promise.all([...this.#partitions.keys()].map((k) => this.#recordFinalRead(k)));
+    await this.#recordFinalReads();
+    // This comes last, because its writes would repair an incorrect item or index entry.
+    if (losesReplies === true && problem === undefined) await this.#writeWithLostReplies();
     return problem;
+  }
+
+  async #writeWithLostReplies(): Promise<void> {
+    const { region, traffic, hosts } = this.#options;
+    const isAffected = (key: string): boolean => this.#history.hasPartitionOf(key);
+    const isOver = (round: number): boolean => round >= lostReplyRounds;
+    const clients = this.#clients(burst.meanPauseUs, isOver, lostReplyOperations);
+    this.#lostReplyCount = await loseRepliesDuring(
+      { network: region.network, traffic: traffic!, hosts, isAffected },
+      () => Promise.all(clients.map((client) => client())),
+    );
+    await this.#recordFinalReads();
+  }
+
+  async #recordFinalReads(): Promise<void> {
+    await Promise.all([...this.#partitions.keys()].map((k) => this.#recordFinalRead(k)));
   }
 
   /** Without it, a write that was lost after a partition key's last call would go unnoticed. */

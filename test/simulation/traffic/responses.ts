@@ -12,19 +12,13 @@
  */
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
-import { owns } from '../../../src/protocol/split.ts';
 import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.ts';
 import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { isStepBatch } from '../../../src/services/transactions/steps.ts';
-import {
-  hasKeyHash,
-  itemKeyPrefix,
-  keyHashOfKey,
-  tablePrefixOf,
-} from '../../../src/storage/placement.ts';
+import { hasKeyHash, itemKeyPrefix, tablePrefixOf } from '../../../src/storage/placement.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
 
 /** Checks the response to one request, and returns the violation, if any. */
@@ -94,7 +88,7 @@ export class ResponseChecker {
     log.push(command);
     if (command.kind !== 'write') return undefined;
     const writes = [command, ...(command.also ?? [])];
-    const outOfRangeWrite = writes.find(({ key }) => !this.#owns(group, key));
+    const outOfRangeWrite = writes.find(({ key }) => !this.#items.owns(group, key));
     this.#items.write({ group, slot, writes });
     this.#chosenTokens.add(command.call);
     if (outOfRangeWrite === undefined) return this.#checkNotRejected(command.call);
@@ -120,11 +114,6 @@ export class ResponseChecker {
     return op.kind === 'range' && !op.isEventual
       ? this.#createRangeCheck(group, key, op)
       : undefined;
-  }
-
-  #owns(group: number, key: string): boolean {
-    const range = hasKeyHash(key) ? this.#items.rangeOf(group) : undefined;
-    return range === undefined || owns(range, keyHashOfKey(key));
   }
 
   #checkNotRejected(token: string): string | undefined {
@@ -167,7 +156,7 @@ export class ResponseChecker {
   }
 
   #createReadCheck(group: number, key: string): ResponseCheck {
-    const [isOwner, chosen] = [this.#owns(group, key), this.#items.lookup(group)(key)];
+    const [isOwner, chosen] = [this.#items.owns(group, key), this.#items.lookup(group)(key)];
     return ({ status, value }) => {
       if (status !== 'ok' || (isOwner && value === chosen)) return undefined;
       const explanation = isOwner ? `${excerpt(chosen)} is chosen` : 'the key is outside its range';
@@ -177,7 +166,7 @@ export class ResponseChecker {
 
   #ownsAll(group: number, from: string, until: string): boolean {
     const end = hasKeyHash(from) ? (this.#items.rangeOf(group)?.until ?? null) : null;
-    return this.#owns(group, from) && (end === null || until <= tablePrefixOf(from) + end);
+    return this.#items.owns(group, from) && (end === null || until <= tablePrefixOf(from) + end);
   }
 
   #createRangeCheck(group: number, from: string, op: RangeOp): ResponseCheck {

@@ -44,13 +44,17 @@ async function findViolatedGuard(work: (fixture: RegionFixture) => Promise<void>
 /**
  * Sends other requests for the items of a transfer that holds their locks, and splits their groups.
  */
-async function runContendedTransfer(fixture: RegionFixture): Promise<void> {
+async function runContendedTransfer(
+  fixture: RegionFixture,
+  afterSplits?: () => void,
+): Promise<void> {
   const { region, second } = fixture;
   const resume = await pauseAtStep('decide', fixture);
   await second.ask('UpdateItem', booking('a', 2, 0));
   await second.ask('TransactGetItems', audit);
   for (const splitKeyHash of ['--0', 'V-0'])
     await region.controls[0]!.split(bankTable, splitKeyHash);
+  afterSplits?.();
   await resume();
   await second.ask('TransactGetItems', audit);
   await second.ask('UpdateItem', booking('a', 3, 0));
@@ -90,8 +94,15 @@ it('rejects a read that ignores a lock', async () => {
 });
 
 it('rejects a commit that a group accepts for an item that it no longer owns', async () => {
+  const ownEverything = (): void => void vi.spyOn(owned, 'ownsKey').mockReturnValue(true);
+  expect(
+    await findViolatedGuard((fixture) => runContendedTransfer(fixture, ownEverything)),
+  ).toMatch(/^Release: owner\[k\] = g/);
+});
+
+it('rejects a leader that keeps the keys of a split that it has logged', async () => {
   vi.spyOn(owned, 'ownsKey').mockReturnValue(true);
-  expect(await findViolatedGuard(runContendedTransfer)).toMatch(/^Release: owner\[k\] = g/);
+  expect(await findViolatedGuard(runContendedTransfer)).toMatch(/does not own the key.*"read"/s);
 });
 
 it('rejects a child group that starts without the minimum timestamp (floor) of its parent', async () => {

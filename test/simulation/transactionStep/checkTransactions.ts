@@ -2,7 +2,7 @@
  * Checks the transactions of one simulated region against specs/transaction/Transaction.tla, step
  * by step as their entries are chosen (committed). Each step is turned into a claim: the spec
  * action that it should be, with the state before and after it. The oracle then decides whether the
- * spec allows that.
+ * spec allows that. It also judges the steps of probes.ts, and answers.ts checks what the spec omits.
  *
  * Invariant: the checker only observes, so a seed runs identically with and without it.
  */
@@ -13,14 +13,17 @@ import { packageRoot } from '../../../src/recorded/memberStep/binding.ts';
 import { appliedStepsChannel } from '../../../src/services/node/serving/stepsPlan.ts';
 import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.ts';
 import { Items } from '../../../src/services/replica/items.ts';
+import { Replica } from '../../../src/services/replica/replica.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
-import { guardOf } from '../../../src/storage/placement.ts';
+import { guardOf, rangeKey, tableOfKey } from '../../../src/storage/placement.ts';
 import { isSecondRegionRunning } from '../secondRegion.ts';
 import type { StepChecker } from '../stepChecker.ts';
+import { checkAnswer } from './answers.ts';
 import { ChosenItems } from './chosenItems.ts';
 import { ChosenSteps } from './chosenSteps.ts';
 import type { EffectiveStep } from './chosenSteps.ts';
 import { claimForItemStep, claimForLedgerStep, claimForSplit, claimForWrite } from './claims.ts';
+import { LateSteps, readBehindLog } from './probes.ts';
 import { recordAnswer, initialProgress } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { statesOf } from './states.ts';
@@ -35,6 +38,8 @@ const binding = {
 
 /** How many characters of a rejected step are printed. Items can be long. */
 const printedCharsMax = 1_000;
+
+class WrongAnswer extends Error {}
 
 class TransactionChecker {
   readonly counts = { spec: 'Transaction', judged: 0, skipped: 0 };
@@ -51,6 +56,8 @@ class TransactionChecker {
    * the item's lock and timestamp), to the item's key.
    */
   readonly #itemKeys = new Map<string, string>();
+  readonly #lateSteps = new LateSteps((stamp) => this.#progressOf(stamp));
+  readonly #probedSplits = new WeakSet<object>();
   /** The step being checked, with its real keys and values, for the failure message. */
   #currentStep: unknown;
 
@@ -73,7 +80,7 @@ class TransactionChecker {
       action(steps);
     } catch (error) {
       const reason =
-        error instanceof StepRefused
+        error instanceof StepRefused || error instanceof WrongAnswer
           ? `${error.message}\nThe step was ${JSON.stringify(this.#currentStep).slice(0, printedCharsMax)}`
           : String((error as Error).stack);
       this.failure = `group ${group} takes a step that Transaction does not allow: ${reason}`;
@@ -103,21 +110,60 @@ class TransactionChecker {
     }
   }
 
-  #checkStep(effectiveStep: EffectiveStep): void {
-    this.#currentStep = effectiveStep.transactionStep ?? effectiveStep.writes;
-    const claimedStep = this.#claimOf(effectiveStep);
-    const key = claimedStep?.claim.key;
-    if (claimedStep !== undefined) this.#checkClaim(claimedStep);
-    if (key !== undefined) this.#itemKeys.set(key, key).set(guardOf(key), key);
-    const writtenItemKeys = new Set(
-      effectiveStep.writes.flatMap((each) => this.#itemKeys.get(each.key) ?? []),
+  /** A leader must give up the keys of a split as soon as it has logged it, before it is chosen. */
+  probePendingSplit(replica: Replica): void {
+    const { phase, log, commit } = replica.stateWithoutLeases;
+    if (phase !== 'leader' || log.length <= commit) return;
+    const split = log.slice(commit + 1).find((each) => 'key' in each && each.key === rangeKey);
+    if (split === undefined || this.#probedSplits.has(split)) return;
+    this.#probedSplits.add(split);
+    const [{ group }, chosen] = [replica, this.#chosenItems];
+    const table = chosen.rangeOf(group)?.table;
+    const keys = [...new Set(this.#itemKeys.values())].filter(
+      (key) => tableOfKey(key) === table && chosen.owns(group, key),
     );
+    this.withGroup(group, () => readBehindLog(replica, keys, chosen.lookup(group)));
+  }
+
+  #progressOf(stamp: string): Progress {
+    return this.#progress.get(stamp) ?? initialProgress;
+  }
+
+  /** Checks a step without recording it. `origin` introduces a step that no endpoint sent. */
+  #judge(effectiveStep: EffectiveStep, origin?: string): ClaimedStep | undefined {
+    const { transactionStep, writes } = effectiveStep;
+    this.#currentStep = transactionStep ? { origin, ...transactionStep } : writes;
+    const claimedStep = this.#claimOf(effectiveStep);
+    if (claimedStep !== undefined) this.#checkClaim(claimedStep);
+    const problem = checkAnswer(effectiveStep, this.#chosenItems);
+    if (problem !== undefined) throw new WrongAnswer(`its answer is wrong: ${problem}`);
+    return claimedStep;
+  }
+
+  #checkStep(effectiveStep: EffectiveStep): void {
+    const { group, writes, transactionStep } = effectiveStep;
+    const key = this.#judge(effectiveStep)?.claim.key;
+    if (key !== undefined) this.#itemKeys.set(key, key).set(guardOf(key), key);
+    const writtenItemKeys = new Set(writes.flatMap((each) => this.#itemKeys.get(each.key) ?? []));
     for (const writtenKey of writtenItemKeys)
       if (writtenKey !== key)
         this.#checkClaim(
           claimForWrite(writtenKey, { ...effectiveStep, chosen: this.#chosenItems }),
         );
     this.#chosenItems.write(effectiveStep);
+    const changedSubjects = [...writtenItemKeys];
+    if (transactionStep !== undefined) {
+      const { step, answer } = transactionStep;
+      if ('stamp' in step)
+        this.#progress.set(step.stamp, recordAnswer(this.#progressOf(step.stamp), step, answer));
+      if ('token' in step && !('key' in step) && writes.length > 0)
+        changedSubjects.push(step.token);
+      this.#lateSteps.remember(step);
+    }
+    const lookup = this.#chosenItems.lookup(group);
+    for (const subject of changedSubjects)
+      for (const lateStep of this.#lateSteps.after(effectiveStep, subject, lookup))
+        this.#judge(lateStep, 'a late duplicate');
   }
 
   /** Returns undefined for a step that the spec sees only through its writes. */
@@ -125,9 +171,8 @@ class TransactionChecker {
     if (transactionStep === undefined) return undefined;
     const { step, answer } = transactionStep;
     const stamp = 'stamp' in step ? step.stamp : '';
-    const before = this.#progress.get(stamp) ?? initialProgress;
+    const before = this.#progressOf(stamp);
     const after = recordAnswer(before, step, answer);
-    this.#progress.set(stamp, after);
     const context = {
       group,
       writes,
@@ -148,8 +193,9 @@ class TransactionChecker {
   }
 
   #checkClaim(claimedStep: ClaimedStep): void {
+    // Every spec allows a step that changes nothing. Most are recognized without their views.
+    if (isDeepStrictEqual(claimedStep.before, claimedStep.after)) return;
     const [before, after] = statesOf(claimedStep);
-    // Every spec allows a step that changes nothing.
     if (isDeepStrictEqual(before, after)) return;
     this.actions.add(this.#oracle.step(before, after).action);
     this.counts.judged += 1;
@@ -179,6 +225,11 @@ export async function checkTransactions(): Promise<TransactionChecks> {
     });
     apply.call(this, first, commands);
   };
+  const { wake } = Replica.prototype;
+  Replica.prototype.wake = function (this: Replica) {
+    checker.probePendingSplit(this);
+    wake.call(this);
+  };
   return {
     counts: [checker.counts],
     actions: checker.actions,
@@ -188,6 +239,7 @@ export async function checkTransactions(): Promise<TransactionChecks> {
     end: () => {
       appliedStepsChannel.unsubscribe(onStepTaken);
       Items.prototype.apply = apply;
+      Replica.prototype.wake = wake;
     },
   };
 }

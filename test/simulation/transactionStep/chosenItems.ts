@@ -75,6 +75,11 @@ export class ChosenItems {
     return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, value]) => value);
   }
 
+  owns(group: number, key: string): boolean {
+    const range = hasKeyHash(key) ? this.rangeOf(group) : undefined;
+    return range === undefined || owns(range, keyHashOfKey(key));
+  }
+
   /** The current owner of a key that this group owns or once owned. */
   ownerOf(group: number, key: string): number {
     const range = this.rangeOf(group);
