@@ -388,7 +388,7 @@ function rejectUnfitChecker(options: CheckOptions): void {
     throw new UsageError('flags', `${checker} is not a checker`, 'Use engine, tlc or both.');
   const needsTlc = {
     '--dfid': typeof mode === 'object' && 'dfid' in mode,
-    'a simulation': typeof mode === 'object',
+    '--simulate': typeof mode === 'object',
     '--distributed': options.run,
     '--recover': options.checkpoints,
     '--continue': options.continueAfter,

@@ -13,7 +13,7 @@ import type { CheckContext } from './checkModel.ts';
 import type { ModelFiles } from './modelInput.ts';
 import { hasNoBehaviour, isRandom } from './warnings.ts';
 
-const deadlockClaim = 'deadlock freedom';
+export const deadlockClaim = 'deadlock freedom';
 const assumptionsClaim = 'the ASSUMEs';
 /** All that a search checks if nothing else is asked for. */
 const evaluationClaim = 'no evaluation error';

@@ -1,10 +1,10 @@
 // The gaps of a successful proof that follow from the text of its spec and cfg.
 
 import { gapsOfLints, replacedDefinitions } from '../check/lint/formulaLints.ts';
-import { conjunctsOf, type SpecTerms } from '../check/lint/modelTerms.ts';
+import { conjunctsOf, isBuiltin, type SpecTerms } from '../check/lint/modelTerms.ts';
 import { staticLints, type StaticLint } from '../check/lint/staticLints.ts';
 import { repeatedConstants, type Lint } from '../check/warnings.ts';
-import type { Term } from '../engine/term.ts';
+import { operandsOf, type Term } from '../engine/term.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { Gap } from '../verdict/findings.ts';
 import type { ProofRequest } from './request.ts';
@@ -31,6 +31,27 @@ function hiddenAssumptions(model: SpecTerms, open: readonly string[]): Lint[] {
       const fix = 'Remove it, or make it an ASSUME.';
       return [{ span: term.span, property: name, gap: 'hidden-assumption', message, fix }];
     });
+}
+
+/** A module that was written for one model may have an ASSUME such as `N = 3`. */
+function assumedValues(model: SpecTerms, open: readonly string[]): Lint[] {
+  const { reader, analysis } = model;
+  const isLiteral = (term: Term): boolean =>
+    ![...analysis.reachableDeclarations(term)].some(
+      (id) => reader.syntax.definition(id)?.kind === 'constant',
+    );
+  return reader.syntax.assumptions
+    .flatMap(({ body }) => (body ? model.namedConjuncts(reader.term(body)) : []))
+    .filter((term) => isBuiltin(term, '=') && operandsOf(term).some(isLiteral))
+    .flatMap((term) =>
+      operandsOf(term).flatMap((side): Lint[] => {
+        if (side.kind !== 'constant' || side.args.length > 0 || !open.includes(side.name))
+          return [];
+        const message = `this assumption allows only one value of ${side.name}, so the proof holds for no other`;
+        const fix = 'Remove it, or prove a module that does not inherit it.';
+        return [{ span: term.span, property: side.name, gap: 'hidden-assumption', message, fix }];
+      }),
+    );
 }
 
 const temporalLevel = 3;
@@ -65,19 +86,25 @@ export function specGaps(
         !open.includes(name) &&
         (level > 0 || !(fixed.includes(name) || (kind === '=' && modelValuePattern.test(value)))),
     );
-  const own: StaticLint[] = [replaced, (model) => hiddenAssumptions(model, open)];
+  const own: StaticLint[] = [
+    replaced,
+    (model) => hiddenAssumptions(model, open),
+    (model) => assumedValues(model, open),
+  ];
   // A lemma that the steps assume, such as a type, matters only if it is all that is claimed.
   const isAssumedLemma = ({ gap, property = '' }: Lint): boolean =>
     gap === 'assumed-property' &&
     request.properties.length > 0 &&
     !request.properties.includes(property);
+  const isRestored = ({ gap, property = '' }: Lint): boolean =>
+    gap === 'replaced-definition' && open.includes(property);
   const goals = [
     ...request.cfg.invariants,
     ...request.cfg.properties,
     ...request.cfg.actionConstraints,
   ];
   const lints = staticLints({ ...request, cfg }, own, goals).filter(
-    (each) => !isAssumedLemma(each),
+    (each) => !isAssumedLemma(each) && !isRestored(each),
   );
   const repeated = repeatedConstants(cfg).filter(({ name }) => !open.includes(name!));
   return [...repeated, ...gapsOfLints(lints)];

@@ -24,7 +24,9 @@ function boundsOf({ constants, assumed = [] }: ProofReport): string {
   const open = constants.filter(({ isOpen, isRestored }) => isOpen && isRestored !== true);
   const fixed = constants.filter((each) => !each.isOpen && fixedValue(each) !== each.name);
   return [
-    ...(open.length === 0 ? [] : [`any ${open.map(({ name }) => name).join(', ')}`]),
+    ...(open.length === 0
+      ? []
+      : [`any ${open.map(({ name }) => name).join(', ')} that ASSUME allows`]),
     ...fixed.map((each) => `${each.name} = ${fixedValue(each)}`),
     ...assumed.map((each) => `the assumption that ${each}`),
   ].join('; ');

@@ -80,3 +80,7 @@ export function compareTranslations(text: string, fresh: string): 'same' | 'stal
   const checksum = algorithmChecksum(text);
   return checksum === undefined || checksum === algorithmChecksum(fresh) ? 'different' : 'stale';
 }
+
+/** The translator reads only the first. A marker within a sentence does not count. */
+export const hasSecondAlgorithm = (text: string): boolean =>
+  (text.match(/^[ \t(*]*--(?:fair\s+)?algorithm\b/gm) ?? []).length > 1;

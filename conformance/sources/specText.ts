@@ -42,3 +42,19 @@ export function withoutComments(text: string, replacement = ''): string {
   const moduleLines = lines.slice(Math.max(0, first)).map((line) => line.trimEnd());
   return moduleLines.filter((line) => line !== '').join('\n');
 }
+
+/**
+ * The number of a `====` line that ends a module although formulas and another such line follow, as
+ * a merge marker does. Drafts after the last such line are common, and do not count.
+ */
+export function prematureEnd(text: string): number | undefined {
+  if ((text.match(/^[ \t]*====/gm) ?? []).length < 2) return undefined;
+  let [depth, end, hasFormula] = [0, 0, false];
+  for (const [index, line] of blankComments(text).split('\n').entries()) {
+    if (/----\s*(?:MODULE|CONFIG)\b/.test(line)) [depth, hasFormula] = [depth + 1, false];
+    else if (!/^\s*====/.test(line)) hasFormula ||= depth === 0 && /\/\\|\\\/|==/.test(line);
+    else if (depth > 0) [depth, end] = [depth - 1, index + 1];
+    else if (hasFormula && end > 0) return end;
+  }
+  return undefined;
+}

@@ -1,7 +1,8 @@
 /** Finds the reasons why the modules that are checked may not be the ones that the user last edited. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { hasDetachedTranslation, isUntranslated } from '../sources/pluscal.ts';
+import { hasDetachedTranslation, hasSecondAlgorithm, isUntranslated } from '../sources/pluscal.ts';
+import { prematureEnd } from '../sources/specText.ts';
 import { gap, type Gap } from '../verdict/findings.ts';
 import { modulesWhere, refreshTranslations, type Spec } from './currentTranslation.ts';
 
@@ -10,6 +11,18 @@ function detachedTranslation(path: string): Gap {
   const next =
     'Restore the marker. If the algorithm is gone, remove the markers of its translation too.';
   return gap('different-translation', text, { name: basename(path, '.tla'), next });
+}
+
+const hasIgnoredText = (text: string): boolean =>
+  hasSecondAlgorithm(text) || prematureEnd(text) !== undefined;
+
+function ignoredText(path: string): Gap {
+  const line = prematureEnd(readFileSync(path, 'utf8'));
+  const text =
+    line === undefined
+      ? `${basename(path)} has several PlusCal algorithms, of which only the first is translated`
+      : `${basename(path)}:${line}: this line ends the module, so the formulas after it were ignored`;
+  return gap('ignored-text', text, { name: basename(path, '.tla') });
 }
 
 /** The root module is named by its path, so it cannot be mistaken for another. */
@@ -36,5 +49,6 @@ function shadowedModules(spec: Spec): Gap[] {
 export const findSourceGaps = async (spec: Spec): Promise<Gap[]> => [
   ...(await refreshTranslations(spec)),
   ...modulesWhere(spec, hasDetachedTranslation).map(detachedTranslation),
+  ...modulesWhere(spec, hasIgnoredText).map(ignoredText),
   ...shadowedModules(spec),
 ];

@@ -39,6 +39,7 @@ import {
   unexplained,
   type StaticLint,
 } from './staticLints.ts';
+import { unguardedStuttering } from './stuttering.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
 
 interface Search {
@@ -136,7 +137,9 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   const bind = (lint: StaticLint) => (): Lint[] => lint(model, context.options.reach ?? []);
   const lints: (() => Lint[] | Promise<Lint[]>)[] = [
     () => ignoredConjuncts(model),
-    ...[...textLints, ...(tlc.verdict === 'ok' ? passLints : [])].map(bind),
+    ...[...textLints, ...(tlc.verdict === 'ok' ? [...passLints, unguardedStuttering] : [])].map(
+      bind,
+    ),
   ];
   // A VIEW hides states in which a premise may hold.
   if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)

@@ -92,6 +92,14 @@ export function replacedDefinitions(
   });
 }
 
+/** An override of a conjunct of actions, such as `Send`, usually adapts the model, and is left out. */
+export const replacedActions = (model: SpecTerms): Lint[] =>
+  replacedDefinitions(model, ({ id, level }) => {
+    const next = level > 0 ? model.behaviour.next : undefined;
+    const actions = next ? model.namedDisjuncts(next.term) : [];
+    return actions.some((term) => term.kind === 'call' && term.operator.id === id);
+  });
+
 /** Other overrides are the usual way to make a model finite, and the bounds of its claims show them. */
 export function replacedProperties(model: SpecTerms): Lint[] {
   const idsFrom = (roots: readonly Term[]): Set<string> =>

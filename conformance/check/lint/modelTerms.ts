@@ -158,6 +158,21 @@ export class SpecTerms {
     });
   }
 
+  /** The alternatives of an action, each name followed by those of its body. */
+  namedDisjuncts(term: Term, entersExists: (exists: Term) => boolean = () => true): Term[] {
+    const found = new Set([term]);
+    for (const each of found) {
+      const isChoice =
+        each.kind === 'let' ||
+        isBuiltin(each, '\\lor', '$DisjList') ||
+        (isBuiltin(each, '$BoundedExists') && entersExists(each));
+      const choices = each.kind === 'let' ? [each.body] : operandsOf(each);
+      const body = this.callee(each)?.body;
+      for (const inner of isChoice ? choices : body ? [body] : []) found.add(inner);
+    }
+    return [...found];
+  }
+
   /** Whether the term has the same value in every state and for all values of bound variables. */
   isConstant(term: Term): boolean {
     const { free, readsState } = this.analysis.dependencies(term);

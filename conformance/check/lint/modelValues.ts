@@ -201,3 +201,14 @@ class Groups {
     return isBuiltin(term, ...combinations) ? of(operands) : [];
   }
 }
+
+/** A cfg reads `True` as a model value, which equals neither TRUE nor FALSE. */
+export function misspeltBooleans({ cfg, reader: { syntax } }: SpecTerms): Lint[] {
+  return cfg.constants.flatMap(({ name, kind, value }): Lint[] => {
+    if (kind !== '=' || !/^([Tt]rue|[Ff]alse)$/.test(value)) return [];
+    const span = syntax.named(name)?.span;
+    if (span === undefined || syntax.named(value) !== undefined) return [];
+    const message = `the cfg gives ${name} the model value ${value}, which is neither TRUE nor FALSE`;
+    return [{ span, message, fix: `Write ${value.toUpperCase()} in the cfg.` }];
+  });
+}

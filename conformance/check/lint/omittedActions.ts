@@ -8,14 +8,35 @@ import { isBuiltin, type SpecTerms } from './modelTerms.ts';
 
 const actionLevel = 2;
 
+const disjunctsOf = (term: Term): readonly Term[] =>
+  isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
+    ? operandsOf(term).flatMap(disjunctsOf)
+    : [term];
+
+/** Finds the actions that `Spec` has beside the cfg's NEXT, as in `[][Next \/ Reset]_vars`. */
+function partOfSpec(model: SpecTerms, used: ReadonlySet<string>): Lint[] {
+  const { next } = model.cfg;
+  const [spec] = next === undefined ? [] : model.callsOf(['Spec']);
+  if (spec === undefined) return [];
+  const actions = model
+    .namedConjuncts(spec)
+    .flatMap((term) => (isBuiltin(term, '[]') ? operandsOf(term) : []))
+    .filter((term) => isBuiltin(term, '$SquareAct'))
+    .flatMap((term) => disjunctsOf(operandsOf(term)[0]!));
+  if (!actions.some((each) => model.callee(each)?.name === next)) return [];
+  return actions.flatMap((term): Lint[] => {
+    const action = model.callee(term);
+    if (action === undefined || used.has(action.id)) return [];
+    const message = `the cfg names NEXT ${next}, so the action ${action.name} of Spec was not checked`;
+    const fix = 'Use SPECIFICATION Spec instead of INIT and NEXT.';
+    return [{ span: term.span, property: action.name, gap: 'omitted-action', message, fix }];
+  });
+}
+
 /** Finds the rest of Next, if the cfg's next-state relation is only one of its disjuncts. */
 function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string>): Lint[] {
   const { cfg, reader, behaviour } = model;
   const checked = cfg.next ?? (behaviour.next && model.callee(behaviour.next.term)?.name);
-  const disjunctsOf = (term: Term): readonly Term[] =>
-    isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
-      ? operandsOf(term).flatMap(disjunctsOf)
-      : [term];
   const disjuncts = next.kind === 'operator' ? disjunctsOf(reader.operator(next).body) : [];
   if (!checked || !disjuncts.some((each) => model.callee(each)?.name === checked)) return [];
   return disjuncts.flatMap((term): Lint[] => {
@@ -33,11 +54,12 @@ function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string
 export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
   const { reader, analysis, cfg } = model;
   const { syntax } = reader;
-  const next = syntax.named('Next');
-  if (next === undefined) return [];
   const used = new Set(
     model.systemRoots().flatMap((root) => [...analysis.reachableOperators(root)]),
   );
+  const next = syntax.named('Next');
+  const ofSpec = partOfSpec(model, used);
+  if (next === undefined || ofSpec.length > 0) return ofSpec;
   if (!used.has(next.id)) return partOfNext(model, next, used);
   const cfgWords = new Set([...(JSON.stringify(cfg).match(/\w+/g) ?? []), ...goals]);
   const allVariables = model.variables.reduce((bits, _, i) => bits | variableBit(i), 0);

@@ -10,10 +10,10 @@ import { isModelProblem } from '../engineSearch.ts';
 import type { Lint } from '../warnings.ts';
 import { assumedProperties } from './assumedProperties.ts';
 import { misalignedBullets } from './bullets.ts';
-import { formulaLints, replacedProperties } from './formulaLints.ts';
+import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';
 import { unknownStrings } from './literals.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
-import { stringsForModelValues, unreachableValues } from './modelValues.ts';
+import { misspeltBooleans, stringsForModelValues, unreachableValues } from './modelValues.ts';
 import { omittedActions } from './omittedActions.ts';
 import {
   constantProperties,
@@ -37,6 +37,7 @@ export const textLints: readonly StaticLint[] = [
   (model) => asSuspect(misalignedBullets(model)),
   (model) => asSuspect(changedAndUnchanged(model)),
   (model) => asSuspect(stringsForModelValues(model)),
+  (model) => asSuspect(misspeltBooleans(model)),
 ];
 
 export const passLints: readonly StaticLint[] = [
@@ -49,6 +50,7 @@ export const passLints: readonly StaticLint[] = [
 /** One mistake often trips several lints, so these are dropped where another one was found. */
 export const fallbackLints: readonly StaticLint[] = [
   replacedProperties,
+  replacedActions,
   (model) => formulaLints(model, propertiesOf(model)),
   (model) => unknownStrings(model, propertiesOf(model)),
   (model) => unreachableValues(model, propertiesOf(model)),

@@ -41,12 +41,13 @@ export const checkGaps = {
     next: 'Use the tuple of all variables as the subscript.',
   },
   'replaced-definition': {
-    meaning: 'The cfg overrides a part of a property, or in a proof any definition.',
+    meaning: 'The cfg overrides an action or a part of a property, or in a proof any definition.',
     next: 'Remove the override, or accept the gap if the replacement is what you mean to check.',
   },
   'assumed-property': {
-    meaning: 'The specification has a property as a conjunct, so that property cannot fail.',
-    next: 'Remove the conjunct from the specification.',
+    meaning:
+      'A property cannot fail: the specification has it as a conjunct, or can always stutter instead of deadlocking.',
+    next: 'Remove that part of the specification.',
   },
   'repeated-constant': {
     meaning: 'The cfg gives a constant several values, of which only the last was checked.',
@@ -63,6 +64,10 @@ export const checkGaps = {
   'ignored-conjunct': {
     meaning: 'The search ignored a safety conjunct of the specification, such as []P.',
     next: 'Move it into Init and Next, or list it as an INVARIANT or a PROPERTY to have it checked.',
+  },
+  'ignored-text': {
+    meaning: 'A module has formulas after its end, or a second PlusCal algorithm.',
+    next: 'Remove the early ==== line, or the text that is out of date.',
   },
   'ignored-constant': {
     meaning: 'The cfg sets a name that the spec does not have.',

@@ -30,8 +30,9 @@ export const proveGaps = {
     next: 'Look for a misspelt value or a premise that is always false.',
   },
   'hidden-assumption': {
-    meaning: 'The initial predicate restricts a constant that the proof treats as arbitrary.',
-    next: 'Remove that conjunct, or make it an ASSUME.',
+    meaning:
+      'The initial predicate restricts, or an ASSUME fixes, a constant that the proof treats as arbitrary.',
+    next: 'State the whole range of the constant in an ASSUME, and remove other restrictions.',
   },
   'action-not-shown-enabled': {
     meaning: 'The solver found no state that enables an action, so it may hide a mistake.',

@@ -56,6 +56,8 @@ NotBoth == n # 1 \/ n # 2
 Never == [][n' > n]_Max
 Once == <>(Full => Empty)
 IfAlways == []Full => <>(n > Max)
+Idling == Init /\ [][Next \/ UNCHANGED n]_n
+Ending == Init /\ [][Next \/ (Full /\ UNCHANGED n)]_n
 ====`;
 
 let folder = '';
@@ -123,6 +125,9 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
     [`${usual} CONSTRAINT InRange`, []],
     [`${usual} CONSTRAINT InRange PROPERTY Fills`, ['constrained-liveness']],
     [`${usual.replace('3', '2')} CHECK_DEADLOCK FALSE`, ['action-never-taken:Drain']],
+    [usual.replace('Spec', 'Idling'), ['assumed-property:deadlock freedom']],
+    [`${usual.replace('Spec', 'Idling')} CHECK_DEADLOCK FALSE`, []],
+    [usual.replace('Spec', 'Ending'), []],
     [usual.replace('Spec', 'Assuming'), ['ignored-conjunct']],
     [`${usual.replace('Spec', 'Unfair')} PROPERTY Fills`, ['vacuous-liveness']],
   ])('of %s have the gaps %j, which fail only a strict project', async (cfg, gaps) => {

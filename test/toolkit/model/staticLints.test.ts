@@ -38,6 +38,21 @@ Typed == Next /\ TypeOK'
 Both == [][n' >= n /\ \A u \in Users : (owner' = u) = (owner = u)]_n
 Whenever == [][n' > n /\ owner' = owner]_n`,
   ),
+  'Timer.tla': moduleText(
+    'Timer',
+    String.raw`EXTENDS Naturals
+CONSTANTS Max, Min, Strict
+ASSUME Max = 3 /\ Min = Max - 1
+VARIABLE n
+Init == n = 0
+Tick == n < Max /\ n' = n + 1
+Next == Tick
+Reset == n' = 0
+Spec == Init /\ [][Next \/ Reset]_n`,
+  ),
+  'Merged.tla': moduleText('Merged', 'Safe ==\n  /\\ TRUE\n=======\n  /\\ FALSE'),
+  'Twice.tla': moduleText('Twice', '(* --algorithm Old *)\n(* --fair algorithm New *)'),
+  'Nested.tla': `${moduleText('Nested', `${moduleText('Inner', '')}\nA == 1`)}\nDraft == 2`,
   'own/Root.tla': moduleText('Root', 'EXTENDS Same, Stale'),
   'own/Same.tla': moduleText('Same', ''),
   'own/Stale.tla': moduleText('Stale', 'Max == 1'),
@@ -63,6 +78,8 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
     ['INIT Init NEXT Typed INVARIANT Small', []],
     ['SPECIFICATION Spec PROPERTY Both', ['unrelated-subscript:Both']],
     ['INIT Init NEXT Take INVARIANT Small', ['omitted-action:Count']],
+    ['SPECIFICATION Spec CONSTANT Take <- Count', ['replaced-definition:Take']],
+    ['SPECIFICATION Spec CONSTANT Room <- OldRoom', []],
   ])('%s has the gaps %j', async (text, expected) => {
     const lints = staticLints({ source, syntax: await loadSyntax(source), cfg: cfgOf(text) });
     expect(lints.map(({ gap, property }) => `${gap}:${property}`)).toEqual(expected);
@@ -88,6 +105,34 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
     );
     expect(gaps.map(({ id, name }) => `${id}:${name}`)).toEqual(expected);
   });
+
+  it.each([
+    ['SPECIFICATION Spec CONSTANT Strict = TRUE', 'Min', []],
+    ['SPECIFICATION Spec CONSTANT Strict = TRUE', 'Max', ['hidden-assumption:Max']],
+    ['SPECIFICATION Spec CONSTANT Strict = True', 'Min', ['suspect-formula:']],
+    ['INIT Init NEXT Next CONSTANT Strict = TRUE', 'Min', ['omitted-action:Reset']],
+  ])('a proof with %s for any %s has the gaps %j', async (text, open, expected) => {
+    const timer = { module: join(project.root, 'Timer.tla') };
+    const cfg = parseCfg(`${text} Max = 3 Min = 2`);
+    const gaps = specGaps(
+      { source: timer, syntax: await loadSyntax(timer), cfg, invariants: [], properties: [] },
+      {
+        result: 'proved',
+        constants: [{ name: open, isOpen: true, description: '' }],
+        obligations: [],
+      },
+    );
+    expect(gaps.map(({ id, name = '' }) => `${id}:${name}`)).toEqual(expected);
+  });
+});
+
+it.each([
+  ['Merged', ['ignored-text']],
+  ['Twice', ['ignored-text']],
+  ['Nested', []],
+])('the text of %s has the gaps %j', async (name, expected) => {
+  const gaps = await findSourceGaps({ module: join(project.root, `${name}.tla`) });
+  expect(gaps.map(({ id }) => id)).toEqual(expected);
 });
 
 it('a used module that hides a different one is a gap', async () => {
