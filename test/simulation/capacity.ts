@@ -40,6 +40,11 @@ const restartBudget = 1;
 /** Settlement's `CreditMax` and `RefundMax`, in seconds of the table's rate. */
 const creditSeconds = 1;
 const refundSeconds = 1;
+/**
+ * The unit of time of PartitionAdmission. A partition gets the tokens of a whole tick at once, so a
+ * window that begins just before a tick has that many more than its length.
+ */
+const tickSeconds = 0.1;
 /** Clocks are read in whole milliseconds. */
 const roundingUs = 3_000;
 /** An endpoint's cached definition of a table is at most this old. */
@@ -274,9 +279,10 @@ function violatedBound(
     const ceiling = partitions * partitionUnits[account.endsWith('read') ? 'read' : 'write'];
     const bursts = 1 + Math.min(load.restarts, restartBudget);
     const seconds = bursts * burstSeconds + tokenLifetimeSeconds;
+    const partitionExcess = ceiling * (1 + tickSeconds) + partitions * costMax;
     const bounds = [
       { name: 'WindowInv', rate: units, allowed: units * seconds + endpointCount * overdraft },
-      { name: 'CapWindowInv', rate: ceiling, allowed: ceiling + partitions * costMax },
+      { name: 'CapWindowInv', rate: ceiling, allowed: partitionExcess },
     ];
     for (const { name, rate, allowed } of bounds) {
       const excess = Math.round(greatestExcess(served, rate));
