@@ -13,7 +13,7 @@ import type { HostedSearch, Path } from '../engine/host/hostedSearch.ts';
 import type { State } from '../engine/program.ts';
 import { formatState } from '../engine/tlaValues.ts';
 import { budgetOf, withinBudget } from '../engine/value/budget.ts';
-import type { Value } from '../engine/value/value.ts';
+import { Fcn, type Value } from '../engine/value/value.ts';
 import { writeProbedStep, type ProbedCode } from '../engine/writeProbed.ts';
 import { entryLocation } from '../report/conjunctText.ts';
 import { DeepestFailure, quotedConjunct } from '../system/explain.ts';
@@ -44,6 +44,15 @@ function statesOf(path: Path): State[] {
 interface Step {
   readonly from: Path;
   readonly to: State;
+}
+
+/** A step that changes a variable, and one field of the entry that it consumes. */
+interface FieldUse {
+  readonly step: Step;
+  readonly entry: LogEntry;
+  readonly field: number;
+  /** Whether the field has the new value of the variable. */
+  readonly agrees: boolean;
 }
 
 function lastSteps(end: Path): Step[] {
@@ -120,15 +129,7 @@ class LogStepper {
    * they read it, and are all still possible if it is corrupted. Only a file of lines counts as a log.
    */
   findSkipped(end: Path): LogEntry | undefined {
-    const { host } = this.model;
-    const word = host.intern('no such word');
     const steps = lastSteps(end);
-    const survives = ({ from, to }: Step, entry: LogEntry, field?: number): boolean | undefined =>
-      host.logs.withCorrupted({ entry, word, field }, () =>
-        (valueIfAny(() => this.successors(from)) ?? []).some((next) =>
-          next.every((value, i) => isSame(value, to[i]!)),
-        ),
-      );
     const fields = Array.from({ length: fieldsMax }, (_, field) => field);
     const isSuspect = new Map<LogEntry, boolean>();
     for (const step of steps) {
@@ -137,14 +138,64 @@ class LogStepper {
       // An event that changes nothing may reach an OTHER arm only because its name was corrupted.
       isSuspect.set(
         entry,
-        [undefined, ...fields].every((field) => survives(step, entry, field)),
+        [undefined, ...fields].every((field) => this.#survives(step, entry, field)),
       );
     }
     const unconsumed = this.entryAt(end);
     return [...isSuspect.keys()]
       .filter((entry) => isSuspect.get(entry) && entry !== unconsumed)
       .slice(0, suspectsMax)
-      .find((entry) => steps.every((step) => survives(step, entry) !== false));
+      .find((entry) => steps.every((step) => this.#survives(step, entry) !== false));
+  }
+
+  /**
+   * Returns an entry with a field that contradicts the new value of a variable and is ignored,
+   * although the spec compares that field in other entries, where it agrees with the variable.
+   */
+  findUncompared(end: Path): { entry: LogEntry; variable: string } | undefined {
+    const steps = lastSteps(end);
+    const lastStepAt = new Map(steps.map((step) => [this.entryAt(step.from), step]));
+    const isCompared = ({ step, entry, field }: FieldUse): boolean =>
+      this.#survives(step, entry, field) === false;
+    for (const [index, variable] of this.code.variables.entries())
+      for (const uses of this.#usesByField(lastStepAt, index)) {
+        const agreeing = uses.filter(({ agrees }) => agrees);
+        const differing = uses.filter(({ agrees }) => !agrees);
+        // A single agreement may be a coincidence.
+        if (agreeing.length < 2 || differing.length === 0) continue;
+        if (differing.some(isCompared) || !agreeing.some(isCompared)) continue;
+        const use = differing[0]!;
+        if (!steps.some((step) => isCompared({ ...use, step })))
+          return { entry: use.entry, variable };
+      }
+    return undefined;
+  }
+
+  #usesByField(steps: ReadonlyMap<LogEntry | undefined, Step>, variable: number): FieldUse[][] {
+    const uses = new Map<Value, FieldUse[]>();
+    for (const [entry, step] of steps) {
+      const next = step.to[variable]!;
+      if (entry?.line === undefined || isSame(step.from.state[variable]!, next)) continue;
+      const record = this.model.host.logs.contentOf(entry);
+      if (!(record instanceof Fcn)) continue;
+      for (const [field, value] of record.values.slice(0, fieldsMax).entries()) {
+        if (value instanceof Fcn) continue;
+        const key = record.domain.keys[field]!;
+        if (!uses.has(key)) uses.set(key, []);
+        uses.get(key)!.push({ step, entry, field, agrees: value === next });
+      }
+    }
+    return [...uses.values()];
+  }
+
+  /** Whether a step is still possible if the entry is corrupted. Undefined if it is not read. */
+  #survives({ from, to }: Step, entry: LogEntry, field?: number): boolean | undefined {
+    const { host } = this.model;
+    return host.logs.withCorrupted({ entry, word: host.intern('no such word'), field }, () =>
+      (valueIfAny(() => this.successors(from)) ?? []).some((next) =>
+        next.every((value, i) => isSame(value, to[i]!)),
+      ),
+    );
   }
 
   /** Returns the entry at which the search ended, and those of the paths that end there. */
@@ -236,6 +287,11 @@ export function uncheckedEventGaps(model: HostedModel, search: HostedSearch): Ga
       const paths = search.lastPaths(candidatesMax);
       const unmatched = describeUnmatched(stepper, paths, hasExited);
       if (unmatched !== undefined) gaps.push(gap('log-not-matched', unmatched));
+      const uncompared = paths[0] && stepper.findUncompared(paths[0]);
+      if (uncompared !== undefined) {
+        const text = `${entryLocation(uncompared.entry)} disagrees with the new value of ${uncompared.variable}, in a field that the spec compares only for other events`;
+        gaps.push(gap('ignored-field', text, { next: 'Compare the field in every action.' }));
+      }
       const skipped = paths[0] && stepper.findSkipped(paths[0]);
       if (skipped === undefined) return;
       const text = `the spec accepts ${entryLocation(skipped)} whatever it says`;

@@ -12,6 +12,7 @@ const linesMax = 2_000;
 const charactersMax = 1 << 20;
 /** Each probe evaluates the mapping's file again. */
 const probesMax = 4;
+const abbreviationLengthMin = 3;
 
 /** A word or a number in a line, or a scalar in an event. */
 interface Item {
@@ -71,6 +72,12 @@ function scalarsOf(json: unknown, path: readonly string[]): Item[] {
 const linkOf = (token: Token, field: Item, actions: string): string =>
   `${token.place} ${field.place} ${isNumeric(field.text) ? '' : actions}`;
 
+/** Whether one label is the other or abbreviates it, as `bal` does `balance`. */
+function areAlike(a: Item, b: Item): boolean {
+  const [short = '', long = ''] = [a.label.toLowerCase(), b.label.toLowerCase()].sort();
+  return short.length >= abbreviationLengthMin && long.startsWith(short);
+}
+
 /** The first lines of a log, with their events. */
 export class LogSample {
   readonly #lines: string[] = [];
@@ -128,14 +135,15 @@ export class LogSample {
       const words = tokens.map(normalized);
       for (const [i, token] of tokens.entries()) {
         const word = words[i]!;
-        // A value that occurs twice does not show which of its places was read.
+        // A value that occurs twice shows which of its places was read only by their labels.
         const isUnique = words.indexOf(word) === words.lastIndexOf(word);
         const isMapped = values.includes(word);
         for (const [k, field] of fields.entries()) {
           const link = linkOf(token, field, actions);
           const isNamed =
             token.label === field.label && isNumeric(field.text) && !words.includes(values[k]!);
-          if (isNamed || (isUnique && word === values[k])) links.add(link);
+          const agrees = word === values[k] && (isUnique || areAlike(token, field));
+          if (isNamed || agrees) links.add(link);
           if (!isMapped && !suspects.has(link)) suspects.set(link, { line, token, field });
         }
       }

@@ -13,6 +13,7 @@ import { readNdjsonTraces } from '../graph/traces/ndjsonTrace.ts';
 import { reserveHeap } from '../history/heapLimit.ts';
 import { requireFile } from '../model/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../recording/mergeRecordings.ts';
+import { omittedFileGaps } from '../recording/omittedFiles.ts';
 import { createReader, readOpeningText, readRecording } from '../recording/readRecording.ts';
 import type { Recording } from '../recording/recording.ts';
 import { mappedStateRecording, stateRecording } from '../recording/stateRecording.ts';
@@ -49,15 +50,16 @@ export async function readTraces(
   const hash = createHash('sha256').update(`${merge}\n`);
   const mappingFile = mappingPath(options.map, baseDirectory);
   const recordings: Recording[] = [];
-  for (const path of [...new Set(paths.map((each) => resolve(baseDirectory, each)))]) {
+  for (const path of new Set(paths.map((each) => resolve(baseDirectory, each)))) {
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(baseDirectory, path) || path;
     hash.update(`\n${name}\n`);
     recordings.push(...(await readTraceFile(path, { ...options, name, hash, map: mappingFile })));
   }
+  const omitted = mappingFile === undefined ? omittedFileGaps(recordings, baseDirectory) : [];
   // This comes last, because a mapping may keep state in a module that all its instances share.
   for (const [i, recording] of recordings.entries()) {
-    const found = (await recording.probeMapping?.()) ?? [];
+    const found = [...((await recording.probeMapping?.()) ?? []), ...(i === 0 ? omitted : [])];
     if (found.length === 0) continue;
     hash.update(JSON.stringify(found));
     recordings[i] = { ...recording, gaps: [...(recording.gaps ?? []), ...found] };

@@ -7,6 +7,7 @@ import { staticLints } from '../check/lint/staticLints.ts';
 import { boundsOf } from '../check/modelFindings.ts';
 import type { Values } from '../recording/recording.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
+import type { TlaValue } from '../value/value.ts';
 import { ValueError } from '../value/valueError.ts';
 import { gap, type Claim, type Findings, type Gap } from '../verdict/findings.ts';
 import { cfgWithConstants } from './loadModel.ts';
@@ -126,21 +127,33 @@ function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInpu
   };
 }
 
+/** Sets of model values or numbers only bound a model, but strings name particular things. */
+function widensStrings(value: TlaValue, inCfg: TlaValue): boolean {
+  if (!(inCfg instanceof Set) || !(value instanceof Set || Array.isArray(value))) return false;
+  const elements = new Set<unknown>(value);
+  const isKept = (each: unknown): boolean => typeof each === 'string' && elements.has(each);
+  return inCfg.size > 0 && elements.size > inCfg.size && [...inCfg].every(isKept);
+}
+
 /** A header is expected to name a run's participants, but a limit there replaces the one under test. */
 function constantGaps({ target, plan, constants }: SpecFindingsInput): Gap[] {
   const table = new ValueTable();
   const gaps = new Map<string, Gap>();
+  // Such a binding describes a program whose runs have their own constants.
+  const isExpected = target.binding !== undefined && !('actions' in target.binding);
   for (const [name, value] of constants.flatMap((each) => [...each])) {
     const inCfg = plan.model.cfg.constants.findLast((each) => each.name === name);
-    if (typeof value === 'object' || inCfg?.kind !== '=' || gaps.has(name)) continue;
+    if (inCfg?.kind !== '=' || gaps.has(name)) continue;
+    const isScalar = typeof value !== 'object';
+    if (!isScalar && isExpected) continue;
     try {
-      if (table.parse(inCfg.value) === table.intern(value)) continue;
+      const id = table.parse(inCfg.value);
+      if (isScalar ? id === table.intern(value) : !widensStrings(value, table.value(id))) continue;
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
+      if (!isScalar) continue;
     }
     const text = `a header sets ${name} to ${canonicalText(value)}, but the cfg to ${inCfg.value}`;
-    // Such a binding describes a program whose runs have their own constants.
-    const isExpected = target.binding !== undefined && !('actions' in target.binding);
     const accepted = 'the binding leaves the constants to its recordings';
     gaps.set(name, gap('overridden-constant', text, { name, ...(isExpected && { accepted }) }));
   }
@@ -161,6 +174,11 @@ function valueGaps({ target: { binding }, counter }: SpecFindingsInput): Gap[] {
         ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
       }),
     );
+  for (const name of counter.variablesKnownByElements()) {
+    const text = `events give only some elements of ${name}, so a lost or extra one may go unnoticed`;
+    const next = 'Record its whole value or its #size in some events.';
+    gaps.push(gap('unrecorded-variable', text, { name, next }));
+  }
   for (const [name, params] of counter.unrecordedArguments())
     gaps.push(
       gap('unrecorded-argument', `no event of ${name} gives ${params.join(', ')}`, { name }),

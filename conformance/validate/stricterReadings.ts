@@ -19,15 +19,26 @@ interface Reading {
 
 export function stricterReadings(plan: TracePlan, trace: PlannedTrace): Reading[] {
   const events = trace.events.slice(0, eventsMax);
-  return [...withoutUnrecordedChanges(plan, events), ...withinConstraints(plan, events)];
+  return [...withoutUnrecordedChanges(plan, events, trace), ...withinConstraints(plan, events)];
 }
 
-/** An action whose events never have `changed` leaves the recorded variables as they are. */
-function withoutUnrecordedChanges(plan: TracePlan, events: readonly PlannedEvent[]): Reading[] {
+/**
+ * An action whose events never have `changed` leaves the recorded variables as they are, and so does
+ * an event whose `changed` is both partial and empty, unless a later value can reveal its effect.
+ */
+function withoutUnrecordedChanges(
+  plan: TracePlan,
+  events: readonly PlannedEvent[],
+  trace: PlannedTrace,
+): Reading[] {
+  const lastWithValue = trace.events.findLastIndex(({ event }) => Boolean(event.changed?.size));
+  const unobserved = new Set(events.slice(lastWithValue + 1).map(({ event }) => event));
   const withChanges = events.filter(({ event }) => event.changed !== undefined);
   const actionsWithChanges = new Set(withChanges.flatMap(({ event }) => event.actions));
-  const omitsChanges = ({ event: { actions, changed, partial } }: PlannedEvent): boolean =>
-    !changed && !partial && actions.some((name) => !actionsWithChanges.has(name));
+  const omitsChanges = ({ event }: PlannedEvent): boolean =>
+    event.partial
+      ? event.changed !== undefined && event.actions.length > 0 && unobserved.has(event)
+      : !event.changed && event.actions.some((name) => !actionsWithChanges.has(name));
   const columns = plan.spec.declarations.variables.map((name) =>
     !plan.hidden.includes(name) && withChanges.some(({ event }) => event.changed!.has(name))
       ? 'unchanged'
@@ -38,7 +49,7 @@ function withoutUnrecordedChanges(plan: TracePlan, events: readonly PlannedEvent
     omitsChanges(each) ? { ...each, columns, event: { ...each.event, changed: new Map() } } : each;
   const gapAt = (index: number): Gap => {
     const { file, line, actions } = events.slice(0, index + 1).findLast(omitsChanges)!.event;
-    const text = `${file}:${line}: ${actions.join(', ')} changes a recorded variable, but its events lack "changed"`;
+    const text = `${file}:${line}: ${actions.join(', ')} changes a recorded variable, but its event gives no new value`;
     return gap('incomplete-event', text, { location: { file, line } });
   };
   return [{ events: events.map(asUnchanged), gapAt }];

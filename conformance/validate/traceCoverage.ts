@@ -39,6 +39,11 @@ function comparedExtent(
   return change.kind === 'is' && matchesAnything(patternOf(change.value)) ? undefined : 'partly';
 }
 
+function givesElements({ changed }: RecordedEvent, variable: string): boolean {
+  const change = changed!.get(variable)!;
+  return change.kind === 'is' && patternOf(change.value).kind === 'has';
+}
+
 /**
  * Whether the event says anything about the spec. It does not if a stuttering step of any spec
  * would match it.
@@ -74,6 +79,8 @@ export class CoverageCounter {
   readonly #presence = new Map<string, Map<string, Presence>>();
   readonly #actions = new Map<string, number>();
   readonly #variables: { variable: string; whole: number; partly: number }[];
+  /** The variables of which an event gave more than some elements. */
+  readonly #beyondElements = new Set<string>();
   readonly #arguments = { recorded: 0, total: 0 };
   /** For each action, whether each parameter was recorded or implied by the recorded state. */
   readonly #isArgumentKnown = new Map<string, Map<string, boolean>>();
@@ -108,6 +115,8 @@ export class CoverageCounter {
       counts[extent] += 1;
       comparedCount += 1;
       if (extent === 'whole') wholeCount += 1;
+      else if (!givesElements(event.event, counts.variable))
+        this.#beyondElements.add(counts.variable);
     }
     const isStateKnown = wholeCount === this.#variables.length;
     for (const step of event.steps) this.#addStep(step, event.event, isStateKnown);
@@ -163,6 +172,14 @@ export class CoverageCounter {
       if (text !== undefined && (values.get(name) ?? text) === text) values.set(name, text);
       else this.#constantValues = undefined;
     }
+  }
+
+  /** The variables that events compared only with `#has`. */
+  variablesKnownByElements(): string[] {
+    return this.#variables
+      .filter(({ whole, partly }) => whole === 0 && partly > 0)
+      .map(({ variable }) => variable)
+      .filter((variable) => !this.#beyondElements.has(variable));
   }
 
   /** The parameters of each matched action that no event gave. */

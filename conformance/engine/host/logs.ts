@@ -92,6 +92,12 @@ export class Logs {
     return entries[entries.indexOf(entry) + 1];
   }
 
+  /** The value of an entry that `mostRead` has returned. */
+  contentOf(entry: LogEntry): Value {
+    const log = this.#watchedEntries.findIndex((each) => each.includes(entry));
+    return this.#logs[log]!.sequence.values[this.#watchedEntries[log]!.indexOf(entry)]!;
+  }
+
   #partsAsRead(entry: LogEntry, parts: readonly Value[]): readonly Value[] {
     const corruption = this.#corruption;
     if (corruption?.entry !== entry) return parts;

@@ -75,6 +75,7 @@ Indexed == Init /\ [][Put \/ Drain \/ Check]_<<n, turns>>
 Ends == [](turns < Len(Events) => [](TLCGet("queue") > 0 \/ turns = Len(Events)))
 Lookup == Init /\ [][\E i \in DOMAIN Log : Log[i].n = n + 1 /\ Add(1)]_<<n, turns>>
 Lenient == Level <= Len(Log) /\ CASE Log[Level].op = "set" -> n' = Log[Level].n [] OTHER -> n' = n
+Forgetful == Level <= Len(Log) /\ IF Log[Level].op = "set" THEN n' = Log[Level].n ELSE Log[Level].op = "inc" /\ n' = n + 1
 Short == Level < Len(Log)
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
@@ -227,6 +228,17 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     );
     const ids = gaps.map(({ id }) => id).filter((id) => id === 'unconstrained-event');
     expect([exitCode, ids]).toEqual([0, expected]);
+  });
+
+  it.each([
+    [3, false],
+    [7, true],
+  ])('has a gap only if the field %d that an action ignores is wrong', async (n, expected) => {
+    const { exitCode, gaps = [] } = await check(
+      'ACTION_CONSTRAINT Forgetful VIEW View POSTCONDITION Accepted',
+      `{"op": "set", "n": 1}\n{"op": "set", "n": 2}\n{"op": "inc", "n": ${n}}\n`,
+    );
+    expect([exitCode, gaps.some(({ id }) => id === 'ignored-field')]).toEqual([0, expected]);
   });
 
   it('converts numbers as TLC does, but does not pass with them', async () => {

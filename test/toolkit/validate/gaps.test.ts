@@ -116,6 +116,7 @@ describe.skipIf(!hasJava)('an accepted run', () => {
     ['incomplete-event', [take, release, { ...take, args: {} }]],
     ['incomplete-event', [take, release, take, { action: 'Release' }]],
     ['incomplete-event', [take, { action: 'Release' }]],
+    ['incomplete-event', [take, { action: 'Release', changed: {}, partial: true }]],
     [
       'reordered-process',
       [
@@ -178,6 +179,49 @@ describe.skipIf(!hasJava)('an accepted run', () => {
       recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
     );
     expect(openGaps(await validate(files, { merge: true }))).toEqual(expected);
+  });
+
+  it.each([
+    [['ann', 'eve'], ['overridden-constant']],
+    [['ann'], []],
+    [['bob', 'eve'], []],
+  ])('with the set %j in its header has the gaps %j', async (Spare, expected) => {
+    writeFileSync(recordings.path('Named.cfg'), cfgText.replace('2', '{"ann"}'));
+    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+    expect(openGaps(await validate([file], { cfg: 'Named.cfg' }))).toEqual(expected);
+  });
+
+  it('has a gap once another file of the run lies beside it', async () => {
+    const write = (process: string, run: string): string =>
+      recordings.write(process, [{ ...header, process, run }, take, release]);
+    const given = [write('east', 'monday')];
+    write('west', 'tuesday');
+    expect(openGaps(await validate(given))).toEqual([]);
+    write('west', 'monday');
+    expect(openGaps(await validate(given))).toEqual(['isolated-processes']);
+  });
+
+  it('has a gap if a set is only compared with #has', async () => {
+    const spec = recordings.path('Grow.tla');
+    writeFileSync(
+      spec,
+      `---- MODULE Grow ----
+VARIABLE s
+Init == s = {}
+Add == s' = s \\cup {1}
+Next == Add
+====`,
+    );
+    writeFileSync(recordings.path('Grow.cfg'), 'INIT Init NEXT Next');
+    const target = { files: await specFiles({ spec, from }) };
+    const add = (s: unknown): Line => ({ action: 'Add', changed: { s } });
+    for (const [last, expected] of [
+      [{ '#has': [1] }, ['unrecorded-variable']],
+      [{ '#size': 1 }, []],
+    ]) {
+      const files = run(add({ '#has': [1] }), add(last));
+      expect(openGaps(await validateTraces(target, files, { from, cache }))).toEqual(expected);
+    }
   });
 
   it('has a gap if nothing orders its files', async () => {
