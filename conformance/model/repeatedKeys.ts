@@ -1,6 +1,7 @@
 /** Finds keys that occur twice in one object. JSON and JavaScript silently keep only the last. */
 import { readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';
+import type { CodeClosure } from '../sources/codeClosure.ts';
 import { gap, type Gap } from '../verdict/findings.ts';
 
 /** A comment, a string, a word or any other character. */
@@ -17,6 +18,8 @@ export function repeatedKeyGaps(path: string): Gap[] {
     if (/^[{[(]$/.test(text)) open.push(text === '{' ? new Set() : undefined);
     else if (/^[}\])]$/.test(text)) open.pop();
     if (tokens[at + 1]?.[0] !== ':' || !/^[{,]$/.test(tokens[at - 1]?.[0] ?? '')) continue;
+    // In TypeScript, a return type may follow the comma after the last parameter.
+    if (text === ')') continue;
     const name = text.replace(/^["'](.*)["']$/, '$1');
     const keys = open.at(-1);
     if (keys?.has(name) === true) {
@@ -29,3 +32,7 @@ export function repeatedKeyGaps(path: string): Gap[] {
   }
   return gaps;
 }
+
+/** The closure of an adapter has no files, and its entry is the spec. */
+export const repeatedBindingKeyGaps = ({ entry, files }: CodeClosure): Gap[] =>
+  files.includes(entry) ? repeatedKeyGaps(entry) : [];

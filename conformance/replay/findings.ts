@@ -233,6 +233,10 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
     const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];
     gaps.push(gap('calls-not-overlapped', text, { next, accepted }));
   }
+  if (isSearchUnfinished(run)) {
+    const text = 'the search of schedules used up its steps before it completed its first bound';
+    gaps.push(gap('no-schedule-bound', text));
+  }
   if (run.dropped > 0) {
     const text = `a trace ends at its first ignored action; steps not run: ${run.dropped}`;
     gaps.push(gap('truncated-trace', text));
@@ -246,6 +250,12 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
     gaps.push(gap('replay-shard', text, { accepted: shardReason }));
   }
   return gaps;
+}
+
+/** A search that lacks control of the code, or that runs out of time, has other gaps. */
+function isSearchUnfinished({ schedules, gaps }: Comparison): boolean {
+  if (schedules?.hasPauses !== true || schedules.notExhaustive !== undefined) return false;
+  return schedules.completed.length === 0 && !gaps.some(({ id }) => id === 'replay-time-budget');
 }
 
 function uncheckedRefusals(

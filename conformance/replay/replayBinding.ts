@@ -16,6 +16,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
 import { readGapPolicy } from '../model/readGapPolicy.ts';
+import { repeatedBindingKeyGaps } from '../model/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { conclude } from '../verdict/conclude.ts';
 import type { ExitCode } from '../verdict/exitCodes.ts';
@@ -194,7 +195,11 @@ async function replayWithCache(
   if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
     await cache.put(cacheKey, serializeResults(run.shards));
   const found = withModelFindings(run.findings, modelFindings);
-  const findings = { ...found, gaps: [...found.gaps, ...shadowedSourceGaps(bound.closure)] };
+  const sourceGaps = [
+    ...shadowedSourceGaps(bound.closure),
+    ...repeatedBindingKeyGaps(bound.closure),
+  ];
+  const findings = { ...found, gaps: [...found.gaps, ...sourceGaps] };
   const { exitCode } = conclude({ ...findings, isInterrupted: signal.aborted }, policy);
   const report = buildReplayReport(run, {
     conclusion: conclude(findings, policy),

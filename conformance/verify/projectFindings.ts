@@ -4,6 +4,7 @@
  */
 import { basename, dirname, relative } from 'node:path';
 import type { Model, Project, SpecDirectory } from '../model/project.ts';
+import { repeatedBindingKeyGaps } from '../model/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../model/shadowedSources.ts';
 import { unusedSiblingBindings } from '../model/siblingBindings.ts';
 import { counted } from '../report/columns.ts';
@@ -127,7 +128,11 @@ function bindingFindings(
   const binding = users[0]?.binding;
   if (binding === undefined) return { claims: [], gaps: [] };
   const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
-  const gaps = shadowedSourceGaps(binding.closure).map((each): Gap => ({ ...each, subject }));
+  const sourceGaps = [
+    ...shadowedSourceGaps(binding.closure),
+    ...repeatedBindingKeyGaps(binding.closure),
+  ];
+  const gaps = sourceGaps.map((each): Gap => ({ ...each, subject }));
   if (ownModel?.row.expect.verdict === 'ok' && ownModel.binding === undefined) {
     const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
     gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));

@@ -11,18 +11,21 @@ export class AdapterError extends Error {
   /**
    * @param details How the process ended, and its last output.
    * @param isExit Whether the process could not be started, or ended instead of replying.
+   * @param lastLine The last line on the stderr of a process that ended, which often says why.
    */
   constructor(
     message: string,
     readonly details = '',
     readonly isTimeout = false,
     readonly isExit = false,
+    readonly lastLine = '',
   ) {
     super(message);
   }
 
   get report(): Pick<FailureReport, 'kind' | 'summary' | 'error'> {
-    const { message: summary, details, isTimeout } = this;
+    const { message, details, isTimeout, lastLine } = this;
+    const summary = lastLine === '' ? message : `${message} (stderr: ${lastLine})`;
     const kind = isTimeout ? 'no-answer' : 'threw';
     return { kind, summary, ...(details !== '' && { error: { message: details } }) };
   }

@@ -44,6 +44,7 @@ const ticksPerTimeout = 10;
 const lineLengthMax = 64 << 20;
 const outputCharsMax = 4_000;
 const outputLinesMax = 20;
+const summaryCharsMax = 200;
 /** How long a process that failed may take to exit by itself. */
 const graceMs = 500;
 
@@ -58,6 +59,7 @@ export class AdapterProcess {
   private isKilled = false;
   private partialLine = '';
   private output = '';
+  private stderr = '';
   /** The number of replies that arrived without a pending request, such as during shutdown. */
   private unexpectedReplyCount = 0;
 
@@ -74,7 +76,10 @@ export class AdapterProcess {
     // A write to a dead process fails. Its exit is reported instead.
     child.stdin.on('error', () => undefined);
     child.stdout.setEncoding('utf8').on('data', (text: string) => this.onStdout(text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => this.log(text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      this.stderr = (this.stderr + text).slice(-outputCharsMax);
+      this.log(text);
+    });
     child.on('exit', () => {
       killGroup(pid);
       // A descendant that left the group may still hold the pipes open.
@@ -131,10 +136,11 @@ export class AdapterProcess {
   fail(describeFault: () => string, cause?: 'timeout' | 'exit'): Promise<AdapterError> {
     const { request } = this;
     this.request = undefined;
-    this.failure ??= this.stop(graceMs).then(
-      () =>
-        new AdapterError(describeFault(), this.details(), cause === 'timeout', cause === 'exit'),
-    );
+    this.failure ??= this.stop(graceMs).then(() => {
+      const [isTimeout, isExit] = [cause === 'timeout', cause === 'exit'];
+      const lastLine = isExit ? this.lastStderrLine() : '';
+      return new AdapterError(describeFault(), this.details(), isTimeout, isExit, lastLine);
+    });
     if (request !== undefined) void this.failure.then(request.reject);
     return this.failure;
   }
@@ -226,6 +232,13 @@ export class AdapterProcess {
     return exitCode === null
       ? `the adapter was ended by ${signalCode}`
       : `the adapter exited with code ${exitCode}`;
+  }
+
+  private lastStderrLine(): string {
+    const lines = stripVTControlCharacters(this.stderr)
+      .trim()
+      .split(/[\r\n]/);
+    return lines.at(-1)!.trim().slice(0, summaryCharsMax);
   }
 
   private details(): string {

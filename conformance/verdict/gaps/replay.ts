@@ -79,6 +79,10 @@ export const replayGaps = {
     meaning: 'Slow code ended the walks or the search of schedules before their number of steps.',
     next: 'Use --steps, or `steps` in models.json or the suite, to run a fixed number.',
   },
+  'no-schedule-bound': {
+    meaning: 'The search of schedules ran out of steps before it completed even its lowest bound.',
+    next: 'Raise --steps, or `steps` in models.json or the suite, or use a smaller model.',
+  },
   'histories-not-checked': {
     meaning: "A check of a binding's client histories had no history, or no read, to compare.",
     next: "Return each call and its result from the binding's `history`, and replay tours.",

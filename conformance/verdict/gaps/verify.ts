@@ -36,7 +36,7 @@ export const verifyGaps = {
   },
   'repeated-key': {
     meaning:
-      'An object in a config, a manifest or a cluster has a key twice. Only the last counts.',
+      'An object in a config, a manifest, a binding or a cluster has a key twice. Only the last counts.',
     next: 'Merge the two entries.',
   },
   'code-without-binding': {

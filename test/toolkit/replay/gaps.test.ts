@@ -252,7 +252,7 @@ describe('overlapping calls', () => {
       ['clone', (stored: Owner) => typeof structuredClone(stored) === 'object'],
     ])('pass with a gap if the code needs their %s', async (_, isOwner) => {
       const { verdict, gaps } = await searchAs(isOwner, atomically);
-      expect([verdict, gaps]).toEqual(['ok', ['unwrapped-handle:owner']]);
+      expect([verdict, gaps]).toEqual(['ok', ['unwrapped-handle:owner', 'no-schedule-bound']]);
     });
 
     it('still report a failure that does not recur', async () => {
@@ -282,7 +282,7 @@ describe('overlapping calls', () => {
   it('have a gap for an unknown option of `interleave`', async () => {
     const options = { external: false, method: ['connect'] };
     const { verdict, gaps } = await search(pooled(clientOf, options), atomically);
-    expect([verdict, gaps]).toEqual(['ok', ['unknown-setting:method']]);
+    expect([verdict, gaps]).toEqual(['ok', ['unknown-setting:method', 'no-schedule-bound']]);
   });
 
   it('claim no bound for a store that is not wrapped', async () => {

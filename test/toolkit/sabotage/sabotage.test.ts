@@ -37,7 +37,11 @@ async function resultOf(command: string, files: Files): Promise<string> {
   );
   const { verdict, gaps = [] } = JSON.parse(stdout) as { verdict: string; gaps?: Gap[] };
   if (exitCode !== 0) return verdict;
-  return gaps.some(({ accepted }) => accepted === undefined) ? 'a gap' : 'a pass without a gap';
+  // The small budget of these runs may leave the first bound incomplete, whatever the sabotage.
+  const open = gaps.filter(
+    ({ id, accepted }) => accepted === undefined && id !== 'no-schedule-bound',
+  );
+  return open.length > 0 ? 'a gap' : 'a pass without a gap';
 }
 
 function sabotage(

@@ -2,7 +2,10 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { nestedCfgs } from '../../../conformance/model/nestedCfgs.ts';
-import { repeatedKeyGaps } from '../../../conformance/model/repeatedKeys.ts';
+import {
+  repeatedBindingKeyGaps,
+  repeatedKeyGaps,
+} from '../../../conformance/model/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../../../conformance/model/shadowedSources.ts';
 import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
 import { ToyProject } from '../toyProject.ts';
@@ -22,6 +25,8 @@ const project = new ToyProject({
   'dist/queue.js': '',
   'dist/vendor.js': '',
   'built.ts': "import './dist/queue.js'; import './dist/vendor.js';",
+  'twice.ts':
+    'function f(a,): void {}\n{ function g(a,): void {} function h(a,): void {} }\nexport const actions = { On: f, On: f };',
   'models/Top.cfg': cfg,
   'models/more/Few.cfg': cfg,
   'models/more/setup.cfg': '[metadata]\n',
@@ -40,6 +45,12 @@ it('finds a key only if one object has it twice', () => {
   expect(repeatedKeyGaps(join(project.root, 'keys.ts'))).toMatchObject([
     { id: 'repeated-key', name: 'rooms', location: { line: 4 } },
   ]);
+});
+
+it("finds a repeated action in a binding's file, and takes no return type for a key", () => {
+  const closure = codeClosure(join(project.root, 'twice.ts'));
+  expect(repeatedBindingKeyGaps(closure)).toMatchObject([{ id: 'repeated-key', name: 'On' }]);
+  expect(repeatedBindingKeyGaps({ ...closure, files: [] })).toEqual([]);
 });
 
 it('finds the cfgs of models in subdirectories that are not spec directories', () => {

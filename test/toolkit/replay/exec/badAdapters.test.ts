@@ -33,7 +33,7 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
     expect(report.failureCount).toBe(1);
     expect(failure).toMatchObject({ kind: 'threw', action: 'Read' });
     expect(failure!.path!.at(-1)).toMatchObject({ action: 'Receive' });
-    expect(failure!.summary).toBe('the adapter exited with code 3');
+    expect(failure!.summary).toBe('the adapter exited with code 3 (stderr: the inbox is on fire)');
     expect(failure!.text).toContain('| the inbox is on fire');
   });
 
