@@ -11,7 +11,7 @@ import { driverFor, type CodeBinding } from '../driver.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { runWalks } from '../walks.ts';
 import { CallAudit } from './callAudit.ts';
-import { UnreadFields } from './unreadFields.ts';
+import { UnobservedFields } from './unobservedFields.ts';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -30,7 +30,7 @@ export async function auditBinding(context: ReplayContext): Promise<Gap[]> {
   const calls = new CallAudit(isPure);
   const tap = tapCode(binding, calls.onCodeCall);
   if (tap === undefined) return [];
-  const fields = new UnreadFields(graph.variables.filter((v) => !binding.hidden?.includes(v)));
+  const fields = new UnobservedFields(graph.variables.filter((v) => !binding.hidden?.includes(v)));
   const hasRealTimers = isRunning(binding) && !binding.deterministic;
   const timers = new RealTimers(hasRealTimers ? tap.files : []);
   try {
@@ -43,6 +43,9 @@ export async function auditBinding(context: ReplayContext): Promise<Gap[]> {
     };
     const watched = watchedBinding(binding, calls, fields, timers);
     const run = await runWalks(driverFor(graph, watched, walkOptions), walkOptions);
+    const failure = run.failed[0]?.failure;
+    if (failure !== undefined)
+      return [gap('excused-failure', `a walk failed after the pass: ${failure.summary}`)];
     if (run.verdict !== 'ok') return [];
     // What never happened in only some of the walks would depend on the speed of the machine.
     const isCutShort = run.seconds * 1000 >= sample.budgetMs;
@@ -57,7 +60,7 @@ export async function auditBinding(context: ReplayContext): Promise<Gap[]> {
 function watchedBinding(
   binding: CodeBinding,
   calls: CallAudit,
-  fields: UnreadFields,
+  fields: UnobservedFields,
   timers: RealTimers,
 ): CodeBinding {
   // Actions that share a function are outcomes of one call, and must still share it.
@@ -83,7 +86,7 @@ function watchedBinding(
 function runningHooks(
   binding: AnyRunningBinding,
   calls: CallAudit,
-  fields: UnreadFields,
+  fields: UnobservedFields,
   timers: RealTimers,
 ): Pick<AnyRunningBinding, 'start' | 'observe' | 'stop'> {
   return {

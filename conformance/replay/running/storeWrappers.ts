@@ -20,19 +20,21 @@ export async function runWithoutIdleWrappers(
   run: () => Promise<ShardResult>,
 ): Promise<ShardResult> {
   let result = await run();
+  // The violation stands if a repetition throws, for example because the code cannot start again.
+  const repeat = (): Promise<ShardResult | undefined> => run().catch(() => undefined);
   for (let count = 0; count < repetitionsMax && result.verdict === 'violation'; count += 1) {
     const idle = storeUse.takeIdleSources();
     if (idle.length === 0) break;
     storeUse.unwrap(idle);
-    const repeated = await run();
-    if (repeated.verdict === 'violation') {
+    const repeated = await repeat();
+    if (repeated?.verdict === 'violation') {
       result = repeated;
       continue;
     }
     // A failure that stands must also recur when it is shrunk.
     storeUse.wrapAgain(idle);
-    const hasPassed = repeated.verdict === 'ok' && !signal.aborted && !endsBefore(repeated, result);
-    if (!hasPassed || (await run()).verdict !== 'violation') break;
+    if (repeated?.verdict !== 'ok' || signal.aborted || endsBefore(repeated, result)) break;
+    if ((await repeat())?.verdict !== 'violation') break;
     storeUse.unwrap(idle);
     return repeated;
   }

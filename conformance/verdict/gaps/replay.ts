@@ -123,6 +123,11 @@ export const replayGaps = {
     meaning: 'A call reported success without its effect, or a refusal with it, and was excused.',
     next: 'Return true or false from the action, and let the errors of the store reach it.',
   },
+  'excused-failure': {
+    meaning:
+      'A walk failed while Bisim watched the calls to the code, which may itself be the cause.',
+    next: 'Replay with more steps and other seeds, because the failure may be intermittent.',
+  },
   'unchecked-final-state': {
     meaning: 'The state after some schedules could not be compared with the model.',
     next: 'Let `observe` read the store without waiting for calls, or raise the bounds of the model.',

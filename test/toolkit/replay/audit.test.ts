@@ -117,3 +117,12 @@ it("reports a variable that comes from the binding's own copy", async () => {
   }`;
   expect(await gapsOf(running('false', copying))).toEqual(['unobserved-field:on']);
 });
+
+it('reports a failure that only the walks after the pass meet', async () => {
+  const imports = 'let starts = 0;';
+  const failsLater = pure(
+    'code.set(s, true)',
+    'init: () => ({ ...code.create(), on: starts++ > 0 })',
+  );
+  expect(await gapsOf(failsLater, imports)).toEqual(['excused-failure']);
+});

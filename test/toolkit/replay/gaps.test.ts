@@ -1,9 +1,10 @@
 /** Tests the claims and gaps of a replay, and the mistakes that used to pass without either. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { graphOf } from '../../../bench/modelGraph.ts';
 import type { CodeBinding } from '../../../conformance/replay/driver.ts';
 import { replay } from '../../../conformance/replay/replay.ts';
-import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
+import { runWithoutIdleWrappers } from '../../../conformance/replay/running/storeWrappers.ts';
+import { replaySettings, type ShardResult } from '../../../conformance/replay/shards/shard.ts';
 import type { InterleaveOptions, Runtime } from '../../../conformance/runtime/runtime.ts';
 import { conclude } from '../../../conformance/verdict/conclude.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
@@ -262,6 +263,14 @@ describe('overlapping calls', () => {
         return true;
       };
       expect((await searchAs(failOnce, atomically, 'tours')).verdict).toBe('violation');
+    });
+
+    it('still report a failure if the repetition throws', async () => {
+      const storeUse = { takeIdleSources: () => ['owner'], unwrap() {}, wrapAgain() {} };
+      const failed = { verdict: 'violation' } as ShardResult;
+      const run = vi.fn().mockResolvedValueOnce(failed).mockRejectedValue(new Error('port in use'));
+      const { signal } = new AbortController();
+      expect(await runWithoutIdleWrappers(storeUse as never, signal, run)).toBe(failed);
     });
 
     it('still find a race on the handle that returns them', async () => {

@@ -18,7 +18,7 @@ function textOf(value: unknown): string {
   return inspect(parts instanceof Set ? [...parts] : parts, { depth: 4, sorted: true });
 }
 
-export class UnreadFields {
+export class UnobservedFields {
   /** The variables of which no field has been read. */
   readonly #unread: Set<string>;
   /** The first value that the view gave each of those. */
