@@ -74,6 +74,8 @@ export const recoveryFaults = {
         return;
       }
       const heal = cutBoth(region, logHost, memberNodes);
+      // A stalled item store would hold back truncation, which only the log replica should do.
+      for (const node of memberNodes) region.machine(node).state.meanItemStallUs = 0;
       // The log replica must catch up before the old leader can replace it again.
       events.schedule(0.8 * (endUs - events.nowUs), heal);
     };
