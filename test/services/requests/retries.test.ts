@@ -109,20 +109,24 @@ it.each([
   },
 );
 
-it('a client finds the leader in a later call if silent nodes have used up its timeout', async () => {
-  const client = createClient(5, (port) => {
-    return { status: 'ok', value: 'v', leader: '', afterMs: port === 0 ? 1 : 60_000 };
-  });
-  const outcomes: unknown[] = [];
-  for (let call = 0; call < 5; call += 1) {
-    const outcome = client.get('k').catch((error: unknown) => error);
-    await vi.advanceTimersByTimeAsync(1.5 * timeoutMs);
-    outcomes.push(await outcome);
-  }
-  expect(outcomes[0]).toBeInstanceOf(Unavailable);
-  expect(outcomes.at(-1)).toBe('v');
-  client.close();
-});
+it.each([1, 5])(
+  'a client with %i calls at a time finds the leader later if silent nodes use up their timeout',
+  async (calls) => {
+    const client = createClient(5, (port) => {
+      return { status: 'ok', value: 'v', leader: '', afterMs: port === 0 ? 1 : 60_000 };
+    });
+    const outcomes: unknown[] = [];
+    for (let count = 0; count < 5; count += 1) {
+      const get = () => client.get('k').catch((error: unknown) => error);
+      const round = Promise.all(Array.from({ length: calls }, get));
+      await vi.advanceTimersByTimeAsync(1.5 * timeoutMs);
+      outcomes.push(...(await round));
+    }
+    expect(outcomes[0]).toBeInstanceOf(Unavailable);
+    expect(outcomes.at(-1)).toBe('v');
+    client.close();
+  },
+);
 
 it('a write fails at once with an unknown outcome if the leader has evicted its token', async () => {
   let writes = 0;
