@@ -123,7 +123,8 @@ it.each([1, 5])(
       outcomes.push(...(await round));
     }
     expect(outcomes[0]).toBeInstanceOf(Unavailable);
-    expect(outcomes.at(-1)).toBe('v');
+    // The fake network answers only the first of the requests that share a frame.
+    expect(outcomes.at(-calls)).toBe('v');
     client.close();
   },
 );
