@@ -40,6 +40,7 @@ export const harness = defineHarness({
   },
   required: goals,
   first: { tours: 0, seeds: 1, required: goals },
-  fast: { tours: 0, seeds: 5 },
+  // The sixth seed repeats the first load, so that `--tier rest` reaches every goal too.
+  fast: { tours: 0, seeds: 6 },
   long: { tours: 0, seeds: 200 },
 });
