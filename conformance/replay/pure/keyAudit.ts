@@ -26,9 +26,23 @@ export class KeyAudit {
     const [first, second] = [partsOf(a), partsOf(b)];
     for (const name of new Set([...first.keys(), ...second.keys()])) {
       const path = this.#difference(first.get(name), second.get(name), depth + 1);
-      if (path !== undefined) return `.${String(name)}${path}`;
+      if (path !== undefined)
+        return this.#isReordering(a, b, depth) ? undefined : `.${String(name)}${path}`;
     }
     return undefined;
+  }
+
+  /** A `key` may sort an array that stands for a set, such as the messages in transit. */
+  #isReordering(a: object, b: object, depth: number): boolean {
+    if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false;
+    const unmatched = [...(b as unknown[])];
+    return a.every((element) => {
+      const index = unmatched.findIndex(
+        (other) => this.#difference(element, other, depth + 1) === undefined,
+      );
+      if (index >= 0) unmatched.splice(index, 1);
+      return index >= 0;
+    });
   }
 }
 
