@@ -2,7 +2,8 @@
 //
 // Invariants:
 // - The verdict is the server's.
-// - A worker that dies is replaced, and other workers search its states.
+// - A worker that dies is replaced, and other workers search its states. If the server fails
+//   afterwards, the search starts again, once.
 // - No process outlives the run.
 //
 // The server of TLC 1.7 checks only invariants, deadlock and Assert. The caller is responsible for
@@ -81,10 +82,31 @@ const javaFlags = (settings: JvmSettings, tmp: string): string[] => [
   `-D${serverClass}.port=${settings.port}`,
 ];
 
+/**
+ * TLC's server does not always survive the loss of a worker. Its error then says nothing about the
+ * model, whereas an error in the model recurs.
+ */
 export async function runDistributed(
   options: TlcOptions,
   distribution: DistributionOptions,
 ): Promise<TlcResult> {
+  let hasReplacedWorker = false;
+  const onWorkerDied = (): void => void (hasReplacedWorker = true);
+  const first = await search(options, { ...distribution, onWorkerDied });
+  const hasServerFailed = (first.verdict === 'error' || first.kind === 'crash') && first.message !== allWorkersDiedResult.message;
+  const timeoutMs = options.timeoutMs - first.seconds * 1000;
+  if (!hasReplacedWorker || !hasServerFailed || timeoutMs <= 0 || options.signal?.aborted)
+    return first;
+  distribution.onStatus?.('the server failed after a worker died; searching again');
+  const second = await search({ ...options, timeoutMs }, distribution);
+  return { ...second, seconds: first.seconds + second.seconds };
+}
+
+interface Distribution extends DistributionOptions {
+  readonly onWorkerDied?: () => void;
+}
+
+async function search(options: TlcOptions, distribution: Distribution): Promise<TlcResult> {
   const cfg = cfgText(options.cfg);
   const [jar, java] = await Promise.all([getJar(options.jar), findJava()]);
   const port = distribution.port ?? (distribution.workers > 0 ? await freePort() : portDefault);
@@ -128,7 +150,7 @@ export async function runDistributed(
 
 async function runServer(
   options: TlcOptions,
-  distribution: DistributionOptions,
+  distribution: Distribution,
   settings: JvmSettings,
   args: readonly string[],
 ): Promise<TlcResult> {
@@ -202,13 +224,14 @@ async function superviseWorker(
   settings: JvmSettings,
   workerIndex: number,
   signal: AbortSignal,
-  distribution: DistributionOptions,
+  distribution: Distribution,
 ): Promise<'ended' | 'died'> {
   for (let attempt = 0; attempt <= restartsMax && !signal.aborted; attempt += 1) {
     const folder = join(settings.stage.folder, `worker-${workerIndex}-${attempt}`);
     await mkdir(folder);
     const run = await runWorkerJvm(settings, { folder, threads: 1, signal });
     if (run.end !== 'exited' || run.exitCode === 0) return 'ended';
+    distribution.onWorkerDied?.();
     distribution.onStatus?.(
       `worker ${workerIndex + 1} died (${run.exitCode ?? 'killed'}); another takes its place`,
     );

@@ -73,11 +73,11 @@ const emptyResult: TlcResult = {
   ...{ jar: '', seconds: 0, exitCode: 0, command: [], traceFiles: [] },
 };
 
-/** Process ids of this test's workers. */
-function workerPids(): number[] {
+/** Process ids of this test's servers or workers. */
+function pidsOf(javaClass: 'TLCServer' | 'TLCWorker'): number[] {
   const lines = execFileSync('ps', ['-eo', 'pid,args'], { encoding: 'utf8' }).split('\n');
   return lines
-    .filter((line) => line.includes('distributed.TLCWorker') && line.includes(folder))
+    .filter((line) => line.includes(` tlc2.tool.distributed.${javaClass} `) && line.includes(folder))
     .map((line) => Number.parseInt(line, 10));
 }
 
@@ -87,15 +87,30 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     const messages: string[] = [];
     const result = await search('CONSTANT N = 24\nCHECK_DEADLOCK FALSE', (text) => {
       messages.push(text);
-      const [firstWorkerPid] = workerPids();
+      const [firstWorkerPid] = pidsOf('TLCWorker');
       if (killedPid > 0 || firstWorkerPid === undefined || !text.startsWith('Registration')) return;
       killedPid = firstWorkerPid;
       process.kill(firstWorkerPid, 'SIGKILL');
     });
     expect(killedPid).toBeGreaterThan(0);
     expect(messages.join('\n')).toMatch(/died.*another takes its place/);
-    expect([result.verdict, result.distinct]).toEqual(['ok', 25 ** 3]);
-    expect([workerPids(), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
+    expect([result.verdict, result.distinct], result.message).toEqual(['ok', 25 ** 3]);
+    expect([pidsOf('TLCWorker'), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
+  });
+
+  it('searches again if the server fails after a worker was killed', async () => {
+    const killed: string[] = [];
+    const kill = (javaClass: 'TLCServer' | 'TLCWorker'): void => {
+      if (killed.includes(javaClass)) return;
+      killed.push(javaClass);
+      for (const pid of pidsOf(javaClass)) process.kill(pid, 'SIGKILL');
+    };
+    const result = await search('CONSTANT N = 24\nCHECK_DEADLOCK FALSE', (text) => {
+      if (text.startsWith('Registration')) kill('TLCWorker');
+      if (text.includes('another takes its place')) kill('TLCServer');
+    });
+    expect(killed).toEqual(['TLCWorker', 'TLCServer']);
+    expect([result.verdict, result.distinct], result.message).toEqual(['ok', 25 ** 3]);
   });
 
   // TLC's server shows only the last two states, so bisim searches for the path to them.
