@@ -93,7 +93,9 @@ export async function runDistributed(
   let hasReplacedWorker = false;
   const onWorkerDied = (): void => void (hasReplacedWorker = true);
   const first = await search(options, { ...distribution, onWorkerDied });
-  const hasServerFailed = (first.verdict === 'error' || first.kind === 'crash') && first.message !== allWorkersDiedResult.message;
+  const hasServerFailed =
+    (first.verdict === 'error' || first.kind === 'crash') &&
+    first.message !== allWorkersDiedResult.message;
   const timeoutMs = options.timeoutMs - first.seconds * 1000;
   if (!hasReplacedWorker || !hasServerFailed || timeoutMs <= 0 || options.signal?.aborted)
     return first;

@@ -16,6 +16,7 @@
 (*   that happens not to campaign, so slots are only counted here.         *)
 (* - The contents of the items, which their slot determines (Scrub.tla).   *)
 (* - The archive, which holds every truncated slot (Wal.tla).              *)
+(* - Splits, after which a group has no archive yet (ChildRebuild.tla).    *)
 (***************************************************************************)
 EXTENDS Naturals
 

@@ -11,7 +11,7 @@
 import type { State } from '../../protocol/membership/state.ts';
 import type { Command, KeyValue } from '../../protocol/replication/commandLog.ts';
 import type { GroupSize } from '../../storage/items/groupSize.ts';
-import type { Item, ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
+import type { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
 import type { ItemStore, ItemWrite } from '../../storage/items/itemStore.ts';
 import { childRange } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
@@ -238,7 +238,7 @@ export class Items {
   }
 
   /** Replaces the items with another replica's snapshot at `slot`. On failure, no items remain. */
-  async install(slot: number, items: AsyncIterable<Item>): Promise<void> {
+  async install(slot: number, items: AsyncIterable<ItemWrite>): Promise<void> {
     try {
       await this.#store.install(this.#group, slot, items);
     } catch (error) {

@@ -172,16 +172,31 @@ class Cluster {
     return splitGroup(request, replica, storage.itemsOf(parent));
   }
 
-  async splitChild(): Promise<CallResult> {
+  async splitChild(archiver?: Parameters<typeof splitGroup>[3]): Promise<CallResult> {
     const request = { kind: 'split', generation: 2, at: 't', child: grandchild } as const;
     const { replica, storage } = await this.leaderOf(child);
-    return splitGroup(request, replica, storage.itemsOf(child));
+    return splitGroup(request, replica, storage.itemsOf(child), archiver);
   }
 }
 
 const withCluster = Cluster.withCluster.bind(Cluster);
 
 describe('a group that splits', () => {
+  it('has a child that splits only once its own archive has begun', async () => {
+    await withCluster(await newDurableStates(), async (cluster) => {
+      await cluster.createAndSplitParent();
+      const archiverThatReaches = (slot: number) => ({
+        lastArchivedSlotOf: () => 0,
+        archiveNow: () => Promise.resolve(slot),
+      });
+      const { replica } = await cluster.leaderOf(child);
+      // Without an archive of their own, these nodes would raise the floor beyond the split.
+      vi.spyOn(replica.floor, 'floor', 'get').mockReturnValue(0);
+      expect(await cluster.splitChild(archiverThatReaches(0))).toMatchObject({ status: 'failed' });
+      expect(await cluster.splitChild(archiverThatReaches(100))).toMatchObject({ status: 'ok' });
+    });
+  });
+
   it('has its child on the same disks, which serves immediately and after a restart', async () => {
     const durable = await newDurableStates();
     await withCluster(durable, async (cluster) => {

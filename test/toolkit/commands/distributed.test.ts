@@ -77,7 +77,9 @@ const emptyResult: TlcResult = {
 function pidsOf(javaClass: 'TLCServer' | 'TLCWorker'): number[] {
   const lines = execFileSync('ps', ['-eo', 'pid,args'], { encoding: 'utf8' }).split('\n');
   return lines
-    .filter((line) => line.includes(` tlc2.tool.distributed.${javaClass} `) && line.includes(folder))
+    .filter(
+      (line) => line.includes(` tlc2.tool.distributed.${javaClass} `) && line.includes(folder),
+    )
     .map((line) => Number.parseInt(line, 10));
 }
 
@@ -95,7 +97,10 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     expect(killedPid).toBeGreaterThan(0);
     expect(messages.join('\n')).toMatch(/died.*another takes its place/);
     expect([result.verdict, result.distinct], result.message).toEqual(['ok', 25 ** 3]);
-    expect([pidsOf('TLCWorker'), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
+    expect([pidsOf('TLCWorker'), readdirSync(folder).sort()]).toEqual([
+      [],
+      ['Cube.cfg', 'Cube.tla'],
+    ]);
   });
 
   it('searches again if the server fails after a worker was killed', async () => {

@@ -4,9 +4,12 @@ import { ArchiveDamaged } from '../../../storage/archive/archive.ts';
 import type { Archive } from '../../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
 import type { Item } from '../../../storage/items/itemSnapshot.ts';
+import type { ItemWrite } from '../../../storage/items/itemStore.ts';
+import { configuredGroupsMax } from '../../../storage/placement.ts';
 import type { ArchiveRequest } from '../../replica/copying/itemRebuilder.ts';
 import type { Items } from '../../replica/items.ts';
-import { decodeArchivedCommand } from './archivedCommand.ts';
+import { archivedItemWrites, decodeArchivedCommand } from './archivedCommand.ts';
+import { childNamedBy, inheritedItems } from './inheritedItems.ts';
 
 export interface OwnedArchive {
   /** Undefined if the region has no archive. */
@@ -27,35 +30,91 @@ export async function ownArchive({ archive, owner }: OwnedArchive): Promise<Arch
 /**
  * Starts from the newest intact snapshot, and applies the archived log. The replica's outdated items
  * are deleted only once the archive is known to list everything that replaces them.
+ *
+ * A child whose archive has not begun takes its share of its parent's history instead. Spec:
+ * specs/repair/ChildRebuild.tla.
  */
 export async function copyItemsFromArchive(
   source: OwnedArchive | undefined,
   items: Items,
   request: ArchiveRequest,
 ): Promise<void> {
-  const { group } = items;
-  const { slotMin, slotMax, signal } = request;
+  const { slotMin, signal } = request;
   const archive = source && (await ownArchive(source));
   if (archive === undefined) throw new Error('the region has archived nothing');
+  const { group } = items;
+  const slot = await findSnapshot(archive, group, request);
+  if (slot !== undefined) {
+    signal.throwIfAborted();
+    await items.install(slot, untilAborted(snapshotItems(archive, group, slot), signal));
+    return items.replayHistory(commandsAfter(archive, group, slot, request));
+  }
+  const inherited = await findInheritedItems(archive, group, request);
+  if (inherited === undefined)
+    throw new ArchiveDamaged(`the archive lacks some of the slots up to ${slotMin}`);
+  signal.throwIfAborted();
+  await items.install(slotMin, untilAborted(inherited, signal));
+}
+
+/** The slot of the newest intact snapshot from which the archive reaches a slot of the request. */
+async function findSnapshot(
+  archive: Archive,
+  group: number,
+  { slotMin, slotMax }: Pick<ArchiveRequest, 'slotMin' | 'slotMax'>,
+): Promise<number | undefined> {
   const snapshots = archive.snapshots(group);
   const firstSlot = await archive.firstListedSlot(group);
   const lastSlot = await archive.lastSegmentSlot(group);
   const isUsable = (slot: number): boolean =>
     slot <= slotMax && (slot >= slotMin || (firstSlot <= slot + 1 && lastSlot >= slotMin));
-  // Slot 0 stands for the empty group, which needs no snapshot.
-  for (const slot of [0, ...(await snapshots.slots())].filter(isUsable).reverse()) {
-    if (slot > 0 && !(await snapshots.isIntact(slot))) continue;
-    signal.throwIfAborted();
-    await items.install(slot, untilAborted(slot > 0 ? snapshots.items(slot) : [], signal));
-    return items.replayHistory(commandsAfter(archive, group, slot, request));
-  }
-  throw new ArchiveDamaged(`the archive lacks some of the slots up to ${slotMin}`);
+  for (const slot of [0, ...(await snapshots.slots())].filter(isUsable).reverse())
+    if (slot === 0 || (await snapshots.isIntact(slot))) return slot;
+  return undefined;
 }
 
-async function* untilAborted(
-  items: AsyncIterable<Item> | Iterable<Item>,
-  signal: AbortSignal,
-): AsyncGenerator<Item> {
+/** Slot 0 stands for the empty group, which needs no snapshot. */
+async function* snapshotItems(archive: Archive, group: number, slot: number): AsyncGenerator<Item> {
+  if (slot > 0) yield* archive.snapshots(group).items(slot);
+}
+
+/**
+ * A child truncates nothing before its archive has begun, so `slotMin` is then the slot of the split.
+ * Only the parent's entry in that slot identifies the parent, which has a lower number.
+ */
+async function findInheritedItems(
+  archive: Archive,
+  child: number,
+  { slotMin: splitSlot, signal }: ArchiveRequest,
+): Promise<AsyncIterable<ItemWrite> | undefined> {
+  if ((await archive.lastArchivedSlot(child)) > 0) return undefined;
+  for (let group = child - 1; group > configuredGroupsMax; group -= 1) {
+    signal.throwIfAborted();
+    if ((await archive.firstListedSlot(group)) > splitSlot) continue;
+    if ((await archive.lastSegmentSlot(group)) < splitSlot) continue;
+    for await (const entry of archive.entries(group, splitSlot, splitSlot)) {
+      const owner = childNamedBy(entry);
+      if (owner?.group !== child) continue;
+      const last = splitSlot - 1;
+      const slot = await findSnapshot(archive, group, { slotMin: last, slotMax: last });
+      if (slot === undefined) return undefined;
+      return inheritedItems(archivedWrites(archive, group, { slot, last }), entry, owner);
+    }
+  }
+  return undefined;
+}
+
+/** The writes that produce a group's items at `last`, starting with its snapshot at `slot`. */
+async function* archivedWrites(
+  archive: Archive,
+  group: number,
+  { slot, last }: { readonly slot: number; readonly last: number },
+): AsyncGenerator<ItemWrite> {
+  yield* snapshotItems(archive, group, slot);
+  for await (const entry of archive.entries(group, slot + 1, last))
+    yield* archivedItemWrites(entry);
+}
+
+async function* untilAborted<T>(items: AsyncIterable<T>, signal: AbortSignal): AsyncGenerator<T> {
   for await (const item of items) {
     signal.throwIfAborted();
     yield item;

@@ -422,7 +422,8 @@ export class RequestHandler {
     // moment.
     const reason = this.#options.whyFormatDisabled('splits');
     if (reason !== undefined) return { status: 'unknown', value: reason };
-    return splitGroup(op, replica, this.#options.components().storage.itemsOf(group));
+    const { storage, archiver } = this.#options.components();
+    return splitGroup(op, replica, storage.itemsOf(group), archiver);
   }
 
   /**

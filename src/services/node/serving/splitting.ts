@@ -7,6 +7,7 @@
  *   them are storage replicas.
  * - The child inherits the parent's fences. A fence is the oldest version of a table's definition
  *   for which a group accepts writes.
+ * - A group splits only after its archive has begun: see specs/repair/ChildRebuild.tla.
  */
 import { hasForked, split } from '../../../protocol/split.ts';
 import { fencesRange, isFence, rangeKey } from '../../../storage/placement.ts';
@@ -18,6 +19,7 @@ import type { Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Split } from '../../requests/requestCodec.ts';
 import type { Lookup } from '../../transactions/draft.ts';
+import type { Archiver } from '../archiving/archiver.ts';
 import type { ReplicaHost } from '../hosting/hosting.ts';
 
 const textOf = (bytes: Uint8Array): string =>
@@ -77,6 +79,22 @@ function latestFences(storedFences: Fences, { log }: State, lookUp: Lookup): rea
 }
 
 /**
+ * Whether the archive holds the group's items as of some slot. Only a child's archive begins with a
+ * snapshot, and this waits for it. The floor is known even while the archive cannot be read.
+ */
+async function hasArchiveBegun(
+  { group, floor }: Replica,
+  { range }: Items,
+  archiver: SplitArchiver,
+): Promise<boolean> {
+  const splitSlot = range?.base ?? 0;
+  if (Math.max(floor.floor, archiver.lastArchivedSlotOf(group)) >= splitSlot) return true;
+  return (await archiver.archiveNow(group)) >= splitSlot;
+}
+
+type SplitArchiver = Pick<Archiver, 'lastArchivedSlotOf' | 'archiveNow'>;
+
+/**
  * Splits a group at the key hash `at`, if its range is still at version `generation`. Idempotent: a
  * repeated request splits the group only once.
  */
@@ -84,8 +102,11 @@ export async function splitGroup(
   { generation, at, child }: Split,
   replica: Replica,
   items: Items,
+  archiver?: SplitArchiver,
 ): Promise<CallResult> {
   if (items.range?.child?.group === child) return { status: 'ok', value: null };
+  if (archiver !== undefined && !(await hasArchiveBegun(replica, items, archiver)))
+    return failure('its first snapshot is not archived yet; triad status shows if archiving fails');
   const { group, epoch } = replica.state;
   if (group.storage.length < group.members.length) return failure(replicaMissingMessage);
   const request = { generation, at, group: child, members: childMembers(replica.state) };
