@@ -12,6 +12,7 @@ import { sameCommand } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import type { Message } from '../../../protocol/replication/state.ts';
 import { rangeKey } from '../../../storage/placement.ts';
+import { readRange } from '../../../storage/rangeText.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
 import type { CopySemaphore, Permit } from './copySemaphore.ts';
@@ -23,13 +24,19 @@ import { SnapshotReceiver } from './snapshotReceiver.ts';
  */
 const archiveDelayMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
 
-/** A write to the group's key range may be a split. */
-const isRangeWrite = (command: Command): boolean =>
-  command.kind === 'write' && command.key === rangeKey;
+/**
+ * A split gives the group's range and its new child the same generation. Other writes of the range,
+ * such as a child's first entry, keep a link to an older one.
+ */
+function isSplit(command: Command): boolean {
+  if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return false;
+  const { generation, child } = readRange(command.value);
+  return child?.generation === generation;
+}
 
-function firstRangeWrite({ log }: State): number {
+function firstSplitSlot({ log }: State): number {
   for (let slot = log.base + 1; slot <= log.length; slot += 1)
-    if (isRangeWrite(log.at(slot))) return slot;
+    if (isSplit(log.at(slot))) return slot;
   return Infinity;
 }
 
@@ -38,12 +45,12 @@ function firstRangeWrite({ log }: State): number {
  * it might never start the child, which would then lack the majority that chose the split.
  */
 export function mayAddSplit({ log }: State, message: Message): boolean {
-  if (message.type === 'accept') return isRangeWrite(message.command);
+  if (message.type === 'accept') return isSplit(message.command);
   if (message.type !== 'join') return false;
   const isHeld = (slot: number, command: Command): boolean =>
     slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
   return message.entries.some(
-    (command, i) => isRangeWrite(command) && !isHeld(message.start + 1 + i, command),
+    (command, i) => isSplit(command) && !isHeld(message.start + 1 + i, command),
   );
 }
 
@@ -92,7 +99,7 @@ export class ItemRebuilder {
   get retainAfter(): number {
     const isCopying = this.#receiver?.hasStarted === true || this.#archiveCopy?.done !== undefined;
     if (isCopying) return this.#options.state().log.base;
-    return this.#archiveCopy === undefined ? Infinity : firstRangeWrite(this.#options.state()) - 1;
+    return this.#archiveCopy === undefined ? Infinity : firstSplitSlot(this.#options.state()) - 1;
   }
 
   tick(): void {
@@ -103,7 +110,7 @@ export class ItemRebuilder {
       return this.#receiver.onAlternativeSource(node ?? 'the archive');
     // The leader's items may be from after a split. This replica would then never start the child,
     // which may need it for a majority. The archive can supply items from before the split.
-    if (this.archiveFailure === undefined && firstRangeWrite(this.#options.state()) < Infinity)
+    if (this.archiveFailure === undefined && firstSplitSlot(this.#options.state()) < Infinity)
       return this.#copyFromArchive();
     const needsArchive = node === undefined || this.#hasLeaderFailed;
     if (needsArchive && this.#options.nowMs() >= this.#archiveDueMs) this.#copyFromArchive();
@@ -145,7 +152,7 @@ export class ItemRebuilder {
       const { signal } = this.#closing;
       const slotMin = truncatableThrough();
       const beforeSplit =
-        this.archiveFailure === undefined ? firstRangeWrite(state()) - 1 : Infinity;
+        this.archiveFailure === undefined ? firstSplitSlot(state()) - 1 : Infinity;
       const slotMax = Math.max(slotMin, Math.min(state().log.length, beforeSplit));
       const request = { slotMin, slotMax, signal };
       this.#archiveCopy = { permit, done: copyFromArchive(request).then(() => onDone(), onDone) };

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { init } from '../../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
+import { init as initialRange, split, type Range } from '../../../../src/protocol/split.ts';
 import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
 import { ItemRebuilder } from '../../../../src/services/replica/copying/itemRebuilder.ts';
 import { chunkChecksum } from '../../../../src/services/replica/copying/snapshotSender.ts';
@@ -9,6 +10,7 @@ import { Items } from '../../../../src/services/replica/items.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
 import { rangeKey } from '../../../../src/storage/placement.ts';
+import { rangeText } from '../../../../src/storage/rangeText.ts';
 
 const members = ['a', 'b', 'c'];
 const configuration = { epoch: 1, members, storage: members };
@@ -16,13 +18,19 @@ const base = 4;
 
 async function* noItems(): AsyncGenerator<never> {}
 
-/** The log holds committed writes of `keys`, after the slot `base`. */
-async function startRebuild(keys: readonly string[], leaderNode: string | undefined) {
+const whole = initialRange({ table: 't', group: 1, from: '', until: null });
+const halves = split(whole, { generation: 1, at: 'm', group: 2, members })!;
+
+/** The log holds committed writes of keys or of the group's range, after the slot `base`. */
+async function startRebuild(writes: readonly (string | Range)[], leaderNode: string | undefined) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   onTestFinished(() => store.close());
   const items = new Items(store, 1, () => 0);
   const log = CommandLog.of(
-    keys.map((key) => ({ kind: 'write', call: key, key, value: 'v' }) as const),
+    writes.map((write, i) => {
+      const [key, value] = typeof write === 'string' ? [write, 'v'] : [rangeKey, rangeText(write)];
+      return { kind: 'write', call: `${i}`, key, value } as const;
+    }),
     base,
   );
   const identity = { id: 'a', leaseMs: 100, driftMs: 1 };
@@ -64,9 +72,18 @@ it.each([
 );
 
 it('retains a split in its log while it waits for its turn to copy', async () => {
-  const { rebuilder, semaphore } = await startRebuild(['x', rangeKey], 'n2');
+  const { rebuilder, semaphore } = await startRebuild(['x', halves.parent], 'n2');
   semaphore.createPermit().acquire(() => undefined);
   rebuilder.tick();
   expect(rebuilder.retainAfter).toBe(base + 1);
+  await rebuilder.close();
+});
+
+it('does not take other writes of the range for a split', async () => {
+  const fenced = { ...halves.parent, generation: halves.parent.generation + 1 };
+  const { rebuilder, semaphore } = await startRebuild([halves.child, fenced, halves.parent], 'n2');
+  semaphore.createPermit().acquire(() => undefined);
+  rebuilder.tick();
+  expect(rebuilder.retainAfter).toBe(base + 2);
   await rebuilder.close();
 });
