@@ -2,7 +2,8 @@
  * The package entry `bisim/history`, which checks client histories for consistency and explains the
  * verdicts.
  */
-export { historyOf, HistoryError } from './history/operation.ts';
+export { HistoryError } from './history/historyError.ts';
+export { historyOf } from './history/operation.ts';
 export type { HistoryEvent, Operation, ProcessName, Status } from './history/operation.ts';
 export { checkLinearizable, checkLinearizableAsync } from './history/linearizability.ts';
 export type {

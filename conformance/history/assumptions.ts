@@ -16,7 +16,7 @@ import type { Model } from './model.ts';
 import { toModelOperation } from './models/bigInts.ts';
 import { fieldsAccessedBy } from './models/fieldTracking.ts';
 import { guardModel } from './models/guardedModel.ts';
-import { HistoryError } from './operation.ts';
+import { HistoryError } from './historyError.ts';
 
 interface Check {
   readonly columns: Columns;

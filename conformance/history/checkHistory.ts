@@ -7,7 +7,7 @@ import type { Consistency, IsolationLevel } from './consistency.ts';
 import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
 import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
 import { withOwnStep, type Machine, type Model, type Partition, type ValueSteps } from './model.ts';
-import { HistoryError } from './operation.ts';
+import { HistoryError } from './historyError.ts';
 import { settledRows } from './search/timeOrder.ts';
 import { runYielding, type Coroutine } from './coroutine.ts';
 

@@ -5,7 +5,8 @@
  * object, even in a history of millions.
  */
 import { noteRetained } from './heapLimit.ts';
-import { HistoryError, ignoredFieldsOf } from './operation.ts';
+import { HistoryError } from './historyError.ts';
+import { ignoredFieldsOf } from './operation.ts';
 import type { Operation, ProcessName, Status } from './operation.ts';
 import { Interner, showValue } from './interner.ts';
 import { yieldMask, runSync } from './coroutine.ts';

@@ -2,7 +2,7 @@
  * The supported consistency models and their command-line names. A single `Consistency` value
  * selects the model, so every level is requested in the same way.
  */
-import { HistoryError } from './operation.ts';
+import { HistoryError } from './historyError.ts';
 
 export const sessionGuarantees = [
   'read-your-writes',

@@ -2,26 +2,11 @@
  * Ends a check before the heap is full, because V8 would then abort the process. Code that retains
  * memory reports roughly how much, and the heap is measured after every megabyte.
  */
-import type { Coroutine } from './coroutine.ts';
-import type { HistoryResult } from './linearizability.ts';
-import { ModelLimit } from './operation.ts';
+import { ModelLimit } from './historyError.ts';
 
 export class HeapLimit extends ModelLimit {
   constructor() {
     super('memory limit reached: the heap is nearly full');
-  }
-}
-
-/** Runs the check of a history of this size. A full heap makes its result `unknown`. */
-export function* withinMemory(
-  operations: number,
-  check: Coroutine<HistoryResult>,
-): Coroutine<HistoryResult> {
-  try {
-    return yield* check;
-  } catch (cause) {
-    if (!(cause instanceof HeapLimit)) throw cause;
-    return { verdict: 'unknown', operations, steps: 0, reason: cause.message, spent: 'memory' };
   }
 }
 

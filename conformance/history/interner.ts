@@ -5,7 +5,7 @@
  */
 
 import { noteRetained } from './heapLimit.ts';
-import { HistoryError } from './operation.ts';
+import { HistoryError } from './historyError.ts';
 
 /**
  * Values are interned recursively. Deeper ones are rejected so that they cannot overflow the stack.

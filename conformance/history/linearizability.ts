@@ -13,7 +13,7 @@ import {
   type GapOptions,
   type HistoryFindings,
 } from './evidence.ts';
-import { withinMemory } from './heapLimit.ts';
+import { withinMemory } from './withinMemory.ts';
 import { findInvalidEventualRead } from './weaker/eventualReads.ts';
 import { explain, briefViolation } from './why/explain.ts';
 import type { Explanation } from './why/explain.ts';

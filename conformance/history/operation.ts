@@ -3,8 +3,7 @@
  * construction from invoke and return events. An operation with an unknown outcome has the status
  * `info`: it may take effect at any time after its call, or never.
  */
-import { printable } from './printable.ts';
-import { shareClass } from '../value/sharedClass.ts';
+import { HistoryError } from './historyError.ts';
 
 /**
  * An operation's outcome: `ok` took effect, `fail` had no effect, and `info` is unknown (it may
@@ -71,19 +70,6 @@ interface ReturnEvent {
 
 /** The call or the response of an operation. See {@link historyOf}. */
 export type HistoryEvent = InvokeEvent | ReturnEvent;
-
-/** Thrown when a history is malformed and cannot be checked. */
-export class HistoryError extends Error {
-  override readonly name = 'HistoryError';
-
-  constructor(message = '', options?: ErrorOptions) {
-    super(printable(message), options);
-  }
-}
-shareClass(HistoryError, 'HistoryError');
-
-/** Thrown by a model that exceeds its own limits. The check is then inconclusive. */
-export class ModelLimit extends HistoryError {}
 
 /** Thrown for a model that breaks its contract, so that none of its answers can be trusted. */
 export class UnsoundModelError extends HistoryError {}

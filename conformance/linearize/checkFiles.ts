@@ -9,7 +9,7 @@ import type { Consistency } from '../history/consistency.ts';
 import { collectResults, forFile, linearizeHistoriesInFile } from '../history/linearizeFiles.ts';
 import type { FileResult, LinearizeOptions } from '../history/linearizeFiles.ts';
 import type { Model } from '../history/model.ts';
-import { HistoryError } from '../history/operation.ts';
+import { HistoryError } from '../history/historyError.ts';
 import type { Band } from '../history/timeline/data.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { isIsolationLevel } from '../history/consistency.ts';

@@ -7,7 +7,7 @@
  */
 import { unfinishedResult } from '../history/evidence.ts';
 import { collectResults, forFile, type FileResult } from '../history/linearizeFiles.ts';
-import { HistoryError } from '../history/operation.ts';
+import { HistoryError } from '../history/historyError.ts';
 import { ThreadEnded, WorkerPool } from '../model/workerPool.ts';
 import type { FileJob } from './checkFiles.ts';
 

@@ -12,7 +12,7 @@ import {
   combineFileResults,
   type FileResult,
 } from '../history/linearizeFiles.ts';
-import { HistoryError } from '../history/operation.ts';
+import { HistoryError } from '../history/historyError.ts';
 import { readGapPolicy } from '../model/readGapPolicy.ts';
 import { conclusionText } from '../report/conclusionText.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';

@@ -1,6 +1,6 @@
 /** The worker thread of `bisim linearize`. It checks the files that the pool sends to it. */
 import type { FileResult } from '../history/linearizeFiles.ts';
-import { HistoryError } from '../history/operation.ts';
+import { HistoryError } from '../history/historyError.ts';
 import { createJobHandler } from '../model/workerJob.ts';
 import { checkJob, type FileJob } from './checkFiles.ts';
 import type { FileJobResult } from './inThreads.ts';

@@ -10,7 +10,7 @@ import type { Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { unpack } from '../history/file/unpack.ts';
 import { noteRetained } from '../history/heapLimit.ts';
-import { HistoryError } from '../history/operation.ts';
+import { HistoryError } from '../history/historyError.ts';
 import { LineBlockSplitter, linesOfBlock } from '../sources/lineRuns.ts';
 import { readHead } from '../sources/readHead.ts';
 import { UsageError } from '../sources/usageError.ts';

@@ -12,7 +12,7 @@ import { createReadStream, statSync } from 'node:fs';
 import { LineBlockSplitter, linesOfBlock } from '../../sources/lineRuns.ts';
 import { readHead } from '../../sources/readHead.ts';
 import type { Columns } from '../columns.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 import { HistoryFileError, LineReader, InvalidLineError, type ReadOptions } from './lineReader.ts';
 
 /** The maximum length of a line. A report could not display a larger value anyway. */

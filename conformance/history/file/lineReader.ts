@@ -14,13 +14,8 @@ import { sameValue } from '../interner.ts';
 import { HeapLimit } from '../heapLimit.ts';
 import { toModelOperation } from '../models/bigInts.ts';
 import { convertCasResults } from '../models/flags.ts';
-import {
-  HistoryError,
-  operationFields,
-  type Operation,
-  type ProcessName,
-  type Status,
-} from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
+import { operationFields, type Operation, type ProcessName, type Status } from '../operation.ts';
 import { sortByTime } from '../search/partition.ts';
 import { TimestampParser } from './timestampParser.ts';
 

@@ -3,7 +3,7 @@
  * and checked separately. `runs.json#2` names the second one.
  */
 import { existsSync } from 'node:fs';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 
 export class MultipleHistoriesError extends HistoryError {
   readonly count: number;

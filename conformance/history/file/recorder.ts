@@ -12,7 +12,7 @@
  * - Nothing more is written after a write fails.
  */
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 import type { Operation, ProcessName, Status } from '../operation.ts';
 
 /** Options for {@link createHistoryRecorder}. */

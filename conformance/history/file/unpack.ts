@@ -5,7 +5,7 @@
  */
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 
 interface Encoding {
   readonly magic: readonly number[];

@@ -8,7 +8,8 @@
 import { operationText } from '../why/operationText.ts';
 import { Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
-import { HistoryError, UnsoundModelError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
+import { UnsoundModelError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 import { ResultProbe } from './resultProbe.ts';
 

@@ -8,7 +8,7 @@ import { OK, operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryFileError } from '../file/lineReader.ts';
 import type { Model } from '../model.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 import { kvModel, inferMissingValue, registerModel } from './kv.ts';
 import { withBigInts } from './bigInts.ts';
 

@@ -20,7 +20,7 @@ import type {
   Registers,
   MachineOptions,
 } from '../model.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 import { slowYieldMask, yieldMask, type Coroutine } from '../coroutine.ts';
 import { appendValue } from './kv.ts';
 

@@ -3,7 +3,7 @@ import { bank, bankModel, bankWithUnknownBalances } from './bankModel.ts';
 import { kvModel, inferMissingValue, registerModel } from './kv.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 
 export function withInit(model: Model, init: unknown, columns: Columns): Model {
   // A user's model may have the name of a built-in one.

@@ -7,7 +7,7 @@ import type { Columns } from '../columns.ts';
 import { defaultSearchBytesMax } from '../heapLimit.ts';
 import type { CheckOptions } from '../linearizability.ts';
 import type { Machine, Model, Partition } from '../model.ts';
-import { HistoryError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
 import type { Coroutine } from '../coroutine.ts';
 import { PartitionDecision } from './decidePartition.ts';
 import { splitPartitions } from './partition.ts';

@@ -5,7 +5,8 @@
  * unordered, so this graph alone may miss an anomaly between them.
  */
 import { Interner, sameValue, showValue } from '../interner.ts';
-import { HistoryError, OperationError, type Operation } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
+import { OperationError, type Operation } from '../operation.ts';
 import { printable } from '../printable.ts';
 import {
   AppendedLists,

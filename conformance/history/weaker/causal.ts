@@ -17,7 +17,7 @@
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import { causalLevels, type CausalLevel } from '../consistency.ts';
 import { withFindings, type GapOptions } from '../evidence.ts';
-import { withinMemory } from '../heapLimit.ts';
+import { withinMemory } from '../withinMemory.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../operation.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';

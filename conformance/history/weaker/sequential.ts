@@ -7,7 +7,7 @@
  */
 import { toColumnsYielding, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { modelAccounting, withFindings } from '../evidence.ts';
-import { withinMemory } from '../heapLimit.ts';
+import { withinMemory } from '../withinMemory.ts';
 import { showValue } from '../interner.ts';
 import {
   decideLinearizability,

@@ -12,7 +12,8 @@ import type { Accounting } from '../evidence.ts';
 import { Interner, showValue } from '../interner.ts';
 import type { ResultUse } from '../model.ts';
 import { compared, ignoredRead, writeUse } from '../models/resultUse.ts';
-import { HistoryError, OperationError } from '../operation.ts';
+import { HistoryError } from '../historyError.ts';
+import { OperationError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
 /** The writes that may have produced the value that a read returned. */

@@ -11,12 +11,8 @@ import type { DerivedModel } from '../../history/linearizeFiles.ts';
 import type { Model } from '../../history/model.ts';
 import { toModelOperation } from '../../history/models/bigInts.ts';
 import { compared, write } from '../../history/models/resultUse.ts';
-import {
-  HistoryError,
-  ModelLimit,
-  OperationError,
-  type Operation,
-} from '../../history/operation.ts';
+import { HistoryError, ModelLimit } from '../../history/historyError.ts';
+import { OperationError, type Operation } from '../../history/operation.ts';
 import { operationText } from '../../history/why/operationText.ts';
 import { specFiles } from '../../model/specFiles.ts';
 import { UsageError } from '../../sources/usageError.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { FormatDefaults } from '../../columns.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import { valueReturningOps } from '../lineReader.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

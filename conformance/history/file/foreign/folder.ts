@@ -9,7 +9,7 @@ import type { Columns } from '../../columns.ts';
 import { readHistoryFile, readInto } from '../historyFile.ts';
 import { LineReader } from '../lineReader.ts';
 import type { ReadOptions } from '../lineReader.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 
 export async function readFolder(
   path: string,

@@ -10,7 +10,7 @@ import { isNativeRecord } from '../detectFormat.ts';
 import { checkSingleHistory } from '../historyFile.ts';
 import { HistoryFileError, lacksLocation } from '../lineReader.ts';
 import type { LineReader } from '../lineReader.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { recognizeFields } from './fieldNames.ts';
 import { isJepsen, JepsenAdapter, readJepsenLog } from './jepsen.ts';

@@ -5,7 +5,7 @@
  * timestamps. The nemesis, Jepsen's fault injector, is not a client, and its events are skipped.
  */
 import type { FormatDefaults } from '../../columns.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import { jepsenLogLine } from '../detectFormat.ts';
 import { sameValue } from '../../interner.ts';
 import { completionResult, valueReturningOps, HistoryFileError } from '../lineReader.ts';

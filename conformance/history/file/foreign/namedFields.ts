@@ -6,7 +6,7 @@
  */
 import { isObject } from '../../../value/isObject.ts';
 import type { FormatDefaults } from '../../columns.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import { valueReturningOps } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { recognizeFields, canonicalOperation, type Field } from './fieldNames.ts';

@@ -4,7 +4,7 @@
  */
 import { withExactNumbers } from '../../../value/exactJson.ts';
 import { isObject } from '../../../value/isObject.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import { HistoryFileError } from '../lineReader.ts';
 import { MultipleHistoriesError } from '../multipleHistories.ts';
 import type { Fields } from './adapter.ts';

@@ -5,7 +5,7 @@
  * recognizable names.
  */
 import type { FormatDefaults } from '../../columns.ts';
-import { HistoryError } from '../../operation.ts';
+import { HistoryError } from '../../historyError.ts';
 import { valueReturningOps } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
 import { recognizeFields, canonicalOperation } from './fieldNames.ts';
