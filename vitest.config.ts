@@ -3,8 +3,8 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
-import { cacheFolder } from './conformance/sources/cacheFolder.ts';
-import { isFirstTier, longTierFiles } from './firstTests.ts';
+import { cacheFolder } from './conformance/base/cache/cacheFolder.ts';
+import { isFirstTier, longTierFiles } from './test/repository/testTiers.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
@@ -43,7 +43,7 @@ const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(
 
 /** Tests of commands and real processes. Those that mostly wait run alongside those that compute. */
 const endToEnd = testFiles.filter((path) =>
-  /^test\/(process\/|released\/|toolkit\/((commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
+  /^test\/(triad\/process\/|released\/|repository\/package\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
     path,
   ),
 );
@@ -53,14 +53,14 @@ const changesProcess = /stubEnv|spyOn|process\.env\[.*\] = |\bruntime\b/;
 
 /** These keep many syntax trees, allocate large buffers or force collections: all are slow in a shared heap. */
 const ownHeap = [
-  'test/tidy.test.ts',
-  'test/api/largeTransactions.test.ts',
+  'test/repository/tidy.test.ts',
+  'test/triad/api/largeTransactions.test.ts',
   ...testFiles.filter((path) => mentions(path, /--expose-gc/)),
 ];
 
 /** Tests that need a process of their own. */
 const apart = [
-  ...testFiles.filter((path) => path.startsWith('test/simulation/')),
+  ...testFiles.filter((path) => /^test\/(simulation|triad\/scenarios)\//.test(path)),
   ...endToEnd.filter((path) => mentions(path, changesProcess)),
   ...ownTime,
   ...ownHeap,
@@ -69,7 +69,7 @@ const apart = [
 /** Simulations share a process, and so its loaded and optimized code. Real timers must stay out of that process. */
 const simulated = testFiles.filter(
   (path) =>
-    path.startsWith('test/simulation/scenarios/') &&
+    path.startsWith('test/triad/scenarios/') &&
     !ownTime.includes(path) &&
     !ownHeap.includes(path) &&
     !mentions(path, /startedEndpoint/),
@@ -77,14 +77,14 @@ const simulated = testFiles.filter(
 
 /** Tests that reload modules or replace their exports, which only Vitest's own loader allows. */
 const mocking = [
-  'test/services/local/freePorts.test.ts',
+  'test/triad/services/local/freePorts.test.ts',
   'test/simulation/transactionStep/checkTransactions.test.ts',
-  'test/storage/log/plantedBugs.test.ts',
-  'test/toolkit/validate/tlcValidator.test.ts',
+  'test/triad/storage/log/plantedBugs.test.ts',
+  'test/toolkit/checks/validate/tlcValidator.test.ts',
 ];
 
 const inToolkit = (path: string): boolean => /^test\/(toolkit|case-studies)\//.test(path);
-const inApi = (path: string): boolean => path.startsWith('test/api/');
+const inApi = (path: string): boolean => path.startsWith('test/triad/api/');
 
 /**
  * The other tests share processes, because loading modules is more than half of their time. Each group has

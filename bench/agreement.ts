@@ -9,17 +9,17 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { checkModel } from '../conformance/check/checkModel.ts';
-import { rejectEmptySearch } from '../conformance/check/warnings.ts';
-import { readCfg } from '../conformance/spec/cfg.ts';
-import { specFiles, type SpecFiles } from '../conformance/model/specFiles.ts';
-import { Cache, cacheKey } from '../conformance/sources/cache.ts';
-import { specClosure } from '../conformance/sources/specClosure.ts';
-import { UsageError } from '../conformance/sources/usageError.ts';
-import { SpecError } from '../conformance/spec/specError.ts';
-import { getJar } from '../conformance/tlc/jar.ts';
-import type { TlcResult } from '../conformance/tlc/result.ts';
-import { runTlc } from '../conformance/tlc/run.ts';
+import { checkModel } from '../conformance/checks/modelCheck/checkModel.ts';
+import { rejectEmptySearch } from '../conformance/checks/modelCheck/warnings.ts';
+import { readCfg } from '../conformance/tla/spec/cfg.ts';
+import { specFiles, type SpecFiles } from '../conformance/project/config/specFiles.ts';
+import { Cache, cacheKey } from '../conformance/base/cache/cache.ts';
+import { specClosure } from '../conformance/tla/modules/specClosure.ts';
+import { UsageError } from '../conformance/base/errors/usageError.ts';
+import { SpecError } from '../conformance/tla/spec/specError.ts';
+import { getJar } from '../conformance/tla/tlc/jar.ts';
+import type { TlcResult } from '../conformance/tla/tlc/result.ts';
+import { runTlc } from '../conformance/tla/tlc/run.ts';
 
 const [folder = '.', only = ''] = process.argv.slice(2);
 const secondsMax = 120;

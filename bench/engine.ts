@@ -14,10 +14,10 @@ import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProgram } from '../conformance/engine/loadProgram.ts';
-import { loadProject } from '../conformance/model/project.ts';
-import { formatColumns } from '../conformance/report/columns.ts';
-import { runTlc } from '../conformance/tlc/run.ts';
+import { loadProgram } from '../conformance/tla/engine/loadProgram.ts';
+import { loadProject } from '../conformance/project/config/project.ts';
+import { formatColumns } from '../conformance/report/text/columns.ts';
+import { runTlc } from '../conformance/tla/tlc/run.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 interface BenchModel {
@@ -43,8 +43,8 @@ const built = new URL('../dist/conformance/', import.meta.url);
 const engineScript = `
   // The command check tunes V8 in the same way.
   (await import(process.argv[1] + 'commands/v8Tuning.js')).tuneForSearch();
-  const { loadProgram } = await import(process.argv[1] + 'engine/loadProgram.js');
-  const { explore } = await import(process.argv[1] + 'engine/explore.js');
+  const { loadProgram } = await import(process.argv[1] + 'tla/engine/loadProgram.js');
+  const { explore } = await import(process.argv[1] + 'tla/engine/explore.js');
   const { checkDeadlock, ...source } = JSON.parse(process.argv[2]);
   const program = await loadProgram(source);
   const { distinct, generated } = process.argv[3] === 'load' ? {} : explore(program, { checkDeadlock });

@@ -11,8 +11,8 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { go } from '../conformance/commands/init/adapters/go.ts';
-import { pythonProtocol } from '../conformance/commands/init/adapters/python.ts';
+import { go } from '../conformance/ui/commands/init/adapters/go.ts';
+import { pythonProtocol } from '../conformance/ui/commands/init/adapters/python.ts';
 import type { ReplayReport } from '../conformance/report/schemas/replayReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 

@@ -23,7 +23,7 @@ const root = resolve(import.meta.dirname, '..');
 const cli = join(root, 'dist/conformance/cli.js');
 const folder = mkdtempSync(join(tmpdir(), 'bisim-bench-explore-'));
 const replication = [
-  'test/conformance/replication.ts',
+  'test/triad/bindings/replication.ts',
   '--config',
   'specs/replication/MCReplication-Election.cfg',
 ];

@@ -10,8 +10,8 @@ import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { readDot } from '../conformance/graph/readDot.ts';
-import { runTlc } from '../conformance/tlc/run.ts';
+import { readDot } from '../conformance/tla/graph/readDot.ts';
+import { runTlc } from '../conformance/tla/tlc/run.ts';
 
 const spec = `---- MODULE Counters ----
 EXTENDS Naturals

@@ -11,13 +11,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type AnyBinding, loadBinding } from '../conformance/binding/loadBinding.ts';
+import { type AnyBinding, loadBinding } from '../conformance/project/binding/loadBinding.ts';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProject, type Model, type Mutant } from '../conformance/model/project.ts';
-import { patchedFile } from '../conformance/mutate/seeded.ts';
-import { withStagedCode } from '../conformance/sources/stageCode.ts';
-import { formatColumns, formatInteger } from '../conformance/report/columns.ts';
-import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
+import { loadProject, type Model, type Mutant } from '../conformance/project/config/project.ts';
+import { patchedFile } from '../conformance/suites/mutate/seeded.ts';
+import { withStagedCode } from '../conformance/base/userCode/stageCode.ts';
+import { formatColumns, formatInteger } from '../conformance/report/text/columns.ts';
+import { cacheFolder } from '../conformance/base/cache/cacheFolder.ts';
 import { type Kill, type Race, prepareRace, strategies } from './guided/race.ts';
 
 const { values: flags } = parseArgs({

@@ -4,8 +4,8 @@
  *
  * Usage: npx jiti bench/intern.ts [views]
  */
-import { ValueTable } from '../conformance/value/table.ts';
-import { memo, type TlaValue } from '../conformance/value/value.ts';
+import { ValueTable } from '../conformance/tla/value/table.ts';
+import { memo, type TlaValue } from '../conformance/tla/value/value.ts';
 
 const views = Number(process.argv[2] ?? 200_000);
 const table = new ValueTable();

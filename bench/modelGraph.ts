@@ -2,9 +2,9 @@
  * Builds a state graph without TLC, by exploring a JavaScript model breadth first. It is for tests
  * and benchmarks of code that reads graphs.
  */
-import type { EdgeLabel, StateGraph } from '../conformance/graph/graph.ts';
-import { ValueTable } from '../conformance/value/table.ts';
-import type { TlaValue } from '../conformance/value/value.ts';
+import type { EdgeLabel, StateGraph } from '../conformance/tla/graph/graph.ts';
+import { ValueTable } from '../conformance/tla/value/table.ts';
+import type { TlaValue } from '../conformance/tla/value/value.ts';
 
 export type Model = Readonly<Record<string, TlaValue>>;
 

@@ -9,23 +9,23 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { loadProgram as LoadProgram } from '../conformance/engine/loadProgram.ts';
-import type { Oracle as EngineOracle } from '../conformance/engine/oracle.ts';
-import type { toTla as ToTla } from '../conformance/engine/tlaValues.ts';
-import type { createOracle as CreateOracle } from '../conformance/validate/createOracle.ts';
-import type { Program } from '../conformance/engine/program.ts';
-import type { Fcn, Value } from '../conformance/engine/value/value.ts';
-import { formatColumns } from '../conformance/report/columns.ts';
-import type { TlaValue } from '../conformance/value/value.ts';
+import type { loadProgram as LoadProgram } from '../conformance/tla/engine/loadProgram.ts';
+import type { Oracle as EngineOracle } from '../conformance/tla/engine/oracle.ts';
+import type { toTla as ToTla } from '../conformance/tla/engine/tlaValues.ts';
+import type { createOracle as CreateOracle } from '../conformance/checks/validate/createOracle.ts';
+import type { Program } from '../conformance/tla/engine/program.ts';
+import type { Fcn, Value } from '../conformance/tla/engine/value/value.ts';
+import { formatColumns } from '../conformance/report/text/columns.ts';
+import type { TlaValue } from '../conformance/tla/value/value.ts';
 
 /**
  * Loads the compiled toolkit, as users do. jiti's on-the-fly transpilation produces slower code.
  */
 const built = new URL('../dist/conformance/', import.meta.url).href;
 const load = async <T>(path: string): Promise<T> => (await import(`${built}${path}.js`)) as T;
-const { loadProgram } = await load<{ loadProgram: typeof LoadProgram }>('engine/loadProgram');
-const { Oracle } = await load<{ Oracle: typeof EngineOracle }>('engine/oracle');
-const { toTla } = await load<{ toTla: typeof ToTla }>('engine/tlaValues');
+const { loadProgram } = await load<{ loadProgram: typeof LoadProgram }>('tla/engine/loadProgram');
+const { Oracle } = await load<{ Oracle: typeof EngineOracle }>('tla/engine/oracle');
+const { toTla } = await load<{ toTla: typeof ToTla }>('tla/engine/tlaValues');
 const { createOracle } = await load<{ createOracle: typeof CreateOracle }>('index');
 
 type State = readonly Value[];

@@ -13,11 +13,11 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
-import type { ModelState } from '../conformance/binding/binding.ts';
-import type { StateGraph } from '../conformance/graph/graph.ts';
-import { replayGraph } from '../conformance/replay/library.ts';
-import { ValueTable } from '../conformance/value/table.ts';
-import type { TlaValue } from '../conformance/value/value.ts';
+import type { ModelState } from '../conformance/project/binding/binding.ts';
+import type { StateGraph } from '../conformance/tla/graph/graph.ts';
+import { replayGraph } from '../conformance/checks/replay/library.ts';
+import { ValueTable } from '../conformance/tla/value/table.ts';
+import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf } from './modelGraph.ts';
 import { labels, parameterNames, paxos, type SystemState } from './replayPaxos.ts';
 

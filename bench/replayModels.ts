@@ -11,15 +11,15 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import type * as modelGraph from '../conformance/check/modelGraph.ts';
-import { delayOptimization } from '../conformance/commands/v8Tuning.ts';
+import type * as modelGraph from '../conformance/checks/modelCheck/modelGraph.ts';
+import { delayOptimization } from '../conformance/ui/commands/v8Tuning.ts';
 import type * as config from '../conformance/config.ts';
-import type * as projects from '../conformance/model/project.ts';
-import type { RunContext } from '../conformance/model/runContext.ts';
-import type * as replays from '../conformance/replay/replay.ts';
-import type * as shards from '../conformance/replay/shards/shard.ts';
-import type * as caches from '../conformance/sources/cache.ts';
-import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
+import type * as projects from '../conformance/project/config/project.ts';
+import type { RunContext } from '../conformance/project/tasks/runContext.ts';
+import type * as replays from '../conformance/checks/replay/replay.ts';
+import type * as shards from '../conformance/checks/replay/shards/shard.ts';
+import type * as caches from '../conformance/base/cache/cache.ts';
+import { cacheFolder } from '../conformance/base/cache/cacheFolder.ts';
 
 const { values: flags } = parseArgs({
   options: { only: { type: 'string', default: 'MCReplication-' }, against: { type: 'string' } },
@@ -39,10 +39,13 @@ function load<T>(checkout: string, module: string): Promise<T> {
 
 // The older checkout provides the graphs, because it is the more likely to have them cached.
 const root = checkouts.at(-1)!;
-const { explore, findTlcIfAvailable } = await load<typeof modelGraph>(root, 'check/modelGraph');
+const { explore, findTlcIfAvailable } = await load<typeof modelGraph>(
+  root,
+  'checks/modelCheck/modelGraph',
+);
 const { findConfig, loadConfig } = await load<typeof config>(root, 'config');
-const { loadProject } = await load<typeof projects>(root, 'model/project');
-const { Cache } = await load<typeof caches>(root, 'sources/cache');
+const { loadProject } = await load<typeof projects>(root, 'project/config/project');
+const { Cache } = await load<typeof caches>(root, 'base/cache/cache');
 const transpiled = cacheFolder('transpiled');
 const project = await loadProject(await loadConfig(findConfig(root), transpiled), transpiled);
 const limits = { timeoutMs: 600_000, memoryMb: 2048 };
@@ -68,8 +71,8 @@ async function measure(
   target: replays.ReplayTarget,
   binding: string,
 ): Promise<number> {
-  const { replay } = await load<typeof replays>(checkout, 'replay/replay');
-  const { replaySettings } = await load<typeof shards>(checkout, 'replay/shards/shard');
+  const { replay } = await load<typeof replays>(checkout, 'checks/replay/replay');
+  const { replaySettings } = await load<typeof shards>(checkout, 'checks/replay/shards/shard');
   const start = process.cpuUsage();
   const run = await replay(target, {
     settings: replaySettings({ seed: 1 }),

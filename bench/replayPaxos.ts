@@ -4,9 +4,9 @@
  * one record per replica. Its graph is generated from this same code. Messages and log entries have
  * the spec's fields, so the view needs no conversion for them.
  */
-import { defineBinding } from '../conformance/binding/binding.ts';
-import { nodeDecoder } from '../conformance/binding/nodeDecoder.ts';
-import { defineView, perNode, setOf } from '../conformance/binding/view.ts';
+import { defineBinding } from '../conformance/project/binding/binding.ts';
+import { nodeDecoder } from '../conformance/project/binding/nodeDecoder.ts';
+import { defineView, perNode, setOf } from '../conformance/project/binding/view.ts';
 
 export const names = ['r1', 'r2', 'r3'] as const;
 type Name = (typeof names)[number];

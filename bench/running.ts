@@ -10,11 +10,11 @@
  * Target: at least 1,000 traces per second.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Path } from '../conformance/graph/tour.ts';
-import { Random } from '../conformance/runtime/random.ts';
-import { defineRunningBinding } from '../conformance/binding/runningBinding.ts';
-import { replayRunning } from '../conformance/replay/library.ts';
-import type { TlaValue } from '../conformance/value/value.ts';
+import type { Path } from '../conformance/tla/graph/tour.ts';
+import { Random } from '../conformance/base/runtime/random.ts';
+import { defineRunningBinding } from '../conformance/project/binding/runningBinding.ts';
+import { replayRunning } from '../conformance/checks/replay/library.ts';
+import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf, labelsOf, type Model } from './modelGraph.ts';
 
 const length = 30;

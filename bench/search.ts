@@ -11,7 +11,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { formatColumns, formatInteger } from '../conformance/report/columns.ts';
+import { formatColumns, formatInteger } from '../conformance/report/text/columns.ts';
 import { synodCfg, synodSpec } from './search/synod.ts';
 
 interface Model {
@@ -32,9 +32,9 @@ interface Measurement {
 const searchScript = `
   const [toolkit, job] = process.argv.slice(1);
   const { model, workers, statesMax } = JSON.parse(job);
-  (await import(toolkit + 'commands/v8Tuning.js')).tuneForSearch();
-  const { loadProgram } = await import(toolkit + 'engine/loadProgram.js');
-  const { exploreYielding } = await import(toolkit + 'engine/explore.js');
+  (await import(toolkit + 'ui/commands/v8Tuning.js')).tuneForSearch();
+  const { loadProgram } = await import(toolkit + 'tla/engine/loadProgram.js');
+  const { exploreYielding } = await import(toolkit + 'tla/engine/explore.js');
   const program = await loadProgram(model);
   const [startMs, startCpu] = [performance.now(), process.cpuUsage()];
   const { distinct, generated, depth } = await exploreYielding(program, {

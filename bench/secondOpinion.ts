@@ -12,8 +12,8 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProject, type Model } from '../conformance/model/project.ts';
-import { formatColumns } from '../conformance/report/columns.ts';
+import { loadProject, type Model } from '../conformance/project/config/project.ts';
+import { formatColumns } from '../conformance/report/text/columns.ts';
 import type { CheckReport } from '../conformance/report/schemas/checkReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 

@@ -9,10 +9,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { classArchive, classPathOf } from '../conformance/tlc/classArchive.ts';
-import { getJar } from '../conformance/tlc/jar.ts';
-import { findJava } from '../conformance/tlc/java.ts';
-import { runTlc } from '../conformance/tlc/run.ts';
+import { classArchive, classPathOf } from '../conformance/tla/tlc/classArchive.ts';
+import { getJar } from '../conformance/tla/tlc/jar.ts';
+import { findJava } from '../conformance/tla/tlc/java.ts';
+import { runTlc } from '../conformance/tla/tlc/run.ts';
 
 const runs = Number(process.argv[2] ?? 7);
 const [jar, java] = await Promise.all([getJar(), findJava()]);

@@ -6,7 +6,7 @@
  * Usage: npm run bench -- transactions [--transactions N] [--keys N] [--clients N] [--seed N]
  */
 import { parseArgs } from 'node:util';
-import { isolationLevels } from '../conformance/history/consistency.ts';
+import { isolationLevels } from '../conformance/checks/linearize/consistency.ts';
 import type * as History from '../conformance/history.ts';
 
 const built = new URL('../dist/conformance/history.js', import.meta.url).href;

@@ -2,52 +2,63 @@
  * The package entry `bisim/history`, which checks client histories for consistency and explains the
  * verdicts.
  */
-export { HistoryError } from './history/historyError.ts';
-export { historyOf } from './history/operation.ts';
-export type { HistoryEvent, Operation, ProcessName, Status } from './history/operation.ts';
-export { checkLinearizable, checkLinearizableAsync } from './history/linearizability.ts';
+export { HistoryError } from './base/errors/historyError.ts';
+export { historyOf } from './project/binding/operation.ts';
+export type { HistoryEvent, Operation, ProcessName, Status } from './project/binding/operation.ts';
+export { checkLinearizable, checkLinearizableAsync } from './checks/linearize/linearizability.ts';
 export type {
   CheckedHistory,
   CheckOptions,
   HistoryResult,
   HistoryVerdict,
   Undecided,
-} from './history/linearizability.ts';
-export type { GapOptions, HistoryFindings } from './history/evidence.ts';
-export type { Machine, Model, ResultUse } from './history/model.ts';
-export { kv, kvModel, register, registerModel } from './history/models/kv.ts';
-export { allOn } from './history/search/switches.ts';
-export type { Switches } from './history/search/switches.ts';
-export { operationText } from './history/why/operationText.ts';
-export type { LongestPrefix, Refused } from './history/why/explain.ts';
-export { toColumns, operationAt } from './history/columns.ts';
-export type { Columns } from './history/columns.ts';
-export { readHistory, readHistoryFile } from './history/file/historyFile.ts';
-export { HistoryFileError } from './history/file/lineReader.ts';
-export type { ReadOptions } from './history/file/lineReader.ts';
-export { bank, bankModel } from './history/models/bankModel.ts';
-export { counter, numbers, queue, set, stack } from './history/models/models.ts';
-export { modelNamed, modelNames } from './history/models/models.ts';
-export { createHistoryRecorder, historyLines } from './history/file/recorder.ts';
-export type { HistoryRecorder, RecordedCall, RecorderOptions } from './history/file/recorder.ts';
-export { exitCodeOf, linearizeFiles } from './history/linearizeFiles.ts';
-export { linearizeText } from './history/why/linearizeText.ts';
-export type { FileResult, LinearizeOptions, LinearizeResult } from './history/linearizeFiles.ts';
-export { checkStaleness } from './history/weaker/staleness.ts';
-export type { StalenessBounds, StalenessReport } from './history/weaker/staleness.ts';
-export { timelineHtml } from './history/timeline/timelineHtml.tsx';
-export type { TimelineOptions } from './history/timeline/timelineHtml.tsx';
-export type { Band } from './history/timeline/data.ts';
-export { checkTransactions } from './history/transactions/transactions.ts';
-export type { FoundAnomaly, TransactionResult } from './history/transactions/transactions.ts';
-export { consistencyNamed, consistencyNames } from './history/consistency.ts';
+} from './checks/linearize/linearizability.ts';
+export type { GapOptions, HistoryFindings } from './checks/linearize/evidence.ts';
+export type { Machine, Model, ResultUse } from './checks/linearize/model.ts';
+export { kv, kvModel, register, registerModel } from './checks/linearize/models/kv.ts';
+export { allOn } from './checks/linearize/search/switches.ts';
+export type { Switches } from './checks/linearize/search/switches.ts';
+export { operationText } from './checks/linearize/why/operationText.ts';
+export type { LongestPrefix, Refused } from './checks/linearize/why/explainViolation.ts';
+export { toColumns, operationAt } from './checks/linearize/columns.ts';
+export type { Columns } from './checks/linearize/columns.ts';
+export { readHistory, readHistoryFile } from './checks/linearize/file/historyFile.ts';
+export { HistoryFileError } from './checks/linearize/file/lineReader.ts';
+export type { ReadOptions } from './checks/linearize/file/lineReader.ts';
+export { bank, bankModel } from './checks/linearize/models/bankModel.ts';
+export { counter, numbers, queue, set, stack } from './checks/linearize/models/models.ts';
+export { modelNamed, modelNames } from './checks/linearize/models/models.ts';
+export { createHistoryRecorder, historyLines } from './checks/linearize/file/recorder.ts';
+export type {
+  HistoryRecorder,
+  RecordedCall,
+  RecorderOptions,
+} from './checks/linearize/file/recorder.ts';
+export { exitCodeOf, linearizeFiles } from './checks/linearize/linearizeFiles.ts';
+export { linearizeText } from './checks/linearize/why/linearizeText.ts';
+export type {
+  FileResult,
+  LinearizeOptions,
+  LinearizeResult,
+} from './checks/linearize/linearizeFiles.ts';
+export { checkStaleness } from './checks/linearize/weaker/staleness.ts';
+export type { StalenessBounds, StalenessReport } from './checks/linearize/weaker/staleness.ts';
+export { timelineHtml } from './checks/linearize/timeline/timelineHtml.tsx';
+export type { TimelineOptions } from './checks/linearize/timeline/timelineHtml.tsx';
+export type { Band } from './checks/linearize/timeline/data.ts';
+export { checkTransactions } from './checks/linearize/transactions/transactions.ts';
+export type {
+  FoundAnomaly,
+  TransactionResult,
+} from './checks/linearize/transactions/transactions.ts';
+export { consistencyNamed, consistencyNames } from './checks/linearize/consistency.ts';
 export type {
   CausalLevel,
   Consistency,
   IsolationLevel,
   SessionGuarantee,
-} from './history/consistency.ts';
-export { checkHistory } from './history/checkHistory.ts';
-export { checkSequential, checkSequentialAsync } from './history/weaker/sequential.ts';
-export { checkCausal } from './history/weaker/causal.ts';
-export { checkSessions } from './history/weaker/sessions.ts';
+} from './checks/linearize/consistency.ts';
+export { checkHistory } from './checks/linearize/checkHistory.ts';
+export { checkSequential, checkSequentialAsync } from './checks/linearize/weaker/sequential.ts';
+export { checkCausal } from './checks/linearize/weaker/causal.ts';
+export { checkSessions } from './checks/linearize/weaker/sessions.ts';

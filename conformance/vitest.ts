@@ -2,20 +2,20 @@
  * The package entry `bisim/vitest`: a test suite generated from a binding, matchers for single
  * expectations, and the plugin for watch mode. Importing it registers the matchers.
  */
-import type { AnyBinding, AnyRunningBinding } from './binding/loadBinding.ts';
-import type { Model as HistoryModel } from './history/model.ts';
-import type { StepOracle } from './validate/createOracle.ts';
-import { registerMatchers, type ConformOptions } from './vitest/matchers.ts';
+import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
+import type { Model as HistoryModel } from './checks/linearize/model.ts';
+import type { StepOracle } from './checks/validate/createOracle.ts';
+import { registerMatchers, type ConformOptions } from './ui/vitest/matchers.ts';
 
-export { conformanceSuite } from './vitest/conformanceSuite.ts';
-export type { SuiteOptions } from './vitest/conformanceSuite.ts';
-export type { GuidedBudget } from './replay/guided/walkLimits.ts';
-export { checkPath } from './explore/code/checkPath.ts';
-export type { GivenStep, PathVerdict } from './explore/model/importedPath.ts';
-export { checkCluster } from './vitest/checkCluster.ts';
-export { replayTrace } from './vitest/replayTrace.ts';
-export type { ExecProgram, ReplayTraceOptions } from './vitest/replayTrace.ts';
-export { bisimPlugin } from './vitest/specFilesPlugin.ts';
+export { conformanceSuite } from './ui/vitest/conformanceSuite.ts';
+export type { SuiteOptions } from './ui/vitest/conformanceSuite.ts';
+export type { GuidedBudget } from './checks/replay/guided/walkLimits.ts';
+export { checkPath } from './ui/explore/code/checkPath.ts';
+export type { GivenStep, PathVerdict } from './ui/explore/model/importedPath.ts';
+export { checkCluster } from './ui/vitest/checkCluster.ts';
+export { replayTrace } from './ui/vitest/replayTrace.ts';
+export type { ExecProgram, ReplayTraceOptions } from './ui/vitest/replayTrace.ts';
+export { bisimPlugin } from './ui/vitest/specFilesPlugin.ts';
 export { registerMatchers };
 export type { ConformOptions };
 

@@ -1,12 +1,12 @@
 /** Hosts the cluster of fixedLeader.ts behind the protocol of `bisim fuzz --exec`. */
 import { readSync, writeSync } from 'node:fs';
-import type { NodeContext } from '../../conformance/fuzz/cluster.ts';
+import type { NodeContext } from '../../conformance/checks/fuzz/cluster.ts';
 import type {
   ClientAnswer,
   NodeRequest,
   ResetRequest,
   SentMessage,
-} from '../../conformance/fuzz/protocol.ts';
+} from '../../conformance/checks/fuzz/protocol.ts';
 import { fixedLeader, type Message, type Node } from './fixedLeader.ts';
 
 type Request = { readonly op: 'hello' } | ResetRequest | NodeRequest;

@@ -1,5 +1,5 @@
 /** Raft's log replication without elections: little code, but its views engage the Raft rules. */
-import type { ClientReply, Cluster, NodeContext } from '../../conformance/fuzz/cluster.ts';
+import type { ClientReply, Cluster, NodeContext } from '../../conformance/checks/fuzz/cluster.ts';
 
 interface Entry {
   readonly term: number;

@@ -1,22 +1,22 @@
 /** Walks one model on one binding until the first failure, using the compiled toolkit in dist. */
-import type { AnyBinding } from '../../conformance/binding/loadBinding.ts';
-import type { Model } from '../../conformance/model/project.ts';
-import type * as Driver from '../../conformance/replay/driver.ts';
-import type * as GuidedModel from '../../conformance/replay/guided/guidedModel.ts';
-import type * as GuidedWalks from '../../conformance/replay/guided/guidedWalks.ts';
-import type * as Novelty from '../../conformance/replay/guided/novelty.ts';
-import type * as Stepped from '../../conformance/replay/guided/steppedModel.ts';
-import type * as Strategy from '../../conformance/replay/guided/strategy.ts';
-import { walkLimits } from '../../conformance/replay/guided/walkLimits.ts';
-import type * as Walks from '../../conformance/replay/guided/walker.ts';
-import { Random } from '../../conformance/runtime/random.ts';
-import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
-import type * as Table from '../../conformance/value/table.ts';
+import type { AnyBinding } from '../../conformance/project/binding/loadBinding.ts';
+import type { Model } from '../../conformance/project/config/project.ts';
+import type * as Driver from '../../conformance/checks/replay/driver.ts';
+import type * as GuidedModel from '../../conformance/checks/replay/guided/guidedModel.ts';
+import type * as GuidedWalks from '../../conformance/checks/replay/guided/guidedWalks.ts';
+import type * as Novelty from '../../conformance/checks/replay/guided/novelty.ts';
+import type * as Stepped from '../../conformance/checks/replay/guided/steppedModel.ts';
+import type * as Strategy from '../../conformance/checks/replay/guided/strategy.ts';
+import { walkLimits } from '../../conformance/checks/replay/guided/walkLimits.ts';
+import type * as Walks from '../../conformance/checks/replay/guided/walker.ts';
+import { Random } from '../../conformance/base/runtime/random.ts';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
+import type * as Table from '../../conformance/tla/value/table.ts';
 
-const built = new URL('../../dist/conformance/replay/guided/', import.meta.url).href;
+const built = new URL('../../dist/conformance/checks/replay/guided/', import.meta.url).href;
 const load = async <T>(name: string): Promise<T> => (await import(`${built}${name}.js`)) as T;
 const { modelOptions } = await load<typeof Driver>('../driver');
-const { ValueTable } = await load<typeof Table>('../../value/table');
+const { ValueTable } = await load<typeof Table>('../../../tla/value/table');
 const { loadGuidedModel: guidedModel } = await load<typeof GuidedModel>('guidedModel');
 const { initialStatesOf: startsOf } = await load<typeof GuidedWalks>('guidedWalks');
 const { NoveltyStrategy } = await load<typeof Novelty>('novelty');

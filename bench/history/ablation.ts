@@ -1,5 +1,5 @@
 /** Measures the benefit of each of the checker's optimizations by turning it off. */
-import { allOn } from '../../conformance/history/search/switches.ts';
+import { allOn } from '../../conformance/checks/linearize/search/switches.ts';
 import { runBisim } from './checkers.ts';
 import type { Limits } from './checkers.ts';
 import type { Measurement } from './summary.ts';

@@ -1,5 +1,5 @@
 /**
- * Loads one of triad's prebuilt bundles (see rolldown.config.js). A bundle starts several times
+ * Loads one of triad's prebuilt bundles (see scripts/rolldown.config.js). A bundle starts several times
  * faster than the separate modules that it was built from.
  */
 import { statSync } from 'node:fs';
@@ -12,7 +12,7 @@ const modifiedMs = (path: string): number | undefined =>
 
 /** Falls back to `importModule` if the bundle is missing or the sources were compiled after it. */
 export function importBundle<T>(name: string, importModule: () => Promise<T>): Promise<T> {
-  const bundle = `../../quick-triad/${name}`;
+  const bundle = `../../bundle-triad/${name}`;
   // An installed package has no .tsbuildinfo files, and so always uses the bundle.
   const compiledMs = Math.max(
     ...projects.map((each) => modifiedMs(`../${each}/.tsbuildinfo`) ?? 0),

@@ -1,6 +1,6 @@
 /**
  * Starts the endpoint and in-memory databases of test mode (`triad dev --test`). This is the entry
- * point of a bundle: see rolldown.config.js.
+ * point of a bundle: see scripts/rolldown.config.js.
  */
 import { inspect } from 'node:util';
 import { startEndpoint } from '../api/http/endpoint.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fuzzProject as java } from '../../conformance/commands/init/fuzz/java.ts';
-import { fuzzProject as rust } from '../../conformance/commands/init/fuzz/rust.ts';
+import { fuzzProject as java } from '../../conformance/ui/commands/init/fuzz/java.ts';
+import { fuzzProject as rust } from '../../conformance/ui/commands/init/fuzz/rust.ts';
 import { isLong } from '../tier.ts';
 import { rustAndJavaChecks } from './rustAndJava.ts';
 

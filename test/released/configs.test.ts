@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readModels, readMutants } from '../../conformance/model/manifests.ts';
+import { readModels, readMutants } from '../../conformance/project/config/manifests.ts';
 import { watchRegionsFile } from '../../src/services/global/regionsFile.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 

@@ -25,8 +25,8 @@ import { Waiter } from '../../src/services/gameday/waiter.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import { realClock } from '../../src/platform/clock.ts';
-import { startWorkload } from '../process/workload.ts';
-import { ids, threeNodes } from '../services/region/threeNodes.ts';
+import { startWorkload } from '../triad/process/workload.ts';
+import { ids, threeNodes } from '../triad/services/region/threeNodes.ts';
 import {
   isAvailable,
   programOf,

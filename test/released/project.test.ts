@@ -9,11 +9,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { readResultFile } from '../../conformance/explore/results/readResultFile.ts';
-import { unpackSteps } from '../../conformance/explore/results/savedSteps.ts';
+import { readResultFile } from '../../conformance/ui/explore/results/readResultFile.ts';
+import { unpackSteps } from '../../conformance/ui/explore/results/savedSteps.ts';
 import { decodeGraph } from '../../conformance/index.ts';
-import { readRecording } from '../../conformance/check/recordedGraph.ts';
-import { findJava } from '../../conformance/tlc/java.ts';
+import { readRecording } from '../../conformance/checks/modelCheck/recordedGraph.ts';
+import { findJava } from '../../conformance/tla/tlc/java.ts';
 
 const here = import.meta.dirname;
 const cli = join(here, '../../dist/conformance/cli.js');

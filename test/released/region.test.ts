@@ -12,8 +12,8 @@ import { FilledNode } from '../../src/services/backup/filledNode.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { groupOf } from '../../src/storage/placement.ts';
-import { startProcessRegion } from '../process/processRegion.ts';
-import type { ProcessRegion } from '../process/processRegion.ts';
+import { startProcessRegion } from '../triad/process/processRegion.ts';
+import type { ProcessRegion } from '../triad/process/processRegion.ts';
 
 const releasedFolder = join(import.meta.dirname, 'region');
 const main = join(import.meta.dirname, '../../dist/src/main.js');

@@ -3,15 +3,15 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { readProofs } from '../../conformance/prove/storedHints.ts';
-import { readSchedule } from '../../conformance/replay/schedules/savedSchedule.ts';
+import { readProofs } from '../../conformance/checks/prove/storedHints.ts';
+import { readSchedule } from '../../conformance/checks/replay/schedules/savedSchedule.ts';
 import { realDisk } from '../../src/platform/disk.ts';
 import { lower } from '../../src/recorded/membershipTrace/lower.ts';
 import { readGroups } from '../../src/recorded/membershipTrace/rawSteps.ts';
 import { latestBatch } from '../../src/storage/items/batchChain.ts';
 import { diskEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
-import { unpackRecording } from '../process/savedRecording.ts';
+import { unpackRecording } from '../triad/process/savedRecording.ts';
 
 const samples = join(import.meta.dirname, 'a6af2f88');
 

@@ -13,11 +13,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withFreePorts } from '../../src/services/local/withFreePorts.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
-import { clientConfig } from '../api/officialClient.ts';
-import { startEndpointProcess, main } from '../process/endpointProcess.ts';
-import type { EndpointProcess } from '../process/endpointProcess.ts';
-import { startProcessRegion } from '../process/processRegion.ts';
-import type { ProcessRegion } from '../process/processRegion.ts';
+import { clientConfig } from '../triad/api/officialClient.ts';
+import { startEndpointProcess, main } from '../triad/process/endpointProcess.ts';
+import type { EndpointProcess } from '../triad/process/endpointProcess.ts';
+import { startProcessRegion } from '../triad/process/processRegion.ts';
+import type { ProcessRegion } from '../triad/process/processRegion.ts';
 
 const TableName = 'orders';
 const waitOptions = { timeout: 120_000, interval: 250 };

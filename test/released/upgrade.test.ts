@@ -14,7 +14,7 @@ import { initialMemberships } from '../../src/services/region/handshakeInfo.ts';
 import { writeIdentity } from '../../src/storage/identity.ts';
 import { placement } from '../../src/storage/placement.ts';
 import { realDisk } from '../../src/platform/disk.ts';
-import { main } from '../process/endpointProcess.ts';
+import { main } from '../triad/process/endpointProcess.ts';
 
 const triad = (...args: string[]) => execa(process.execPath, [main, ...args], { reject: false });
 

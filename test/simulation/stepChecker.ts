@@ -4,7 +4,7 @@
  * states is in src/recorded/memberStep and src/recorded/replicationStep.
  */
 import { createOracle, StepRefused, type StepOracle } from 'bisim';
-import type { TlaValue } from '../../conformance/value/value.ts';
+import type { TlaValue } from '../../conformance/tla/value/value.ts';
 import type { Output, State } from '../../src/protocol/membership/state.ts';
 import { commandSize } from '../../src/services/replica/commandCodec.ts';
 import { ItemsDamaged } from '../../src/storage/items/itemCodec.ts';

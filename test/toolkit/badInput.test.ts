@@ -1,6 +1,6 @@
 /**
  * Gives bad input to each command. Each must print a clear error with a next step, exit with the
- * right code, show no stack trace and leave no files behind. test/toolkit/verify/badInput.test.ts
+ * right code, show no stack trace and leave no files behind. test/toolkit/suites/verify/badInput.test.ts
  * has more cases for `verify`.
  */
 import { execFileSync } from 'node:child_process';
@@ -8,8 +8,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
-import { getJar } from '../../conformance/tlc/jar.ts';
+import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
+import { getJar } from '../../conformance/tla/tlc/jar.ts';
 import {
   badInputProject,
   extensions,

@@ -10,8 +10,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
-import { shellWord } from '../../conformance/sources/shellWord.ts';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
+import { shellWord } from '../../conformance/base/text/shellWord.ts';
 import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoints.ts';
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
 import { hasJava, testJar } from './tlcPresent.ts';

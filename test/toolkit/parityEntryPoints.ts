@@ -5,12 +5,12 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { openTargets } from '../../conformance/explore/results/openTargets.ts';
-import { Session } from '../../conformance/explore/server/session.ts';
+import { openTargets } from '../../conformance/ui/explore/results/openTargets.ts';
+import { Session } from '../../conformance/ui/explore/server/session.ts';
 import { replayBinding } from '../../conformance/index.ts';
-import { bindingFiles } from '../../conformance/model/bindingFiles.ts';
-import { taskError } from '../../conformance/model/taskError.ts';
-import { exitCodes } from '../../conformance/verdict/exitCodes.ts';
+import { bindingFiles } from '../../conformance/project/config/bindingFiles.ts';
+import { taskError } from '../../conformance/project/tasks/taskError.ts';
+import { exitCodes } from '../../conformance/base/verdict/exitCodes.ts';
 import { runInProcess } from './runInProcess.ts';
 import { waitForExit } from './toyProject.ts';
 

@@ -3,10 +3,10 @@
  * BISIM_SEED repeats a run.
  */
 import { describe, expect, it } from 'vitest';
-import { FrameReader } from '../../conformance/tlc/frames.ts';
-import { TlcReader } from '../../conformance/tlc/outputParser.ts';
-import { SanyWarnings } from '../../conformance/tlc/sanyMessages.ts';
-import { ValueTable } from '../../conformance/value/table.ts';
+import { FrameReader } from '../../conformance/tla/tlc/frames.ts';
+import { TlcReader } from '../../conformance/tla/tlc/outputParser.ts';
+import { SanyWarnings } from '../../conformance/tla/tlc/sanyMessages.ts';
+import { ValueTable } from '../../conformance/tla/value/table.ts';
 import { fuzzParser, targets } from './parserFuzz.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';

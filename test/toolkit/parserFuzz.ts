@@ -6,19 +6,22 @@
  * - Parsing an input takes less than a second of CPU time.
  * - An input does not affect how earlier or later inputs are parsed.
  */
-import { DotReader } from '../../conformance/graph/readDot.ts';
-import { GraphError } from '../../conformance/graph/graphError.ts';
-import { readItf, writeItf } from '../../conformance/graph/traces/itf.ts';
-import { readNdjsonTraces } from '../../conformance/graph/traces/ndjsonTrace.ts';
-import { SimulationReader } from '../../conformance/graph/traces/simulation.ts';
-import { HistoryFileError, LineReader } from '../../conformance/history/file/lineReader.ts';
-import { EventReader } from '../../conformance/recording/eventReader.ts';
-import { UsageError } from '../../conformance/sources/usageError.ts';
-import { FrameReader } from '../../conformance/tlc/frames.ts';
-import { TlcReader } from '../../conformance/tlc/outputParser.ts';
-import { ValueTable } from '../../conformance/value/table.ts';
-import { ValueError } from '../../conformance/value/valueError.ts';
-import { randomFrom, type Random } from './history/generator.ts';
+import { DotReader } from '../../conformance/tla/graph/readDot.ts';
+import { GraphError } from '../../conformance/tla/graph/graphError.ts';
+import { readItf, writeItf } from '../../conformance/tla/graph/traces/itf.ts';
+import { readNdjsonTraces } from '../../conformance/tla/graph/traces/ndjsonTrace.ts';
+import { SimulationReader } from '../../conformance/tla/graph/traces/simulation.ts';
+import {
+  HistoryFileError,
+  LineReader,
+} from '../../conformance/checks/linearize/file/lineReader.ts';
+import { EventReader } from '../../conformance/project/recording/eventReader.ts';
+import { UsageError } from '../../conformance/base/errors/usageError.ts';
+import { FrameReader } from '../../conformance/tla/tlc/frames.ts';
+import { TlcReader } from '../../conformance/tla/tlc/outputParser.ts';
+import { ValueTable } from '../../conformance/tla/value/table.ts';
+import { ValueError } from '../../conformance/tla/value/valueError.ts';
+import { randomFrom, type Random } from './checks/linearize/generator.ts';
 import * as inputs from './parserFuzzInputs.ts';
 
 export interface FuzzTarget {

@@ -3,7 +3,7 @@
  * Corrupted ones have changed characters, deleted, repeated or spliced fragments, huge numbers or
  * deep nesting. `random(n)` returns an integer below n.
  */
-import type { Random } from './history/generator.ts';
+import type { Random } from './checks/linearize/generator.ts';
 
 export const pick = <T>(random: Random, from: readonly T[]): T => from[random(from.length)]!;
 

@@ -5,14 +5,14 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
+import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { createRecorder } from '../../conformance/recorder.ts';
 import {
   isReportingCommand,
   reportingCommands,
   reportSchema,
 } from '../../conformance/report/reportSchemas.ts';
-import { getJar } from '../../conformance/tlc/jar.ts';
+import { getJar } from '../../conformance/tla/tlc/jar.ts';
 import { badInputProject } from './badInputProject.ts';
 import { assertBuildIsFresh, toyFiles, type ToyProject } from './toyProject.ts';
 

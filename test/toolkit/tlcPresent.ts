@@ -2,8 +2,8 @@
 // missing.
 
 import { fileURLToPath } from 'node:url';
-import { findJava } from '../../conformance/tlc/java.ts';
-import { getJar, type Jar } from '../../conformance/tlc/jar.ts';
+import { findJava } from '../../conformance/tla/tlc/java.ts';
+import { getJar, type Jar } from '../../conformance/tla/tlc/jar.ts';
 
 export const hasJava = await findJava().then(
   () => true,

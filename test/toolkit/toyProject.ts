@@ -18,8 +18,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
-import { listFilesUnder } from '../../conformance/sources/contentHash.ts';
-import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
+import { listFilesUnder } from '../../conformance/base/cache/contentHash.ts';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');

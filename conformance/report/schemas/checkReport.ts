@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { logRejectionSchema, quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
-import { goalSchema } from './goal.ts';
+import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';

@@ -1,7 +1,7 @@
-/** The fields that every report of a check has. `conformance/verdict/findings.ts` defines them. */
+/** The fields that every report of a check has. `conformance/base/verdict/findings.ts` defines them. */
 import { z } from 'zod';
-import { claimKinds, scopes, type Claim, type Gap } from '../../verdict/findings.ts';
-import type { GapId } from '../../verdict/gapKinds.ts';
+import { claimKinds, scopes, type Claim, type Gap } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
 
 const count = z.number().int().nonnegative();
 

@@ -1,6 +1,6 @@
 /** The schema of a message about a place in a spec or cfg, as several reports include it. */
 import { z } from 'zod';
-import type { Diagnostic } from '../../sources/diagnostic.ts';
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 
 const position = z.number().int().nonnegative().optional();
 

@@ -2,7 +2,7 @@
 // behaviours of a model, and on random seeds.
 
 import { z } from 'zod';
-import { tierSelections } from '../../runtime/tiers.ts';
+import { tierSelections } from '../../base/limits/tiers.ts';
 
 const count = z.number().int().nonnegative();
 

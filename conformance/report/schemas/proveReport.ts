@@ -1,7 +1,7 @@
 /** The schema of the output of `bisim prove --json`. */
 import { z } from 'zod';
-import type { TlcLocation } from '../../tlc/result.ts';
-import type { NamedArgument, StepText } from '../../value/stepText.ts';
+import type { TlcLocation } from '../../tla/tlc/result.ts';
+import type { NamedArgument, StepText } from '../../tla/value/stepText.ts';
 import { conclusionFields } from './conclusion.ts';
 import { exploreField } from './scenario.ts';
 import { suggestionSchema } from './suggestion.ts';

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
-import { goalSchema } from './goal.ts';
+import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
 import { scheduleCoverageSchema, scheduleReportSchema } from './schedule.ts';

@@ -6,10 +6,10 @@
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
-import { tiers, tierSelections } from '../../runtime/tiers.ts';
+import { tiers, tierSelections } from '../../base/limits/tiers.ts';
 import { combinationsSchema } from './combinationsReport.ts';
 import { diagnosticSchema } from './diagnostic.ts';
-import { goalSchema } from './goal.ts';
+import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { fuzzReportSchema } from './fuzzReport.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { harnessReportSchema } from './harnessReport.ts';

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { go } from '../../../conformance/commands/init/adapters/go.ts';
+import { go } from '../../../conformance/ui/commands/init/adapters/go.ts';
 import { fuzzReportSchema } from '../../../conformance/report/schemas/fuzzReport.ts';
 import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
 import { isLong } from '../../tier.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ReplayBindingOptions } from '../../../conformance/index.ts';
-import type * as BindingFiles from '../../../conformance/model/bindingFiles.ts';
-import type * as ReplayBinding from '../../../conformance/replay/replayBinding.ts';
+import type * as BindingFiles from '../../../conformance/project/config/bindingFiles.ts';
+import type * as ReplayBinding from '../../../conformance/checks/replay/replayBinding.ts';
 import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
 
 /**

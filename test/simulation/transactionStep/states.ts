@@ -7,7 +7,7 @@
  * - Timestamps keep their order.
  * - Two values are equal in the spec exactly if they are equal in the region.
  */
-import type { TlaValue } from '../../../conformance/value/value.ts';
+import type { TlaValue } from '../../../conformance/tla/value/value.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
 import type { Progress } from './progress.ts';
 

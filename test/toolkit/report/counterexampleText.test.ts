@@ -1,20 +1,20 @@
 /** Tests the human-readable text of counterexamples from real TLC runs. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { readItf, writeItf } from '../../../conformance/graph/traces/itf.ts';
-import { behaviourText } from '../../../conformance/report/behaviourText.ts';
-import type { BehaviourView } from '../../../conformance/report/reportPage.ts';
+import { readItf, writeItf } from '../../../conformance/tla/graph/traces/itf.ts';
+import { behaviourText } from '../../../conformance/report/text/behaviourText.ts';
+import type { BehaviourView } from '../../../conformance/report/views/reportPage.ts';
 import {
   toBehaviourView,
   traceToBehaviourView,
-} from '../../../conformance/report/behaviourView.ts';
-import { parseCfg } from '../../../conformance/spec/cfg.ts';
-import { counterexampleTrace } from '../../../conformance/spec/counterexampleTrace.ts';
-import { readBehaviour } from '../../../conformance/spec/declarations.ts';
-import { stateGraph } from '../../../conformance/spec/graphOf.ts';
-import { labelCounterexample } from '../../../conformance/spec/stepNames.ts';
-import type { TlcResult } from '../../../conformance/tlc/result.ts';
-import { runTlc } from '../../../conformance/tlc/run.ts';
+} from '../../../conformance/report/views/behaviourView.ts';
+import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
+import { counterexampleTrace } from '../../../conformance/tla/spec/counterexampleTrace.ts';
+import { readBehaviour } from '../../../conformance/tla/spec/declarations.ts';
+import { stateGraph } from '../../../conformance/tla/spec/graphOf.ts';
+import { labelCounterexample } from '../../../conformance/tla/spec/stepNames.ts';
+import type { TlcResult } from '../../../conformance/tla/tlc/result.ts';
+import { runTlc } from '../../../conformance/tla/tlc/run.ts';
 import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 // `tiny` tunes the JVM for short runs.

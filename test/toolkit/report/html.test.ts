@@ -5,12 +5,12 @@
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { toGraphView } from '../../../conformance/report/graphView.ts';
-import { graphDrawing } from '../../../conformance/report/html/graphSection.ts';
-import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
-import { markup } from '../../../conformance/report/html/markup.ts';
-import { linearize } from '../../../conformance/linearize/linearize.ts';
-import { anyGraph } from '../graph/graphs.ts';
+import { toGraphView } from '../../../conformance/report/views/graphView.ts';
+import { graphDrawing } from '../../../conformance/ui/reporters/html/graphSection.ts';
+import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
+import { markup } from '../../../conformance/report/viewer/markup.ts';
+import { linearize } from '../../../conformance/checks/linearize/linearize.ts';
+import { anyGraph } from '../tla/graph/graphs.ts';
 import { fullOutcome } from './pages.ts';
 import { largeOutcome } from './verifyReports.ts';
 
@@ -76,7 +76,9 @@ describe('markup', () => {
 describe('the report', () => {
   it('draws the histories that bisim linearize was given', async () => {
     const files = [
-      fileURLToPath(new URL('../histories/violation-stale-read.jsonl', import.meta.url)),
+      fileURLToPath(
+        new URL('../checks/linearize/histories/violation-stale-read.jsonl', import.meta.url),
+      ),
     ];
     const options = {
       files,

@@ -1,10 +1,13 @@
 /** Tests what the first screen of the HTML report of `bisim verify` states. */
 import { describe, expect, it } from 'vitest';
-import { githubSummary } from '../../../conformance/report/github.ts';
-import { checkRunHistory, sampleHistory } from '../../../conformance/report/historyView.ts';
-import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
-import type { Outcome } from '../../../conformance/report/outcome.ts';
-import { gap } from '../../../conformance/verdict/findings.ts';
+import { githubSummary } from '../../../conformance/ui/reporters/github.ts';
+import {
+  checkRunHistory,
+  sampleHistory,
+} from '../../../conformance/checks/linearize/historyView.ts';
+import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
+import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
+import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { fullPage, inconsistentCommit } from './pages.ts';
 import {
   busyHistory,

@@ -2,11 +2,11 @@
  * Sample pages for the report tests. They fill every section, and can embed an arbitrary string in
  * all user-supplied text.
  */
-import { timelineHtml } from '../../../conformance/history/timeline/timelineHtml.tsx';
-import type { HistoryResult } from '../../../conformance/history/linearizability.ts';
-import type { Operation } from '../../../conformance/history/operation.ts';
-import type { Outcome, ReportCase } from '../../../conformance/report/outcome.ts';
-import type { ReportPage, BehaviourView } from '../../../conformance/report/reportPage.ts';
+import { timelineHtml } from '../../../conformance/checks/linearize/timeline/timelineHtml.tsx';
+import type { HistoryResult } from '../../../conformance/checks/linearize/linearizability.ts';
+import type { Operation } from '../../../conformance/project/binding/operation.ts';
+import type { Outcome, ReportCase } from '../../../conformance/report/outcomes/outcome.ts';
+import type { ReportPage, BehaviourView } from '../../../conformance/report/views/reportPage.ts';
 
 const preparedMessage = (rm: string): string => `[type |-> "Prepared", rm |-> ${rm}]`;
 const commitMessage = '[type |-> "Commit"]';

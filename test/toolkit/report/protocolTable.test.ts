@@ -4,15 +4,15 @@
  * and killed mutants, and the verdict.
  */
 import { expect, it } from 'vitest';
-import { modelRow } from '../../../conformance/model/manifests.ts';
-import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
+import { modelRow } from '../../../conformance/project/config/manifests.ts';
+import { formatVerifyReport } from '../../../conformance/report/text/verifyText.ts';
 import type {
   ModelReport,
   MutantReport,
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
-import { skipGaps } from '../../../conformance/verify/projectFindings.ts';
-import { emptyReport } from '../../../conformance/verify/task.ts';
+import { skipGaps } from '../../../conformance/suites/verify/projectFindings.ts';
+import { emptyReport } from '../../../conformance/suites/verify/task.ts';
 
 function passingModel(name: string, directory: string): ModelReport {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });

@@ -1,9 +1,9 @@
 import { h } from 'preact';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { scheduleFacts } from '../../../conformance/report/scheduleText.ts';
-import { pageShell } from '../../../conformance/viewer/pageShell.tsx';
-import { ScheduleLanes, scheduleStyle } from '../../../conformance/viewer/scheduleLanes.tsx';
-import { laneSpans, type Lanes } from '../../../conformance/viewer/scheduleLayout.ts';
+import { scheduleFacts } from '../../../conformance/report/text/scheduleText.ts';
+import { pageShell } from '../../../conformance/report/viewer/pageShell.tsx';
+import { ScheduleLanes, scheduleStyle } from '../../../conformance/report/viewer/scheduleLanes.tsx';
+import { laneSpans, type Lanes } from '../../../conformance/report/viewer/scheduleLayout.ts';
 import { executablePath, launchChromium, seriousFindings } from './chromium.ts';
 
 const markup = '<img src=x> & "text"';

@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { describe, expect, it } from 'vitest';
-import { Value } from '../../../conformance/report/trace/value.tsx';
-import type { Diff } from '../../../conformance/report/trace/valueDiff.ts';
-import { valueDiff } from '../../../conformance/report/trace/valueDiff.ts';
-import { ValueTable } from '../../../conformance/value/table.ts';
-import type { TlaValue } from '../../../conformance/value/value.ts';
+import { Value } from '../../../conformance/report/viewer/value.tsx';
+import type { Diff } from '../../../conformance/report/viewer/valueDiff.ts';
+import { valueDiff } from '../../../conformance/report/viewer/valueDiff.ts';
+import { ValueTable } from '../../../conformance/tla/value/table.ts';
+import type { TlaValue } from '../../../conformance/tla/value/value.ts';
 
 const renderValue = (props: Parameters<typeof Value>[0]): string =>
   renderToString(h(Value, props))

@@ -1,9 +1,9 @@
 /** Sample reports of `bisim verify`, for the tests of its HTML page. */
-import type { Operation } from '../../../conformance/history/operation.ts';
-import { modelRow } from '../../../conformance/model/manifests.ts';
-import { sampleHistory } from '../../../conformance/report/historyView.ts';
-import type { Outcome } from '../../../conformance/report/outcome.ts';
-import type { ReportAttachments } from '../../../conformance/report/reportPage.ts';
+import type { Operation } from '../../../conformance/project/binding/operation.ts';
+import { modelRow } from '../../../conformance/project/config/manifests.ts';
+import { sampleHistory } from '../../../conformance/checks/linearize/historyView.ts';
+import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
+import type { ReportAttachments } from '../../../conformance/report/views/reportPage.ts';
 import type { HarnessReport } from '../../../conformance/report/schemas/harnessReport.ts';
 import type {
   ModelReport,
@@ -13,9 +13,9 @@ import type {
   VerifiedProof,
   VerifyReport,
 } from '../../../conformance/report/schemas/verifyReport.ts';
-import { verifyOutcome } from '../../../conformance/report/verifyOutcome.ts';
-import type { Findings } from '../../../conformance/verdict/findings.ts';
-import { emptyReport, noAttachments } from '../../../conformance/verify/task.ts';
+import { verifyOutcome } from '../../../conformance/report/outcomes/verifyOutcome.ts';
+import type { Findings } from '../../../conformance/base/verdict/findings.ts';
+import { emptyReport, noAttachments } from '../../../conformance/suites/verify/task.ts';
 
 export function model(name: string, changes: Partial<ModelReport> = {}): ModelReport {
   const row = modelRow.parse({ model: 'M', cfg: 'M.cfg', mode: 'check' });

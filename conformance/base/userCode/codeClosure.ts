@@ -1,0 +1,174 @@
+/**
+ * Computes the import closure of a TypeScript or JavaScript file: the file and everything that it
+ * imports by relative path, transitively.
+ *
+ * Invariant: the closure includes every file that can affect a result, or else `opaque` says why
+ * that cannot be determined. The results of such code are never read from a cache.
+ */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { hashFiles, hashParts } from '../cache/contentHash.ts';
+import { findPackage, hashPackages, ioModules, isLinked } from './installedPackages.ts';
+
+export interface CodeClosure {
+  readonly entry: string;
+  /** Sorted absolute paths, including the entry. */
+  readonly files: readonly string[];
+  /** Sorted names of the imported packages, including `node:` modules. */
+  readonly packages: readonly string[];
+  /** The hash of the installed packages, with their dependencies. Absent if the code is opaque. */
+  readonly packagesHash?: string;
+  /** Set if the code may depend on more than these files and packages. It says why. */
+  readonly opaque?: string;
+}
+
+const blanks = String.raw`(?:\s|/\*(?:[^*]|\*(?!/))*\*/|//[^\n]*\n)*`;
+const literalImport = new RegExp(
+  String.raw`(?<!['"\`])\b(?:from|import(?:${blanks}\()?)${blanks}(?:'([^'\n]+)'|"([^"\n]+)")`,
+  'g',
+);
+/** Type-only imports, which are erased before the code runs. */
+const typeImport = /^import type (?:\{[\w\s,$]*\}|(?:\* as )?[\w$]+) from\b/gm;
+/** An import whose specifier is not a single string literal, and so may be computed at run time. */
+const computedImport =
+  /\bimport\s*\(\s*(?!(?:'[^'\n]*'|"[^"\n]*")\s*[,)])|\brequire\s*\(|\bcreateRequire\b/;
+/** Globals through which code can reach other programs or the machine without an import. */
+const globalIoPattern = /(?<![.\w])fetch\s*\(|\bnew\s+(WebSocket|EventSource)\b|\bglobalThis\b/;
+/**
+ * Uses of `process` (accessed, spread, assigned or passed as an argument) and of `import.meta.env`.
+ * The word "process" in a sentence does not match.
+ */
+const environmentPattern =
+  /(?:(?<![.\w])|\.\.\.|\bglobal\.)process\s*(?:[?!]?\.|\[)|(?:(?<![=!<>])=|\.\.\.)\s*process\b(?!\s*\()|[(,]\s*process\s*\)|\(\s*process\s*(?:,|as\b)|\bimport\s*\.\s*meta\s*\??\.\s*env\b|=\s*import\s*\.\s*meta\b(?!\s*\??\.)/;
+/** Randomness and clocks. */
+const nondeterminismPattern =
+  /\bMath\s*\.\s*random\b|\bDate\s*\.\s*now\b|\bnew\s+Date\s*(\(\s*\)|[^\s(])|\bperformance\s*\.|\brandom(UUID|Bytes|Int)\b|\bgetRandomValues\b/;
+const ioModulePattern = new RegExp(`^${ioModules}$`);
+const toolkitRoots = ['../../../..', '../../..'].map((relativePath) =>
+  fileURLToPath(new URL(relativePath, import.meta.url)).replace(/[\\/]$/, ''),
+);
+
+/**
+ * Starts from the files that the loader evaluated, and adds what their text imports: the loader does
+ * not see imports that run later, nor those of the modules that it leaves to Node. A match inside a
+ * comment only enlarges the closure.
+ */
+export function codeClosure(entry: string, loadedFiles: readonly string[] = []): CodeClosure {
+  const walk: Walk = {
+    files: new Set(),
+    realFiles: new Set(),
+    packages: new Set(),
+    packageFolders: new Set(),
+    reasons: [],
+  };
+  visit(resolve(entry), walk);
+  for (const path of loadedFiles) {
+    if (!walk.realFiles.has(path) && isLinked(path) && !isToolkit(path)) visit(path, walk);
+  }
+  const [opaque] = walk.reasons;
+  const installed = opaque === undefined ? hashPackages(walk.packageFolders) : { opaque };
+  return {
+    entry: resolve(entry),
+    files: [...walk.files].sort(),
+    packages: [...walk.packages].sort(),
+    ...('hash' in installed ? { packagesHash: installed.hash } : installed),
+  };
+}
+
+/** The hash of the closure's packages, and of its files as they are now. */
+export function hashClosure(root: string, { files, packagesHash = '' }: CodeClosure): string {
+  return hashParts([hashFiles(root, files), packagesHash]);
+}
+
+interface Walk {
+  readonly files: Set<string>;
+  /** The same files, with symbolic links resolved as the loader resolves them. */
+  readonly realFiles: Set<string>;
+  readonly packages: Set<string>;
+  readonly packageFolders: Set<string>;
+  /** Why results must not be cached. */
+  readonly reasons: string[];
+}
+
+function visit(start: string, walk: Walk): void {
+  const pending = [start];
+  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
+    if (walk.files.has(path)) continue;
+    const realPath = realpathSync.native(path);
+    walk.files.add(path);
+    walk.realFiles.add(realPath);
+    if (!/\.[cm]?[jt]sx?$/.test(path)) continue;
+    const text = readFileSync(path, 'utf8');
+    const reason = findUncacheableReason(path, text);
+    if (reason !== undefined) walk.reasons.push(reason);
+    for (const [, ...quoted] of text.replace(typeImport, '').matchAll(literalImport)) {
+      const name = quoted.find((each) => each !== undefined) ?? '';
+      if (name.startsWith('.')) pending.push(...importedFiles(path, realPath, name, walk));
+      else addPackage(realPath, name, walk);
+    }
+  }
+}
+
+function importedFiles(path: string, realPath: string, name: string, walk: Walk): string[] {
+  const found = candidatesOf(path, name);
+  if (realPath !== path) {
+    // The loader resolves an import from the target of a symbolic link.
+    const covered = found.map((each) => realpathSync.native(each));
+    found.push(
+      ...candidatesOf(realPath, name).filter(
+        (each) => !covered.includes(realpathSync.native(each)),
+      ),
+    );
+  }
+  if (found.length === 0) walk.reasons.push(`${path} imports ${name}, which does not exist`);
+  if (existsSync(resolve(dirname(realPath), name, 'package.json')))
+    walk.reasons.push(`${path} imports ${name}, whose package.json may name any file`);
+  return found;
+}
+
+function addPackage(importer: string, name: string, walk: Walk): void {
+  walk.packages.add(name);
+  if (isToolkit(importer)) return;
+  if (ioModulePattern.test(name)) walk.reasons.push(`${importer} imports ${name}`);
+  if (isBuiltin(name)) return;
+  const folder = isAbsolute(name) ? undefined : findPackage(dirname(importer), name);
+  if (folder !== undefined && toolkitRoots.includes(folder)) return;
+  if (folder === undefined || isLinked(folder))
+    walk.reasons.push(`${importer} imports ${name}, which is not in a lockfile`);
+  else walk.packageFolders.add(folder);
+}
+
+/**
+ * The toolkit reads nothing that would change a result. Its files are therefore trusted, as they
+ * are when it is imported by its package name.
+ */
+export function isToolkit(path: string): boolean {
+  return toolkitRoots.some((root) => path.startsWith(join(root, 'conformance') + sep));
+}
+
+function findUncacheableReason(path: string, text: string): string | undefined {
+  if (isToolkit(path)) return undefined;
+  if (computedImport.test(text)) return `${path} imports by a computed name`;
+  if (globalIoPattern.test(text) || environmentPattern.test(text))
+    return `${path} depends on other programs or the environment`;
+  if (nondeterminismPattern.test(text)) return `${path} depends on randomness or the clock`;
+  return undefined;
+}
+
+/** The file extensions that jiti and Node try when they resolve an import. */
+const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx', 'json', 'node'];
+
+/** Returns every file that the specifier may resolve to. The loader decides which of them runs. */
+function candidatesOf(importer: string, name: string): string[] {
+  const base = resolve(dirname(importer), name);
+  const source = base.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');
+  const withExtensions = extensions.flatMap((extension) => [
+    `${base}.${extension}`,
+    join(base, `index.${extension}`),
+  ]);
+  return [base, source, ...withExtensions].filter(
+    (path) => existsSync(path) && statSync(path).isFile(),
+  );
+}

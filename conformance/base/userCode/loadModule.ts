@@ -1,0 +1,175 @@
+/**
+ * Loads the user's TypeScript or JavaScript: configs, bindings, and patched temporary copies of
+ * them.
+ *
+ * Invariant: each load evaluates every module once, however many modules import it, and shares no
+ * module with another load. A patched copy at a reused path therefore never runs the old code.
+ */
+import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
+import type { ModuleCache } from 'jiti';
+import { withDefaultSignals } from '../io/signals.ts';
+import { TimeLimitError, withWatchdog } from './watchdog.ts';
+import { isBundled, preferBundle } from '../installation/bundle.ts';
+import { detectSpecialEncoding } from '../io/textEncoding.ts';
+import { UsageError } from '../errors/usageError.ts';
+
+export interface LoadOptions {
+  /** The folder in which transpiled sources are cached. Default: no caching. */
+  readonly cacheFolder?: string;
+  /** Also transpiles a JavaScript entry file, which Node would otherwise evaluate once per process. */
+  readonly alwaysTranspile?: boolean;
+  /** The time limit of the command's run, which also limits loading. Default: two minutes. */
+  readonly timeoutMs?: number | undefined;
+}
+
+const loadMsDefault = 120_000;
+/** A short time limit is meant for the run itself, so loading always gets at least this long. */
+const loadMsMin = 10_000;
+
+const loadByExport = new WeakMap<object, { entry: string; modules: ModuleCache }>();
+
+/** The real paths of the modules that the loader has evaluated for the module that exports `value`. */
+export function filesLoadedFor(value: object): string[] {
+  return [...(loadedModulesOf(value)?.exportsByFile.keys() ?? [])];
+}
+
+/** The real path of the module that exports `value`, and the exports of all modules of that load. */
+export function loadedModulesOf(
+  value: object,
+): { entry: string; exportsByFile: Map<string, unknown> } | undefined {
+  const load = loadByExport.get(value);
+  if (load === undefined) return undefined;
+  const exportsByFile = new Map(
+    Object.entries(load.modules).map(([path, module]) => [
+      resolve(path),
+      module.exports as unknown,
+    ]),
+  );
+  return { entry: load.entry, exportsByFile };
+}
+
+/** Makes a copy of an exported value belong to the same load. */
+export function withLoadOf<T extends object>(original: object, copy: T): T {
+  const load = loadByExport.get(original);
+  if (load !== undefined) loadByExport.set(copy, load);
+  return copy;
+}
+
+/**
+ * Returns all exports of a module. Throws a UsageError on a syntax error or if top-level code
+ * fails.
+ */
+export async function loadModule(
+  path: string,
+  options: LoadOptions = {},
+): Promise<Record<string, unknown>> {
+  checkSourceFile(path);
+  const { createJiti } = await import('jiti');
+  const jiti = createJiti(path, {
+    moduleCache: false,
+    fsCache: options.cacheFolder ?? false,
+    tryNative: false,
+    interopDefault: false,
+    // A binding's `import 'bisim'` resolves to the running toolkit, not to a transpiled second
+    // copy.
+    nativeModules: ['bisim'],
+    ...(isBundled && { alias: bundleAliases(path) }),
+  });
+  const modules: ModuleCache = {};
+  const load = async (): Promise<unknown> =>
+    path.endsWith('.json')
+      ? jiti.import(path)
+      : jiti.evalModule(readFileSync(path, 'utf8'), {
+          filename: realpathSync(path),
+          async: true,
+          cache: modules,
+          ...(options.alwaysTranspile === true && { forceTranspile: true }),
+        });
+  const timeoutMs = Math.max(loadMsMin, options.timeoutMs ?? loadMsDefault);
+  const watchOptions = { timeoutMs, activities: [`while ${path} was loaded`] };
+  try {
+    // A worker needs no watchdog, because the thread that started it can terminate it.
+    const loading = isMainThread
+      ? withDefaultSignals(() => withWatchdog(load, watchOptions))
+      : load();
+    const exports = (await loading) as Record<string, unknown>;
+    const entry = realpathSync(path);
+    for (const value of Object.values(exports ?? {})) {
+      if (typeof value === 'object' && value !== null) loadByExport.set(value, { entry, modules });
+    }
+    return exports;
+  } catch (cause) {
+    if (cause instanceof TimeLimitError)
+      throw new TimeLimitError(
+        `${cause.message} while ${path} was loaded: its top-level code must return`,
+      );
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new UsageError(
+      'load-failed',
+      `${path} cannot be loaded: ${reason}`,
+      'Correct the file; --debug shows where it failed.',
+      cause,
+    );
+  }
+}
+
+/**
+ * Returns loader aliases that point the entry points of the `bisim` package at its bundled build,
+ * if `importer` resolves them to this installation. Every entry point needs an alias, because the
+ * alias `bisim` alone would also match the start of `bisim/vitest` and the others.
+ */
+function bundleAliases(importer: string): Record<string, string> {
+  const require = createRequire(resolve(importer));
+  try {
+    const manifest = readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8');
+    const { exports } = JSON.parse(manifest) as { exports: object };
+    return Object.fromEntries(
+      Object.keys(exports).map((subpath) => {
+        const name = `bisim${subpath.slice(1)}`;
+        return [name, fileURLToPath(preferBundle(pathToFileURL(require.resolve(name))))];
+      }),
+    );
+  } catch {
+    // A project need not install the package.
+    return {};
+  }
+}
+
+const sourceNamePattern = /\.(?:[cm]?[jt]sx?|json)$/;
+
+/**
+ * Returns the reason why the file cannot be loaded and a hint, or undefined if it is source text.
+ */
+function findFormatProblem(path: string): readonly [reason: string, hint: string] | undefined {
+  const nameOtherFileHint = 'Name the file that exports the binding or the config.';
+  if (!sourceNamePattern.test(path)) return ['is not TypeScript or JavaScript', nameOtherFileHint];
+  const bytes = readFileSync(path);
+  const encoding = detectSpecialEncoding(bytes);
+  if (encoding === 'gzip') return ['is gzip-compressed', 'Unpack it first: gunzip.'];
+  if (encoding === 'utf-16') return ['is saved as UTF-16', 'Save it as UTF-8 in your editor.'];
+  return bytes.includes(0) ? ['is not a text file', nameOtherFileHint] : undefined;
+}
+
+/** No handwritten source file is larger. */
+const sourceBytesMax = 16 << 20;
+
+// Rejects anything that is not a source file. The loader's own error for a folder is confusing, and
+// it would read a huge file in full.
+function checkSourceFile(path: string): void {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isDirectory() === true) {
+    throw new UsageError('load-failed', `${path} is a folder`, 'Name the file itself.');
+  }
+  if ((stats?.size ?? 0) > sourceBytesMax) {
+    const hint = 'Name a TypeScript or JavaScript file.';
+    throw new UsageError('load-failed', `${path} is larger than any source file`, hint);
+  }
+  const problem = stats?.isFile() === true ? findFormatProblem(path) : undefined;
+  if (problem === undefined) return;
+  const [reason, hint] = problem;
+  throw new UsageError('load-failed', `${path} ${reason}`, hint);
+}

@@ -1,0 +1,103 @@
+/** Serves the fuzzer's requests from an adapter: a process, in any language, that hosts all nodes. */
+import { z } from 'zod';
+import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
+import { AdapterError, noGreeting } from '../replay/exec/adapterError.ts';
+import { AdapterProcess } from '../replay/exec/adapterProcess.ts';
+import { commandWords } from '../replay/exec/commandWords.ts';
+import { invalidText, replyPrefix } from '../replay/exec/protocol.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { descriptionSchema, NodeError, protocolVersion } from './protocol.ts';
+import type { Description, NodeRequest, Nodes, Reply, ResetRequest } from './protocol.ts';
+import { ReplyParser } from './replyParser.ts';
+
+export interface AdapterOptions {
+  readonly command: string;
+  readonly cwd: string;
+  readonly signal: AbortSignal;
+  readonly onOutput?: ((text: string) => void) | undefined;
+}
+
+/** Long enough for `go run` or `cargo run` to compile first. */
+const startupTimeoutMs = 120_000;
+
+export class AdapterNodes implements Nodes {
+  description!: Description;
+  private process: AdapterProcess | undefined;
+  private readonly parser = new ReplyParser();
+  private readonly interrupt = (): void => void this.process?.fail(() => 'interrupted');
+
+  private constructor(private readonly options: AdapterOptions) {
+    options.signal.addEventListener('abort', this.interrupt);
+  }
+
+  static async open(options: AdapterOptions): Promise<AdapterNodes> {
+    const nodes = new AdapterNodes(options);
+    try {
+      nodes.description = await nodes.spawn();
+      return nodes;
+    } catch (error) {
+      await nodes.close();
+      throw error;
+    }
+  }
+
+  async request(request: ResetRequest | NodeRequest): Promise<Reply> {
+    if (request.op === 'reset' && this.process?.isIdle !== true) await this.spawn();
+    try {
+      const node = request.op === 'reset' ? undefined : request.node;
+      const reply = (await this.exchange(request, this.description.stepMs, node)) as Reply | null;
+      if (request.op === 'reset' && typeof reply?.error === 'string')
+        throw new NodeError('crash', 'the adapter could not reset its nodes', reply.error);
+      return reply!;
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      throw new NodeError(error.isTimeout ? 'hang' : 'crash', error.message, error.details);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.options.signal.removeEventListener('abort', this.interrupt);
+    await this.process?.shutDown(1_000).catch(() => undefined);
+  }
+
+  private async spawn(): Promise<Description> {
+    const { command, cwd, onOutput, signal } = this.options;
+    if (signal.aborted) throw new ModelUndecided('interrupted');
+    this.process = new AdapterProcess({ words: commandWords(command), cwd, onOutput });
+    const next = `The command must read one line, print ${replyPrefix}{"version":1,"nodes":[…]} and flush. bisim init --fuzz writes an example.`;
+    const greeting = await this.exchange(
+      { op: 'hello', version: protocolVersion },
+      startupTimeoutMs,
+    ).catch((error: unknown) => {
+      if (!(error instanceof AdapterError)) throw error;
+      throw noGreeting(command, error, next);
+    });
+    if (typeof greeting === 'object' && greeting !== null && 'actions' in greeting)
+      throw new UsageError(
+        'exec-start',
+        `${command} is an adapter for bisim replay --exec, and does not host a cluster`,
+        'Run it with bisim replay, or write a cluster with bisim init --fuzz.',
+      );
+    const { data, error } = descriptionSchema.safeParse(greeting);
+    if (data !== undefined) return data;
+    throw new UsageError(
+      'exec-start',
+      `the greeting of ${command} is invalid:\n${z.prettifyError(error)}`,
+      next,
+    );
+  }
+
+  private async exchange(request: object, limitMs: number, node?: string): Promise<unknown> {
+    const process = this.process!;
+    let line = '';
+    try {
+      [line = ''] = await process.sendRequest(`${JSON.stringify(request)}\n`, 1, limitMs);
+      return node === undefined ? JSON.parse(line) : this.parser.parse(node, line);
+    } catch (error) {
+      if (this.options.signal.aborted) throw new ModelUndecided('interrupted');
+      if (!(error instanceof SyntaxError)) throw error;
+      const message = invalidText('reply', 'it is not JSON', line);
+      throw new UsageError('cluster', message, 'Print each reply as one line of JSON.');
+    }
+  }
+}

@@ -1,0 +1,344 @@
+/** One run of a cluster: performs the events that a scheduler picks, and has the rules judge each. */
+import { isDeepStrictEqual } from 'node:util';
+import { crc32 } from 'node:zlib';
+import type { Operation } from '../../project/binding/operation.ts';
+import type { Decision, Scheduler } from '../../base/runtime/scheduler.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { ConstantFields } from './constantFields.ts';
+import type { ClusterEvent, Envelope, EventChoice, Link, Network } from './network.ts';
+import { NodeError, replyProblem, type NodeRequest, type Nodes, type Reply } from './protocol.ts';
+import type { EventKind, Rules, RuleViolation, View } from './rules.ts';
+import { Timeline } from './timeline.ts';
+
+/** What went wrong in a run. A waiver refers to its `name`. */
+export interface Finding {
+  readonly kind: 'rule' | 'history' | 'progress' | 'crash' | 'hang';
+  readonly name: string;
+  readonly summary: string;
+  readonly details?: string | undefined;
+}
+
+export interface RunSetup {
+  readonly nodes: Nodes;
+  readonly network: Network;
+  readonly rules: Rules | undefined;
+  readonly waivers: ReadonlySet<string>;
+  readonly constantFields?: ConstantFields;
+  /** Replaces the values of the writes, which are otherwise 1, 2, 3 and so on. */
+  readonly renameValue?: (value: number) => number;
+}
+
+export type CallCounts = Record<'write' | 'read', number>;
+
+export type ClientOperation = { -readonly [K in keyof Operation]: Operation[K] };
+
+export class ClusterRun {
+  readonly decisions: Decision[] = [];
+  readonly views = new Map<string, View>();
+  /** The client operations. The index of each is its ID. */
+  readonly history: ClientOperation[] = [];
+  /** The node that accepted each client operation. */
+  readonly servers: string[] = [];
+  /** Only for a detailed run. */
+  readonly timeline: Timeline | undefined;
+  /** The message that each decision delivered, lost or duplicated, if any. */
+  readonly messages = new Map<Decision, Envelope>();
+  /** The decisions that changed a view or answered a client. */
+  readonly visibleDecisions = new Set<Decision | undefined>();
+  /** The names of the waived findings that have occurred. */
+  readonly waived = new Set<string>();
+  /** The node that acknowledged a write most recently. */
+  lastServer: string | undefined;
+  finding: Finding | undefined;
+  /** A run also ends at a waived crash. */
+  isOver = false;
+  /** The number of events before the network healed. */
+  faultyEvents = Infinity;
+  /** Whether the healing ran to its end, which another failure can prevent. */
+  isProgressJudged = false;
+  /** The field that must converge by default, if `converge` omits it and the run left it unequal. */
+  unequalField: string | undefined;
+  /** The calls that the check of the history depended on. Undefined if nothing was read. */
+  historyCheck: (CallCounts & { readonly isDecided: boolean }) | undefined;
+  /** The number of states and steps that the rules have judged. */
+  observations = 0;
+  /** The number of answers that contradicted an earlier answer to the same call. */
+  conflictingAnswers = 0;
+  /** A hash of all views and messages so far: one for the start, and one for each event. */
+  readonly fingerprints: number[] = [];
+  private fingerprint = 0;
+  /** Called after each event that changed a view. */
+  onChange: ((node: string, before: View) => void) | undefined;
+  private readonly viewTexts = new Map<string, string>();
+  /** For each node, the choices that it has skipped since its last event. */
+  private readonly skipped = new Map<string, Set<EventChoice>>();
+  nowMs = 0;
+  isStarted = false;
+
+  constructor(
+    readonly setup: RunSetup,
+    readonly seed: number,
+    isDetailed = false,
+  ) {
+    this.timeline = isDetailed ? new Timeline(this) : undefined;
+  }
+
+  async start(): Promise<void> {
+    const { nodes, network, rules } = this.setup;
+    network.reset();
+    await this.guarded(async () => {
+      await nodes.request({ op: 'reset', seed: this.seed, detail: this.timeline !== undefined });
+      for (const node of nodes.description.nodes) {
+        this.skipped.set(node, new Set());
+        await this.call({ op: 'start', node }, 'restart');
+      }
+      this.isStarted = true;
+      this.fingerprints.push(this.fingerprint);
+      if (!this.isOver && rules !== undefined) this.judge(rules.start(this.views));
+    });
+  }
+
+  private isPossible(choice: EventChoice): boolean {
+    const { event } = choice;
+    return 'node' in event
+      ? !this.skipped.get(event.node)!.has(choice)
+      : this.setup.network.isPossible(event);
+  }
+
+  /** If `allowed` leaves no choice, the scheduler gets all of them. */
+  async follow(
+    scheduler: Scheduler,
+    allowed = (choices: readonly EventChoice[]): readonly EventChoice[] => choices,
+  ): Promise<void> {
+    const alternatives = (): readonly EventChoice[] => {
+      const possible = this.setup.network.choices.filter((choice) => this.isPossible(choice));
+      const choices = allowed(possible);
+      return choices.length > 0 ? choices : possible;
+    };
+    const point = { fallback: undefined, alternatives };
+    for (let choice; !this.isOver && (choice = scheduler.pick(point));) await this.take(choice);
+  }
+
+  /** Takes those of the decisions that still apply. */
+  async replay(decisions: readonly Decision[]): Promise<void> {
+    for (const { take } of decisions)
+      await this.takeIfPossible(this.setup.network.choiceById.get(take)!);
+  }
+
+  async takeIfPossible(choice: EventChoice): Promise<boolean> {
+    return !this.isOver && this.isPossible(choice) && (await this.take(choice));
+  }
+
+  /** Returns false if the node skipped the event, which is then not part of the schedule. */
+  private async take(choice: EventChoice): Promise<boolean> {
+    const { event, id } = choice;
+    const decision = { take: id };
+    this.decisions.push(decision);
+    if ('position' in event) this.messages.set(decision, event.link.queue[event.position]!);
+    if ((await this.guarded(() => this.perform(event))) !== false) {
+      this.fingerprints.push(this.fingerprint);
+      return true;
+    }
+    this.decisions.pop();
+    if ('node' in event) this.skipped.get(event.node)!.add(choice);
+    return false;
+  }
+
+  report(finding: Finding): void {
+    if (this.setup.waivers.has(finding.name)) this.waived.add(finding.name);
+    else this.finding ??= finding;
+    this.isOver ||= this.finding !== undefined || finding.kind !== 'rule';
+  }
+
+  private async guarded<T>(work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      const { kind, message: summary, details } = error;
+      this.report({ kind, name: kind, summary, details });
+      return undefined;
+    }
+  }
+
+  private async perform(event: ClusterEvent): Promise<boolean> {
+    const { network, nodes } = this.setup;
+    this.timeline?.noteNetwork(event);
+    switch (event.type) {
+      case 'deliver': {
+        const { from, to, queue } = event.link;
+        const message = queue.splice(event.position, 1)[0]!;
+        await this.call({ op: 'deliver', node: to, from, id: message.id }, 'deliver', message);
+        return true;
+      }
+      case 'drop':
+        event.link.queue.shift();
+        return true;
+      case 'duplicate':
+        event.link.queue.push(event.link.queue[0]!);
+        return true;
+      case 'reconnect':
+        await this.reconnect(event.link);
+        return true;
+      case 'timer':
+      case 'timeout':
+      case 'fault': {
+        const op = event.type === 'fault' ? 'fault' : 'timer';
+        return this.call({ op, node: event.node, name: event.name }, op);
+      }
+      case 'write':
+      case 'read':
+        return this.submit(event.type, event.node);
+      case 'restart':
+        return this.restart(event.node);
+      case 'partition':
+        network.side = event.side;
+        return true;
+      case 'time':
+        this.nowMs += nodes.description.tickMs!;
+        for (const node of nodes.description.nodes)
+          await this.call({ op: 'time', node, nowMs: this.nowMs }, 'time');
+        return true;
+    }
+  }
+
+  private async reconnect({ from, to }: Link): Promise<void> {
+    const { network, nodes } = this.setup;
+    network.disconnect(from, to);
+    if (!nodes.description.reconnect) return;
+    await this.call({ op: 'reconnect', node: from, peer: to }, 'reconnect');
+    await this.call({ op: 'reconnect', node: to, peer: from }, 'reconnect');
+  }
+
+  /** A restart breaks the node's connections. An unordered network has none, and retains its messages. */
+  private async restart(node: string): Promise<boolean> {
+    const { network, nodes } = this.setup;
+    const { description } = nodes;
+    const isConnected = description.network.order === 'fifo';
+    const peers = isConnected ? description.nodes.filter((each) => each !== node) : [];
+    for (const peer of [node, ...peers]) network.disconnect(node, peer);
+    await this.call({ op: 'start', node }, 'restart');
+    for (const peer of description.reconnect ? peers : [])
+      await this.call({ op: 'reconnect', node: peer, peer: node }, 'reconnect');
+    return true;
+  }
+
+  private async submit(op: 'write' | 'read', node: string): Promise<boolean> {
+    const { history } = this;
+    const id = history.length;
+    const ordinal = history.filter((each) => each.op === 'write').length + 1;
+    const value = this.setup.renameValue?.(ordinal) ?? ordinal;
+    const invoke = 2 * this.decisions.length;
+    history.push({
+      process: id,
+      op,
+      ...(op === 'write' && { value }),
+      invoke,
+      return: null,
+      status: 'info',
+    });
+    this.servers[id] = node;
+    const isTaken = await this.call(
+      op === 'write' ? { op, node, id, value } : { op, node, id },
+      'client',
+    );
+    if (!isTaken) history.pop();
+    return isTaken;
+  }
+
+  /** Makes one request of a node, and applies its reply. Returns false if the node skipped it. */
+  private async call(request: NodeRequest, kind: EventKind, message?: Envelope): Promise<boolean> {
+    const { nodes, network, rules } = this.setup;
+    const { node } = request;
+    if (this.isOver) return true;
+    this.timeline?.noteRequest(request, message);
+    const reply = await nodes.request(request);
+    this.check(request, reply);
+    this.timeline?.noteReply(request, reply);
+    if (reply.skipped === true) return false;
+    this.skipped.get(node)!.clear();
+    const [cause, sentBy] = [this.decisions.at(-1), this.timeline?.lastIndex];
+    reply.sent?.forEach(({ to, id, text }, index) => {
+      network.link(node, to).queue.push({ to, id, text, cause, index, sentBy });
+    });
+    const acknowledged = this.recordAnswers(reply);
+    if (acknowledged.length > 0) this.lastServer = node;
+    const [view, before] = [reply.view!, this.views.get(node)];
+    // Nodes usually return the same object for a view that has not changed.
+    const text = view === before ? this.viewTexts.get(node)! : JSON.stringify(view);
+    const isChanged = text !== this.viewTexts.get(node);
+    const destinations = reply.sent?.map(({ to }) => to).join() ?? '';
+    this.fingerprint = crc32(isChanged ? destinations + text : destinations, this.fingerprint);
+    this.views.set(node, view);
+    this.viewTexts.set(node, text);
+    if (isChanged) this.setup.constantFields?.observe(view);
+    if (!this.isStarted) return true;
+    if (isChanged || reply.answers?.length) this.visibleDecisions.add(cause);
+    if (
+      rules !== undefined &&
+      (isChanged || acknowledged.length > 0 || kind === 'time' || kind === 'restart')
+    )
+      this.judge(rules.step({ kind, node, view, nowMs: this.nowMs, acknowledged }));
+    if (isChanged) this.onChange?.(node, before!);
+    return true;
+  }
+
+  private check(request: NodeRequest, reply: Reply): void {
+    const isRequired = request.op === 'start' || request.op === 'deliver';
+    const problem =
+      replyProblem(reply, this.setup.nodes.description.nodes) ??
+      (reply.skipped === true && isRequired ? `${request.op} cannot be skipped` : undefined) ??
+      reply.answers
+        ?.map(({ id }) => (this.history[id] ? undefined : `no client made call ${id}`))
+        .find(Boolean);
+    if (problem !== undefined)
+      throw new UsageError(
+        'cluster',
+        `the reply to ${JSON.stringify(request)} is invalid: ${problem}`,
+        'See docs/bisim/fuzz.md.',
+      );
+    if (reply.error === undefined) return;
+    // The clients have seen what the node answered before it threw.
+    this.recordAnswers(reply);
+    const lines = reply.error.trim().split('\n');
+    // Python ends a traceback with the message, and other languages begin with it.
+    const summary = lines[0]!.startsWith('Traceback') ? lines.at(-1)! : lines[0]!;
+    throw new NodeError(
+      'crash',
+      `node ${request.node} threw: ${summary}`,
+      lines.length > 1 ? reply.error.trim() : '',
+    );
+  }
+
+  /** Only the first answer to a call counts. Returns the values of the acknowledged writes. */
+  private recordAnswers({ answers }: Reply): number[] {
+    const acknowledged: number[] = [];
+    for (const { id, ok, result = null } of answers ?? []) {
+      const operation = this.history[id]!;
+      if (operation.status !== 'info') {
+        const isSameResult =
+          operation.op === 'write' || isDeepStrictEqual(operation.result, result);
+        if (ok !== (operation.status === 'ok') || (ok && !isSameResult))
+          this.conflictingAnswers += 1;
+        continue;
+      }
+      Object.assign(operation, {
+        status: ok ? 'ok' : 'fail',
+        return: 2 * this.decisions.length + 1,
+      });
+      if (ok && operation.op === 'read') operation.result = result;
+      else if (ok) acknowledged.push(operation.value as number);
+    }
+    return acknowledged;
+  }
+
+  private judge(violations: readonly RuleViolation[]): void {
+    this.observations += 1;
+    for (const { rule: name, description } of violations)
+      this.report({
+        kind: 'rule',
+        name,
+        summary: `${name} is violated${description ? `: ${description}` : ''}`,
+      });
+  }
+}

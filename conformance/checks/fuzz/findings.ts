@@ -1,0 +1,348 @@
+/**
+ * The claims and gaps of a search. The claims follow from the cluster's description: its rules, its
+ * goals, its client operations, and the judges that these call for. The totals supply the evidence.
+ */
+import { formatInteger } from '../../report/text/columns.ts';
+import type { FuzzFailure, FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import { gap, withSubject } from '../../base/verdict/findings.ts';
+import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
+import type { RunSetup } from './clusterRun.ts';
+import { convergingFields } from './healing.ts';
+import type { Description } from './protocol.ts';
+import type { Rules, View } from './rules.ts';
+import type { Totals } from './search.ts';
+
+export interface SearchResult {
+  readonly setup: RunSetup;
+  readonly totals: Totals;
+  /** The fields of all views at the start, each with the value of one node. */
+  readonly firstView: View;
+  /** The fields that had one value in all views of all runs. */
+  readonly constantFields: ReadonlySet<string>;
+  readonly goals: FuzzReport['goals'];
+  /** Each with its reason, which is never empty. */
+  readonly waivers: readonly { name: string; runs: number; reason: string }[];
+  readonly failure: FuzzFailure | undefined;
+  /** Saved schedules are short, so what they do not reach is no gap. */
+  readonly isReplay: boolean;
+  readonly isOneShard: boolean;
+  readonly isStopped: boolean;
+}
+
+export type FuzzFindings = Findings & Pick<FuzzReport, 'checked' | 'notChecked'>;
+
+/** Rules that read only these fields can judge an election, but cannot notice a lost write. */
+const electionFields = new Set(
+  'role leader term token vote promised ballot leaseUntil next match base'.split(' '),
+);
+/** Correct libraries differ on these rules of `raft`, so a view opts in to them by their fields. */
+const internalRules = ['NextAboveMatch', 'MatchGrows'];
+const internalFields = ['next', 'match'];
+const networkFaults = ['overtake', 'drop', 'duplicate', 'reconnect', 'partition'];
+/** A node is silent by more than chance if its peers would have answered so many of its reads. */
+const expectedAnswersMin = 20;
+
+const claimKindByFailure: Readonly<Record<FuzzFailure['kind'], ClaimKind>> = {
+  rule: 'rule',
+  history: 'history',
+  progress: 'property',
+  crash: 'property',
+  hang: 'property',
+};
+
+export function fuzzFindings(result: SearchResult): FuzzFindings {
+  return new Accounting(result).complete();
+}
+
+function boundsOf({ nodes }: Description, { eventCounts }: Totals): string {
+  const faults = Object.keys(eventCounts).filter(
+    (kind) =>
+      eventCounts[kind]! > 0 && (networkFaults.includes(kind) || /^(restart|fault )/.test(kind)),
+  );
+  const names = faults.map((kind) => kind.replace(/^fault /, ''));
+  const size = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;
+  return `${size} and ${names.length === 0 ? 'no faults' : `the faults ${names.join(', ')}`}`;
+}
+
+class Accounting {
+  private readonly claims: Omit<Claim, 'subject' | 'scope'>[] = [];
+  private readonly gaps: Gap[] = [];
+  /** Also names the judges that the cluster does not call for, which are no gap. */
+  private readonly notChecked: FuzzReport['notChecked'] = [];
+  private readonly description: Description;
+  private readonly rules: Rules | undefined;
+  private readonly totals: Totals;
+  private readonly converging: readonly string[];
+  /** Whether the search used its whole budget. Only then is it a gap that something never occurred. */
+  private readonly isComplete: boolean;
+
+  constructor(private readonly result: SearchResult) {
+    const { setup, totals, firstView, failure, isReplay, isStopped } = result;
+    this.description = setup.nodes.description;
+    this.rules = setup.rules;
+    this.totals = totals;
+    this.converging = convergingFields(this.description, firstView);
+    this.isComplete = failure === undefined && !isReplay && !isStopped && totals.runs > 0;
+  }
+
+  complete(): FuzzFindings {
+    const { description, totals } = this;
+    this.addRules();
+    this.addGoals();
+    this.addHistories();
+    this.addOperations();
+    this.addProgress();
+    this.addWaivers();
+    if (this.isComplete) {
+      this.addSilentNodes();
+      this.addConstantFields();
+      this.addMissingEvents();
+    }
+    const checked = this.claims
+      .filter(({ kind, evidence }) => evidence > 0 && kind !== 'goal' && kind !== 'operation')
+      .map(({ name }) => name);
+    const [subject, bounds] = [description.name, boundsOf(description, totals)];
+    const claims = this.claimsWithFailure().map((claim): Claim => ({
+      ...claim,
+      subject,
+      scope: 'sampled',
+      bounds,
+    }));
+    const notChecked =
+      totals.runs > 0
+        ? this.notChecked
+        : ['rules', 'linearizability', 'progress'].map((name) => ({
+            name,
+            reason: 'no run was completed',
+          }));
+    return { ...withSubject({ claims, gaps: this.gaps }, subject), checked, notChecked };
+  }
+
+  private claimsWithFailure(): Accounting['claims'] {
+    const { failure } = this.result;
+    if (failure === undefined) return this.claims;
+    const { name, summary: violation } = failure;
+    const kind = claimKindByFailure[failure.kind];
+    const claim = this.claims.find((each) => each.kind === kind && each.name === name);
+    const evidence = Math.max(1, claim?.evidence ?? 0);
+    return [{ kind, name, evidence, violation }, ...this.claims.filter((each) => each !== claim)];
+  }
+
+  private isWaived(name: string): boolean {
+    return this.result.setup.waivers.has(name);
+  }
+
+  /** A waived check cannot fail, so it has no evidence. */
+  private claim(kind: ClaimKind, name: string, evidence: number): void {
+    this.claims.push({ kind, name, evidence: this.isWaived(name) ? 0 : evidence });
+  }
+
+  private addRules(): void {
+    const { rules, gaps } = this;
+    const fields = Object.keys(this.result.firstView);
+    if (rules === undefined) {
+      this.notChecked.push({ name: 'rules', reason: 'the cluster names none' });
+      const unread = fields.filter((field) => !this.converging.includes(field));
+      if (unread.length > 0 && this.result.failure === undefined)
+        gaps.push(gap('no-rules', `no rule judges ${unread.join(', ')} in the view`));
+      return;
+    }
+    const { runs, observations } = this.totals;
+    for (const name of rules.names)
+      this.claim('rule', name, rules.initialOnly.includes(name) ? runs : observations);
+    for (const name of rules.initialOnly)
+      gaps.push(gap('initial-states-only', `${name} was checked only at the start`, { name }));
+    const unread = fields.filter((field) => !rules.fields.includes(field));
+    const hint = unread.length === 0 ? '' : ` No rule reads its fields ${unread.join(', ')}.`;
+    const next = `Add the missing fields to the view, under exactly these names.${hint}`;
+    for (const { name, fields: missing } of rules.skipped) {
+      const reason = `the view lacks ${missing.join(', ')}`;
+      const text = `${name} was skipped, because ${reason}`;
+      this.notChecked.push({ name, reason });
+      if (rules.skippedGoals.includes(name)) {
+        gaps.push(gap('skipped-goal', text, { name, next }));
+        continue;
+      }
+      const isOptional =
+        internalRules.includes(name) && !internalFields.some((field) => fields.includes(field));
+      const accepted = isOptional && { accepted: 'optional, for views with next and match' };
+      this.claim('rule', name, 0);
+      gaps.push(gap('unchecked-rule', text, { name, next, ...accepted }));
+    }
+    for (const name of rules.unused)
+      gaps.push(gap('unlisted-rule', `${rules.name} defines ${name}, but never uses it`, { name }));
+    if (this.result.failure === undefined) gaps.push(...(rules.mistakes?.(this.isComplete) ?? []));
+    // The other judges cannot replace a spec that the user has asked for.
+    if (rules.names.length > 0) return;
+    const missing = [...new Set(rules.skipped.flatMap((each) => each.fields))].sort().join(', ');
+    const text = `no rule of ${rules.name} applies, because the view lacks ${missing}`;
+    gaps.push(gap('no-rule-applies', text));
+  }
+
+  private addGoals(): void {
+    const { rules, gaps } = this;
+    const { goals, failure, isStopped } = this.result;
+    const next =
+      'Raise --steps or --depth, or check that the cluster offers the timers and clients that lead there.';
+    for (const { name, reached } of goals) {
+      this.claim('goal', name, Number(reached));
+      if (!reached && failure === undefined && !isStopped)
+        gaps.push(gap('unreached-goal', `no run reached ${name}`, { name, next }));
+    }
+    if (this.isComplete && rules !== undefined && goals.length + rules.skippedGoals.length === 0)
+      gaps.push(gap('no-goals', `${rules.name} has no goal`));
+  }
+
+  private addHistories(): void {
+    const { gaps, notChecked } = this;
+    const { write, read } = this.description;
+    const { histories, undecidedHistories, checkedCalls, conflictingAnswers } = this.totals;
+    const name = 'linearizability';
+    const unread = 'no read was answered, and no list `applied` in the view converged';
+    if (histories === 0) notChecked.push({ name, reason: unread });
+    if (histories > 0 || ((write || read) && !this.result.isReplay))
+      this.claim('history', name, histories);
+    if (undecidedHistories > 0) {
+      notChecked.push({ name, reason: `${undecidedHistories} histories were too hard` });
+      const text = "the clients' history of a run was too hard to check";
+      gaps.push(gap('undecided-cluster-history', text, { name, count: undecidedHistories }));
+    } else if (this.isComplete && (write || read) && checkedCalls.write === 0) {
+      const reason = histories === 0 ? unread : 'no read followed an acknowledged write';
+      if (!this.isWaived(name))
+        gaps.push(gap('no-history-check', `no write was read back: ${reason}`, { name }));
+    }
+    if (conflictingAnswers === 0) return;
+    const text = 'a node answered a client call again, with another result';
+    gaps.push(gap('conflicting-answers', text, { count: conflictingAnswers }));
+  }
+
+  private addOperations(): void {
+    const { answeredCalls, checkedCalls, eventCounts } = this.totals;
+    for (const name of ['write', 'read'] as const) {
+      if (!this.description[name]) continue;
+      const byHistory = this.isWaived('linearizability') ? 0 : checkedCalls[name];
+      const byViews = name === 'write' && this.doViewsShowWrites() ? answeredCalls.write : 0;
+      const evidence = Math.max(byHistory, byViews);
+      if (evidence > 0 || this.isComplete) this.claim('operation', name, evidence);
+      if (evidence > 0 || !this.isComplete) continue;
+      const waiver = this.result.waivers.find((each) => each.name === 'linearizability');
+      const answered = formatInteger(answeredCalls[name]);
+      if (answeredCalls[name] === 0) {
+        const text = `the nodes accepted ${formatInteger(eventCounts[name]!)} ${name}s, and none succeeded`;
+        this.gaps.push(gap('unanswered-operation', text, { name }));
+      } else if (waiver !== undefined && checkedCalls[name] > 0) {
+        const text = `only the waived check of linearizability looks at a ${name}`;
+        this.gaps.push(gap('unchecked-operation', text, { name, accepted: waiver.reason }));
+      } else if (name === 'write') {
+        const text = `no judge looked at any of the ${answered} acknowledged writes`;
+        this.gaps.push(gap('unchecked-writes', text, { name }));
+      } else {
+        const text = `none of the histories with the ${answered} answered reads was decided`;
+        this.gaps.push(gap('undecided', text, { name, next: 'Lower --depth.' }));
+      }
+    }
+  }
+
+  /** Whether a rule, or the comparison of the nodes' final states, could notice a mishandled write. */
+  private doViewsShowWrites(): boolean {
+    const { rules } = this;
+    const isInformative = (field: string): boolean =>
+      !electionFields.has(field) && !this.result.constantFields.has(field);
+    if (rules?.names.some((name) => !this.isWaived(name)))
+      if (rules.readsAcknowledged || rules.fields.some(isInformative)) return true;
+    return !this.isWaived('progress') && this.converging.some(isInformative);
+  }
+
+  private addProgress(): void {
+    const { gaps, notChecked, converging, description } = this;
+    const { healedRuns, unequalField } = this.totals;
+    const name = 'progress';
+    if (converging.length > 0 || description.write) {
+      this.claim('property', name, healedRuns);
+      if (healedRuns === 0)
+        notChecked.push({ name, reason: 'every run failed before the nodes could recover' });
+    }
+    if (converging.length === 0) {
+      const reason = 'the view lacks `applied` and `commit`, and `converge` is not set';
+      notChecked.push({ name: 'convergence', reason });
+      const accepted = description.converge && { accepted: 'requested with an empty `converge`' };
+      const text = `the nodes' final states were not compared: ${reason}`;
+      if (description.write && description.nodes.length > 1 && this.result.failure === undefined)
+        gaps.push(gap('no-convergence-check', text, { ...accepted }));
+    } else if (unequalField !== undefined && this.result.failure === undefined) {
+      const text = `runs ended with ${unequalField} unequal, because \`converge\` omits it`;
+      const next = `Add ${unequalField} to \`converge\`, which replaces the default.`;
+      gaps.push(gap('no-convergence-check', text, { name: unequalField, next }));
+    }
+    if (!description.write)
+      notChecked.push({ name: 'service after healing', reason: 'the cluster has no client' });
+  }
+
+  private addWaivers(): void {
+    const { runs: allRuns, histories } = this.totals;
+    const mayBeFixed = this.isComplete && !this.result.isOneShard;
+    for (const { name, runs, reason } of this.result.waivers) {
+      const use =
+        runs > 0
+          ? `failed in ${formatInteger(runs)} ${runs === 1 ? 'run' : 'runs'}`
+          : `never applied${mayBeFixed ? '; remove the waiver if the bug is fixed' : ''}`;
+      const accepted = `${reason} (${use})`;
+      this.gaps.push(gap('waived-check', `${name} is waived`, { name, accepted }));
+      if (runs === 0 || !['progress', 'crash', 'hang'].includes(name)) continue;
+      // Only a list on which the nodes have converged counts as a read.
+      const omitted = `the final state of ${runs} of ${allRuns} runs`;
+      if (histories > 0)
+        this.notChecked.push({
+          name: 'linearizability',
+          reason: `${omitted}, because ${name} is waived`,
+        });
+      const text = `${omitted} was not checked`;
+      this.gaps.push(gap('run-cut-short', text, { name, accepted: `it is waived, so ${text}` }));
+    }
+  }
+
+  /** An unanswered write is still checked, once a read or a view shows it. */
+  private addSilentNodes(): void {
+    const { readsByNode, eventCounts } = this.totals;
+    const answers = [...readsByNode.values()].reduce((sum, { answered }) => sum + answered, 0);
+    for (const [name, { accepted, answered }] of readsByNode) {
+      if (answered > 0 || accepted === 0) continue;
+      if ((accepted * answers) / eventCounts['read']! < expectedAnswersMin) continue;
+      const text = `node ${name} accepted ${formatInteger(accepted)} reads, and answered none`;
+      this.gaps.push(gap('silent-node', text, { name }));
+    }
+  }
+
+  private addConstantFields(): void {
+    const { constantFields, firstView } = this.result;
+    for (const name of new Set([...(this.rules?.fields ?? []), ...this.converging])) {
+      // A log that is never compacted has a constant base.
+      if (!constantFields.has(name) || name === 'base') continue;
+      const text = `the field ${name} was ${JSON.stringify(firstView[name] ?? null)} in every view`;
+      this.gaps.push(gap('constant-field', text, { name }));
+    }
+  }
+
+  private addMissingEvents(): void {
+    const { nodes, network, reconnect, restarts } = this.description;
+    const { eventCounts } = this.totals;
+    const add = (name: string, text: string, next?: string): void =>
+      void this.gaps.push(gap('event-never-happened', text, { name, ...(next && { next }) }));
+    const isSilent = eventCounts['deliver'] === 0;
+    if (isSilent && nodes.length > 1)
+      add('deliver', 'no message was delivered', 'Connect the nodes to the `send` of `start`.');
+    for (const [kind, count] of Object.entries(eventCounts)) {
+      // Whether a message can overtake another depends on the protocol.
+      if (count > 0 || ['deliver', 'overtake', 'heal', 'write', 'read'].includes(kind)) continue;
+      if (!networkFaults.includes(kind)) add(kind, `the event "${kind}" never happened`);
+      else if (!isSilent) add(kind, `the fault "${kind}" never happened`, 'Raise --steps.');
+    }
+    if (reconnect && (network.order !== 'fifo' || !(network.loss || restarts)))
+      add(
+        'reconnect',
+        'the handler `reconnect` was never called, because no connection can break',
+        "Use a 'fifo' network with loss or restarts, or remove the handler.",
+      );
+    this.gaps.push(...(this.result.setup.nodes.gaps?.() ?? []));
+  }
+}

@@ -1,0 +1,42 @@
+/** Fuzzes open nodes with the rules that they or the user name. It runs in the nodes' thread. */
+import { resolve } from 'node:path';
+import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { fuzz, type FuzzOptions } from './fuzz.ts';
+import type { Nodes } from './protocol.ts';
+import type { Rules } from './rules.ts';
+
+export interface Search extends Omit<FuzzOptions, 'loadRules'> {
+  readonly from: string;
+  /** The base of a path in the cluster's own `rules`. Default: `from`. */
+  readonly clusterFolder?: string;
+  readonly rules?: string | undefined;
+  readonly config?: string | undefined;
+  readonly jar?: string | undefined;
+}
+
+/** Closes the nodes, however the search ends. */
+export async function fuzzNodes(nodes: Nodes, search: Search): Promise<FuzzReport> {
+  try {
+    return await fuzz(nodes, { ...search, loadRules: rulesLoader(nodes, search) });
+  } finally {
+    await nodes.close();
+  }
+}
+
+function rulesLoader({ description }: Nodes, search: Search): FuzzOptions['loadRules'] {
+  const { from, clusterFolder = from, rules, signal, jar, reach = [] } = search;
+  const name = rules ?? description.rules ?? undefined;
+  if (name === undefined) {
+    if (reach.length === 0 && search.config === undefined) return undefined;
+    const option = reach.length > 0 ? '--reach' : '--config';
+    throw new UsageError('no-rules', `${option} needs rules, but there are none`, 'Add --rules.');
+  }
+  const isPath = /[./\\]/.test(name);
+  const spec = isPath ? resolve(rules === undefined ? clusterFolder : from, name) : name;
+  const config = search.config && resolve(from, search.config);
+  return async (fields): Promise<Rules> => {
+    const { loadRules } = await import('./judge/loadRules.ts');
+    return loadRules({ spec, config, nodes: description.nodes, fields, reach, signal, jar });
+  };
+}

@@ -1,0 +1,170 @@
+/** The messages in transit between a cluster's nodes, and the events that can happen to a cluster. */
+import { noCost, type Choice, type Decision } from '../../base/runtime/scheduler.ts';
+import type { Description, SentMessage } from './protocol.ts';
+
+export interface Envelope extends SentMessage {
+  /** The decision that sent it. Undefined if a node sent it on its first start. */
+  readonly cause: Decision | undefined;
+  /** Its index among the messages that were sent with it. */
+  readonly index: number;
+  /** In a detailed run, the index of the timeline's event that sent it. */
+  readonly sentBy: number | undefined;
+}
+
+export interface Link {
+  readonly from: string;
+  readonly to: string;
+  /** Oldest first. */
+  readonly queue: Envelope[];
+}
+
+export type ClusterEvent =
+  | {
+      readonly type: 'deliver' | 'drop' | 'duplicate';
+      readonly link: Link;
+      readonly position: number;
+    }
+  /** The connection breaks, loses what is in transit in both directions, and is opened again. */
+  | { readonly type: 'reconnect'; readonly link: Link }
+  | { readonly type: 'timer' | 'timeout' | 'fault'; readonly node: string; readonly name: string }
+  | { readonly type: 'write' | 'read' | 'restart'; readonly node: string }
+  /** Holds all messages between `side` and the other nodes. An empty side heals the network. */
+  | { readonly type: 'partition'; readonly side: readonly string[] }
+  | { readonly type: 'time' };
+
+export type EventChoice = Choice & { readonly event: ClusterEvent };
+
+/**
+ * An event of rank r is 2^r times as rare as the delivery of a message on an average link. From
+ * 3.5 on, SwarmScheduler nearly suppresses a kind in some runs, and from 4 on it omits it in some.
+ */
+const ranks = {
+  deliver: 0,
+  write: 1,
+  timer: 1.3,
+  read: 2,
+  time: 2,
+  overtake: 3,
+  heal: 3.4,
+  timeout: 3.6,
+  fault: 4.3,
+  drop: 4.5,
+  reconnect: 5,
+  duplicate: 5.5,
+  restart: 5.5,
+  partition: 7,
+} as const;
+
+/** On an unordered link, a message can overtake this many others. */
+const overtakeMax = 3;
+/** In a shrunk schedule it can overtake more, because the unnecessary messages stay in transit. */
+const replayedOvertakeMax = 40;
+
+const deliveryId = ({ from, to }: Link, position: number): string =>
+  `deliver ${from} to ${to}${position === 0 ? '' : ` #${position + 1}`}`;
+
+export class Network {
+  readonly links: readonly Link[];
+  /** Every event that a search may choose. `isPossible` tells which are possible now. */
+  readonly choices: EventChoice[] = [];
+  /** Also has the events that occur only in shrunk schedules. */
+  readonly choiceById = new Map<string, EventChoice>();
+  /** The nodes that are partitioned from the others. */
+  side: readonly string[] = [];
+  private readonly linkByEnds = new Map<string, Map<string, Link>>();
+
+  constructor(private readonly description: Description) {
+    const { nodes } = description;
+    for (const from of nodes)
+      this.linkByEnds.set(from, new Map(nodes.map((to) => [to, { from, to, queue: [] }])));
+    this.links = [...this.linkByEnds.values()].flatMap((links) => [...links.values()]);
+    for (const link of this.links) this.addLinkChoices(link);
+    for (const node of nodes) this.addNodeChoices(node);
+    this.addClusterChoices();
+  }
+
+  link(from: string, to: string): Link {
+    return this.linkByEnds.get(from)!.get(to)!;
+  }
+
+  /** Returns the delivery of the message at a position in the queue, if the link allows it. */
+  delivery(link: Link, position: number): EventChoice | undefined {
+    return this.choiceById.get(deliveryId(link, position));
+  }
+
+  /** Loses the messages in transit between two nodes. */
+  disconnect(a: string, b: string): void {
+    this.link(a, b).queue.length = 0;
+    this.link(b, a).queue.length = 0;
+  }
+
+  reset(): void {
+    for (const { queue } of this.links) queue.length = 0;
+    this.side = [];
+  }
+
+  isPossible(event: ClusterEvent): boolean {
+    const { side } = this;
+    if (event.type === 'partition') return (event.side.length === 0) !== (side.length === 0);
+    if (!('link' in event)) return true;
+    const { from, to, queue } = event.link;
+    if (event.type === 'reconnect') return queue.length > 0;
+    const isHeld = event.type === 'deliver' && side.includes(from) !== side.includes(to);
+    return queue.length > event.position && !isHeld;
+  }
+
+  private add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): void {
+    const name = 'name' in event ? ` ${event.name}` : '';
+    const choice = { id, actor, kind: kind + name, cost: noCost, rank: ranks[kind], event };
+    this.choiceById.set(id, choice);
+    if (event.type !== 'deliver' || event.position <= overtakeMax) this.choices.push(choice);
+  }
+
+  private addLinkChoices(link: Link): void {
+    const { order, loss, duplication } = this.description.network;
+    const route = `${link.from} to ${link.to}`;
+    this.add(deliveryId(link, 0), 'deliver', { type: 'deliver', link, position: 0 }, route);
+    // A node's messages to itself never leave its machine.
+    if (link.from === link.to) return;
+    if (duplication)
+      this.add(`duplicate ${route}`, 'duplicate', { type: 'duplicate', link, position: 0 });
+    if (loss && order === 'fifo')
+      this.add(`reconnect ${route}`, 'reconnect', { type: 'reconnect', link });
+    if (order === 'fifo') return;
+    if (loss) this.add(`drop ${route}`, 'drop', { type: 'drop', link, position: 0 });
+    for (let position = 1; position <= replayedOvertakeMax; position += 1)
+      this.add(deliveryId(link, position), 'overtake', { type: 'deliver', link, position }, route);
+  }
+
+  private addNodeChoices(node: string): void {
+    const { timers, timeouts, faults, write, read, restarts } = this.description;
+    const named = [
+      ['timer', timers],
+      ['timeout', timeouts],
+      ['fault', faults],
+    ] as const;
+    for (const [type, names] of named)
+      for (const name of names) this.add(`${type} ${name} at ${node}`, type, { type, node, name });
+    const plain = [
+      ['write', write],
+      ['read', read],
+      ['restart', restarts],
+    ] as const;
+    for (const [type, isOffered] of plain)
+      if (isOffered) this.add(`${type} at ${node}`, type, { type, node });
+  }
+
+  private addClusterChoices(): void {
+    const { nodes, network, tickMs } = this.description;
+    if (typeof tickMs === 'number') this.add('time passes', 'time', { type: 'time' });
+    if (!network.partitions || nodes.length < 2) return;
+    this.add('heal', 'heal', { type: 'partition', side: [] });
+    // Every minority that is contiguous in the list of nodes.
+    for (let size = 1; size <= nodes.length / 2; size += 1) {
+      for (const first of nodes.keys()) {
+        const side = [...nodes, ...nodes].slice(first, first + size);
+        this.add(`isolate ${side.join(', ')}`, 'partition', { type: 'partition', side });
+      }
+    }
+  }
+}

@@ -1,0 +1,226 @@
+/** Chooses the runs of a cluster: random schedules, variations of earlier ones, and long delays. */
+import type { Shard } from '../replay/shards/shard.ts';
+import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import { Random } from '../../base/runtime/random.ts';
+import { SwarmScheduler } from './swarm.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import { ClusterRun, type CallCounts, type RunSetup } from './clusterRun.ts';
+import { Pauses, Stalls } from './delays.ts';
+import { abstractState, Guidance } from './guidance.ts';
+import { Probes } from './probes.ts';
+import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
+
+export interface SearchOptions {
+  readonly seed?: number | undefined;
+  /** The total number of events. Default: 200,000, or no limit with `budgetMs`. */
+  readonly steps?: number | undefined;
+  readonly budgetMs?: number | undefined;
+  /** The most events that a run adds before the network heals. Default: 300. */
+  readonly depth?: number | undefined;
+  readonly shard?: Shard | undefined;
+  readonly signal: AbortSignal;
+  readonly onProgress?: ((text: string) => void) | undefined;
+}
+
+export interface Totals {
+  runs: number;
+  events: number;
+  /** The runs whose progress was judged. */
+  healedRuns: number;
+  /** The client histories that were checked, and those that were too hard to check. */
+  histories: number;
+  undecidedHistories: number;
+  /** The states and steps that the rules judged. */
+  observations: number;
+  /** The client calls that succeeded, and those of them that the check of a history depended on. */
+  readonly answeredCalls: CallCounts;
+  readonly checkedCalls: CallCounts;
+  /** For each node, the reads that it accepted, and those that it answered in either way. */
+  readonly readsByNode: ReadonlyMap<string, { accepted: number; answered: number }>;
+  conflictingAnswers: number;
+  /** See `ClusterRun.unequalField`. */
+  unequalField?: string | undefined;
+  readonly eventCounts: Record<string, number>;
+  /** For each waiver, the number of runs in which it applied. */
+  readonly waivedRuns: Map<string, number>;
+}
+
+const stepsDefault = 200_000;
+const depthDefault = 300;
+const depthFractions = [0.2, 0.5, 1];
+const guidedShare = 0.7;
+const guidedDepthFraction = 0.15;
+/** The share of all events that goes to runs with long delays. */
+const delayedShare = 0.25;
+/** These runs have no slow links, so that the other nodes get far enough during a delay. */
+const delayedSpeeds = [1, 4];
+/** The share of a time budget that the probes may add to it. */
+const probeTimeShare = 0.1;
+
+export class Search {
+  readonly guidance: Guidance;
+  readonly totals: Totals;
+  /** What the probes found after a search that passed. */
+  probeGaps: readonly Gap[] = [];
+  /** Describes the first run that did not repeat. */
+  nondeterminism: string | undefined;
+  /** The events of saved schedules that were left out. */
+  inapplicableEvents = 0;
+  private readonly probes: Probes;
+  private readonly random: Random;
+  /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
+  private readonly delayedRandom: Random;
+  private delayedEvents = 0;
+
+  constructor(
+    private readonly setup: RunSetup,
+    private readonly options: SearchOptions,
+  ) {
+    this.random = new Random(options.seed ?? 1, options.shard?.index ?? 0);
+    this.delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
+    this.guidance = new Guidance(this.random);
+    this.probes = new Probes(setup);
+    this.totals = {
+      runs: 0,
+      events: 0,
+      healedRuns: 0,
+      histories: 0,
+      undecidedHistories: 0,
+      observations: 0,
+      answeredCalls: { write: 0, read: 0 },
+      checkedCalls: { write: 0, read: 0 },
+      readsByNode: new Map(
+        setup.nodes.description.nodes.map((node) => [node, { accepted: 0, answered: 0 }]),
+      ),
+      conflictingAnswers: 0,
+      eventCounts: Object.fromEntries(setup.network.choices.map(({ kind }) => [kind, 0])),
+      waivedRuns: new Map(),
+    };
+  }
+
+  /**
+   * Returns the first failed run. A failure that follows a waived one may only be its effect, so it
+   * is returned only if the budget ends without an independent failure.
+   */
+  async explore(): Promise<ClusterRun | undefined> {
+    const { totals, guidance } = this;
+    const { budgetMs = Infinity, shard, signal, onProgress } = this.options;
+    const { steps = budgetMs === Infinity ? stepsDefault : Infinity } = this.options;
+    const deadline = performance.now() + budgetMs;
+    const eventsMax = steps / (shard?.count ?? 1);
+    let suspect: ClusterRun | undefined;
+    while (totals.events < eventsMax && performance.now() < deadline && !signal.aborted) {
+      const isDelayed = this.delayedEvents < delayedShare * totals.events;
+      const run = await (isDelayed ? this.delayedRun() : this.randomRun());
+      if (run.finding !== undefined && run.waived.size === 0) return run;
+      if (run.finding !== undefined) suspect ??= run;
+      // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
+      if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
+        this.nondeterminism ??= await differenceOnRepeat(run);
+      onProgress?.(`${totals.runs} runs, ${totals.events} events, ${guidance.stateCount} states`);
+    }
+    // A probe compares two runs, which says nothing if they differ anyway.
+    if (suspect !== undefined || this.nondeterminism !== undefined) return suspect;
+    return this.probe(performance.now() + probeTimeShare * budgetMs);
+  }
+
+  /** Returns a run of the probes that failed. */
+  private async probe(deadline: number): Promise<ClusterRun | undefined> {
+    const { probes, options } = this;
+    const gaps = await probes.gaps(() => options.signal.aborted || performance.now() > deadline);
+    const failed = probes.failedRun && (await this.replayAll([probes.failedRun]));
+    if (failed === undefined) this.probeGaps = gaps;
+    return failed;
+  }
+
+  /** Returns the first failed run. */
+  async replayAll(
+    schedules: readonly Pick<SavedSchedule, 'seed' | 'decisions'>[],
+  ): Promise<ClusterRun | undefined> {
+    const { choiceById } = this.setup.network;
+    for (const schedule of schedules) {
+      const unknown = schedule.decisions.find(({ take }) => !choiceById.has(take));
+      if (unknown !== undefined)
+        throw new UsageError(
+          'schedule',
+          `this cluster has no event "${unknown.take}"`,
+          'Use the cluster with which the schedule was saved.',
+        );
+      const run = await replaySchedule(this.setup, schedule);
+      if (!run.isOver) this.inapplicableEvents += schedule.decisions.length - run.decisions.length;
+      await finishRun(run);
+      this.count(run);
+      if (run.finding !== undefined) return run;
+      this.nondeterminism ??= await differenceOnRepeat(run);
+    }
+    return undefined;
+  }
+
+  private async randomRun(): Promise<ClusterRun> {
+    const { random, guidance } = this;
+    const { depth = depthDefault } = this.options;
+    const prefix = random.fraction() < guidedShare ? guidance.pick() : undefined;
+    const seed = prefix?.seed ?? random.below(2 ** 31);
+    const mixSeed = prefix?.mixSeed ?? random.below(2 ** 31);
+    const run = new ClusterRun(this.setup, seed);
+    const lengths = new Map<number, number>();
+    run.onChange = (node, before) => {
+      const state = abstractState(node, before, run.views);
+      const { length } = run.decisions;
+      // What follows a waived failure is rare, but not worth repeating.
+      if (!lengths.has(state) && run.waived.size === 0 && length <= depth)
+        lengths.set(state, length);
+    };
+    await run.start();
+    await run.replay(prefix?.decisions ?? []);
+    const steps = Math.ceil(depth * (prefix ? guidedDepthFraction : random.pick(depthFractions)));
+    await run.follow(new SwarmScheduler(random, mixSeed, steps));
+    run.onChange = undefined;
+    guidance.record({ seed, mixSeed, decisions: run.decisions }, lengths);
+    await finishRun(run);
+    this.count(run);
+    return run;
+  }
+
+  private async delayedRun(): Promise<ClusterRun> {
+    const { delayedRandom: random } = this;
+    const { depth = depthDefault } = this.options;
+    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+    const swarm = new SwarmScheduler(random, random.below(2 ** 31), depth, delayedSpeeds);
+    const delays = new (random.pick([Pauses, Stalls]))(random, run);
+    await run.start();
+    await run.follow(swarm, (choices) => delays.allowed(choices));
+    await finishRun(run);
+    this.count(run);
+    this.delayedEvents += Math.max(1, run.decisions.length);
+    return run;
+  }
+
+  private count(run: ClusterRun): void {
+    const { decisions, isProgressJudged, historyCheck, waived } = run;
+    const { totals } = this;
+    const { choiceById } = this.setup.network;
+    totals.runs += 1;
+    // An empty run must also use up the budget.
+    totals.events += Math.max(1, decisions.length);
+    if (isProgressJudged) totals.healedRuns += 1;
+    if (historyCheck?.isDecided === true) totals.histories += 1;
+    if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;
+    totals.checkedCalls.write += historyCheck?.write ?? 0;
+    totals.checkedCalls.read += historyCheck?.read ?? 0;
+    for (const [id, { op, status }] of run.history.entries()) {
+      if (status === 'ok') totals.answeredCalls[op as keyof CallCounts] += 1;
+      if (op !== 'read') continue;
+      const reads = totals.readsByNode.get(run.servers[id]!)!;
+      reads.accepted += 1;
+      if (status !== 'info') reads.answered += 1;
+    }
+    totals.unequalField ??= run.unequalField;
+    this.probes.observe(run);
+    totals.observations += run.observations;
+    totals.conflictingAnswers += run.conflictingAnswers;
+    for (const { take } of decisions) totals.eventCounts[choiceById.get(take)!.kind]! += 1;
+    for (const name of waived) totals.waivedRuns.set(name, (totals.waivedRuns.get(name) ?? 0) + 1);
+  }
+}

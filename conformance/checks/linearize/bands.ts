@@ -1,0 +1,48 @@
+/**
+ * Reads the bands of a timeline, which are the intervals to highlight, such as faults and leader
+ * changes. The file has one JSON object per line, such as `{"from": 120, "to": 180, "label":
+ * "partition"}`, in the history's time unit.
+ */
+import { readFileSync } from 'node:fs';
+import type { Band } from './timeline/data.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+
+export function readBands(path: string): Band[] {
+  return readText(path)
+    .split('\n')
+    .flatMap((line, index): Band[] =>
+      line.trim() === '' ? [] : [parseBand(line, `${path}:${index + 1}`)],
+    );
+}
+
+function readText(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new UsageError(
+      'no-faults',
+      `${path} cannot be read: ${reason}`,
+      'Correct --faults.',
+      cause,
+    );
+  }
+}
+
+function parseBand(line: string, location: string): Band {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(line);
+  } catch {
+    parsed = undefined;
+  }
+  const { from, to, label } = (parsed ?? {}) as Record<string, unknown>;
+  if (typeof from === 'number' && typeof to === 'number' && typeof label === 'string') {
+    return { from, to, label };
+  }
+  throw new UsageError(
+    'no-faults',
+    `${location}: expected a fault`,
+    'Write {"from": 120, "to": 180, "label": "partition"}, one per line.',
+  );
+}

@@ -1,0 +1,229 @@
+/**
+ * Checks one history against any supported consistency model. Only the requested checker is loaded,
+ * so checking an easy history takes little longer than starting Node.
+ */
+import { FAIL, operationsOf, type Columns } from './columns.ts';
+import type { Consistency, IsolationLevel } from './consistency.ts';
+import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
+import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
+import { withOwnStep, type Machine, type Model, type Partition, type ValueSteps } from './model.ts';
+import { HistoryError } from '../../base/errors/historyError.ts';
+import { settledRows } from './search/timeOrder.ts';
+import { runYielding, type Coroutine } from './coroutine.ts';
+
+interface HistoryCheckOptions extends CheckOptions {
+  readonly signal?: AbortSignal;
+}
+
+/** Checks a history against any supported consistency model, loading its checker on demand. */
+export async function checkHistory(
+  columns: Columns,
+  model: Model,
+  consistency: Consistency,
+  { gaps: policy, ...options }: HistoryCheckOptions = {},
+): Promise<CheckedHistory> {
+  // Some checkers take a list of operations, which cannot say what the reader left out.
+  const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
+  const found = await runChecker(rows, withOwnStep(model), consistency, options);
+  const result = withGaps(found, readingGaps(columns));
+  return policy === undefined ? result : concluded(result, policy);
+}
+
+async function runChecker(
+  columns: Columns,
+  model: Model,
+  consistency: Consistency,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
+  const { init } = model;
+  switch (consistency.kind) {
+    case 'linearizable':
+      return checkLinearizability(columns, model, options);
+    case 'sequential': {
+      const { checkSequentialAsync } = await import('./weaker/sequential.ts');
+      return checkSequentialAsync(columns, model, options);
+    }
+    case 'causal': {
+      const { checkCausalYielding } = await import('./weaker/causal.ts');
+      const work = checkCausalYielding(operationsOf(columns), consistency.level, {
+        ...options,
+        init,
+      });
+      return runYielding(work, options.signal);
+    }
+    case 'session': {
+      const { checkSessions } = await import('./weaker/sessions.ts');
+      return checkSessions(operationsOf(columns), consistency.guarantees, init, options);
+    }
+    case 'staleness':
+      return checkBoundedStaleness(columns, consistency.bound, init, options);
+    case 'transactions':
+      return checkIsolation(
+        columns,
+        consistency.level,
+        model.name === 'transactions' ? init : null,
+        options,
+      );
+  }
+}
+
+async function checkIsolation(
+  columns: Columns,
+  level: IsolationLevel,
+  init: unknown,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
+  try {
+    return await checkByDependencies(columns, level, init, options);
+  } catch (error) {
+    const { RepeatedWrite } = await import('./transactions/transactionEdges.ts');
+    // Dependencies cannot be inferred if a value is written twice. Strict serializability can then
+    // still be checked as linearizability of the whole store, unless a read is eventually
+    // consistent.
+    const canSearch = level === 'strict-serializable' && !columns.eventual.includes(1);
+    if (!(error instanceof RepeatedWrite && canSearch)) throw error;
+    const { multiRegister } = await import('./models/multiRegister.ts');
+    return checkLinearizability(columns, multiRegister(init), { limitMs: 10_000, ...options });
+  }
+}
+
+async function checkByDependencies(
+  columns: Columns,
+  level: IsolationLevel,
+  init: unknown,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
+  const { checkTransactions } = await import('./transactions/transactions.ts');
+  const { verdict, operations, reason, operationsInvolved, anomalies, order, claims, gaps } =
+    checkTransactions(operationsOf(columns), level, { ...options, init });
+  const reasonField = reason === undefined ? {} : { reason };
+  const involvedField = operationsInvolved === undefined ? {} : { operationsInvolved };
+  const [first, ...otherAnomalies] = anomalies;
+  const anomalyField = first === undefined ? {} : { anomaly: first.anomaly };
+  const notes = otherAnomalies.map((each) => `also ${each.reason}`);
+  const orderField = options.order === true && order !== undefined ? { order } : {};
+  return {
+    verdict,
+    operations,
+    steps: 0,
+    ...reasonField,
+    ...involvedField,
+    ...anomalyField,
+    ...orderField,
+    notes,
+    claims,
+    gaps,
+  };
+}
+
+async function checkBoundedStaleness(
+  columns: Columns,
+  bound: number,
+  init: unknown,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
+  if (!columns.eventual.includes(1)) {
+    throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
+  }
+  const { findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
+  const eventualReadViolation = findInvalidEventualRead(columns, init);
+  const { checkStaleness, stalenessAccounting } = await import('./weaker/staleness.ts');
+  if (eventualReadViolation !== undefined) {
+    const result = { ...eventualReadViolation, operations: columns.count, steps: 0 };
+    const accounting = stalenessAccounting({ staleness: bound });
+    return runYielding(withFindings(result, columns, accounting, options), options.signal);
+  }
+  const history = operationsOf(columns);
+  const {
+    verdict,
+    reads,
+    staleReads,
+    worst: stalestRead,
+    broken: guaranteeViolations,
+    reason,
+    claims,
+    gaps,
+  } = checkStaleness(history, { staleness: bound, init });
+  const counts = { verdict, operations: history.length, steps: 0 };
+  const worstText = stalestRead === undefined ? '' : `, at most by ${stalestRead.staleness}`;
+  const notes = [
+    `${reads} eventual reads, ${staleReads} of them stale${worstText}`,
+    ...guaranteeViolations.map((each) => each.reason),
+  ];
+  const hasViolatingRead = verdict === 'violation' && stalestRead !== undefined;
+  return {
+    ...counts,
+    claims,
+    gaps,
+    notes,
+    ...(reason === undefined ? {} : { reason }),
+    ...(hasViolatingRead
+      ? { key: stalestRead.read.key, operationsInvolved: [stalestRead.read] }
+      : {}),
+  };
+}
+
+/**
+ * A history with up to this many operations is first checked in the order of its returns. If that
+ * order is illegal, the full check repeats the work, which is cheap at this size.
+ */
+const fastPathOperationsMax = 5000;
+
+/**
+ * Checks linearizability, with a fast path for the common case of a key-value store. Modules are
+ * imported only when needed, because loading them costs more than checking a short history.
+ */
+async function checkLinearizability(
+  history: Columns,
+  model: Model,
+  options: HistoryCheckOptions,
+): Promise<CheckedHistory> {
+  const { registers, partitionColumn, valueSteps } = model;
+  if (registers === undefined || partitionColumn === undefined || history.eventual.includes(1)) {
+    const { checkLinearizableAsync } = await import('./linearizability.ts');
+    return checkLinearizableAsync(history, model, options);
+  }
+  const columns = { ...history };
+  const account = (result: HistoryResult): Promise<CheckedHistory> =>
+    runYielding(
+      withFindings(result, columns, modelAccounting('linearizable', model), options),
+      options.signal,
+    );
+  const rowPartitions = partitionColumn(columns);
+  const operations = columns.count;
+  const areOperationsKnown = columns.names.every((name) => model.operations.includes(name));
+  if (
+    areOperationsKnown &&
+    operations <= fastPathOperationsMax &&
+    options.order !== true &&
+    valueSteps !== undefined
+  ) {
+    const isLegal = await runYielding(
+      isLegalInReturnOrder(columns, rowPartitions, valueSteps(columns)),
+      options.signal,
+    );
+    if (isLegal) return account({ verdict: 'ok', operations, steps: 0 });
+  }
+  const { allOn } = await import('./search/switches.ts');
+  const { decideHistory } = await import('./search/decideHistory.ts');
+  const { registerMachine } = await import('./models/kvMachine.ts');
+  const machineOf = (allColumns: Columns, partition: Partition): Coroutine<Machine> =>
+    registerMachine(allColumns, partition, registers);
+  const decideOptions = { ...options, switches: allOn, rowPartitions, machineOf };
+  const decision = await runYielding(decideHistory(columns, model, decideOptions), options.signal);
+  const { verdict, steps } = decision.outcome;
+  if (verdict === 'ok' && options.order !== true) return account({ verdict, operations, steps });
+  const { buildResult } = await import('./linearizability.ts');
+  return account(await runYielding(buildResult(columns, model, decision, options), options.signal));
+}
+
+/** Returns true if the operations of every key are legal in the order of their returns. */
+function* isLegalInReturnOrder(
+  columns: Columns,
+  rowPartitions: Int32Array,
+  steps: ValueSteps,
+): Coroutine<boolean> {
+  // A row is settled if the operations on its key are legal in this order.
+  const isRowSettled = yield* settledRows(columns, rowPartitions, steps);
+  return isRowSettled.every((isSettled, at) => isSettled === 1 || columns.status[at] === FAIL);
+}

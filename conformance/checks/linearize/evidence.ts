@@ -1,0 +1,418 @@
+/**
+ * Accounts for every operation of a history, to find what a check of it established. The claims are
+ * the history and each kind of operation in it.
+ *
+ * An observation is a completed operation whose result the model could have rejected. Only
+ * observations are evidence for the history. A write is evidence for its own kind if an observation
+ * of its key can follow it. So `put(k, 1)` and a `get(k)` that timed out establish nothing, although
+ * they are linearizable.
+ */
+import { conclude, type Verdict } from '../../base/verdict/conclude.ts';
+import { gap, type Claim, type Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { statusNames, type Columns } from './columns.ts';
+import { yieldMask, type Coroutine } from './coroutine.ts';
+import { showValue } from './interner.ts';
+import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
+import { MixedTypes } from './mixedTypes.ts';
+import type { Model, ResultUse } from './model.ts';
+import { probedUse } from './models/resultProbe.ts';
+import { wholeResult } from './models/resultUse.ts';
+import { ignoredFieldsOf, type Operation } from '../../project/binding/operation.ts';
+import { printable } from '../../base/text/printable.ts';
+
+/** What a check of a history established, and what it did not. */
+export interface HistoryFindings {
+  /** The history, and each kind of operation in it. */
+  readonly claims: readonly Claim[];
+  readonly gaps: readonly Gap[];
+}
+
+/** The option of every history checker that lets gaps decide its verdict. */
+export interface GapOptions {
+  /**
+   * With a policy, even `{}`, the verdict is `unknown` if no result was compared or the policy
+   * refuses a gap. Without one, the verdict only says whether the history is consistent.
+   */
+  readonly gaps?: GapPolicy | undefined;
+}
+
+/** How a checker treats the operations of a history. */
+export interface Accounting {
+  /** The name of the consistency model. */
+  readonly consistency: string;
+  readonly bounds?: string | undefined;
+  readonly useOf: (operation: Operation) => ResultUse;
+  /** Whether operations on different keys are independent. */
+  readonly isKeyed: boolean;
+  readonly usesRealTime: boolean;
+  readonly usesProcesses: boolean;
+  /** Whether an eventual read may return any value that was written. */
+  readonly excusesEventualReads?: boolean;
+  /** The gaps that only the checker knows. */
+  readonly gaps?: readonly Gap[];
+}
+
+export function modelAccounting(
+  consistency: 'linearizable' | 'sequential',
+  model: Model,
+): Accounting {
+  return {
+    consistency,
+    bounds: `the model ${printable(model.name)}`,
+    useOf: (operation) => model.resultUse?.(operation) ?? probedUse(model, operation),
+    isKeyed: model.resultUse !== undefined && model.partition !== undefined,
+    usesRealTime: consistency === 'linearizable',
+    usesProcesses: consistency === 'sequential',
+    excusesEventualReads: true,
+  };
+}
+
+type Decided = Pick<HistoryResult, 'verdict' | 'reason' | 'spent'>;
+
+const subject = 'history';
+
+/** Adds claims and gaps to the result of a checker. */
+export function* withFindings<Result extends Decided>(
+  result: Result,
+  history: readonly Operation[] | Columns,
+  accounting: Accounting,
+  { gaps: policy }: GapOptions,
+): Coroutine<Result & HistoryFindings> {
+  const ledger = new Ledger(accounting);
+  yield* ledger.read(history);
+  const claims = ledger.claims(result.verdict === 'violation' ? firstLine(result) : undefined);
+  const gaps = [
+    ...(result.verdict === 'unknown' ? [limitGap(result)] : []),
+    ...(result.verdict === 'ok' ? ledger.missingEvidence() : []),
+    ...ledger.narrowings(),
+    ...readingGaps('table' in history ? history : { unread: ignoredFieldsOf(history) }),
+    ...(accounting.gaps ?? []),
+  ].map(attributed);
+  const found = { ...result, claims, gaps };
+  return policy === undefined ? found : concluded(found, policy);
+}
+
+/** The parts of the input that did not become part of the history. */
+export function readingGaps({
+  unread = [],
+  torn,
+  unclosedAt,
+  skippedLines = [],
+}: Partial<Columns>): Gap[] {
+  const gaps = unread.map((name) =>
+    gap('ignored-field', `the field ${showValue(name)} is not read`, { name }),
+  );
+  if (torn !== undefined) {
+    const text = `line ${torn} is truncated and was skipped; pending operations have an unknown outcome`;
+    gaps.push(gap('truncated-history', text, { accepted: 'requested with --recover' }));
+  }
+  if (unclosedAt !== undefined)
+    gaps.push(
+      gap('truncated-history', `the list of operations is still open in line ${unclosedAt}`),
+    );
+  if (skippedLines.length > 0) {
+    const text = `a record with a result was skipped, first in line ${skippedLines[0]}`;
+    gaps.push(gap('ignored-record', text, { count: skippedLines.length }));
+  }
+  return gaps;
+}
+
+/**
+ * The gaps that show a fault in how operations are recorded. The others may be due to chance if the
+ * history is only one of many short ones.
+ */
+export function recordingGaps({ gaps }: HistoryFindings): Gap[] {
+  return gaps.filter(({ id }) => id === 'ignored-result' || id === 'ignored-field');
+}
+
+/** The number of results that could have shown the history to be inconsistent. */
+export function comparedResults({ claims }: HistoryFindings): number {
+  return claims.find(({ kind }) => kind === 'history')?.evidence ?? 0;
+}
+
+/** Adds gaps to a result that no policy has concluded yet. */
+export function withGaps<Result extends HistoryFindings>(
+  result: Result,
+  gaps: readonly Gap[],
+): Result {
+  return { ...result, gaps: [...result.gaps, ...gaps.map(attributed)] };
+}
+
+/** Names and values come from the history, so they must not control a terminal. */
+function attributed(found: Gap): Gap {
+  const name = found.name === undefined ? {} : { name: printable(found.name) };
+  return { ...found, ...name, subject, text: printable(found.text) };
+}
+
+const firstLine = ({ reason = 'the history is not consistent' }: Decided): string =>
+  printable(reason);
+
+/** The result of a check that reached a limit before it could account for any operation. */
+export function unfinishedResult(
+  consistency: string,
+  stopped: Pick<HistoryResult, 'operations' | 'reason' | 'spent'>,
+): CheckedHistory {
+  const result = { verdict: 'unknown', steps: 0, ...stopped } as const;
+  const claim = { kind: 'history', name: consistency, subject, evidence: 0 } as const;
+  return { ...result, claims: [{ ...claim, scope: 'exhaustive' }], gaps: [limitGap(result)] };
+}
+
+/** The result of a check that found a violation, and was stopped while it explained it. */
+export function unexplainedResult(consistency: string, result: HistoryResult): CheckedHistory {
+  const claim = { kind: 'history', name: consistency, subject, evidence: 1 } as const;
+  const claims = [{ ...claim, scope: 'exhaustive', violation: firstLine(result) } as const];
+  return { ...result, claims, gaps: [] };
+}
+
+function limitGap({ reason = 'the check did not finish', spent }: Decided): Gap {
+  if (spent === undefined) {
+    const next = 'Check a shorter history, or one in which each value is written once.';
+    return gap('unfinished', printable(reason), { subject, next });
+  }
+  const limits = { time: '--limit', steps: 'maxSteps', memory: "Node's --max-old-space-size" };
+  const next = `Raise ${limits[spent]}, or check a history with fewer concurrent operations.`;
+  return gap('unfinished', printable(reason), { subject, next });
+}
+
+/** Lets the findings decide the verdict. If a gap prevents a pass, it becomes the reason. */
+export function concluded<Result extends Decided & HistoryFindings>(
+  result: Result,
+  policy: GapPolicy,
+): Result {
+  const { verdict, gaps } = conclude(result, policy);
+  const reason = verdict === 'ok' ? {} : { reason: result.reason ?? gaps[0]?.text };
+  return { ...result, verdict: historyVerdictOf(verdict), gaps, ...reason };
+}
+
+export function historyVerdictOf(verdict: Verdict): HistoryVerdict {
+  return verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
+}
+
+/** The counts for the operations of one name. */
+interface Tally {
+  calls: number;
+  completed: number;
+  evidence: number;
+  /** How often each part of a result was ignored, and why. */
+  readonly ignored: Map<string, { count: number; readonly cause: ResultUse['cause'] }>;
+}
+
+const readOperations = new Set(['get', 'read', 'dequeue', 'pop']);
+const writeOperations = new Set(['put', 'write', 'enqueue', 'push']);
+const ignoredPartsMax = 20;
+/** A test may make this many calls at once. If more all overlap, the timestamps are suspect. */
+const concurrentCallsMax = 8;
+
+class Ledger {
+  readonly #accounting: Accounting;
+  readonly #tallies = new Map<string, Tally>();
+  /** For each key, the time at which its last observation ended. */
+  readonly #observedUntil = new Map<unknown, number>();
+  readonly #lastCallByProcess = new Map<unknown, number>();
+  readonly #types = new MixedTypes();
+  #count = 0;
+  #observations = 0;
+  #eventualReads = 0;
+  #hasEventualWrite = false;
+  /** The calls made at the same time as the previous call of their process. */
+  #simultaneousCalls = 0;
+  #completed = 0;
+  #lastCallTime = -Infinity;
+  #firstReturnTime = Infinity;
+  /** The completed writes, as long as they all have `#onlyValue`. Otherwise -1. */
+  #equalWrites = 0;
+  #onlyValue: unknown = null;
+
+  constructor(accounting: Accounting) {
+    this.#accounting = accounting;
+  }
+
+  *read(history: readonly Operation[] | Columns): Coroutine<void> {
+    const at = 'table' in history ? rowReader(history) : (row: number) => history[row]!;
+    this.#count = 'table' in history ? history.count : history.length;
+    const writes: number[] = [];
+    const unansweredReads: Operation[] = [];
+    const readsWithValue: Operation[] = [];
+    for (let row = 0; row < this.#count; row += 1) {
+      if ((row & yieldMask) === yieldMask) yield;
+      const operation = at(row);
+      const { op, status, value = null, result = null } = operation;
+      if (this.#add(operation)) writes.push(row);
+      if (status !== 'ok' && result !== null && readOperations.has(op))
+        unansweredReads.push(operation);
+      if (status === 'ok' && result === null && Boolean(value) && readOperations.has(op))
+        readsWithValue.push(operation);
+    }
+    for (const [index, row] of writes.entries()) {
+      if ((index & yieldMask) === yieldMask) yield;
+      const operation = at(row);
+      const until = this.#observedUntil.get(this.#keyOf(operation));
+      const isObserved =
+        until !== undefined && (until >= operation.invoke || !this.#accounting.usesRealTime);
+      if (isObserved) this.#tallyOf(operation.op).evidence += 1;
+    }
+    if (unansweredReads.length + readsWithValue.length === 0) return;
+    // A failed read often carries an error message. A written value shows that it was answered.
+    const written = new Set(writes.map((row) => at(row).value));
+    for (const { op, status, result } of unansweredReads) {
+      if (written.has(result)) this.#ignore(op, `result with the status ${status}`);
+    }
+    for (const { op, value } of readsWithValue) {
+      if (written.has(value)) this.#ignore(op, 'result in the field "value"');
+    }
+  }
+
+  /** Returns true for a write, whose evidence depends on the other operations. */
+  #add(operation: Operation): boolean {
+    const { op, process, invoke, status } = operation;
+    const tally = this.#tallyOf(op);
+    tally.calls += 1;
+    if (this.#lastCallByProcess.get(process) === invoke) this.#simultaneousCalls += 1;
+    this.#lastCallByProcess.set(process, invoke);
+    if (status === 'fail' || status === 'info') return false;
+    const end = operation.return ?? Infinity;
+    tally.completed += 1;
+    this.#completed += 1;
+    this.#lastCallTime = Math.max(this.#lastCallTime, invoke);
+    this.#firstReturnTime = Math.min(this.#firstReturnTime, end);
+    if (this.#equalWrites >= 0 && !readOperations.has(op)) this.#noteWrite(operation);
+    this.#types.note(operation.value);
+    this.#types.note(operation.result);
+    const { role, ignored, cause } = this.#accounting.useOf(operation);
+    if (ignored !== undefined) for (const part of ignored) this.#ignore(op, part, cause);
+    if (operation.eventual === true) {
+      this.#eventualReads += 1;
+      this.#hasEventualWrite ||= role === 'write';
+    }
+    if (role !== 'observation') return role === 'write';
+    this.#observations += 1;
+    tally.evidence += 1;
+    const key = this.#keyOf(operation);
+    this.#observedUntil.set(key, Math.max(end, this.#observedUntil.get(key) ?? end));
+    return false;
+  }
+
+  #noteWrite({ op, value = null }: Operation): void {
+    if (this.#equalWrites === 0) this.#onlyValue = value;
+    const isEqual = writeOperations.has(op) && value === this.#onlyValue;
+    this.#equalWrites = isEqual ? this.#equalWrites + 1 : -1;
+  }
+
+  /** Structured keys count as one, because equal ones need not be identical. */
+  #keyOf({ key = null }: Operation): unknown {
+    return this.#accounting.isKeyed && typeof key !== 'object' ? key : null;
+  }
+
+  #tallyOf(op: string): Tally {
+    let tally = this.#tallies.get(op);
+    if (tally === undefined) {
+      tally = { calls: 0, completed: 0, evidence: 0, ignored: new Map() };
+      this.#tallies.set(op, tally);
+    }
+    return tally;
+  }
+
+  #ignore(op: string, part: string, cause?: ResultUse['cause']): void {
+    const { ignored } = this.#tallyOf(op);
+    const known = ignored.get(part);
+    if (known !== undefined) known.count += 1;
+    else if (ignored.size < ignoredPartsMax) ignored.set(part, { count: 1, cause });
+  }
+
+  claims(violation: string | undefined): Claim[] {
+    const { consistency, bounds } = this.#accounting;
+    const common = { subject, scope: 'exhaustive', ...(bounds && { bounds }) } as const;
+    const claims: Claim[] = [
+      {
+        kind: 'history',
+        name: consistency,
+        evidence: this.#observations,
+        ...common,
+        ...(violation && { violation }),
+      },
+    ];
+    for (const [op, { evidence }] of this.#tallies)
+      claims.push({ kind: 'operation', name: printable(String(op)), evidence, ...common });
+    return claims;
+  }
+
+  missingEvidence(): Gap[] {
+    const tallies = [...this.#tallies];
+    if (this.#observations === 0) {
+      const counts = tallies.map(([op, each]) => `${each.completed} of ${each.calls} ${op}`);
+      const detail =
+        counts.length === 0 ? 'the history is empty' : `completed calls: ${counts.join(', ')}`;
+      const next = 'Record a run in which reads complete, with results that the model compares.';
+      const name = this.#accounting.consistency;
+      return [gap('unchecked-history', `no result was compared (${detail})`, { name, next })];
+    }
+    return tallies.flatMap(([name, { calls, completed, evidence, ignored }]) => {
+      if (evidence > 0 || ignored.size > 0) return [];
+      if (completed === 0) {
+        const text = `no ${name} completed: ${calls} failed or went unanswered`;
+        return gap('unchecked-operation', text, { name });
+      }
+      const text = `no ${name} has a result that is compared, or is followed by a read of its key`;
+      const next = 'Read each key after it is written, and record keys with one type.';
+      return gap('unchecked-operation', text, { name, next });
+    });
+  }
+
+  /** The ways in which the check was weaker than the history suggests. */
+  narrowings(): Gap[] {
+    const { consistency, usesRealTime, usesProcesses, excusesEventualReads } = this.#accounting;
+    const gaps: Gap[] = [];
+    for (const [name, { ignored }] of this.#tallies) {
+      for (const [part, { count, cause }] of ignored) {
+        const what = part.startsWith(wholeResult) ? part : `${wholeResult}'s field ${part}`;
+        const text = `${name} has a ${what} that is not compared${cause ? `: ${cause.text}` : ''}`;
+        gaps.push(gap('ignored-result', text, { name, count, ...(cause && { next: cause.next }) }));
+      }
+    }
+    if (this.#observations === 0) return gaps;
+    if (this.#equalWrites > (this.#onlyValue === null ? 0 : 1))
+      gaps.push(gap('constant-values', `every write has the value ${showValue(this.#onlyValue)}`));
+    const mixed = this.#types.example();
+    if (mixed !== undefined)
+      gaps.push(
+        gap('mixed-types', `the values ${mixed} and "${mixed}" both occur, and are not equal`),
+      );
+    if (excusesEventualReads === true && this.#eventualReads > 0) {
+      const text = `an operation marked "eventual" need not be ${consistency}`;
+      const isExplicit = this.#eventualReads < this.#observations && !this.#hasEventualWrite;
+      const accepted = isExplicit ? { accepted: 'marked "eventual" in the history' } : {};
+      gaps.push(gap('eventual-reads', text, { count: this.#eventualReads, ...accepted }));
+    }
+    const doAllOverlap = this.#lastCallTime <= this.#firstReturnTime;
+    if (usesRealTime && doAllOverlap && this.#completed > concurrentCallsMax)
+      gaps.push(gap('no-real-time-order', 'no operation ends before another begins'));
+    else if (usesRealTime && this.#simultaneousCalls > 0) {
+      const text = 'a process makes two calls at the same time, so they count as concurrent';
+      gaps.push(gap('no-real-time-order', text, { count: this.#simultaneousCalls }));
+    }
+    if (usesProcesses && this.#count > 1 && this.#lastCallByProcess.size === this.#count)
+      gaps.push(gap('no-process-order', 'no process has more than one operation'));
+    return gaps;
+  }
+}
+
+/** Like `operationAt`, but fast enough to call for each of millions of rows. */
+function rowReader(columns: Columns): (row: number) => Operation {
+  const { table, names } = columns;
+  return (row) => {
+    const op = names[columns.op[row]!]!;
+    const value = table.value(columns.value[row]!);
+    return {
+      process: table.value(columns.process[row]!) as Operation['process'],
+      op,
+      key: table.value(columns.key[row]!),
+      value: op === 'cas' ? [value, table.value(columns.to[row]!)] : value,
+      result: table.value(columns.result[row]!),
+      invoke: columns.invoke[row]!,
+      return: columns.end[row]!,
+      status: statusNames[columns.status[row]!]!,
+      eventual: columns.eventual[row] === 1,
+    };
+  };
+}

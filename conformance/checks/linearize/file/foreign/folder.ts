@@ -1,0 +1,39 @@
+/**
+ * Reads a history from the directory of a test run. Jepsen and Maelstrom store it in one file.
+ * etcd's robustness tests write one `client-N/operations.json` per client, and these are read
+ * together.
+ */
+import { createReadStream, existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Columns } from '../../columns.ts';
+import { readHistoryFile, readInto } from '../historyFile.ts';
+import { LineReader } from '../lineReader.ts';
+import type { ReadOptions } from '../lineReader.ts';
+import { HistoryError } from '../../../../base/errors/historyError.ts';
+
+export async function readFolder(
+  path: string,
+  options: ReadOptions & { readonly name: string },
+): Promise<Columns> {
+  const { name } = options;
+  const historyFile = ['history.edn', 'history.txt'].find((file) => existsSync(join(path, file)));
+  if (historyFile !== undefined) {
+    return readHistoryFile(join(path, historyFile), { ...options, name: `${name}/${historyFile}` });
+  }
+  const clients = readdirSync(path)
+    .filter((each) => /^client-\d+$/.test(each))
+    .map((each) => `${each}/operations.json`)
+    .filter((each) => existsSync(join(path, each)));
+  if (clients.length === 0) {
+    throw new HistoryError(
+      `${name}: no history found in this directory: pass the files explicitly`,
+    );
+  }
+  const reader = new LineReader(options);
+  for (const client of clients) {
+    reader.startFile(`${name}/${client}`);
+    const bytes = createReadStream(join(path, client));
+    await readInto(reader, bytes, { ...options, name: `${name}/${client}` });
+  }
+  return reader.columns();
+}

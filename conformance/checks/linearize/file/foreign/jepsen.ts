@@ -1,0 +1,298 @@
+/**
+ * The adapter for the events of Jepsen, Knossos, Elle and Maelstrom: `{type, process, f, value}`,
+ * where the type is invoke, ok, fail or info (unknown outcome), and `f` is the operation name. As
+ * in Jepsen's own checkers, only the order of events matters, so their positions serve as
+ * timestamps. The nemesis, Jepsen's fault injector, is not a client, and its events are skipped.
+ */
+import type { FormatDefaults } from '../../columns.ts';
+import { HistoryError } from '../../../../base/errors/historyError.ts';
+import { jepsenLogLine } from '../detectFormat.ts';
+import { sameValue } from '../../interner.ts';
+import { completionResult, valueReturningOps, HistoryFileError } from '../lineReader.ts';
+import type { Adapter, Fields } from './adapter.ts';
+import { EdnReader } from './edn.ts';
+import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
+import { canonicalOperation } from './fieldNames.ts';
+import { textLines } from './textLines.ts';
+import { RequiredFieldTracker } from './adapter.ts';
+
+interface PendingCall {
+  readonly key: unknown;
+  readonly value: unknown;
+  readonly isKeyed: boolean;
+}
+
+interface Call {
+  readonly op: string;
+  readonly key: unknown;
+  readonly value: unknown;
+  readonly isKeyed: boolean;
+}
+
+const eventTypes = ['invoke', 'ok', 'fail', 'info'];
+
+/** The fields that are read, and Jepsen's own annotations, which no checker needs. */
+const knownFields = new Set([
+  ...'type f key value result output index process client thread worker'.split(' '),
+  ...'time error exception node'.split(' '),
+]);
+
+/** Recognizes a Jepsen event. Elle's own histories omit `f`, and some histories omit `process`. */
+export function isJepsen(record: Fields): boolean {
+  if ('f' in record) return 'type' in record;
+  return eventTypes.includes(eventTypeOf(record)) && 'value' in record && !('op' in record);
+}
+
+/** Returns the event type, ignoring case and punctuation such as a keyword's colon. */
+function eventTypeOf({ type }: Fields): string {
+  const word = typeof type === 'string' ? type.toLowerCase().replace(/[^a-z]/g, '') : '';
+  return word === 'unknown' ? 'info' : word;
+}
+
+export class JepsenAdapter implements Adapter {
+  readonly #pending = new Map<unknown, PendingCall>();
+  /** The time of each process's latest event. */
+  readonly #lastEventTimes = new Map<unknown, number>();
+  #time = -1;
+  readonly #processNamer = new ProcessNamer();
+  /**
+   * Whether the latest call had a `[key value]` tuple. A completion such as `[1 2]` does not by
+   * itself show whether 1 is a key.
+   */
+  #isKeyed = false;
+  readonly #requiredFields = new RequiredFieldTracker();
+  readonly ignoredFields = new Set<string>();
+  formatDefaults: FormatDefaults | undefined;
+
+  finish(): void {
+    this.#requiredFields.checkAllPresent();
+  }
+
+  convert(event: Fields): readonly Fields[] {
+    const { index, f, key } = event;
+    const type = eventTypeOf(event);
+    const value = type === 'ok' ? completionValue(event) : event['value'];
+    if (!eventTypes.includes(type)) {
+      const found = JSON.stringify(event['type']) ?? 'nothing';
+      throw new HistoryError(`field "type": expected ${eventTypes.join(', ')}, found ${found}`);
+    }
+    const processField = event['process'] ?? event['client'] ?? event['thread'] ?? event['worker'];
+    const process = stripColon(processField ?? this.#processNamer.nameOf(type, event));
+    const isIndexIncreasing = Number.isSafeInteger(index) && (index as number) > this.#time;
+    this.#time = isIndexIncreasing ? (index as number) : this.#time + 1;
+    if (process === 'nemesis') return [];
+    for (const field in event) if (!knownFields.has(field)) this.ignoredFields.add(field);
+    const time = this.#time;
+    const keyField = key === undefined ? {} : { key };
+    if (type === 'invoke') {
+      const { isKeyed, ...call } = callOf(stripColon(f), value, keyField);
+      this.#requiredFields.noteCall(call.op, 'value' in event);
+      this.#isKeyed = isKeyed;
+      this.#pending.set(process, { ...call, isKeyed });
+      this.#lastEventTimes.set(process, time);
+      return [{ type, process, ...call, time }];
+    }
+    const pending = this.#pending.get(process);
+    this.#pending.delete(process);
+    const completion = { type: 'return', process, status: type, time };
+    if (type === 'ok')
+      this.#requiredFields.noteResult(
+        canonicalOperation(String(stripColon(f))),
+        value !== undefined,
+      );
+    // Stores written in Go, including Porcupine's example, return the empty string for an unwritten
+    // key.
+    if (key !== undefined && value === '' && type === 'ok') this.formatDefaults ??= { init: '' };
+    if (pending !== undefined) {
+      this.#lastEventTimes.set(process, time);
+      return [
+        type === 'ok' ? { ...completion, result: resultOf(event, value, pending) } : completion,
+      ];
+    }
+    // Only the completion was recorded. The call may have started at any time after the process's
+    // previous event.
+    const invokeTime = (this.#lastEventTimes.get(process) ?? -1) + 0.5;
+    this.#lastEventTimes.set(process, time);
+    const { isKeyed, ...call } = callOf(stripColon(f), value, keyField, this.#isKeyed);
+    const invocation = { type: 'invoke', process, ...call, time: invokeTime };
+    const result = resultOf(event, value, { ...call, isKeyed });
+    return [invocation, type === 'ok' ? { ...completion, result } : completion];
+  }
+}
+
+/**
+ * Returns the value of a completion. Jepsen puts a read's result in `value`, but other programs use
+ * `result` or `output`.
+ */
+function completionValue(event: Fields): unknown {
+  const { f, value, result, output } = event;
+  if (!valueReturningOps.includes(canonicalOperation(String(stripColon(f))))) return value;
+  const candidates = [value, result, output].filter((each) => each !== undefined);
+  return candidates.find((each) => each !== null) ?? candidates[0];
+}
+
+/** Removes the leading colon that a keyword keeps when EDN is converted to JSON. */
+function stripColon(word: unknown): unknown {
+  return typeof word === 'string' && word.startsWith(':') ? word.slice(1) : word;
+}
+
+/**
+ * Assigns process names to events that have none, as in short examples. A completion is matched
+ * with the oldest pending call that has the same function and value, or else the same function.
+ */
+class ProcessNamer {
+  readonly #pending: { readonly name: string; readonly signatures: readonly string[] }[] = [];
+
+  nameOf(type: string, event: Fields): string {
+    const { f = null, value = null } = event;
+    const signatures = [JSON.stringify([f, value]), JSON.stringify([f])];
+    if (type === 'invoke') {
+      // Consecutive calls reuse a process name, and overlapping calls get different ones.
+      const namesInUse = this.#pending.map(({ name }) => name);
+      let number = 1;
+      while (namesInUse.includes(`#${number}`)) number += 1;
+      const name = `#${number}`;
+      this.#pending.push({ name, signatures });
+      return name;
+    }
+    const matchIndexes = signatures.map((signature) =>
+      this.#pending.findIndex((call) => call.signatures.includes(signature)),
+    );
+    const at = matchIndexes.find((index) => index !== -1) ?? 0;
+    return this.#pending.splice(at, 1)[0]?.name ?? '#1';
+  }
+}
+
+function callOf(
+  f: unknown,
+  value: unknown,
+  keyField: { readonly key?: unknown },
+  mayBeKeyed = true,
+): Call {
+  if (f === 'txn' || isTransaction(value)) {
+    const microOperations = Array.isArray(value) ? value.map(toInvokedMicroOperation) : value;
+    return { op: 'txn', key: null, value: microOperations, isKeyed: false };
+  }
+  if (typeof f !== 'string') throw new HistoryError('field "f": expected the operation name');
+  const isKeyed = mayBeKeyed && !('key' in keyField) && isKeyValueTuple(f, value);
+  const [key, bareValue] = isKeyed ? splitTuple(value as unknown[]) : [keyField.key ?? null, value];
+  return {
+    op: canonicalOperation(f),
+    key,
+    value: isTransfer(bareValue) ? withStringAccounts(bareValue) : bareValue,
+    isKeyed,
+  };
+}
+
+/**
+ * Recognizes the tuples with which jepsen.independent stores many keys in one history. Each value
+ * is `[key value]`. For a cas it is `[key [from to]]`, or sometimes `[key from to]`.
+ */
+function isKeyValueTuple(f: string, value: unknown): boolean {
+  if (!Array.isArray(value)) return false;
+  if (f === 'cas') return value.length === 3 || (value.length === 2 && Array.isArray(value[1]));
+  return value.length === 2;
+}
+
+function splitTuple([key, ...bareValue]: readonly unknown[]): [key: unknown, value: unknown] {
+  return [key, bareValue.length === 1 ? bareValue[0] : bareValue];
+}
+
+/** A transaction is a list of micro-operations, each of the form `[kind key value]`. */
+const microOperationKinds = ['r', 'w', 'append'];
+
+/**
+ * Normalizes the kind of a micro-operation: Knossos writes `read` and `write`, and Elle `r` and
+ * `w`.
+ */
+function microOperationKind(word: unknown): unknown {
+  const name = stripColon(word);
+  return name === 'read' ? 'r' : name === 'write' ? 'w' : name;
+}
+
+function isTransaction(value: unknown): value is unknown[][] {
+  if (!Array.isArray(value) || value.length === 0) return false;
+  return value.every(
+    (microOperation) =>
+      Array.isArray(microOperation) &&
+      microOperationKinds.includes(microOperationKind(microOperation[0]) as string),
+  );
+}
+
+function toInvokedMicroOperation(microOperation: unknown): unknown {
+  if (!Array.isArray(microOperation)) return microOperation;
+  const [kind, key, value = null] = microOperation as unknown[];
+  const name = microOperationKind(kind);
+  return [name, key, name === 'r' ? null : value];
+}
+
+function resultOf(event: Fields, value: unknown, pending: PendingCall): unknown {
+  const f = stripColon(event['f']);
+  if (f === 'txn' || isTransaction(value)) {
+    const microOperations = Array.isArray(value) ? (value as unknown[][]) : [];
+    return microOperations.flatMap(([kind, , observed = null]) =>
+      microOperationKind(kind) === 'r' ? [observed] : [],
+    );
+  }
+  const op = canonicalOperation(String(f));
+  const isRead = valueReturningOps.includes(op);
+  const separateResult = event['result'] ?? event['output'] ?? null;
+  if (!isRead && separateResult !== null) return separateResult;
+  // A completion may omit the key of its call, as the last read of a set sometimes does.
+  const repeatsKey =
+    pending.isKeyed &&
+    Array.isArray(value) &&
+    value.length === 2 &&
+    sameValue(value[0], pending.key);
+  const observed = repeatsKey ? (value as unknown[])[1] : value;
+  const isArgument = !isRead && isTransfer(observed);
+  return completionResult(op, isArgument ? withStringAccounts(observed) : observed, pending.value);
+}
+
+interface Transfer {
+  readonly from: unknown;
+  readonly to: unknown;
+}
+
+function isTransfer(value: unknown): value is Transfer {
+  return typeof value === 'object' && value !== null && 'from' in value && 'amount' in value;
+}
+
+/**
+ * Converts account numbers to strings, because the balances that reads return are keyed by strings.
+ */
+function withStringAccounts(transfer: Transfer): Transfer {
+  return { ...transfer, from: String(transfer.from), to: String(transfer.to) };
+}
+
+/**
+ * Reads the lines in which Jepsen logs a history (`jepsen.util - 3 :invoke :write 4`), in
+ * history.txt or a run's log, and skips other lines. A run's log repeats some operations without
+ * the logger's prefix when it prints the checker's result. To skip those, the first matching line
+ * decides whether operations have a prefix, and lines of the other form are ignored.
+ */
+export async function* readJepsenLog(
+  source: TextSource,
+  { name }: ForeignSource,
+): AsyncIterable<SourceRecord> {
+  let hasBareLines: boolean | undefined;
+  for await (const { text, line } of textLines(source)) {
+    const match = jepsenLogLine.exec(text.trimEnd());
+    if (match === null) continue;
+    const hasNoPrefix = text.slice(0, match.index).trim() === '';
+    hasBareLines ??= hasNoPrefix;
+    if (hasBareLines === hasNoPrefix) yield parseLogLine(match, line, name);
+  }
+}
+
+function parseLogLine(match: RegExpExecArray, line: number, name: string): SourceRecord {
+  const [, process = '', type, f, rest = ''] = match;
+  try {
+    // Any text after the value is the reason for a failure, and is ignored.
+    const value = new EdnReader(rest).next() ?? null;
+    const processField = process === ':nemesis' ? 'nemesis' : Number(process);
+    return { record: { type, process: processField, f, value }, line };
+  } catch (cause) {
+    throw new HistoryFileError(name, line, `invalid EDN: ${(cause as Error).message}`, cause);
+  }
+}

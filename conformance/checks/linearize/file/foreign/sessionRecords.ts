@@ -1,0 +1,156 @@
+/**
+ * Reads transactions grouped by session, as isolation checkers store them: the
+ * `w(key,value,session,txn)` lines of Plume, PolySI and others, and dbcop's JSON. These formats
+ * have no timestamps, only the order within each session, so positions in a session serve as
+ * timestamps.
+ */
+import { withExactNumbers } from '../../../../base/text/exactJson.ts';
+import { sessionLine } from '../detectFormat.ts';
+import { HistoryFileError } from '../lineReader.ts';
+import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
+import { textLines } from './textLines.ts';
+
+type MicroOperation = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
+
+interface Transaction {
+  readonly session: unknown;
+  readonly microOperations: MicroOperation[];
+  readonly isCommitted: boolean;
+  readonly line: number;
+}
+
+/** The transaction ID that marks an aborted transaction. */
+const abortedId = '-1';
+
+export async function* readSessionLines(
+  source: TextSource,
+  { name, recover, reader }: ForeignSource,
+): AsyncIterable<SourceRecord> {
+  const transactions = new Map<string, Transaction>();
+  let invalidLine: number | undefined;
+  for await (const { text, line } of textLines(source)) {
+    if (text.trim() === '') continue;
+    if (invalidLine !== undefined) failInvalidLine(name, invalidLine);
+    const match = sessionLine.exec(text.trim());
+    if (match === null) {
+      if (!recover) failInvalidLine(name, line);
+      invalidLine = line;
+      reader.noteTruncated(line);
+      continue;
+    }
+    const [, kind, key = '', value = '', session = '', txn = ''] = match;
+    const id = txn === abortedId ? `line ${line}` : `${session} ${txn}`;
+    const isCommitted = txn !== abortedId;
+    const transaction = transactions.get(id) ?? {
+      session: parseExactNumber(session),
+      microOperations: [],
+      isCommitted,
+      line,
+    };
+    transaction.microOperations.push([
+      kind as 'r' | 'w',
+      parseExactNumber(key),
+      parseExactNumber(value),
+    ]);
+    transactions.set(id, transaction);
+  }
+  yield* toSourceRecords(normalizeInitialValues([...transactions.values()]));
+}
+
+function failInvalidLine(name: string, line: number): never {
+  const problem = 'expected a read or a write as r(key,value,session,transaction)';
+  throw new HistoryFileError(name, line, problem);
+}
+
+function parseExactNumber(number: string): unknown {
+  return JSON.parse(withExactNumbers(number).text);
+}
+
+/**
+ * Replaces 0 with null, the initial value, for every key to which no transaction writes 0. If the
+ * first transaction writes only zeros, it merely initializes the store and is dropped.
+ */
+function normalizeInitialValues(allTransactions: readonly Transaction[]): readonly Transaction[] {
+  const [first, ...others] = allTransactions;
+  const isInitializer =
+    first?.microOperations.every(([kind, , value]) => kind === 'w' && value === 0) === true;
+  const transactions = isInitializer && others.length > 0 ? others : allTransactions;
+  const keysWrittenWithZero = new Set<unknown>();
+  for (const { microOperations } of transactions) {
+    for (const [kind, key, value] of microOperations)
+      if (kind === 'w' && value === 0) keysWrittenWithZero.add(key);
+  }
+  return transactions.map((transaction) => ({
+    ...transaction,
+    microOperations: transaction.microOperations.map(([kind, key, value]): MicroOperation => {
+      return [kind, key, value === 0 && !keysWrittenWithZero.has(key) ? null : value];
+    }),
+  }));
+}
+
+export async function* readSessionJson(
+  source: TextSource,
+  { name }: ForeignSource,
+): AsyncIterable<SourceRecord> {
+  let jsonText = '';
+  for await (const chunk of source) jsonText += chunk;
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(withExactNumbers(jsonText).text);
+  } catch (cause) {
+    throw new HistoryFileError(name, 1, `invalid JSON: ${(cause as Error).message}`, cause);
+  }
+  const sessions = (
+    Array.isArray(parsed) ? parsed : (parsed as { data: unknown }).data
+  ) as DbcopTransaction[][];
+  yield* toSourceRecords(
+    sessions.flatMap((session, at) => {
+      return session.map(({ events, committed = true }) => {
+        const microOperations = events.map((event) => parseMicroOperation(event, name));
+        return { session: at + 1, microOperations, isCommitted: committed, line: 1 };
+      });
+    }),
+  );
+}
+
+interface DbcopTransaction {
+  readonly events: readonly unknown[];
+  readonly committed?: boolean;
+}
+
+interface DbcopAccess {
+  readonly variable: unknown;
+  readonly version: unknown;
+}
+
+/**
+ * Parses an event, which is `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` in older
+ * files.
+ */
+function parseMicroOperation(event: unknown, name: string): MicroOperation {
+  if (Array.isArray(event) && (event[0] === 'r' || event[0] === 'w'))
+    return event as unknown as MicroOperation;
+  const { Read, Write } = event as { readonly Read?: DbcopAccess; readonly Write?: DbcopAccess };
+  if (Read !== undefined) return ['r', Read.variable, Read.version];
+  if (Write !== undefined) return ['w', Write.variable, Write.version];
+  const found = JSON.stringify(event);
+  throw new HistoryFileError(name, 1, `expected a read or a write, found ${found}`);
+}
+
+/** Converts transactions to Bisim's format, using their positions in each session as timestamps. */
+function* toSourceRecords(transactions: readonly Transaction[]): Iterable<SourceRecord> {
+  const nextTimes = new Map<unknown, number>();
+  for (const { session, microOperations, isCommitted, line } of transactions) {
+    const invoke = nextTimes.get(session) ?? 0;
+    nextTimes.set(session, invoke + 2);
+    const value = microOperations.map(([kind, key, operand]) => [
+      kind,
+      key,
+      kind === 'r' ? null : operand,
+    ]);
+    const result = microOperations.flatMap(([kind, , operand]) => (kind === 'r' ? [operand] : []));
+    const status = isCommitted ? 'ok' : 'fail';
+    const times = { invoke, return: invoke + 1, status };
+    yield { record: { process: session, op: 'txn', key: null, value, result, ...times }, line };
+  }
+}

@@ -1,0 +1,216 @@
+/**
+ * Streams a history file into the columnar form that the checkers use. Bisim's own format is JSON
+ * Lines, with either one operation per line or separate invoke and return events. The adapters in
+ * foreign/ handle other formats. Every error gives the file and line.
+ *
+ * A partly read file is never checked: any unreadable line is an error. The exception is a
+ * truncated last line, which a killed recorder may leave behind, and which the `recover` option
+ * skips.
+ */
+import { isUtf8 } from 'node:buffer';
+import { createReadStream, statSync } from 'node:fs';
+import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
+import { readHead } from '../../../base/io/readHead.ts';
+import type { Columns } from '../columns.ts';
+import { HistoryError } from '../../../base/errors/historyError.ts';
+import { HistoryFileError, LineReader, InvalidLineError, type ReadOptions } from './lineReader.ts';
+
+/** The maximum length of a line. A report could not display a larger value anyway. */
+const lineBytesMax = 64 * 1024 * 1024;
+
+const newline = 10;
+const openBrace = 123;
+
+/**
+ * Reads a complete history from a byte stream.
+ * @throws {@link HistoryError} if the input is malformed.
+ */
+export async function readHistory(
+  source: AsyncIterable<Uint8Array>,
+  options: ReadOptions = {},
+): Promise<Columns> {
+  try {
+    return await readAnyFormat(source, options);
+  } catch (cause) {
+    if (!(cause instanceof InvalidLineError)) throw cause;
+    const { explainLine } = await import('./historySchema.ts');
+    const { file, line, kind, parsed } = cause;
+    throw new HistoryFileError(file, line, explainLine(kind, parsed), cause);
+  }
+}
+
+/** The number of bytes from which the format is detected. It exceeds any header or log line. */
+const headBytes = 1 << 16;
+
+async function readAnyFormat(
+  source: AsyncIterable<Uint8Array>,
+  options: ReadOptions,
+): Promise<Columns> {
+  const reader = new LineReader(options);
+  await readInto(reader, source, options);
+  return reader.columns();
+}
+
+/** Reads one file into `reader`. A history may span several files. */
+export async function readInto(
+  reader: LineReader,
+  source: AsyncIterable<Uint8Array>,
+  { name = 'history', recover = false, history }: ReadOptions,
+): Promise<void> {
+  let { head, stream } = await peek(source, headBytes);
+  while (!isPlainJsonLines(head)) {
+    const { unpack } = await import('../../../base/io/unpack.ts');
+    const decoded = unpack(stream, head, name);
+    if (decoded === undefined) break;
+    ({ head, stream } = await peek(decoded, headBytes));
+  }
+  if (!nativeLineStart.test(head.toString('latin1', 0, 200))) {
+    const { detectFormat } = await import('./detectFormat.ts');
+    const format = detectFormat(stripByteOrderMark(head).toString('utf8'));
+    if (format !== 'lines') {
+      const { readForeign } = await import('./foreign/foreignHistory.ts');
+      const selection = history === undefined ? {} : { history };
+      return readForeign(stream, format, { name, recover, reader, ...selection });
+    }
+  }
+  checkSingleHistory(history, name);
+  return readLines(reader, stream);
+}
+
+/** Throws if a history other than the first is requested from a format that holds only one. */
+export function checkSingleHistory(history: number | undefined, name: string): void {
+  if (history !== undefined && history > 1)
+    throw new HistoryError(`${name}: the file contains one history`);
+}
+
+/** The usual start of a line in Bisim's format. A match skips format detection. */
+const nativeLineStart =
+  /^\s*\{"(?:process":[^,]*,"op"|type":"(?:invoke|return)","process":[^,]*,"op")/;
+
+/**
+ * A quick test for uncompressed UTF-8 JSON Lines. UTF-16 has a zero byte after the brace, and no
+ * compressed format starts with a brace.
+ */
+function isPlainJsonLines(head: Buffer): boolean {
+  return head.length < 2 || (head[0] === openBrace && head[1] !== 0 && head.includes(newline));
+}
+
+async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Promise<void> {
+  const lines = new LineBlockSplitter();
+  let isFirst = true;
+  for await (const chunk of source) {
+    for (const completeLines of lines.split(chunk)) {
+      feedLines(reader, isFirst ? stripByteOrderMark(completeLines) : completeLines);
+      isFirst = false;
+    }
+    if (lines.rest.length > lineBytesMax) reader.failTooLong(lineBytesMax);
+  }
+  const rest = isFirst ? stripByteOrderMark(lines.rest) : lines.rest;
+  if (rest.length > 0) reader.addLastLine(isUtf8(rest) ? rest.toString('utf8') : rest);
+}
+
+function feedLines(reader: LineReader, completeLines: Buffer): void {
+  if (isUtf8(completeLines)) {
+    for (const line of completeLines.toString('utf8', 0, completeLines.length - 1).split('\n'))
+      reader.line(line);
+    return;
+  }
+  for (const line of linesOfBlock(completeLines)) {
+    if (!isUtf8(line)) reader.failNotUtf8();
+    reader.line(line.toString('utf8'));
+  }
+}
+
+/** Removes the byte order mark with which some editors start a file. */
+function stripByteOrderMark(bytes: Buffer): Buffer {
+  return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
+}
+
+const chunkBytes = 1 << 20;
+
+/**
+ * Reads the first chunk synchronously, because creating a stream costs more than checking a short
+ * file. The rest is streamed, so that other tasks can run between chunks.
+ */
+async function* readChunks(path: string): AsyncIterable<Uint8Array> {
+  const firstChunk = readFirstChunk(path);
+  if (firstChunk !== undefined) yield firstChunk;
+  if (firstChunk !== undefined && firstChunk.length < chunkBytes) return;
+  const startOption = firstChunk === undefined ? {} : { start: firstChunk.length };
+  yield* createReadStream(path, { ...startOption, highWaterMark: chunkBytes });
+}
+
+/**
+ * Reads the first chunk of a regular, non-empty file. Returns undefined otherwise, because a pipe
+ * may block and can be read only once.
+ */
+function readFirstChunk(path: string): Buffer | undefined {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true || stats.size === 0) return undefined;
+  return readHead(path, Math.min(stats.size, chunkBytes));
+}
+
+/**
+ * Reads a history file, detecting its format. `path` may also be `-` for standard input, the
+ * directory of a test run, or `split.json#2` for the second history in a file.
+ * @throws {@link HistoryError} if the input is unreadable or malformed.
+ */
+export async function readHistoryFile(path: string, options: ReadOptions = {}): Promise<Columns> {
+  const namedOptions = { name: path, ...options };
+  try {
+    if (path === '-') return await readHistory(process.stdin, namedOptions);
+    if (!path.includes('#')) return await readHistory(readChunks(path), namedOptions);
+    const { parseHistoryPath } = await import('./multipleHistories.ts');
+    const { file, ...selection } = parseHistoryPath(path);
+    return await readHistory(readChunks(file), { ...namedOptions, ...selection });
+  } catch (cause) {
+    if (cause instanceof HistoryError) throw cause;
+    if ((cause as NodeJS.ErrnoException).code === 'EISDIR') {
+      const { readFolder } = await import('./foreign/folder.ts');
+      return readFolder(path, namedOptions);
+    }
+    const message = cause instanceof Error ? cause.message : String(cause);
+    throw new HistoryError(`${namedOptions.name}: cannot be read: ${message}`, { cause });
+  }
+}
+
+interface PeekedStream {
+  /** The first bytes of the stream: at least the requested number, unless the stream is shorter. */
+  readonly head: Buffer;
+  /** The whole stream, including the first bytes. */
+  readonly stream: AsyncIterable<Buffer>;
+}
+
+/** Reads the start of a stream without consuming it, so that its format can be detected. */
+async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<PeekedStream> {
+  const iterator = source[Symbol.asyncIterator]();
+  const buffered: Buffer[] = [];
+  let size = 0;
+  let hasEnded = false;
+  while (size < bytes && !hasEnded) {
+    const step = await iterator.next();
+    if (step.done === true) hasEnded = true;
+    else {
+      buffered.push(bufferOf(step.value));
+      size += step.value.length;
+    }
+  }
+  async function* replayStream(): AsyncIterable<Buffer> {
+    try {
+      yield* buffered;
+      while (!hasEnded) {
+        const step = await iterator.next();
+        if (step.done === true) return;
+        yield bufferOf(step.value);
+      }
+    } finally {
+      await iterator.return?.();
+    }
+  }
+  const [first = Buffer.alloc(0)] = buffered;
+  return { head: buffered.length > 1 ? Buffer.concat(buffered) : first, stream: replayStream() };
+}
+
+function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}

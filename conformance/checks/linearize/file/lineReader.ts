@@ -1,0 +1,555 @@
+/**
+ * Parses the lines of a history file into columns, with one row per operation. A file has either
+ * one operation per line, or separate invoke and return events. The status `info` means that the
+ * outcome is unknown.
+ *
+ * Each line's shape is validated by hand, because at 100,000 lines a schema costs more than the
+ * consistency check itself. The schema is used only to explain an invalid line.
+ */
+import { withExactNumbers } from '../../../base/text/exactJson.ts';
+import { shareClass } from '../../../base/errors/sharedClass.ts';
+import { ColumnBuilder, INFO, type Columns, type FormatDefaults } from '../columns.ts';
+import type { Model, Shape } from '../model.ts';
+import { sameValue } from '../interner.ts';
+import { HeapLimit } from '../../../base/limits/heapLimit.ts';
+import { toModelOperation } from '../models/bigInts.ts';
+import { convertCasResults } from '../models/flags.ts';
+import { HistoryError } from '../../../base/errors/historyError.ts';
+import {
+  operationFields,
+  type Operation,
+  type ProcessName,
+  type Status,
+} from '../../../project/binding/operation.ts';
+import { sortByTime } from '../search/partition.ts';
+import { TimestampParser } from './timestampParser.ts';
+
+/** Options for reading a history. */
+export interface ReadOptions {
+  /** The file name shown in errors. */
+  readonly name?: string;
+  /**
+   * If set, operations that this model does not support or that lack a required field are errors.
+   */
+  readonly model?: Model;
+  /** Skips a truncated last line; pending operations get an unknown outcome. Default: false. */
+  readonly recover?: boolean;
+  /** The one-based index of the history to read, if the file contains several. */
+  readonly history?: number;
+}
+
+/** An error at a specific line of a history file. */
+export class HistoryFileError extends HistoryError {
+  readonly file: string;
+  readonly line: number;
+
+  constructor(file: string, line: number, message: string, cause?: unknown) {
+    super(`${file}:${line}: ${message}`, { cause });
+    this.file = file;
+    this.line = line;
+  }
+}
+shareClass(HistoryFileError, 'HistoryFileError');
+
+/** Whether this is a problem in the input that does not name its line yet. */
+export function lacksLocation(cause: unknown): cause is HistoryError {
+  const isFinal = cause instanceof HistoryFileError || cause instanceof HeapLimit;
+  return cause instanceof HistoryError && !isFinal;
+}
+
+interface EventLine {
+  readonly type: 'invoke' | 'return';
+  readonly process: ProcessName;
+  readonly op: string;
+  readonly status: Status;
+  readonly key?: unknown;
+  readonly value?: unknown;
+  readonly eventual?: boolean;
+  readonly result?: unknown;
+  readonly time?: number;
+  readonly position?: number;
+  readonly token?: string;
+}
+
+/**
+ * Thrown for a line of the wrong shape. The caller then loads the schema, which is slow, to produce
+ * a detailed message.
+ */
+export class InvalidLineError extends HistoryFileError {
+  readonly kind: 'operation' | 'event';
+  readonly parsed: unknown;
+
+  constructor(file: string, line: number, kind: 'operation' | 'event', parsed: unknown) {
+    super(file, line, `not a history ${kind}`);
+    this.kind = kind;
+    this.parsed = parsed;
+  }
+}
+
+const eventFields = new Set(
+  'process op key value result status token position eventual type time'.split(' '),
+);
+const ignoredFieldsMax = 100;
+const casResultError = 'field "result": expected true or false, as the operation is cas';
+
+export class LineReader {
+  #file: string;
+  readonly #options: ReadOptions;
+  readonly #builder = new ColumnBuilder();
+  #lineFormat: 'operations' | 'events' | undefined;
+  #lineNumber = 0;
+  /** The line on which each row's operation starts. */
+  #lineByRow: Int32Array = new Int32Array(1024);
+  /**
+   * Rows that merge several lines with the same idempotency token. Such retries may overlap other
+   * calls.
+   */
+  readonly #retriedRows = new Set<number>();
+  /** Whether events have timestamps. The first event decides. */
+  #hasTimestamps: boolean | undefined;
+  /** Whether records are in another tool's format, in which a `cas` need not return a boolean. */
+  #isForeign = false;
+  #truncatedLine: number | undefined;
+  #unclosedLine: number | undefined;
+  readonly #skippedLines: number[] = [];
+  /** The pending operation of each process, in a file of events. */
+  readonly #pending = new Map<ProcessName, { readonly row: number; time: number }>();
+  /** The time of the latest call that has a response. */
+  #lastAnsweredCall = -Infinity;
+  readonly #timestampParser = new TimestampParser();
+  /**
+   * Maps an operation name and a field, as in "get key", to the first line that omits the field.
+   */
+  readonly #missingFields = new Map<string, number>();
+  readonly #ignoredFields = new Set<string>();
+  #formatDefaults: FormatDefaults | undefined;
+
+  constructor(options: ReadOptions) {
+    this.#file = options.name ?? 'history';
+    this.#options = options;
+  }
+
+  /** Continues with another file of the same history. */
+  startFile(file: string): void {
+    this.#file = file;
+    this.#lineNumber = 0;
+  }
+
+  line(text: string): void {
+    this.#lineNumber += 1;
+    if (text === '' || (text.charCodeAt(0) <= 32 && text.trim() === '')) return;
+    const { text: exactText, lost: inexactNumber } = withExactNumbers(text);
+    if (inexactNumber !== undefined)
+      this.#fail(`${inexactNumber} cannot be represented exactly: write it as a string`);
+    let parsed: unknown;
+    try {
+      parsed = JSON.parse(exactText);
+    } catch (cause) {
+      const message = (cause as Error).message;
+      this.#fail(`each line must be one JSON value: ${message}`, cause);
+    }
+    this.#addWithTimes(parsed);
+  }
+
+  /** Adds a record that an adapter has converted from another format. */
+  record(record: unknown, line: number): void {
+    this.#lineNumber = line;
+    this.#isForeign = true;
+    this.#addWithTimes(record);
+  }
+
+  /** Stores the defaults that the source format implies. */
+  setFormatDefaults(formatDefaults: FormatDefaults): void {
+    this.#formatDefaults = formatDefaults;
+  }
+
+  /**
+   * Records an ignored field for the report, because it may be a misspelling of a field that
+   * matters.
+   */
+  noteIgnoredField(field: string): void {
+    if (this.#ignoredFields.size < ignoredFieldsMax) this.#ignoredFields.add(field);
+  }
+
+  /** Records that a truncated last record was skipped, as the option `recover` allows. */
+  noteTruncated(line: number): void {
+    this.#truncatedLine = line;
+  }
+
+  noteUnclosedList(line: number): void {
+    this.#unclosedLine = line;
+  }
+
+  noteSkippedResult(line: number): void {
+    this.#skippedLines.push(line);
+  }
+
+  #noteUnknownFields(record: object, known: ReadonlySet<string>): void {
+    for (const field in record) if (!known.has(field)) this.noteIgnoredField(field);
+  }
+
+  /** Converts a record's timestamps to numbers if necessary, and adds the record. */
+  #addWithTimes(parsed: unknown): void {
+    if (this.#timestampParser.origin !== undefined || hasNonNumericTime(parsed))
+      this.#normalizeTimes(parsed);
+    this.#addRecord(parsed);
+  }
+
+  failNotUtf8(): never {
+    this.#lineNumber += 1;
+    return this.#fail('not UTF-8 text: different bytes would be read as the same value');
+  }
+
+  /**
+   * Handles a last line that has no newline, which is either complete or truncated. It is passed as
+   * bytes if it is not valid UTF-8.
+   */
+  addLastLine(text: string | Uint8Array): void {
+    if (typeof text === 'string' && (text.trim() === '' || isJson(text))) {
+      this.line(text);
+      return;
+    }
+    this.#lineNumber += 1;
+    if (this.#options.recover !== true) {
+      this.#fail('the last line is truncated; use --recover to skip it');
+    }
+    this.#truncatedLine = this.#lineNumber;
+  }
+
+  failTooLong(limit: number): never {
+    this.#lineNumber += 1;
+    return this.#fail(`the line is longer than ${limit} bytes`);
+  }
+
+  /**
+   * Returns the whole history. In a file of events, operations that are still pending have the
+   * status `info`.
+   */
+  columns(): Columns {
+    const columns = this.#builder.columns();
+    const line = this.#lineByRow.subarray(0, columns.count);
+    this.#checkProcessOrder(columns, line);
+    const refuse = (row: number): never => {
+      throw new HistoryFileError(this.#file, line[row]!, casResultError);
+    };
+    if (this.#isForeign && convertCasResults(columns, refuse))
+      this.noteIgnoredField('result of cas');
+    const { origin, hasMixedZones } = this.#timestampParser;
+    const unansweredLines = [...this.#pending.values()]
+      .filter(({ row, time }) => time < this.#lastAnsweredCall && columns.status[row] === INFO)
+      .map(({ row }) => line[row]!);
+    return {
+      ...columns,
+      line,
+      absent: this.#missingFields,
+      ...(this.#ignoredFields.size === 0 ? {} : { unread: [...this.#ignoredFields] }),
+      ...(this.#formatDefaults === undefined ? {} : { suggested: this.#formatDefaults }),
+      ...(this.#truncatedLine === undefined ? {} : { torn: this.#truncatedLine }),
+      ...(this.#unclosedLine === undefined ? {} : { unclosedAt: this.#unclosedLine }),
+      ...(this.#skippedLines.length === 0 ? {} : { skippedLines: this.#skippedLines }),
+      ...(origin === undefined ? {} : { origin }),
+      ...(unansweredLines.length === 0 ? {} : { unansweredLines }),
+      ...(hasMixedZones && { hasMixedZones }),
+    };
+  }
+
+  #normalizeTimes(parsed: unknown): void {
+    if (typeof parsed !== 'object' || parsed === null) return;
+    const previousOrigin = this.#timestampParser.origin;
+    const firstTime = this.#builder.firstTime;
+    const outOfRange = this.#timestampParser.normalize(
+      parsed as Record<string, unknown>,
+      firstTime,
+    );
+    const { origin } = this.#timestampParser;
+    if (previousOrigin === undefined && origin !== undefined && firstTime !== undefined) {
+      this.#builder.shiftTimes(Number(origin));
+      this.#lastAnsweredCall -= Number(origin);
+      for (const pending of this.#pending.values()) pending.time -= Number(origin);
+    }
+    if (outOfRange === undefined) return;
+    this.#fail(
+      `${outOfRange} is more than 2^53 away from the first timestamp: use a coarser time unit`,
+    );
+  }
+
+  #addRecord(parsed: unknown): void {
+    const isEvent = typeof parsed === 'object' && parsed !== null && 'type' in parsed;
+    const lineFormat = isEvent ? 'events' : 'operations';
+    this.#lineFormat ??= lineFormat;
+    if (this.#lineFormat !== lineFormat)
+      this.#fail(`a line of ${lineFormat} in a file of ${this.#lineFormat}`);
+    try {
+      if (isEvent) this.#addEvent(parsed);
+      else this.#addOperation(parsed);
+    } catch (cause) {
+      if (!lacksLocation(cause)) throw cause;
+      this.#fail(cause.message.replace(/^operation \d+: /, ''), cause);
+    }
+  }
+
+  #addOperation(parsed: unknown): void {
+    if (!isOperation(parsed, this.#isForeign)) this.#failInvalidLine('operation', parsed);
+    this.#noteUnknownFields(parsed, operationFields);
+    this.#checkFields(parsed.op, parsed, parsed.status === 'ok');
+    this.#checkShape(parsed);
+    this.#recordLine(this.#builder.add(parsed));
+  }
+
+  #addEvent(rawEvent: object): void {
+    const parsed = this.#normalizeCompletion(rawEvent as Record<string, unknown>);
+    if (!isEventLine(parsed)) this.#failInvalidLine('event', parsed);
+    this.#noteUnknownFields(parsed, eventFields);
+    const { process, time = this.#lineNumber } = parsed;
+    this.#hasTimestamps ??= parsed.time !== undefined;
+    if (this.#hasTimestamps !== (parsed.time !== undefined)) {
+      const earlierEventsText = this.#hasTimestamps ? 'have one' : 'have none';
+      this.#fail(
+        `field "time": expected on all events or on none; the earlier events ${earlierEventsText}`,
+      );
+    }
+    if (parsed.type === 'invoke') {
+      this.#addInvocation(parsed, time);
+      return;
+    }
+    const pending = this.#pending.get(process);
+    if (pending === undefined)
+      this.#fail(`process ${process} returns, but has no pending operation`);
+    const { row } = pending;
+    if (time < pending.time) this.#fail(`returns at ${time}, before its invoke`);
+    this.#pending.delete(process);
+    this.#lastAnsweredCall = Math.max(this.#lastAnsweredCall, pending.time);
+    const op = this.#builder.nameOf(row);
+    if (parsed.status === 'ok') {
+      this.#checkFields(op, 'result' in parsed ? fieldsWithResult : fieldsWithoutResult, true);
+      if (op === 'cas' && !isCasResult(parsed.result, this.#isForeign)) this.#fail(casResultError);
+    }
+    if (this.#options.model?.refuses !== undefined) {
+      const { status, result } = parsed;
+      this.#checkShape({ op, status, value: this.#builder.valueOf(row), result });
+    }
+    if (parsed.position !== undefined) this.#builder.setPosition(row, parsed.position);
+    if (parsed.status !== 'info')
+      this.#builder.finishAttempt(row, parsed.status, time, parsed.result);
+  }
+
+  /**
+   * Converts a Jepsen-style completion to a return event. Such an event has its status in `type`,
+   * and a read's result in `value`.
+   */
+  #normalizeCompletion(event: Record<string, unknown>): object {
+    const { type: status, value = null, ...rest } = event;
+    if (status !== 'ok' && status !== 'fail' && status !== 'info') return event;
+    this.#isForeign = true;
+    const pending = this.#pending.get(event['process'] as string | number);
+    const op = pending === undefined ? '' : this.#builder.nameOf(pending.row);
+    const result = completionResult(op, value, pending && this.#builder.valueOf(pending.row));
+    return { result, ...rest, type: 'return', status };
+  }
+
+  #addInvocation(parsed: EventLine, time: number): void {
+    const { process } = parsed;
+    this.#checkFields(parsed.op, parsed, false);
+    const pendingCall = this.#pending.get(process);
+    if (pendingCall !== undefined) {
+      this.#fail(
+        `process ${process} has an operation pending since line ${this.#lineByRow[pendingCall.row]}; ` +
+          'a restarted process needs a new name',
+      );
+    }
+    const operation = pendingOperation(parsed, time);
+    this.#checkShape(operation);
+    const row = this.#builder.add(operation);
+    this.#recordLine(row);
+    this.#pending.set(process, { row, time });
+  }
+
+  /** Checks that the model supports the operation, and that the required fields are present. */
+  #checkFields(op: string, parsed: object, isCompleted: boolean): void {
+    this.#noteMissingFields(op, parsed, isCompleted);
+    const { model } = this.#options;
+    if (model === undefined) return;
+    if (!model.operations.includes(op)) {
+      const supportedOperations = model.operations.join(', ');
+      this.#fail(
+        `operation "${op}" is unknown to the model ${model.name}, which has ${supportedOperations}`,
+      );
+    }
+    for (const field of model.requires?.(op) ?? []) {
+      if (field in parsed || (field === 'result' && !isCompleted)) continue;
+      this.#fail(`field "${field}": expected with ${op}, found nothing`);
+    }
+  }
+
+  /**
+   * Records missing fields. They are checked after all lines are read, once it is known which model
+   * applies and whether the history has keys.
+   */
+  #noteMissingFields(op: string, parsed: object, isCompleted: boolean): void {
+    for (const field of ['key', 'value', 'result']) {
+      if (field in parsed || (field === 'result' && !isCompleted)) continue;
+      const fieldKey = `${op} ${field}`;
+      if (!this.#missingFields.has(fieldKey)) this.#missingFields.set(fieldKey, this.#lineNumber);
+    }
+  }
+
+  /**
+   * Checks that the operation's value and result have the shape that the model expects. The model's
+   * validator, `refuses`, returns an error message if they do not.
+   */
+  #checkShape(operation: Shape): void {
+    const problem = this.#options.model?.refuses?.(toModelOperation(operation));
+    if (problem !== undefined) this.#fail(problem);
+  }
+
+  #recordLine(row: number): void {
+    if (row === this.#lineByRow.length) {
+      const grown = new Int32Array(2 * row);
+      grown.set(this.#lineByRow);
+      this.#lineByRow = grown;
+    }
+    if (this.#lineByRow[row] === 0) this.#lineByRow[row] = this.#lineNumber;
+    else this.#retriedRows.add(row);
+  }
+
+  /** Checks that each process runs one operation at a time, and that no call is recorded twice. */
+  #checkProcessOrder(columns: Columns, lineByRow: Int32Array): void {
+    const order = new Int32Array(columns.count);
+    for (let row = 0; row < order.length; row += 1) order[row] = row;
+    sortByTime(order, columns.invoke);
+    const lastRowByProcess = new Map<number, number>();
+    for (const row of order) {
+      const process = columns.process[row] as number;
+      const previousRow = lastRowByProcess.get(process);
+      lastRowByProcess.set(process, row);
+      if (
+        previousRow === undefined ||
+        this.#retriedRows.has(row) ||
+        this.#retriedRows.has(previousRow)
+      )
+        continue;
+      const name = String(columns.table.value(process));
+      const invokeTime = columns.invoke[row] as number;
+      this.#lineNumber = lineByRow[row] as number;
+      if (
+        columns.invoke[previousRow] === invokeTime &&
+        columns.op[previousRow] === columns.op[row]
+      ) {
+        this.#fail(
+          `duplicate: process ${name} calls at ${invokeTime} on line ${lineByRow[previousRow]} too`,
+        );
+      }
+      const end = columns.end[previousRow] as number;
+      if (end !== Infinity && end > invokeTime) {
+        this.#fail(
+          `process ${name} calls at ${invokeTime} while its operation of line ${lineByRow[previousRow]} ` +
+            `is pending until ${end}`,
+        );
+      }
+    }
+  }
+
+  #failInvalidLine(kind: 'operation' | 'event', parsed: unknown): never {
+    throw new InvalidLineError(this.#file, this.#lineNumber, kind, parsed);
+  }
+
+  #fail(message: string, cause?: unknown): never {
+    throw new HistoryFileError(this.#file, this.#lineNumber, message, cause);
+  }
+}
+
+/** The operations whose result is a value that they observed. */
+export const valueReturningOps: readonly string[] = [
+  'get',
+  'read',
+  'dequeue',
+  'pop',
+  'size',
+  'empty',
+];
+
+/**
+ * The result in the `value` of a Jepsen-style completion. That of a write repeats its argument,
+ * which is not a result, and a `cas` that completes has swapped unless it says otherwise.
+ */
+export function completionResult(op: string, value: unknown, argument: unknown): unknown {
+  if (valueReturningOps.includes(op)) return value;
+  if (op === 'cas')
+    return value === null || value === undefined || Array.isArray(value) ? true : value;
+  return sameValue(value, argument) ? null : value;
+}
+
+/**
+ * Placeholders that show which fields a completed operation has, without and with a result. Its key
+ * and value were checked at the call.
+ */
+const fieldsWithoutResult = { key: null, value: null };
+const fieldsWithResult = { ...fieldsWithoutResult, result: null };
+
+/**
+ * Builds a pending operation. The fields are listed explicitly, because spreading objects of
+ * varying shapes is slow.
+ */
+function pendingOperation(event: EventLine, time: number): Operation {
+  const { process, op, key, value, token, eventual } = event;
+  const operation = { process, op, key, value, result: null, invoke: time, return: null };
+  const pending: Operation = { ...operation, status: 'info' };
+  if (token === undefined && eventual === undefined) return pending;
+  return { ...pending, ...(token && { token }), ...(eventual && { eventual }) };
+}
+
+/** Returns true if a timestamp is a date, or a number with more digits than a double can hold. */
+function hasNonNumericTime(parsed: unknown): boolean {
+  const { invoke, time, return: end } = (parsed ?? {}) as Partial<Record<string, unknown>>;
+  return isNonNumeric(invoke) || isNonNumeric(time) || isNonNumeric(end);
+}
+
+const isNonNumeric = (time: unknown): boolean =>
+  typeof time === 'string' || (typeof time === 'object' && time !== null);
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function isOperation(parsed: unknown, isForeign: boolean): parsed is Operation {
+  const fields = parsed as Record<string, unknown> | null;
+  if (typeof fields !== 'object' || fields === null || typeof fields['op'] !== 'string')
+    return false;
+  if (typeof fields['process'] !== 'string' && typeof fields['process'] !== 'number') return false;
+  if (!Number.isFinite(fields['invoke'])) return false;
+  const { status, return: end } = fields;
+  if (status === 'info' ? end !== null && end !== undefined : !Number.isFinite(end)) {
+    return false;
+  }
+  if (status !== 'ok' && status !== 'fail' && status !== 'info') return false;
+  if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
+  if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;
+  if (fields['position'] !== undefined && !Number.isSafeInteger(fields['position'])) return false;
+  return fields['op'] !== 'cas' || isCas(fields, isForeign);
+}
+
+function isCas(fields: Record<string, unknown>, isForeign: boolean): boolean {
+  if (!Array.isArray(fields['value']) || fields['value'].length !== 2) return false;
+  return fields['status'] !== 'ok' || isCasResult(fields['result'], isForeign);
+}
+
+function isCasResult(result: unknown, isForeign: boolean): boolean {
+  return typeof result === 'boolean' || (isForeign && result !== null && result !== undefined);
+}
+
+function isEventLine(parsed: unknown): parsed is EventLine {
+  const fields = parsed as Record<string, unknown>;
+  if (typeof fields['process'] !== 'string' && typeof fields['process'] !== 'number') return false;
+  if (fields['time'] !== undefined && !Number.isFinite(fields['time'])) return false;
+  if (fields['position'] !== undefined && !Number.isSafeInteger(fields['position'])) return false;
+  if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
+  if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;
+  if (fields['type'] === 'invoke') return typeof fields['op'] === 'string';
+  const { type, status } = fields;
+  return type === 'return' && (status === 'ok' || status === 'fail' || status === 'info');
+}

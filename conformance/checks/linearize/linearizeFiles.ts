@@ -1,0 +1,571 @@
+/**
+ * The implementation of `bisim linearize`: reads history files and gives each a verdict. The worst
+ * verdict decides the exit code. This module prints nothing, and returns text and JSON to the
+ * caller.
+ */
+import { conclude } from '../../base/verdict/conclude.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import { failedInputGap, gap, withSubject, type Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { assumptionGaps } from './assumptions.ts';
+import { checkHistory } from './checkHistory.ts';
+import {
+  dependsOnRealTime,
+  dependsOnProcesses,
+  consistencyNamed,
+  isolationLevels,
+} from './consistency.ts';
+import type { Consistency } from './consistency.ts';
+import {
+  comparedResults,
+  concluded,
+  historyVerdictOf,
+  unexplainedResult,
+  unfinishedResult,
+  withGaps,
+  type HistoryFindings,
+} from './evidence.ts';
+import type { Activity } from '../../project/recording/clockAudit.ts';
+import { auditFile, separateFileGaps } from './fileAudit.ts';
+import { HeapLimit } from '../../base/limits/heapLimit.ts';
+import { readHistoryFile } from './file/historyFile.ts';
+import type { CheckedHistory, HistoryResult, HistoryVerdict } from './linearizability.ts';
+import type { Model } from './model.ts';
+import { convertFlagResults } from './models/flags.ts';
+import { FAIL } from './columns.ts';
+import type { Columns, FormatDefaults } from './columns.ts';
+import { HistoryFileError } from './file/lineReader.ts';
+import { printable } from '../../base/text/printable.ts';
+import { runYielding, nowMs } from './coroutine.ts';
+import { HistoryError, ModelLimit } from '../../base/errors/historyError.ts';
+import { OperationError } from '../../project/binding/operation.ts';
+import type { Band } from './timeline/data.ts';
+import type { TimelineOptions } from './timeline/timelineHtml.tsx';
+import type { Operation } from '../../project/binding/operation.ts';
+
+/** A model built for one history, with remarks for the report. */
+export interface DerivedModel {
+  readonly model: Model;
+  readonly notes: readonly string[];
+  readonly gaps: readonly Gap[];
+}
+
+/** Options for {@link linearizeFiles}. */
+export interface LinearizeOptions {
+  /** A built-in model's name or a custom model. Default: inferred from the operations. */
+  readonly model?: string | Model;
+  /** Builds the model once the history has been read, instead of `model` and `init`. */
+  readonly modelFactory?: { readonly name: string; build(history: Columns): Promise<DerivedModel> };
+  /** The initial state; for `kv` and `register`, the initial value of every key. */
+  readonly init?: unknown;
+  /** The name of the consistency model. Default: `linearizable`. */
+  readonly consistency?: string;
+  /** The file name shown in errors. Default: its path. */
+  readonly name?: string;
+  /** Which gaps make a file's verdict `unknown`. Default: only the fatal ones. */
+  readonly gaps?: GapPolicy;
+  /** Wall-clock limit per file, in milliseconds. */
+  readonly limitMs?: number;
+  /** Limit on the estimated memory of the search, in bytes. Default: a quarter of the RAM. */
+  readonly maxMemoryBytes?: number;
+  /** Skips a truncated last line; pending operations get an unknown outcome. Default: false. */
+  readonly recover?: boolean;
+  /** Includes a valid order of the operations in an `ok` result. Default: false. */
+  readonly order?: boolean;
+  readonly signal?: AbortSignal;
+  /**
+   * A callback that receives each provisional result. A caller with a watchdog timer reports the
+   * latest one if a custom model never returns.
+   */
+  readonly known?: (result: FileResult) => void;
+  /** Draws a timeline of each file. */
+  readonly timeline?: Omit<TimelineOptions, 'title' | 'model'>;
+}
+
+/** The result of checking one history file. */
+export interface FileResult extends CheckedHistory {
+  readonly file: string;
+  /** The name of the model that the history was checked against. */
+  readonly model: string;
+  readonly seconds: number;
+  /** A self-contained HTML timeline, if requested. */
+  readonly timeline?: string;
+  /** For a consistent history: its first processes, and when they were active. */
+  readonly activity?: Activity;
+}
+
+/** The combined result of checking several history files. */
+export interface LinearizeResult extends HistoryFindings {
+  /** The worst verdict of any file: `violation`, then `unknown`, then `ok`. */
+  readonly verdict: HistoryVerdict;
+  readonly operations: number;
+  readonly seconds: number;
+  readonly reason?: string;
+  readonly operationsInvolved?: readonly Operation[];
+  readonly files: readonly FileResult[];
+}
+
+/** Maps a verdict to the CLI's exit code: 0 for `ok`, 1 for `violation`, 4 for `unknown`. */
+export function exitCodeOf(verdict: HistoryVerdict): 0 | 1 | 4 {
+  return exitCodes[verdict === 'unknown' ? 'inconclusive' : verdict];
+}
+
+/**
+ * Reads and checks history files, like `bisim linearize`.
+ * @throws {@link HistoryError} if a file is unreadable, malformed or empty.
+ */
+export async function linearizeFiles(
+  paths: readonly string[],
+  options: LinearizeOptions,
+): Promise<LinearizeResult> {
+  if (paths.length === 0) throw new HistoryError('no history file was specified');
+  const files: FileResult[] = [];
+  for (const file of paths)
+    await collectResults(files, file, linearizeHistoriesInFile(file, options));
+  return combineFileResults(files, options.gaps);
+}
+
+/**
+ * Appends the results of a check. Once there is a violation, an input whose check fails or is
+ * interrupted becomes a gap, because an error would hide the violation.
+ */
+export async function collectResults(
+  results: FileResult[],
+  file: string,
+  check: Promise<readonly FileResult[]>,
+  hasViolation = results.some(({ verdict }) => verdict === 'violation'),
+): Promise<void> {
+  try {
+    for (const each of await check) results.push(each);
+  } catch (cause) {
+    if (!hasViolation) throw cause;
+    const gaps = [failedInputGap(file, cause)];
+    const counts = { operations: 0, steps: 0, seconds: 0 };
+    const reason = gaps[0]!.text;
+    results.push({ file, model: '', verdict: 'unknown', ...counts, reason, claims: [], gaps });
+  }
+}
+
+/** Renames a result, and the subject of its claims and gaps. */
+export function forFile<Result extends HistoryFindings>(
+  result: Result,
+  file: string,
+): Result & { readonly file: string } {
+  const { claims, gaps } = withSubject(result, file);
+  return { ...result, claims, gaps, file };
+}
+
+/** Checks one file. Returns one result for each history that it contains. */
+export async function linearizeHistoriesInFile(
+  file: string,
+  options: LinearizeOptions,
+): Promise<readonly FileResult[]> {
+  try {
+    return [await linearizeFile(file, options)];
+  } catch (cause) {
+    const { MultipleHistoriesError, formatHistoryPath } =
+      await import('./file/multipleHistories.ts');
+    // Standard input cannot be read again.
+    if (!(cause instanceof MultipleHistoriesError) || file === '-') throw cause;
+    const results: FileResult[] = [];
+    for (let history = 1; history <= cause.count; history += 1) {
+      const name = formatHistoryPath(options.name ?? file, history);
+      const path = formatHistoryPath(file, history);
+      const check = linearizeFile(path, { ...options, name }).then((result) => [result]);
+      await collectResults(results, path, check);
+    }
+    return results;
+  }
+}
+
+/** Reads one history completely and then checks it. */
+export async function linearizeFile(file: string, options: LinearizeOptions): Promise<FileResult> {
+  options.signal?.throwIfAborted();
+  const startMs = nowMs();
+  try {
+    return await readAndCheck(file, startMs, options);
+  } catch (cause) {
+    if (!(cause instanceof HeapLimit)) throw cause;
+    const model = typeof options.model === 'object' ? options.model.name : (options.model ?? '');
+    return toFileResult(limitResult(0, cause, options), { file, model, startMs }, options);
+  }
+}
+
+async function readAndCheck(
+  file: string,
+  startMs: number,
+  options: LinearizeOptions,
+): Promise<FileResult> {
+  const requestedConsistency = consistencyNamed(options.consistency ?? 'linearizable');
+  const explicitModel =
+    requestedConsistency.kind === 'transactions'
+      ? await loadTransactionModel()
+      : await resolveModel(options.model);
+  const { recover = false, name = file } = options;
+  const readOptions = {
+    recover,
+    name,
+    ...(explicitModel === undefined ? {} : { model: explicitModel }),
+  };
+  const columns = await readHistoryFile(file, readOptions);
+  if (columns.count === 0) throw new HistoryError(`${name}: the history has no operations`);
+  if (columns.status.subarray(0, columns.count).every((status) => status === FAIL)) {
+    throw new HistoryError(`${name}: every operation failed, so there is nothing to check`);
+  }
+  const { modelFactory, init } = options;
+  const input = { file, columns, requested: requestedConsistency, startMs };
+  if (modelFactory === undefined) {
+    const chosenModel = explicitModel ?? (await loadInferredModel(columns, name, init));
+    convertFlagResults(columns, chosenModel);
+    const model = await applyInitialState(chosenModel, init, columns);
+    const isInferred = init === undefined && model !== chosenModel;
+    const text = 'the first read determines the balances, so it is not compared';
+    const gaps = isInferred ? [gap('inferred-initial-state', text)] : [];
+    return checkFile(input, { model, notes: [], gaps }, options);
+  }
+  let derived: DerivedModel;
+  try {
+    derived = await modelFactory.build(columns);
+  } catch (cause) {
+    if (!(cause instanceof ModelLimit)) throw withErrorLocation(cause, name, columns);
+    const source = { file, model: modelFactory.name, startMs };
+    return toFileResult(limitResult(columns.count, cause, options), source, options);
+  }
+  return checkFile(input, derived, options);
+}
+
+function limitResult(
+  operations: number,
+  limit: ModelLimit,
+  { consistency = 'linearizable' }: LinearizeOptions,
+): CheckedHistory {
+  const spent = limit instanceof HeapLimit ? { spent: 'memory' as const } : {};
+  return unfinishedResult(consistency, { operations, reason: limit.message, ...spent });
+}
+
+/** Concludes a file's findings. For programs that read `notes`, it also lists the gaps. */
+function toFileResult(
+  found: CheckedHistory,
+  { file, model, startMs }: { file: string; model: string; startMs: number },
+  { gaps: policy = {} }: LinearizeOptions,
+): FileResult {
+  const result = concluded(forFile(found, file), policy);
+  const gapNotes = result.gaps.filter(({ isFatal }) => !isFatal).map(({ text }) => text);
+  const { notes: otherNotes = [], ...rest } = result;
+  const notes = [...otherNotes, ...gapNotes];
+  const seconds = (nowMs() - startMs) / 1000;
+  return { ...rest, model, ...(notes.length === 0 ? {} : { notes }), seconds };
+}
+
+interface FileInput {
+  readonly file: string;
+  readonly columns: Columns;
+  readonly requested: Consistency;
+  /** The time at which reading started, in milliseconds. */
+  readonly startMs: number;
+}
+
+async function checkFile(
+  { file, columns, requested: requestedConsistency, startMs }: FileInput,
+  { model, notes: modelNotes, gaps: modelGaps }: DerivedModel,
+  options: LinearizeOptions,
+): Promise<FileResult> {
+  const { name = file, consistency: consistencyName = 'linearizable' } = options;
+  if (model.name === 'register') checkKeysConsistent(columns, name);
+  // `suggested` holds the defaults that the file's format implies.
+  const lacksTimestamps = columns.suggested?.timeless === true;
+  const consistency = toIsolationLevel(requestedConsistency, model, lacksTimestamps);
+  checkRequiredData(columns.suggested ?? {}, consistency, name);
+  const { limitMs, maxMemoryBytes, signal, known: onProvisionalResult } = options;
+  const source = { file, model: model.name, startMs };
+  const reportProvisional = (result: CheckedHistory): void =>
+    onProvisionalResult?.(toFileResult(result, source, options));
+  // The result to report if the watchdog fires.
+  const timeoutResult = unfinishedResult(consistencyName, {
+    operations: columns.count,
+    reason: slowModelReason,
+    spent: 'time',
+  });
+  reportProvisional(timeoutResult);
+  const checkStartMs = nowMs();
+  const deadlineMs = checkStartMs + (limitMs ?? Infinity);
+  const settings = {
+    ...(maxMemoryBytes === undefined ? {} : { maxMemoryBytes }),
+    ...(signal === undefined ? {} : { signal }),
+    ...(options.order === true ? { order: true } : {}),
+  };
+  let checkedColumns = columns;
+  const result = await checkWithNormalization(columns, model, (currentColumns) => {
+    checkedColumns = currentColumns;
+    const timeLeft = limitMs === undefined ? {} : { limitMs: Math.max(0, deadlineMs - nowMs()) };
+    let unexplained: CheckedHistory | undefined;
+    const onViolation = (violation: HistoryResult): void =>
+      reportProvisional((unexplained = unexplainedResult(consistencyName, violation)));
+    const checkOptions = { ...settings, ...timeLeft, onViolation };
+    return checkHistory(currentColumns, model, consistency, checkOptions).catch(
+      (cause: unknown) => {
+        if (signal?.aborted && unexplained !== undefined) return unexplained;
+        throw cause;
+      },
+    );
+  }).catch((cause: unknown) => {
+    if (cause instanceof ModelLimit) return limitResult(columns.count, cause, options);
+    throw withErrorLocation(cause, name, columns);
+  });
+  const originNotes = result.verdict === 'ok' ? [] : originNote(columns);
+  const notes = [...modelNotes, ...originNotes, ...(result.notes ?? [])];
+  const isWeakened = lacksTimestamps && requestedConsistency.kind === 'linearizable';
+  const isPass = result.verdict === 'ok' && comparedResults(result) > 0;
+  const budget = { spentMs: nowMs() - checkStartMs, limitMs, signal };
+  const check = { columns: checkedColumns, model, consistency };
+  const { gaps: auditGaps, ...activity } = isPass
+    ? auditFile(columns, model, consistency)
+    : { gaps: [] };
+  const found = withGaps({ ...result, ...activity, notes }, [
+    ...modelGaps,
+    ...auditGaps,
+    ...(isPass ? await assumptionGaps(check, result, budget) : []),
+    ...(isWeakened ? [timelessGap] : []),
+  ]);
+  const fileResult = toFileResult(found, source, options);
+  if (options.timeline === undefined || signal?.aborted) return fileResult;
+  // Reporting a result restarts the caller's watchdog before the timeline is drawn. An `ok` is not
+  // reported yet: if the watchdog then fired, the file would pass although its later histories were
+  // never checked.
+  reportProvisional(result.verdict === 'violation' ? found : timeoutResult);
+  const timeline = await drawTimeline(checkedColumns, fileResult, { model, consistency }, options);
+  return { ...fileResult, timeline };
+}
+
+const timelessGap = gap(
+  'no-real-time-order',
+  'the history has no timestamps, so it is only checked for strong-session-serializable',
+  { next: 'Choose a level that does not depend on real time with --consistency.' },
+);
+
+/**
+ * The time limit for drawing a timeline after a violation. It must stay below the two seconds that
+ * the caller's watchdog then allows a custom model.
+ */
+const watchdogDrawLimitMs = 1000;
+
+async function drawTimeline(
+  columns: Columns,
+  result: FileResult,
+  { model, consistency }: { readonly model: Model; readonly consistency: Consistency },
+  {
+    timeline,
+    name = result.file,
+    limitMs = Infinity,
+    known: onProvisionalResult,
+    signal,
+  }: LinearizeOptions,
+): Promise<string> {
+  const { orderLimitMs, timelineData } = await import('./timeline/timelineData.ts');
+  const { timelinePage } = await import('./timeline/timelineHtml.tsx');
+  const { describerFor } = await import('./why/explainViolation.ts');
+  const hasWatchdog =
+    onProvisionalResult !== undefined && limitMs !== Infinity && result.verdict === 'violation';
+  const work = timelineData(columns, result, {
+    bands: shiftBands(columns, timeline?.bands ?? []),
+    describe: timeline?.describe ?? (model.describe && describerFor(model)),
+    model: consistency.kind === 'linearizable' ? model : undefined,
+    limitMs: Math.min(limitMs / 2, hasWatchdog ? watchdogDrawLimitMs : orderLimitMs),
+  });
+  return timelinePage(await runYielding(work, signal), result, { ...timeline, title: name });
+}
+
+/**
+ * Throws if the consistency model needs process names or timestamps, but the file has no process
+ * names (`nameless`) or no timestamps (`timeless`).
+ */
+function checkRequiredData(
+  defaults: FormatDefaults,
+  requestedConsistency: Consistency,
+  name: string,
+): void {
+  if (defaults.nameless === true && dependsOnProcesses(requestedConsistency)) {
+    throw new HistoryError(`${name}: no field contains the process: name it "process"`);
+  }
+  if (defaults.timeless === true && dependsOnRealTime(requestedConsistency)) {
+    throw new HistoryError(
+      `${name}: the history has no timestamps: choose a level that does not depend on real time`,
+    );
+  }
+}
+
+/**
+ * Throws if only some lines have a key. A single register needs none, but with several registers
+ * every line must name one.
+ */
+function checkKeysConsistent(
+  { absent: missingFields, count, key, names, table }: Columns,
+  name: string,
+): void {
+  const linesWithoutKey = names.flatMap((op) => missingFields?.get(`${op} key`) ?? []);
+  if (linesWithoutKey.length === 0) return;
+  const isKeyed = key.subarray(0, count).some((id) => table.value(id) !== null);
+  if (!isKeyed) return;
+  const problem = 'field "key": expected on all lines or on none, and others have one';
+  throw new HistoryFileError(
+    name,
+    linesWithoutKey.reduce((first, line) => Math.min(first, line)),
+    problem,
+  );
+}
+
+/**
+ * Runs the check, and repeats it on normalized values if it finds a violation. A violation is not
+ * real if it only comes from reading numbers as strings, or a missing value as a placeholder.
+ */
+async function checkWithNormalization(
+  columns: Columns,
+  model: Model,
+  check: (columns: Columns) => Promise<CheckedHistory>,
+): Promise<CheckedHistory> {
+  const result = await check(columns);
+  if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
+    return result;
+  const { placeholdersToNull, numbersToStrings } = await import('./models/normalizeReads.ts');
+  const withNulls = placeholdersToNull(columns);
+  const withStrings = numbersToStrings(withNulls ?? columns);
+  const normalized = withStrings ?? withNulls;
+  if (normalized === undefined) return result;
+  const normalizedResult = await check(normalized);
+  const conversions = [
+    ...(withNulls === undefined
+      ? []
+      : [
+          'reads returned placeholders for a missing value that were never written: treated as null',
+        ]),
+    ...(withStrings === undefined ? [] : [numbersAsStringsNote]),
+  ];
+  return withGaps(
+    normalizedResult,
+    conversions.map((text) => gap('normalized-values', text)),
+  );
+}
+
+const numbersAsStringsNote =
+  'reads returned strings where numbers were written: numbers are compared as strings';
+
+const slowModelReason =
+  'time limit reached inside a call to the model: raise --limit, or make its step function faster';
+
+/** Adds the file name to an error from the check, and the line number if it is known. */
+function withErrorLocation(cause: unknown, name: string, { line }: Columns): unknown {
+  if (!(cause instanceof HistoryError)) return cause;
+  if (!(cause instanceof OperationError) || line === undefined) {
+    return new HistoryError(`${name}: ${cause.message}`, { cause });
+  }
+  const problem = cause.formatProblem((earlier) => `in line ${line[earlier]}`);
+  return new HistoryFileError(name, line[cause.at] as number, problem, cause);
+}
+
+/**
+ * Shifts the timeline's bands (highlighted intervals, such as faults) by the origin that was
+ * subtracted from the history's timestamps.
+ */
+function shiftBands({ origin }: Columns, bands: readonly Band[]): readonly Band[] {
+  if (origin === undefined) return bands;
+  const start = Number(origin);
+  return bands.map((band) => ({ ...band, from: band.from - start, to: band.to - start }));
+}
+
+function originNote({ origin }: Columns): string[] {
+  return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
+}
+
+async function loadInferredModel(columns: Columns, name: string, init: unknown): Promise<Model> {
+  const { inferModel } = await import('./models/inferModel.ts');
+  return inferModel(columns, name, init !== undefined);
+}
+
+async function applyInitialState(model: Model, init: unknown, columns: Columns): Promise<Model> {
+  if (init === undefined && model.name !== 'bank') return model;
+  const { withUnknownBalances, withInit } = await import('./models/withInit.ts');
+  return init === undefined
+    ? withUnknownBalances(model, columns.names)
+    : withInit(model, init, columns);
+}
+
+/**
+ * Maps linearizable, sequential and causal consistency to the equivalent isolation level if the
+ * history consists of transactions.
+ */
+function toIsolationLevel(
+  requestedConsistency: Consistency,
+  { name }: Model,
+  lacksTimestamps: boolean,
+): Consistency {
+  if (name !== 'transactions' || requestedConsistency.kind === 'transactions')
+    return requestedConsistency;
+  if (requestedConsistency.kind === 'linearizable' && !lacksTimestamps) {
+    return { kind: 'transactions', level: 'strict-serializable' };
+  }
+  if (requestedConsistency.kind === 'linearizable' || requestedConsistency.kind === 'sequential') {
+    return { kind: 'transactions', level: 'strong-session-serializable' };
+  }
+  if (requestedConsistency.kind === 'causal' && requestedConsistency.level !== 'causal-memory') {
+    return { kind: 'transactions', level: 'causal' };
+  }
+  throw new HistoryError(
+    `transactions must be checked against one of causal, ${isolationLevels.join(', ')}`,
+  );
+}
+
+async function loadTransactionModel(): Promise<Model> {
+  const { transactionModel } = await import('./models/transactionModel.ts');
+  return transactionModel;
+}
+
+/** Combines the results of several files, reporting the worst verdict and its reason. */
+export function combineFileResults(
+  files: readonly FileResult[],
+  policy: GapPolicy = {},
+): LinearizeResult {
+  const { verdict, claims, gaps } = conclude(
+    {
+      claims: files.flatMap((each) => each.claims),
+      gaps: [...files.flatMap((each) => each.gaps), ...separateFileGaps(files)],
+    },
+    policy,
+  );
+  const firstWithVerdict = (wanted: HistoryVerdict): FileResult | undefined =>
+    files.find((each) => each.verdict === wanted);
+  const first = firstWithVerdict('violation') ?? firstWithVerdict('unknown');
+  const { reason, operationsInvolved } = first ?? {};
+  return {
+    verdict: historyVerdictOf(verdict),
+    operations: files.reduce((sum, each) => sum + each.operations, 0),
+    seconds: files.reduce((sum, each) => sum + each.seconds, 0),
+    ...(reason === undefined ? {} : { reason }),
+    ...(operationsInvolved === undefined ? {} : { operationsInvolved }),
+    files,
+    claims,
+    gaps,
+  };
+}
+
+async function resolveModel(model: string | Model | undefined): Promise<Model | undefined> {
+  if (typeof model !== 'string') return model;
+  const { modelNamed, modelNames } = await import('./models/models.ts');
+  const found = modelNamed(model);
+  if (found !== undefined) return found;
+  throw new HistoryError(`unknown model "${model}"; expected one of ${modelNames.join(', ')}`);
+}
+
+/** Formats the verdict on one file, with its reason and notes. */
+export function formatFileSummary({
+  file,
+  verdict,
+  operations,
+  seconds,
+  reason,
+  notes,
+}: FileResult): string {
+  const lines = [`${file}: ${verdict} (${operations} operations, ${seconds.toFixed(3)} s)`];
+  if (reason !== undefined) lines.push(`  ${reason}`);
+  for (const note of notes ?? []) lines.push(`  ${note}`);
+  return `${lines.map(printable).join('\n')}\n`;
+}

@@ -1,0 +1,83 @@
+/**
+ * Reads the results that say whether an operation took effect. Recorders write them as booleans,
+ * digits or words. Others record a value in that place, and let the status tell the outcome.
+ */
+import { isObject } from '../../../base/collections/isObject.ts';
+import { OK, type Columns } from '../columns.ts';
+import type { Model } from '../model.ts';
+import { isSuccessWord } from './resultUse.ts';
+
+const trueWord = /^(?:1|true|t|yes|y|swapped|applied)$/i;
+const falseWord = /^(?:0|false|f|no|n|fail(?:ed|ure)?|mismatch|conflict|rejected)$/i;
+const troubleWord = /^-\d|^no|^un|err|fail|time|exist|match|conflict|reject|abort|denied/i;
+
+function flagOf(result: unknown): boolean | undefined {
+  if (typeof result === 'object') return undefined;
+  const word = String(result);
+  if (falseWord.test(word)) return false;
+  return trueWord.test(word) || isSuccessWord(result) ? true : undefined;
+}
+
+/** Whether a result that is no flag may still mean that the operation had no effect. */
+function suggestsFailure(result: unknown): boolean {
+  if (isObject(result) || Array.isArray(result)) return Object.values(result).includes(false);
+  return troubleWord.test(String(result));
+}
+
+function completedRows({ count, names, op, status }: Columns, wanted: readonly string[]): number[] {
+  const isWanted = names.map((name) => wanted.includes(name));
+  const rows: number[] = [];
+  for (let row = 0; row < count; row += 1)
+    if (isWanted[op[row]!] === true && status[row] === OK) rows.push(row);
+  return rows;
+}
+
+/**
+ * Replaces the result of each completed `cas` by a boolean. One that returns a value, such as the
+ * old one or a version, has swapped. Returns whether there is such a value, which nothing compares.
+ */
+export function convertCasResults(columns: Columns, refuse: (row: number) => never): boolean {
+  const { table, result, value, to } = columns;
+  const rows = completedRows(columns, ['cas']);
+  const hasValues = rows.some((row) => flagOf(table.value(result[row]!)) === undefined);
+  for (const row of rows) {
+    const recorded = table.value(result[row]!);
+    if (typeof recorded === 'boolean') continue;
+    // Among values, the 0 that a cas from 0 returns is the old value.
+    const isArgument = hasValues && (result[row] === value[row] || result[row] === to[row]);
+    const flag = isArgument ? true : flagOf(recorded);
+    if (flag === undefined && suggestsFailure(recorded)) refuse(row);
+    result[row] = table.intern(flag ?? true);
+  }
+  return hasValues;
+}
+
+const flagOperations: Readonly<Record<string, readonly string[]>> = {
+  mutex: ['acquire', 'release'],
+  bank: ['transfer'],
+};
+
+const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result as string | number);
+
+/**
+ * Replaces the flags of locks and transfers by booleans. A 0 is also the success of a C function,
+ * and the first fencing token. It is therefore false only if all results are flags, and there is a
+ * 1, or another call of its operation returned true.
+ */
+export function convertFlagResults(columns: Columns, model: Model): void {
+  // A user's model may have the name of a built-in one.
+  if (model.resultUse === undefined || !Object.hasOwn(flagOperations, model.name)) return;
+  const { table, result, op } = columns;
+  const recorded = completedRows(columns, flagOperations[model.name]!)
+    .map((row) => ({ row, value: table.value(result[row]!) }))
+    .filter(({ value }) => value !== null)
+    .map((each) => ({ ...each, flag: flagOf(each.value) }));
+  const areAllFlags = recorded.every(({ flag }) => flag !== undefined);
+  const successes = recorded.filter(({ flag }) => flag === true);
+  const hasOne = successes.some(({ value }) => isDigit(value));
+  const succeededOps = new Set(successes.map(({ row }) => op[row]));
+  for (const { row, value, flag } of recorded) {
+    const areDigitsFlags = areAllFlags && (hasOne || succeededOps.has(op[row]));
+    if (flag !== undefined && (areDigitsFlags || !isDigit(value))) result[row] = table.intern(flag);
+  }
+}

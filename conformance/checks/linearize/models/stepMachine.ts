@@ -1,0 +1,195 @@
+/**
+ * A `Machine` (the state machine on integers that the linearizability search runs) for any model
+ * that defines only `step`. States and effects are interned, and the result of each (state, effect)
+ * pair is memoized. An effect is an operation without its process and timestamps, unless the model
+ * reads them (see conformance/checks/linearize/models/fieldTracking.ts). If an operation's outcome is
+ * unknown (status `info`), its effect also excludes its result.
+ */
+import { operationAt } from '../columns.ts';
+import type { Columns } from '../columns.ts';
+import { guardModel } from './guardedModel.ts';
+import { HeapLimit, noteRetained } from '../../../base/limits/heapLimit.ts';
+import { Interner, showValue } from '../interner.ts';
+import type { Machine, Model, Partition, MachineOptions } from '../model.ts';
+import type { Operation } from '../../../project/binding/operation.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
+import { registerMachine } from './kvMachine.ts';
+import { fieldsAccessedBy, NewFieldAccessError, trackFieldAccess } from './fieldTracking.ts';
+import type { AccessedFields } from './fieldTracking.ts';
+import { toModelOperation } from './bigInts.ts';
+
+/** A `Map` holds at most 2^24 entries. */
+const entriesMax = 2 ** 24 - 1024;
+
+class StepMachine implements Machine {
+  readonly initial = 0;
+  readonly effect: Int32Array;
+  pure: Uint8Array = new Uint8Array(0);
+  readonly #columns: Columns;
+  readonly #partition: Partition;
+  readonly #model: Model;
+  /**
+   * One representative operation per effect. The others differ only in fields that the model does
+   * not read.
+   */
+  readonly #representatives: Operation[] = [];
+  readonly #accessedFields: AccessedFields;
+  readonly #states: unknown[] = [];
+  readonly #table = new Interner();
+  readonly #stateIdsByHash = new Map<number | string, number[]>();
+  readonly #memo = new Map<number, number>();
+  #effectFieldCount = 0;
+
+  constructor(
+    columns: Columns,
+    partition: Partition,
+    model: Model,
+    { init = model.init }: MachineOptions,
+  ) {
+    this.#columns = columns;
+    this.#partition = partition;
+    this.#model = model;
+    this.#accessedFields = fieldsAccessedBy(model);
+    this.effect = new Int32Array(partition.rows.length);
+    this.#internState(init);
+  }
+
+  /** Numbers the effects. Call this once, before any other method. */
+  *compile(): Coroutine<void> {
+    const { rows } = this.#partition;
+    const effects = new Interner();
+    effects.intern('');
+    const extraFields = [...this.#accessedFields];
+    for (let op = 0; op < rows.length; op += 1) {
+      if ((op & (yieldMask >> 3)) === 0) yield;
+      const operation = toModelOperation(operationAt(this.#columns, rows[op] as number));
+      const result = operation.status === 'info' ? 'unknown' : ['known', operation.result];
+      const { op: name, key, value } = operation;
+      const extraValues = extraFields.map((field) => operation[field]);
+      const effect = effects.intern([name, key, value, result, operation.status, ...extraValues]);
+      this.effect[op] = effect;
+      this.#representatives[effect] ??= trackFieldAccess(operation, this.#accessedFields);
+    }
+    this.pure = Uint8Array.from({ length: effects.size }, (_, effect) => {
+      const representative = this.#representatives[effect];
+      return representative !== undefined && this.#model.pure?.(representative) === true ? 1 : 0;
+    });
+    if (this.#accessedFields.size > extraFields.length) throw new NewFieldAccessError();
+    this.#effectFieldCount = extraFields.length;
+  }
+
+  next(state: number, effect: number): number {
+    const memoKey = state * this.pure.length + effect;
+    const cached = this.#memo.get(memoKey);
+    if (cached !== undefined) return cached;
+    const nextState = this.#model.step(
+      this.#states[state],
+      this.#representatives[effect] as Operation,
+    );
+    if (this.#accessedFields.size > this.#effectFieldCount) throw new NewFieldAccessError();
+    const id = nextState === undefined ? -1 : this.#internState(nextState);
+    if (this.#memo.size === entriesMax) this.#memo.clear();
+    this.#memo.set(memoKey, id);
+    // A state that the model hashes itself has an unknown size.
+    noteRetained(this.#model.hash === undefined ? 64 : 8192);
+    return id;
+  }
+
+  show(state: number): string {
+    const value = this.#states[state];
+    return this.#model.describeState?.(value) ?? showValue(value);
+  }
+
+  #internState(value: unknown): number {
+    if (this.#states.length === entriesMax) throw new HeapLimit();
+    const { hash, equal } = this.#model;
+    const key = hash === undefined && equal === undefined ? this.#table.intern(value) : 0;
+    const bucket = hash === undefined ? key : hash(value);
+    const bucketIds = this.#stateIdsByHash.get(bucket);
+    if (bucketIds === undefined) {
+      const id = this.#states.push(value) - 1;
+      this.#stateIdsByHash.set(bucket, [id]);
+      return id;
+    }
+    const existing = bucketIds.find((id) => equal === undefined || equal(this.#states[id], value));
+    if (existing !== undefined) return existing;
+    const id = this.#states.push(value) - 1;
+    bucketIds.push(id);
+    return id;
+  }
+}
+
+/**
+ * Compiles a model for one partition, using the register machine, the model's own `compile`, or
+ * else `step`.
+ */
+export function* compileMachine(
+  columns: Columns,
+  partition: Partition,
+  model: Model,
+  machineOptions: MachineOptions = {},
+): Coroutine<Machine> {
+  const { registers } = model;
+  if (registers !== undefined)
+    return yield* registerMachine(columns, partition, registers, machineOptions);
+  // A custom machine always starts in the model's initial state.
+  if (model.compile !== undefined && machineOptions.init === undefined)
+    return yield* model.compile(columns, partition);
+  const machine = new StepMachine(columns, partition, guardModel(model), machineOptions);
+  yield* machine.compile();
+  return machine;
+}
+
+/** Combines a model's partitions into one state, to check a history without splitting it by key. */
+export function withoutPartitions(model: Model): Model {
+  const { partition } = model;
+  if (partition === undefined) return model;
+  const { init, hash, equal, ...others } = model;
+  const { partitionColumn: _column, registers: _registers, ...unpartitioned } = others;
+  const {
+    compile: _compile,
+    valueSteps: _steps,
+    describeState: _state,
+    whyNot: _why,
+    ...rest
+  } = unpartitioned;
+  type CombinedState = ReadonlyMap<number, unknown>;
+  const table = new Interner();
+  const partitionIdOf = (operation: Operation): number => table.intern(partition(operation));
+  return {
+    ...rest,
+    init: new Map(),
+    step: (state, operation) => {
+      const key = partitionIdOf(operation);
+      const combined = state as CombinedState;
+      const partitionState = combined.has(key) ? combined.get(key) : init;
+      const nextState = model.step(partitionState, operation);
+      return nextState === undefined ? undefined : new Map(combined).set(key, nextState);
+    },
+    ...(hash === undefined && equal === undefined
+      ? {}
+      : {
+          hash: (state) => combinedHash(state as CombinedState, hash),
+          equal: combinedEqual(equal),
+        }),
+  };
+}
+
+function combinedHash(combined: ReadonlyMap<number, unknown>, hash: Model['hash']): string {
+  const parts = [...combined].map(
+    ([key, state]) => `${key}=${hash === undefined ? '' : hash(state)}`,
+  );
+  return parts.sort().join('\n');
+}
+
+function combinedEqual(equal: Model['equal']): (a: unknown, b: unknown) => boolean {
+  return (a, b) => {
+    const [left, right] = [a as ReadonlyMap<number, unknown>, b as ReadonlyMap<number, unknown>];
+    if (left.size !== right.size) return false;
+    return [...left].every(([key, state]) => {
+      if (!right.has(key)) return false;
+      return equal === undefined || equal(state, right.get(key));
+    });
+  };
+}

@@ -1,0 +1,63 @@
+/**
+ * Finds a linearization of a history that is already known to be valid, for callers that request
+ * the order. Each key is searched again, because the shortcuts decide without producing an order.
+ * Every operation gets the earliest linearization point that its key's order allows, and the orders
+ * of all keys are merged by those points.
+ */
+import { operationAt } from '../columns.ts';
+import type { Columns } from '../columns.ts';
+import type { Model, Partition } from '../model.ts';
+import { compileMachine } from '../models/stepMachine.ts';
+import type { Operation } from '../../../project/binding/operation.ts';
+import type { Coroutine } from '../coroutine.ts';
+import { Search } from './search.ts';
+import { allOn } from './switches.ts';
+
+const stepsPerYield = 1000;
+
+/** Returns the operations in a valid order, or undefined if the deadline passes first. */
+export function* findOrder(
+  columns: Columns,
+  model: Model,
+  partitions: readonly Partition[],
+  deadlineMs: number,
+): Coroutine<Operation[] | undefined> {
+  const rows = yield* linearizedRows(columns, model, partitions, deadlineMs);
+  return rows?.map((row) => operationAt(columns, row));
+}
+
+export function* linearizedRows(
+  columns: Columns,
+  model: Model,
+  partitions: readonly Partition[],
+  deadlineMs: number,
+): Coroutine<number[] | undefined> {
+  const rows: number[] = [];
+  const points: number[] = [];
+  for (const partition of partitions) {
+    const machine = yield* compileMachine(columns, partition, model);
+    let seed = 17;
+    let search = yield* Search.create(partition, machine, allOn, seed);
+    for (
+      let verdict = search.run(stepsPerYield);
+      verdict !== 'ok';
+      verdict = search.run(stepsPerYield)
+    ) {
+      if (performance.now() > deadlineMs) return undefined;
+      yield;
+      if (verdict === 'paused') continue;
+      // An order exists, so this violation comes from a hash collision. Retry with another seed.
+      seed += 1;
+      search = yield* Search.create(partition, machine, allOn, seed);
+    }
+    let point = -Infinity;
+    for (const op of search.best) {
+      const row = partition.rows[op] as number;
+      point = Math.max(point, columns.invoke[row] as number);
+      rows.push(row);
+      points.push(point);
+    }
+  }
+  const order = [...rows.keys()].sort((a, b) => (points[a] as number) - (points[b] as number));
+  return order.map((at) => rows[at] as number);
+}

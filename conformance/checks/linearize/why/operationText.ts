@@ -1,0 +1,27 @@
+/** Formats operations for messages and reports. */
+import { showValue } from '../interner.ts';
+import type { Operation } from '../../../project/binding/operation.ts';
+import { printable } from '../../../base/text/printable.ts';
+
+/** Operations whose result is empty or ignored. */
+const operationsWithoutResult = new Set(['put', 'append', 'delete', 'write']);
+/** Operations that may or may not return the new count. */
+const counterOperations = new Set(['increment', 'decrement']);
+
+/** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */
+export function operationText(operation: Operation): string {
+  const { process, invoke } = operation;
+  const end = operation.return === null ? '?' : operation.return;
+  return callText(operation) + printable(` by ${process} [${invoke},${end}]`);
+}
+
+/** Formats an operation without its process and times. */
+export function callText({ op, key, value, result, status }: Operation): string {
+  const name = key === null || key === undefined ? op : `${op} ${showValue(key)}`;
+  const valueText = value === null || value === undefined ? '' : ` ${showValue(value)}`;
+  const resultText = status === 'info' ? '' : ` = ${showValue(result)}`;
+  const isResultEmpty =
+    (result ?? null) === null && (valueText !== '' || counterOperations.has(op));
+  const hidesResult = isResultEmpty || operationsWithoutResult.has(op) || status === 'fail';
+  return printable(`${name}${valueText}${hidesResult ? '' : resultText}`);
+}

@@ -1,0 +1,589 @@
+/**
+ * The single entry point for model checking: every command, `verify`, Vitest and the library call
+ * `checkModel`. There are two model checkers: TLC, and the engine, which is Bisim's own TLA+
+ * evaluator.
+ *
+ * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
+ * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
+ *    TLC confirms its result (crossCheck.ts), and the engine confirms liveness (confirmLiveness.ts).
+ * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
+ * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
+ * 5. After a pass, search for the user's goals (goalSearch.ts).
+ * 6. Add the warnings (warnings.ts), and list the claims and gaps (modelFindings.ts).
+ *
+ * Invariants:
+ * - Only the verdicts of finished searches are cached.
+ * - A search that found no state is not a pass.
+ * - A graph or behaviours are returned only with the verdict ok.
+ */
+import { randomUUID } from 'node:crypto';
+import { LimitReached } from '../../tla/engine/errors.ts';
+import type { ReachedStates } from '../../tla/engine/explore.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import { decodeGraph, encodeGraph } from '../../tla/graph/saved/savedGraph.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import { unreachedGoalsText } from '../../report/text/goalText.ts';
+import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
+import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import type { SymmetryResult } from '../../report/schemas/symmetry.ts';
+import { symmetryText } from '../../report/text/symmetryText.ts';
+import { cacheKey, type Cache } from '../../base/cache/cache.ts';
+import { isHashUnchanged } from '../../base/cache/contentHash.ts';
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { formatCfg } from '../../tla/spec/cfg.ts';
+import type { GraphOptions, ModelMetadata } from '../../tla/spec/graphOf.ts';
+import type { GoalSpec } from '../../tla/transitions/goals.ts';
+import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
+import { jarFor, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
+import type {
+  TlcCoverage,
+  TlcKind,
+  TlcProgress,
+  TlcResult,
+  TlcTraceStep,
+} from '../../tla/tlc/result.ts';
+import type { TlcOptions } from '../../tla/tlc/run.ts';
+import type { Findings, Gap } from '../../base/verdict/findings.ts';
+import type { PresentedLints } from './lint/presentLints.ts';
+import { modelFindings, subjectOf } from './modelFindings.ts';
+import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
+import { gapOfOneModel, neverTakenActions, type SharedGap } from './sharedGaps.ts';
+import {
+  caveatText,
+  editedAlgorithms,
+  gapsAmong,
+  lintText,
+  modelNotes,
+  symmetryNotes,
+  type Lint,
+} from './warnings.ts';
+
+/** Which model checkers run: Bisim's own engine, TLC, or the engine and then TLC. */
+export type Checker = 'engine' | 'tlc' | 'both';
+
+export interface CheckOptions {
+  /** Default: `both`. */
+  readonly checker?: Checker | undefined;
+  /** The user's original files, when a temporary copy is checked. Reports name these. */
+  readonly originalFiles?: ModelFiles;
+  readonly mode?: TlcOptions['mode'];
+  /** Also return the state graph or, in a simulation, the behaviours, with named actions. */
+  readonly output?: 'graph' | 'traces';
+  /**
+   * Set if code will be checked against the output. A model that is unsuitable for that then causes
+   * a `SpecError`.
+   */
+  readonly forReplay?: boolean;
+  readonly workers?: number | 'auto';
+  /** Continue after an invariant is violated, to find further violations. */
+  readonly continueAfter?: boolean;
+  /** Overrides CHECK_DEADLOCK of the cfg. */
+  readonly deadlock?: boolean;
+  /** When to check temporal properties. `off` skips the cfg's PROPERTIES. */
+  readonly liveness?: 'default' | 'final' | 'off';
+  /** State predicates and actions that the model must reach. Otherwise a pass is inconclusive. */
+  readonly reach?: readonly string[] | undefined;
+  /** True also counts expressions, which needs TLC, and false counts nothing. Default: actions. */
+  readonly coverage?: boolean;
+  /** The checkpoint directory and the interval in minutes. An existing checkpoint is resumed. */
+  readonly checkpoints?: { readonly folder: string; readonly minutes?: number };
+  readonly timeoutMs: number;
+  readonly memoryMb: number;
+  readonly jar?: JarOptions;
+  readonly allowOverrides?: boolean;
+  /** Lets the spec write files when the engine checks it. */
+  readonly allowWrites?: boolean;
+  /** The spec's working directory and IOEnv. Default: those of this process. */
+  readonly cwd?: string;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly dataFiles?: ReadonlyMap<string, string>;
+  /**
+   * If false, the cfg's ALIAS is ignored, so that counterexamples have all variables and can be
+   * replayed.
+   */
+  readonly alias?: boolean;
+  /**
+   * If false, a failure is returned as TLC reported it, without arguments, property names or
+   * locations.
+   */
+  readonly explain?: boolean;
+  /**
+   * If false, `both` means TLC, and the engine runs only if TLC cannot evaluate the model. With
+   * `counterexamples`, the engine also evaluates TLC's liveness counterexamples.
+   */
+  readonly secondOpinion?: boolean | 'counterexamples' | undefined;
+  /** With both checkers, the engine's time limit. Default: it runs until TLC has finished. */
+  readonly engineTimeoutMs?: number | undefined;
+  /** With both checkers, the engine confirms liveness even if the model is large. */
+  readonly confirmsAllLiveness?: boolean | undefined;
+  /** With both checkers, compares their graphs as a whole even if they are large. */
+  readonly comparesGraphs?: boolean | undefined;
+  /** With both checkers, receives the engine's verdict on safety before TLC has confirmed it. */
+  readonly onEngineResult?: (outcome: SearchOutcome) => void;
+  /** Results are cached only if this is set. */
+  readonly cache?: Cache;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (progress: TlcProgress) => void;
+  /** Replaces the local TLC process, for a distributed search. */
+  readonly run?: (options: TlcOptions) => Promise<TlcResult>;
+  /** Defaults for the options of TLC's run. They are not part of the cache key. */
+  readonly tlcDefaults?: Partial<GraphOptions>;
+}
+
+export interface ModelCheck extends CheckOptions {
+  readonly files: ModelFiles;
+}
+
+/** The result of one search. Apart from `graph` and `traces`, it is plain data. */
+export interface SearchOutcome extends Partial<ModelMetadata> {
+  readonly tlc: TlcResult;
+  readonly graph?: StateGraph | undefined;
+  readonly traces?: readonly Trace[];
+  /** The checker that reached the verdict. Default: TLC. */
+  readonly decidedBy?: 'tlc' | 'engine';
+  /** Set if the engine found the violation, and TLC followed only its trace. */
+  readonly foundBy?: 'engine';
+  /** The engine's part in TLC's pass, or its disagreement with TLC. */
+  readonly secondOpinion?: SecondOpinion;
+  /** Set if the result may depend on data files, which the cache key does not cover. */
+  readonly mayReadFiles?: boolean;
+  readonly notes?: readonly string[];
+  /** The gaps that the search itself found. */
+  readonly gaps?: readonly Gap[];
+  /** The engine's counts of actions, which it has even if the options ask for no coverage. */
+  readonly actionCounts?: readonly TlcCoverage[];
+  /** How far the cfg's SYMMETRY was tested. Set after a pass, or if it was found to be false. */
+  readonly symmetry?: SymmetryResult;
+  readonly lints?: readonly Lint[];
+  /** Advice for the user on how to fix an error, if any is known. */
+  readonly next?: string;
+}
+
+export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action: string };
+
+export interface ModelResult
+  extends
+    Omit<SearchOutcome, 'graph' | 'lints' | 'gaps'>,
+    Pick<TlcResult, 'verdict' | 'distinct' | 'generated' | 'depth' | 'seconds'> {
+  readonly kind: TlcKind | null;
+  readonly property: string | null;
+  /** The counterexample. The action of its first step is `Init`. */
+  readonly trace: readonly CheckStep[];
+  readonly decidedBy: 'tlc' | 'engine';
+  readonly parameterNames: ModelMetadata['parameterNames'];
+  /**
+   * Returns the state graph, if one was requested. A cached graph is decoded again on every call.
+   */
+  readonly graph: () => StateGraph | undefined;
+  readonly traces: readonly Trace[];
+  /** Caveats about what the verdict does not cover. */
+  readonly notes: readonly string[];
+  /** What was checked, and what was not. Only `conclude` turns these into a pass. */
+  readonly findings: Findings;
+  /** The gaps that another model of models.json may close. `findings` has them as accepted. */
+  readonly sharedGaps: readonly SharedGap[];
+  /**
+   * TLC's warnings followed by the notes. Every entry point must show these. One that is also a gap
+   * has exactly the gap's text, and is shown only as a gap.
+   */
+  readonly warnings: readonly string[];
+  /** The warnings about a place in the spec. `warnings` and `tlc.warnings` have them as text. */
+  readonly lints: readonly Diagnostic[];
+  /** The premises that never hold in this model, but may in another one of its models.json. */
+  readonly falsePremises: PresentedLints['falsePremises'];
+  /** Present if the model passed and the search for its goals finished. */
+  readonly goals?: readonly GoalResult[];
+  readonly model: ModelInput;
+  readonly jar: Jar;
+  readonly cached: boolean;
+  /** Identifies this search in the cache keys of derived results. */
+  readonly key: string;
+}
+
+/** The state shared by all phases of one check. */
+export interface CheckContext {
+  readonly options: ModelCheck;
+  /** The model, with the options applied to its cfg. */
+  readonly model: ModelInput;
+  /** The model with its cfg as the user wrote it. */
+  readonly original: ModelInput;
+  readonly jar: Jar;
+  /** The checkers that search, according to `checker` and `secondOpinion`. */
+  readonly checker: Checker;
+  /** Receives the states of each search by the engine. */
+  readonly onVisited?: (visited: VisitedStates) => void;
+}
+
+export interface VisitedStates {
+  readonly states: ReachedStates;
+  /** Whether the search found all states of the model. */
+  readonly isComplete: boolean;
+}
+
+const noGraph = (): undefined => undefined;
+
+export async function checkModel(files: ModelFiles, options: CheckOptions): Promise<ModelResult> {
+  const context = await createContext(files, options);
+  const { original, jar } = context;
+  const goalSpec = await prepareModelGoals(context);
+  const resultCache = new ResultCache(context);
+  const cached = await resultCache.getSearch();
+  const searchOutcome =
+    cached?.outcome ?? (await (await import('./lint/decideAndLint.ts')).decideAndLint(context));
+  const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
+  if (cached === undefined) await resultCache.putSearch(searchOutcome);
+  const { tlc, decidedBy = 'tlc' } = searchOutcome;
+  const { goals, shortfall }: GoalOutcome =
+    goalSpec && tlc.verdict === 'ok' ? await checkGoals(goalSpec, options, resultCache) : {};
+  const merged = { ...tlc, ...shortfall };
+  const finalResult =
+    options.explain === false
+      ? merged
+      : await withDiagnostic(nameViolatedProperty(merged, context.model), context);
+  const {
+    verdict,
+    kind = null,
+    property = null,
+    distinct,
+    generated,
+    depth,
+    seconds,
+  } = finalResult;
+  const { gaps, tlcWarnings, ...caveats } = await collectCaveats(
+    searchOutcome,
+    finalResult,
+    context,
+  );
+  const next = finalResult.diagnostic?.fix ?? searchOutcome.next;
+  return {
+    ...searchOutcome,
+    verdict,
+    kind,
+    property,
+    distinct,
+    generated,
+    depth,
+    seconds,
+    decidedBy,
+    ...caveats,
+    findings: modelFindings({ tlc: finalResult, goals, gaps, next }, context),
+    tlc: { ...finalResult, warnings: tlcWarnings },
+    trace: counterexampleSteps(finalResult),
+    parameterNames: searchOutcome.parameterNames ?? {},
+    graph: verdict === 'ok' ? graph : noGraph,
+    traces: verdict === 'ok' ? (searchOutcome.traces ?? []) : [],
+    ...(goals && { goals }),
+    ...(next !== undefined && { next }),
+    model: original,
+    jar,
+    cached: cached !== undefined,
+    // An unrepeatable search gets a unique key, because another run may produce a different graph
+    // and different derived results.
+    key: resultCache.isReusable(searchOutcome) ? resultCache.key : randomUUID(),
+  };
+}
+
+type Caveats = Pick<
+  ModelResult,
+  'notes' | 'warnings' | 'lints' | 'falsePremises' | 'sharedGaps'
+> & {
+  readonly gaps: readonly Gap[];
+  /** The warnings without the notes. */
+  readonly tlcWarnings: readonly string[];
+};
+
+async function collectCaveats(
+  outcome: SearchOutcome,
+  tlc: TlcResult,
+  context: CheckContext,
+): Promise<Caveats> {
+  const { original, options } = context;
+  const { decidedBy = 'tlc', symmetry, actionCounts = [] } = outcome;
+  const { lints, falsePremises, ...linted }: PresentedLints = outcome.lints
+    ? (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
+    : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
+  const tlcWarnings = [
+    ...editedAlgorithms(original),
+    ...original.gaps.map(caveatText),
+    ...tlc.warnings,
+    ...lints.map(lintText),
+  ];
+  const notes = [...(outcome.notes ?? []), ...modelNotes(tlc, decidedBy, context)];
+  // Replay reports the actions of a graph, which are split as in the binding.
+  const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;
+  const coverage = tlc.coverage.length > 0 ? tlc.coverage : actionCounts;
+  const subject = subjectOf(options.files);
+  const shared = [...linted.sharedGaps, ...neverTakenActions(hasAllSteps ? coverage : [], context)];
+  const allNotes = [...notes, ...symmetryNotes(symmetry)];
+  return {
+    notes: allNotes.map(caveatText),
+    warnings: [...tlcWarnings, ...notes.map(caveatText), ...symmetryText(symmetry)],
+    tlcWarnings,
+    lints,
+    falsePremises,
+    sharedGaps: shared
+      .filter(({ models }) => models > 1)
+      .map((each) => ({ ...each, gap: { ...each.gap, subject } })),
+    gaps: [
+      ...original.gaps,
+      ...(outcome.gaps ?? []),
+      ...linted.gaps,
+      ...gapsAmong(allNotes),
+      ...shared.map(gapOfOneModel),
+    ],
+  };
+}
+
+async function withDiagnostic(tlc: TlcResult, context: CheckContext): Promise<TlcResult> {
+  const isDiagnosable = /^(parse|config|evaluation|unsupported|assume|assert|deadlock)$/.test(
+    tlc.kind ?? '',
+  );
+  if (!isDiagnosable || context.options.signal?.aborted) return tlc;
+  // The usual advice for a deadlock, to stop checking for it, would hide a rejected log.
+  if (tlc.rejection) return tlc;
+  const diagnostic = await (await import('./diagnoseFailure.ts')).diagnoseFailure(tlc, context);
+  return diagnostic ? { ...tlc, diagnostic } : tlc;
+}
+
+/** Whether `checkModel` would return a cached result. */
+export async function isCached(files: ModelFiles, options: CheckOptions): Promise<boolean> {
+  return (await new ResultCache(await createContext(files, options)).getSearch()) !== undefined;
+}
+
+export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
+  trace.map(({ action, args, state }, index) => ({
+    action: action ?? (index === 0 ? 'Init' : 'Next'),
+    ...(args && { args }),
+    state,
+  }));
+
+async function createContext(modelFiles: ModelFiles, options: CheckOptions): Promise<CheckContext> {
+  // Copy only these fields, because others in the caller's object, such as `root`, must not become
+  // options of TLC. `bound` lists the action names of a binding.
+  const { module, cfg, libraryPaths, modules, bound } = modelFiles;
+  const name = subjectOf(modelFiles);
+  const files = {
+    name,
+    module,
+    cfg,
+    libraryPaths,
+    ...(modules && { modules }),
+    ...(bound && { bound }),
+  };
+  const { checker = 'both', secondOpinion = true } = options;
+  rejectUnfitChecker(options);
+  const input = readModelInput(files);
+  const jar = await jarFor(options);
+  const { signal } = options;
+  const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
+  const sourceGaps = await findSourceGaps(source);
+  const original = { ...input, gaps: [...input.gaps, ...sourceGaps] };
+  return {
+    options: { ...options, files },
+    model: applyOptions(original, options, jar),
+    original,
+    jar,
+    checker: checker === 'both' && secondOpinion !== true ? 'tlc' : checker,
+  };
+}
+
+function rejectUnfitChecker(options: CheckOptions): void {
+  const { checker = 'both', mode } = options;
+  if (!['engine', 'tlc', 'both'].includes(checker))
+    throw new UsageError('flags', `${checker} is not a checker`, 'Use engine, tlc or both.');
+  const needsTlc = {
+    '--dfid': typeof mode === 'object' && 'dfid' in mode,
+    '--simulate': typeof mode === 'object',
+    '--distributed': options.run,
+    '--recover': options.checkpoints,
+    '--continue': options.continueAfter,
+    '--coverage': options.coverage,
+    '--allow-overrides': options.allowOverrides,
+  };
+  const [feature] = Object.entries(needsTlc).find(([, isUsed]) => isUsed) ?? [];
+  if (checker === 'engine' && feature !== undefined)
+    throw new UsageError('flags', `${feature} needs TLC`, 'Omit it, or omit --checker engine.');
+}
+
+/**
+ * Applies the options to the cfg, and drops the sections that this TLC cannot handle (`jar.rolling`
+ * means TLC 1.8). The cfg's original text is preserved unless something changes.
+ */
+function applyOptions(model: ModelInput, options: CheckOptions, jar: Jar): ModelInput {
+  const { alias, postcondition, ...rest } = model.cfg;
+  const cfg = {
+    ...rest,
+    ...(alias !== undefined && jar.rolling && options.alias !== false && { alias }),
+    ...(postcondition !== undefined &&
+      (jar.rolling || options.output !== 'traces') && { postcondition }),
+    ...(options.deadlock !== undefined && { checkDeadlock: options.deadlock }),
+    ...(options.liveness === 'off' && { properties: [] }),
+  };
+  const cfgText = formatCfg(cfg);
+  return cfgText === formatCfg(model.cfg) ? model : { ...model, cfg, cfgText };
+}
+
+async function prepareModelGoals({ options, jar }: CheckContext): Promise<GoalSpec | undefined> {
+  const { files, reach = [], mode, allowOverrides } = options;
+  if (reach.length === 0) return undefined;
+  if (typeof mode === 'object' || allowOverrides) {
+    const message = '--reach needs a breadth-first search without Java overrides';
+    throw new UsageError('flags', message, 'Omit --simulate, --dfid and --allow-overrides.');
+  }
+  return (await import('../../tla/transitions/goals.ts')).prepareGoals(files, reach, jar.path);
+}
+
+interface GoalOutcome {
+  readonly goals?: readonly GoalResult[];
+  /** The fields that replace a passing verdict, unless all goals were reached. */
+  readonly shortfall?: Pick<TlcResult, 'verdict' | 'kind' | 'message'>;
+}
+
+async function checkGoals(
+  spec: GoalSpec,
+  options: CheckOptions,
+  resultCache: ResultCache,
+): Promise<GoalOutcome> {
+  const inconclusive = (kind: TlcKind, message: string): GoalOutcome => ({
+    shortfall: { verdict: 'unknown', kind, message },
+  });
+  try {
+    const goals = await resultCache.memoize(`goals ${spec.names.join()}`, async () =>
+      (await import('./goalSearch.ts')).searchGoals(spec, options),
+    );
+    const problem = unreachedGoalsText('The model', goals);
+    return { goals, ...(problem !== undefined && inconclusive('goal', `${problem}.`)) };
+  } catch (error) {
+    const problem = `The search for ${spec.names.join(', ')} did not finish`;
+    if (options.signal?.aborted) return inconclusive('interrupted', `${problem}.`);
+    if (!(error instanceof LimitReached)) throw error;
+    const kind = error.message.includes('time') ? 'timeout' : 'memory';
+    return inconclusive(kind, `${problem}: ${error.message}.`);
+  }
+}
+
+/**
+ * TLC reports a source location instead of a name for an action property that has no definition of
+ * its own.
+ */
+const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(property);
+
+/**
+ * Names the violated temporal property. TLC does not report which one it is, so this works only if
+ * the cfg has a single property; otherwise the message lists the candidates. The kind `doubtful` is
+ * a temporal violation that a recheck did not confirm.
+ */
+function nameViolatedProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
+  const [property, ...others] = cfg.properties;
+  const { kind, property: reportedProperty } = tlc;
+  const isTemporal = kind === 'liveness' || kind === 'doubtful' || kind === 'action-property';
+  const isNamed = reportedProperty !== undefined && !isLocation(reportedProperty);
+  if (!isTemporal || property === undefined || isNamed) return tlc;
+  if (others.length === 0) return { ...tlc, property };
+  const message = `${tlc.message ?? ''} It is one of ${cfg.properties.join(', ')}.`.trim();
+  return { ...tlc, message };
+}
+
+/** A cached outcome, with the time limit that the engine was given, if any. */
+type CacheEntry = SearchOutcome & Pick<CheckOptions, 'engineTimeoutMs'>;
+
+/** Caches a search. Its result, its graph and its goals are separate entries. */
+class ResultCache {
+  readonly key: string;
+  readonly #context: CheckContext;
+  readonly #cache: Cache | undefined;
+
+  constructor(context: CheckContext) {
+    const { options, original: model } = context;
+    this.#context = context;
+    this.key = this.#computeKey(model);
+    const isRepeatable =
+      !options.allowOverrides && !options.checkpoints && model.unrepeatableOperator === undefined;
+    this.#cache = isRepeatable && options.output !== 'traces' ? options.cache : undefined;
+  }
+
+  isReusable({ mayReadFiles }: SearchOutcome): boolean {
+    return this.#context.model.unrepeatableOperator === undefined && !mayReadFiles;
+  }
+
+  async getSearch(): Promise<{ outcome: SearchOutcome; graph: ModelResult['graph'] } | undefined> {
+    const entry = (await this.#cache?.getJson(this.key)) as CacheEntry | undefined;
+    if (entry === undefined) return undefined;
+    const { engineTimeoutMs, ...outcome } = entry;
+    const hasMoreTime = (this.#context.options.engineTimeoutMs ?? 0) > (engineTimeoutMs ?? 0);
+    const { status, tlcOnly = [] } = outcome.secondOpinion ?? {};
+    if ((status === 'partial' || tlcOnly.length > 0) && hasMoreTime) return undefined;
+    const hasGraph = this.#context.options.output === 'graph' && outcome.tlc.verdict === 'ok';
+    const bytes = hasGraph ? await this.#cache?.get(this.#entryKey('graph')) : undefined;
+    if (hasGraph && bytes === undefined) return undefined;
+    return { outcome, graph: () => bytes && decodeGraph(bytes) };
+  }
+
+  async putSearch({ graph, ...outcome }: SearchOutcome): Promise<void> {
+    const isFinished = outcome.tlc.verdict === 'ok' || outcome.tlc.verdict === 'violation';
+    if (!this.#cache || !isFinished || !this.isReusable(outcome) || !this.#isInputUnchanged())
+      return;
+    if (graph)
+      await this.#cache.put(
+        this.#entryKey('graph'),
+        encodeGraph(graph, { hash: this.key, effort: 'fast' }),
+      );
+    const { engineTimeoutMs } = this.#context.options;
+    await this.#cache.putJson(this.key, { ...outcome, engineTimeoutMs });
+  }
+
+  async memoize<T>(name: string, compute: () => Promise<T>): Promise<T> {
+    const cachedValue = (await this.#cache?.getJson(this.#entryKey(name))) as T | undefined;
+    if (cachedValue !== undefined) return cachedValue;
+    const value = await compute();
+    if (this.#cache && this.#isInputUnchanged())
+      await this.#cache.putJson(this.#entryKey(name), value);
+    return value;
+  }
+
+  #entryKey(name: string): string {
+    return cacheKey([this.key, name]);
+  }
+
+  /** If a file changed during the search, it is unknown which version was checked. */
+  #isInputUnchanged(): boolean {
+    return isHashUnchanged(this.key, () =>
+      this.#computeKey(readModelInput(this.#context.options.files)),
+    );
+  }
+
+  /**
+   * The key covers the options that affect the verdict or its presentation, but not the resource
+   * limits.
+   */
+  #computeKey(model: ModelInput): string {
+    const { options, jar } = this.#context;
+    const {
+      mode = 'check',
+      output,
+      forReplay,
+      workers = 1,
+      continueAfter,
+      deadlock,
+      liveness,
+    } = options;
+    return checkKey(model, jar, {
+      mode,
+      output,
+      forReplay,
+      workers,
+      continueAfter,
+      deadlock,
+      liveness,
+      checker: options.checker ?? 'both',
+      secondOpinion: options.secondOpinion ?? true,
+      comparesGraphs: output === 'graph' && options.comparesGraphs === true,
+      confirmsAllLiveness: options.confirmsAllLiveness === true,
+      coverage: options.coverage,
+      alias: options.alias ?? true,
+      explain: options.explain ?? true,
+      distributed: options.run !== undefined,
+    });
+  }
+}

@@ -1,0 +1,343 @@
+/**
+ * Checks a model with both checkers: the engine (Bisim's own TLA+ evaluator) first, and then TLC.
+ * Both have had bugs that hide violations, and they share no evaluation code, so a disagreement
+ * between them is never reported as ok.
+ *
+ * TLC does only the work that the engine has left. It follows the engine's counterexample instead
+ * of searching, and it neither counts actions nor dumps a large graph if the engine has done so.
+ * If the engine takes long, TLC starts beside it, so a model that suits TLC better is not held up.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AssertFailed, EvaluationError, LimitReached } from '../../tla/engine/errors.ts';
+import { loadProgram } from '../../tla/engine/loadProgram.ts';
+import { sameGraph } from '../../tla/graph/sameGraph.ts';
+import { formatInteger } from '../../report/text/columns.ts';
+import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import { secondOpinionText } from '../../report/text/secondOpinionText.ts';
+import { formatCfg } from '../../tla/spec/cfg.ts';
+import { isStopped, type TlcResult } from '../../tla/tlc/result.ts';
+import { gap } from '../../base/verdict/findings.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
+import { followTrace } from './counterexample.ts';
+import { describeDivergence, type TlcFinding } from './divergence.ts';
+import {
+  loadEngineSearch,
+  modelSource,
+  type Counts,
+  type EngineRun,
+  type FinishedRun,
+  type LoadedSearch,
+} from './engineSearch.ts';
+import { explainFailure, tlcOptions, tlcSearch, type TlcTasks } from './tlcSearch.ts';
+
+/** The engine runs alone for this long, or for this fraction of the time limit if that is less. */
+const headStartMs = 5_000;
+const headStartFraction = 0.2;
+/** An evaluation that does not yield keeps TLC from starting, so it is given up after this long. */
+const stallMs = 5_000;
+/** With more workers, TLC may well finish before the engine, and so counts actions itself. */
+const slowerWorkersMax = 4;
+/** Graphs of up to this many steps are always compared as a whole, which costs little. */
+const smallGraphStepsMax = 20_000;
+/** The time limit for locating the cause of a disagreement. */
+const explanationTimeoutMs = 120_000;
+
+export async function crossCheck(context: CheckContext): Promise<SearchOutcome> {
+  const startedAt = performance.now();
+  const outcome = await new CrossCheck(context, await loadEngineSearch(context, true)).run();
+  return { ...outcome, tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 } };
+}
+
+type ViolatingRun = FinishedRun & { readonly outcome: { tlc: { verdict: 'violation' } } };
+
+const isViolation = (run: EngineRun | undefined): run is ViolatingRun =>
+  run !== undefined && !run.error && run.outcome.tlc.verdict === 'violation';
+
+const covers = (done: TlcTasks, needed: TlcTasks): boolean =>
+  (done.coverage || !needed.coverage) && (done.graph || !needed.graph);
+
+const withAbort = ({ signal }: ModelCheck, controller: AbortController): AbortSignal =>
+  AbortSignal.any([controller.signal, ...(signal ? [signal] : [])]);
+
+/** A search by TLC, and what it was asked to produce. */
+interface TlcRun {
+  readonly outcome: SearchOutcome;
+  readonly tasks: TlcTasks;
+}
+
+class CrossCheck {
+  readonly #context: CheckContext;
+  readonly #search: LoadedSearch;
+  /** Whether the options ask for a search by TLC, whatever the engine finds. */
+  readonly #needsWholeSearch: boolean;
+  /** Under VIEW or SYMMETRY, the result may depend on which equivalent state is found first. */
+  readonly #mergesStates: boolean;
+  /** Undefined while the engine is searching. */
+  #engineRun: EngineRun | undefined;
+
+  constructor(context: CheckContext, search: LoadedSearch) {
+    const { options, model } = context;
+    this.#context = context;
+    this.#search = search;
+    const { continueAfter, coverage, checkpoints, run } = options;
+    this.#needsWholeSearch = [continueAfter, coverage, checkpoints, run].some(Boolean);
+    this.#mergesStates = (model.cfg.view ?? model.cfg.symmetry) !== undefined;
+  }
+
+  async run(): Promise<SearchOutcome> {
+    let tlcRun = await this.#runEngine();
+    const engineRun = this.#engineRun!;
+    if (tlcRun === undefined && isViolation(engineRun) && !this.#needsWholeSearch) {
+      const confirmation = await this.#confirm(engineRun);
+      if (confirmation !== undefined) return confirmation;
+    }
+    for (;;) {
+      const tasks = this.#tlcTasks(tlcRun?.outcome.tlc);
+      if (tlcRun && tlcRun.outcome.tlc.verdict !== 'ok') return this.#withFailure(tlcRun);
+      if (tlcRun && covers(tlcRun.tasks, tasks)) return this.#withPass(tlcRun);
+      tlcRun = { tasks, outcome: await tlcSearch(this.#context, tasks) };
+    }
+  }
+
+  /** Runs the engine to its end. Returns TLC's search if that started beside it and finished. */
+  async #runEngine(): Promise<TlcRun | undefined> {
+    const { options } = this.#context;
+    const { timeoutMs, memoryMb, engineTimeoutMs } = options;
+    const controller = new AbortController();
+    const signal = withAbort(options, controller);
+    const time =
+      engineTimeoutMs === undefined
+        ? { timeoutMs: Infinity, stallMs }
+        : { timeoutMs: engineTimeoutMs };
+    const engine = this.#search.run({ ...time, memoryMb, signal }).then((run) => {
+      this.#engineRun = run;
+      if (!run.error) this.#announce(run.outcome);
+    });
+    try {
+      const delayMs = Math.min(headStartMs, timeoutMs * headStartFraction);
+      await Promise.race([engine, sleep(delayMs, undefined, { signal }).catch(() => undefined)]);
+      if (this.#engineRun !== undefined || signal.aborted) return undefined;
+      const tlcRun = await this.#runTlcBeside(engine);
+      if (tlcRun?.outcome.tlc.verdict === 'ok' && engineTimeoutMs !== undefined) await engine;
+      return tlcRun;
+    } finally {
+      controller.abort();
+      await engine;
+    }
+  }
+
+  #announce(outcome: SearchOutcome): void {
+    // A search that found no state is not a pass. TLC reports it.
+    if (outcome.tlc.verdict === 'ok' && outcome.tlc.distinct === 0) return;
+    const { temporal } = this.#search;
+    const notes = temporal.length > 0 ? [`not checked by the engine: ${temporal.join(', ')}`] : [];
+    this.#context.options.onEngineResult?.({ ...outcome, notes });
+  }
+
+  /** Returns undefined if the engine ended first, with a result that calls for another run. */
+  async #runTlcBeside(engine: Promise<void>): Promise<TlcRun | undefined> {
+    const { options } = this.#context;
+    const tasks = this.#tlcTasks();
+    const controller = new AbortController();
+    // A later restart could double the time that a search takes to reach its limit.
+    const lastRestartAt = performance.now() + options.timeoutMs / 2;
+    engine.then(
+      () => {
+        const mustRestart = !covers(tasks, this.#tlcTasks()) && performance.now() < lastRestartAt;
+        if (mustRestart || (isViolation(this.#engineRun) && !this.#needsWholeSearch))
+          controller.abort();
+      },
+      () => controller.abort(),
+    );
+    const beside: ModelCheck = {
+      ...options,
+      signal: withAbort(options, controller),
+      onProgress: (progress) => this.#engineRun && options.onProgress?.(progress),
+    };
+    try {
+      const outcome = await tlcSearch({ ...this.#context, options: beside }, tasks);
+      return controller.signal.aborted ? undefined : { outcome, tasks };
+    } catch (error) {
+      if (controller.signal.aborted) return undefined;
+      throw error;
+    }
+  }
+
+  /** What TLC must produce besides its verdict, given the results so far. */
+  #tlcTasks(tlc?: TlcResult): TlcTasks {
+    const { coverage, output, comparesGraphs = false, workers = 1 } = this.#context.options;
+    const run = this.#engineRun;
+    const pass = run?.error || isViolation(run) ? undefined : run?.outcome.tlc;
+    const countsActions = run
+      ? (pass?.coverage.length ?? 0) > 0
+      : workers !== 'auto' && workers <= slowerWorkersMax;
+    // The numbers of steps can differ although the graphs do not: TLC counts some steps twice.
+    const doCountsSuffice =
+      run === undefined ||
+      (pass !== undefined &&
+        pass.generated > smallGraphStepsMax &&
+        pass.generated === (tlc ?? pass).generated);
+    return {
+      coverage: coverage ?? (this.#needsWholeSearch || !countsActions),
+      graph:
+        output === 'graph' && (comparesGraphs || !this.#search.hasTlcGraph || !doCountsSuffice),
+    };
+  }
+
+  /** Has TLC follow the engine's counterexample. Returns undefined if TLC cannot evaluate it. */
+  async #confirm(run: FinishedRun): Promise<SearchOutcome | undefined> {
+    const { model } = this.#context;
+    const found = run.outcome.tlc;
+    const tlc = await followTrace(found, { ...tlcOptions(this.#context), cfg: model.cfg });
+    if (tlc === undefined) return undefined;
+    if (tlc.verdict === 'ok')
+      return this.#disagree(
+        { tlc: found },
+        `the engine finds ${describeViolation(found)}, but TLC does not confirm its trace`,
+      );
+    const outcome = await explainFailure({ tlc }, this.#context);
+    const { distinct, generated, initial, initialGenerated, queue, depth } = found;
+    const counts = { distinct, generated, initial, initialGenerated, queue, depth };
+    const { coverage } = found;
+    return { ...outcome, tlc: { ...outcome.tlc, ...counts, coverage }, foundBy: 'engine' };
+  }
+
+  /** Adds the engine's counts of actions to the result of a TLC that did not count them. */
+  #withCoverage({ outcome, tasks }: TlcRun): SearchOutcome {
+    const run = this.#engineRun!;
+    const { coverage } = run.error ? run.counts : run.outcome.tlc;
+    return tasks.coverage ? outcome : { ...outcome, tlc: { ...outcome.tlc, coverage } };
+  }
+
+  /** TLC's failure stands, because it comes with its own evidence. */
+  async #withFailure(tlcRun: TlcRun): Promise<SearchOutcome> {
+    const outcome = this.#withCoverage(tlcRun);
+    const { tlc } = outcome;
+    const run = this.#engineRun!;
+    if (run.error && run.counts.profile && isStopped(tlc))
+      return withEngineCounts(outcome, run.counts);
+    const withWarning = (warning: string): SearchOutcome => ({
+      ...outcome,
+      tlc: { ...tlc, warnings: [...tlc.warnings, warning] },
+    });
+    if (isViolation(run) && tlc.verdict === 'unknown')
+      return withWarning(
+        `the engine finds ${describeViolation(run.outcome.tlc)}, which TLC has not confirmed: --checker engine shows the counterexample`,
+      );
+    const isSafety = ['invariant', 'action-property', 'deadlock'].includes(tlc.kind ?? '');
+    // TLC finds some violations of temporal properties with its safety checks.
+    const isTemporal = tlc.kind !== 'deadlock' && this.#search.temporal.length > 0;
+    if (!isSafety || isTemporal || this.#mergesStates || run.error || isViolation(run))
+      return outcome;
+    return withWarning(
+      `the engine finds no violation, so one of the two checkers is wrong. ${await this.#describeDivergence(tlc)}`,
+    );
+  }
+
+  async #withPass(tlcRun: TlcRun): Promise<SearchOutcome> {
+    const outcome = this.#withCoverage(tlcRun);
+    const run = this.#engineRun!;
+    const difference = this.#findDifference(outcome);
+    if (difference !== undefined) {
+      const confirmation = isViolation(run) ? await this.#confirm(run) : undefined;
+      if (confirmation?.tlc.kind === 'disagreement') return confirmation;
+      const disagreement = await this.#disagree(outcome, difference);
+      if (confirmation === undefined) return disagreement;
+      const message = `${disagreement.tlc.message}\nGiven this trace, TLC confirms the violation that its search missed.`;
+      return { ...disagreement, ...confirmation, tlc: { ...confirmation.tlc, message } };
+    }
+    if (run.error) {
+      const secondOpinion = opinionAfter(run.error, run.counts);
+      const text = `the model was checked by ${secondOpinionText(secondOpinion)}`;
+      return { ...outcome, secondOpinion, gaps: [gap('tlc-only', text)] };
+    }
+    const { graph, tlc } = run.outcome;
+    const secondOpinion: SecondOpinion = {
+      status: 'agreed',
+      distinct: tlc.distinct,
+      compared: graph && outcome.graph ? 'graph' : this.#mergesStates ? 'verdict' : 'counts',
+      tlcOnly: [...this.#search.temporal],
+    };
+    const engineGraph = tlcRun.tasks.graph ? {} : { ...run.outcome, decidedBy: 'tlc' as const };
+    const agreed = { ...outcome, ...engineGraph, tlc: outcome.tlc, secondOpinion };
+    if (this.#search.temporal.length === 0) return agreed;
+    return (await import('./confirmLiveness.ts')).confirmLiveness(agreed, this.#context);
+  }
+
+  /** Describes how the engine's result contradicts TLC's pass, if it does. */
+  #findDifference({ tlc, graph }: SearchOutcome): string | undefined {
+    const run = this.#engineRun!;
+    const states = (count: string): string =>
+      `the engine finds ${count} distinct states, TLC ${formatInteger(tlc.distinct)}`;
+    if (run.error) {
+      // Other errors may occur just because TLC evaluates functions and sets more lazily.
+      if (run.error instanceof AssertFailed) return `the engine stops at ${run.error.message}`;
+      const { distinct } = run.counts;
+      const hasMore = !this.#mergesStates && distinct > tlc.distinct;
+      return hasMore ? states(`at least ${formatInteger(distinct)}`) : undefined;
+    }
+    const { tlc: found, graph: engineGraph } = run.outcome;
+    if (found.verdict !== 'ok') return `the engine finds ${describeViolation(found)}, TLC no error`;
+    if (!this.#mergesStates && found.distinct !== tlc.distinct)
+      return states(formatInteger(found.distinct));
+    return graph && engineGraph && !sameGraph(engineGraph, graph)
+      ? 'their state graphs differ'
+      : undefined;
+  }
+
+  async #disagree({ tlc }: SearchOutcome, reason: string): Promise<SearchOutcome> {
+    const run = this.#engineRun!;
+    const divergence = await this.#describeDivergence({ verdict: 'ok', distinct: tlc.distinct });
+    const message = `The two evaluators disagree: ${reason}.\n${divergence}`;
+    const { property, trace = [] } = run.error ? {} : run.outcome.tlc;
+    const evidence = { ...(property && { property }), trace };
+    const { distinct } = run.error ? run.counts : run.outcome.tlc;
+    return {
+      tlc: { ...tlc, ...evidence, verdict: 'unknown', kind: 'disagreement', message },
+      secondOpinion: { status: 'disagreed', distinct, reason },
+    };
+  }
+
+  #describeDivergence(finding: TlcFinding): Promise<string> {
+    const { options, model } = this.#context;
+    const run = this.#engineRun!;
+    const { onProgress: _onProgress, ...request } = tlcOptions(this.#context);
+    return describeDivergence(
+      async () => ({
+        program: await loadProgram({ ...modelSource(this.#context), withStepCheck: true }),
+        explored: run.error ? { trace: [] } : run,
+      }),
+      finding,
+      {
+        ...request,
+        coverage: false,
+        cfg: formatCfg({ ...model.cfg, properties: [] }),
+        timeoutMs: Math.min(options.timeoutMs, explanationTimeoutMs),
+        signal: options.signal ?? new AbortController().signal,
+      },
+    );
+  }
+}
+
+/**
+ * Reports the engine's counts for a search that was stopped. TLC's are from its last progress
+ * report, and it has no profile. If TLC came further, a note says so.
+ */
+function withEngineCounts(outcome: SearchOutcome, counts: Counts): SearchOutcome {
+  const { countsAgeSeconds: _, ...tlc } = outcome.tlc;
+  const note = `TLC came further than the engine, to at least ${formatInteger(tlc.distinct)} distinct states and depth ${formatInteger(tlc.depth)}`;
+  const notes = [...(outcome.notes ?? []), ...(tlc.distinct > counts.distinct ? [note] : [])];
+  return { ...outcome, tlc: { ...tlc, ...counts }, notes };
+}
+
+const describeViolation = ({ property }: TlcResult): string =>
+  property === undefined ? 'a deadlock' : `${property} violated`;
+
+/** The opinion of an engine that stopped without finding a difference. */
+function opinionAfter(error: Error, { distinct }: { readonly distinct: number }): SecondOpinion {
+  if (error.name === 'AbortError') return { status: 'partial', distinct };
+  if (error instanceof LimitReached) return { status: 'partial', distinct, reason: error.message };
+  const reason =
+    error instanceof EvaluationError ? `the engine stops at ${error.message}` : error.message;
+  return { status: 'unavailable', distinct, reason };
+}

@@ -1,0 +1,206 @@
+/**
+ * Finds the diagnostic for a model that could not be checked, or that has a deadlock or a false
+ * ASSUME. Both checkers report such failures in TLC's format, so this serves them both.
+ *
+ * Invariants:
+ * - Nothing here changes a verdict.
+ * - The checker's own message is retained unless the diagnostic is about the same expression.
+ */
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { UnsupportedError } from '../../tla/engine/errors.ts';
+import { describeFormula, diagnoseEvaluation } from '../../tla/engine/mistakes/evaluationErrors.ts';
+import { expansionEvaluation, type Evaluation, type Program } from '../../tla/engine/program.ts';
+import { readProgram } from '../../tla/engine/readProgram.ts';
+import { parseState } from '../../tla/engine/tlaValues.ts';
+import { nextStep } from '../../report/text/nextStep.ts';
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import { isUntranslated } from '../../tla/modules/pluscal.ts';
+import { formatCfg, withoutSearchSections } from '../../tla/spec/cfg.ts';
+import { checkCfg } from '../../tla/spec/checkCfg.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import { explainRejectedCfg, explainWrongLevel } from '../../tla/spec/mistakes/cfgMistakes.ts';
+import { assignmentsOf, type ModelContext } from '../../tla/spec/mistakes/modelContext.ts';
+import { diagnoseParseError } from '../../tla/spec/mistakes/parseErrors.ts';
+import { SpecTexts } from '../../tla/spec/mistakes/specTexts.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { withTranslationHint } from '../../tla/spec/untranslated.ts';
+import { cfgName } from '../../tla/tlc/cfgText.ts';
+import type { TlcResult } from '../../tla/tlc/result.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+import type { CheckContext } from './checkModel.ts';
+
+/** The number of initial states that are expanded if TLC gives no trace. */
+const initialStatesMax = 100;
+const noteLengthMax = 240;
+
+export async function diagnoseFailure(
+  tlc: TlcResult,
+  context: CheckContext,
+): Promise<Diagnostic | undefined> {
+  const { files, originalFiles = files, cwd = process.cwd(), signal } = context.options;
+  // A PlusCal algorithm is translated in a temporary folder, but diagnostics name the user's files.
+  const nameOf = (path: string): string => {
+    const full = resolve(path);
+    if (full === resolve(files.cfg)) return relative(cwd, originalFiles.cfg);
+    const isBeside = dirname(full) === dirname(resolve(files.module));
+    return relative(cwd, isBeside ? join(dirname(originalFiles.module), basename(full)) : full);
+  };
+  const texts = new SpecTexts(files, nameOf);
+  const renamed = (diagnostic: Diagnostic | undefined): Diagnostic | undefined => {
+    const { file = '' } = diagnostic ?? {};
+    const path = file.endsWith('.cfg') ? nameOf(files.cfg) : texts.module(file)?.path;
+    return diagnostic && path !== undefined ? { ...diagnostic, file: path } : diagnostic;
+  };
+  const { message = '', location, kind } = tlc;
+  if (tlc.diagnostic !== undefined && kind !== 'config') return renamed(tlc.diagnostic);
+  if (kind === 'parse') return diagnoseParseError({ message, location }, texts);
+  if (context.model.cfgError) return renamed(context.model.cfgError.diagnostic);
+  try {
+    const source = { ...files, jar: { jar: context.jar.path }, ...(signal && { signal }) };
+    const model = { syntax: await loadSyntax(source), texts, cfg: context.model.cfg };
+    const cfgText = formatCfg(withoutSearchSections(model.cfg));
+    const load = async (): Promise<Program> =>
+      (await readProgram({ ...source, cfgText }, model.syntax)).program;
+    const cfg = basename(cfgName(originalFiles.cfg));
+    const found = await diagnoseModel(tlc, { ...model, module: files.module, cfgName: cfg }, load);
+    if (found !== undefined) return renamed(found);
+  } catch {
+    // A diagnostic only adds to the result. Whatever prevents it must not hide the verdict.
+  }
+  return renamed(tlc.diagnostic) ?? locate(tlc, texts);
+}
+
+type Model = ModelContext & { readonly module: string; readonly cfgName: string };
+
+export async function diagnoseModel(
+  tlc: Pick<TlcResult, 'kind' | 'message' | 'location' | 'trace'>,
+  model: Model,
+  load: () => Promise<Program>,
+): Promise<Diagnostic | undefined> {
+  const { kind, message = '' } = tlc;
+  if (kind === 'deadlock') return explainDeadlock(model);
+  if (kind === 'assume') return explainAssumption(await load(), model);
+  if (kind !== 'assert') {
+    const isAboutCfg =
+      kind === 'config' || /^The symmetry function|a cfg without|not a TLA\+ value/.test(message);
+    const rejected = isAboutCfg ? explainRejectedCfg(model, message) : undefined;
+    const cfgMistake = findCfgError(model) ?? explainWrongLevel(model) ?? rejected;
+    if (cfgMistake !== undefined || kind === 'config') return cfgMistake;
+  }
+  try {
+    const program = await load();
+    const found = kind === 'unsupported' ? undefined : repeatEvaluation(tlc, program, model);
+    if (found !== undefined) return found;
+  } catch (error) {
+    if (!(error instanceof UnsupportedError)) throw error;
+    const { what, span } = error;
+    const isAtFault = kind === 'unsupported' || span?.line === tlc.location?.line;
+    if (span && what.startsWith('DecimalNode'))
+      return model.texts.error(span, 'TLC has no real numbers', 'Use integers in a smaller unit.');
+    if (span && what.startsWith('Unbounded') && isAtFault) {
+      const modelValue = what.endsWith('Choose')
+        ? ' If it only stands for a fresh value, as in None == CHOOSE x : x \\notin S, write None = None under CONSTANTS in the cfg.'
+        : '';
+      const fix = `Give it a finite set: x \\in S : ….${modelValue}`;
+      return model.texts.error(span, 'this quantifier has no set to range over', fix);
+    }
+  }
+  const [, action, variable] =
+    /specified by action (\S+) .* not assigned: (\w+)/.exec(message) ?? [];
+  return variable === undefined
+    ? undefined
+    : assignmentsOf(model, 'next')?.explainUnassigned(variable, { action });
+}
+
+function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undefined {
+  try {
+    checkCfg(cfg, syntax);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error;
+    const { diagnostic } = withTranslationHint(error, module) as SpecError;
+    const name = /names (\w+), which/.exec(diagnostic.message)?.[1];
+    const lines = texts.module(texts.root)?.lines ?? [];
+    const line =
+      lines.findIndex((text) => /^\s*(?:\\\*|\(\*)?\s*(\w+)\s*==/.exec(text)?.[1] === name) + 1;
+    if (name === undefined || line === 0 || isUntranslated(lines.join('\n'))) return diagnostic;
+    const fix = `The definition in line ${line} of ${texts.root}.tla does not count: it is in a comment, in a LET, or below the ==== that ends the module. Move it to the top level of the module.`;
+    return { ...diagnostic, fix };
+  }
+}
+
+/**
+ * Has the engine evaluate the end of TLC's trace. TLC builds some values lazily, so it may fail a
+ * step later than the engine, and at an expression that is not at fault.
+ */
+function repeatEvaluation(
+  { trace = [], location, message = '' }: Pick<TlcResult, 'message' | 'location' | 'trace'>,
+  program: Program,
+  model: Model,
+): Diagnostic | undefined {
+  const attempts: Evaluation[] = [];
+  for (const step of trace.slice(-2)) {
+    try {
+      const state = parseState(program.variables, step.unaliased ?? step.state);
+      if (!Object.values(step.state).includes('null')) attempts.push(expansionEvaluation(state));
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+    }
+  }
+  if (trace.length < 2) attempts.unshift(expansionEvaluation([]));
+  if (trace.length === 0) attempts.push(expandInitialStates);
+  let found: Diagnostic | undefined;
+  for (const evaluate of attempts) found ??= diagnoseEvaluation(program, evaluate, model);
+  if (found === undefined) return undefined;
+  const { file = '', line = 0, endLine = line, notes = [] } = found;
+  const isSameError =
+    /not completely specified|not a legal state|is not assigned yet/.test(message) ||
+    (basename(file) === location?.file && line <= location.line && location.line <= endLine);
+  if (isSameError) return found;
+  const place = location ? ` at ${location.file}:${location.line}:${location.column}` : '';
+  return {
+    ...found,
+    notes: [
+      ...notes,
+      shorten(`The search stopped${place}: ${message}`.replaceAll(/\s+/g, ' '), noteLengthMax),
+    ],
+  };
+}
+
+function expandInitialStates(program: Program): void {
+  const states: Program['next'][] = [];
+  program.init(() => {
+    if (states.length < initialStatesMax) states.push([...program.next]);
+  });
+  for (const state of states) expansionEvaluation(state)(program);
+}
+
+function explainDeadlock(model: Model): Diagnostic {
+  const advice = `If the spec is meant to end in this state, add the line CHECK_DEADLOCK FALSE to ${model.cfgName}.`;
+  const [suspect] = assignmentsOf(model, 'next')?.contradictions() ?? [];
+  if (suspect !== undefined) return { ...suspect.diagnostic, severity: 'warning', notes: [advice] };
+  const fix = `${advice} Otherwise, find the action that should be possible here, and correct its guard.`;
+  return { severity: 'error', message: 'no action is possible in the last state', fix };
+}
+
+function explainAssumption(program: Program, model: Model): Diagnostic | undefined {
+  const findFalse = ({ assumptions }: Program) => assumptions.find(({ holds }) => !holds())?.span;
+  const formula = describeFormula(program, findFalse, model);
+  const fix = `Give the constants values in ${model.cfgName} that satisfy it, or correct the ASSUME.`;
+  return formula?.error('this ASSUME is false', fix);
+}
+
+/** The checker's own message, with the source line. */
+function locate(
+  { verdict, kind, message, location }: TlcResult,
+  texts: SpecTexts,
+): Diagnostic | undefined {
+  const module = location && texts.module(location.file);
+  if (module === undefined || message === undefined || verdict !== 'error') return undefined;
+  return module.error(
+    module.tokenAt(location!) ?? location!,
+    message,
+    nextStep(kind ?? '', message),
+  );
+}

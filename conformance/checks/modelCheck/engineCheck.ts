@@ -1,0 +1,115 @@
+/**
+ * Checks a model with the engine (Bisim's own TLA+ evaluator) alone, for `--checker engine`. The
+ * fast search of engineSearch.ts is used if it covers the whole cfg, and otherwise that of
+ * hostedCheck.ts.
+ *
+ * Invariant: the verdict is ok only if every property of the cfg was checked.
+ */
+import { LimitReached } from '../../tla/engine/errors.ts';
+import { checkCfg } from '../../tla/engine/host/checkCfg.ts';
+import { GraphError } from '../../tla/graph/graphError.ts';
+import { readModule } from '../../tla/modules/readModule.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { resultWithoutTlc, type TlcResult } from '../../tla/tlc/result.ts';
+import type { CheckContext, SearchOutcome } from './checkModel.ts';
+import {
+  isModelProblem,
+  loadEngineSearch,
+  modelSource,
+  type Counts,
+  type EngineRun,
+} from './engineSearch.ts';
+import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
+
+const reason = 'TLC did not run (--checker engine)';
+
+export async function checkWithEngineAlone(context: CheckContext): Promise<SearchOutcome> {
+  const startedAt = performance.now();
+  const outcome = await withConstantArguments(await search(context), context);
+  const { verdict, kind } = outcome.tlc;
+  const prints = context.model.closure.some((path) =>
+    /\bPrintT?\(/.test(withoutComments(readModule(path))),
+  );
+  const printNote = 'the engine does not show what Print and PrintT print';
+  return {
+    ...outcome,
+    tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 },
+    ...(prints && verdict !== 'error' && { notes: [...(outcome.notes ?? []), printNote] }),
+    ...(kind === 'unsupported' && { next: 'Omit --checker engine, so that TLC can decide.' }),
+  };
+}
+
+async function search(context: CheckContext): Promise<SearchOutcome> {
+  const { options, model } = context;
+  const { timeoutMs, memoryMb, signal = new AbortController().signal, output } = options;
+  try {
+    // TLC would reject these mistakes, so that the engine need not otherwise look for them.
+    checkCfg(model.cfg, await loadSyntax(modelSource(context)));
+  } catch (error) {
+    if (!isModelProblem(error)) throw error;
+    return stopped(error, context);
+  }
+  const loaded = await loadEngineSearch(context, output === 'graph');
+  const searchSafety = (): Promise<EngineRun> => loaded.run({ timeoutMs, memoryMb, signal });
+  const isTemporal = loaded.temporal.length > 0;
+  const run = isTemporal && output === undefined ? undefined : await searchSafety();
+  if (run?.error) {
+    const isFinal = [LimitReached, SpecError, GraphError].some((each) => run.error instanceof each);
+    if (isFinal || signal.aborted) return stopped(run.error, context, run.counts);
+  } else if (run && (!isTemporal || run.outcome.tlc.verdict !== 'ok')) {
+    const tlc = rejectEmptySearch(run.outcome.tlc, model);
+    return requireGraph({ ...run.outcome, tlc, notes: [engineAloneNote(reason)] }, context);
+  }
+  // This search also gives an evaluation error its trace.
+  const hosted = await (await import('./hostedCheck.ts')).hostedCheck(context, reason);
+  if (run?.error) return requireGraph(hosted, context, run.error.message);
+  // The model compiled without a host, so it reads no file.
+  return requireGraph({ ...run?.outcome, ...hosted, mayReadFiles: false }, context);
+}
+
+async function stopped(
+  error: Error,
+  { options, jar }: CheckContext,
+  counts?: Counts,
+): Promise<SearchOutcome> {
+  const isInvalid = error instanceof SpecError || error instanceof GraphError;
+  if (isInvalid && options.output !== undefined && !options.signal?.aborted) throw error;
+  const { outcomeFromError } = await import('./hostedCheck.ts');
+  const tlc = resultWithoutTlc(jar, { ...outcomeFromError(error, options, reason), ...counts });
+  return { tlc, decidedBy: 'engine', ...(error instanceof SpecError && { next: error.next }) };
+}
+
+function requireGraph(
+  outcome: SearchOutcome,
+  { options }: CheckContext,
+  cause = 'it cannot list the arguments of the actions',
+): SearchOutcome {
+  if (options.output === undefined || outcome.graph || outcome.tlc.verdict !== 'ok') return outcome;
+  const message = `The engine finds no error, but cannot build the graph: ${cause}.`;
+  return { ...outcome, tlc: { ...outcome.tlc, verdict: 'unknown', kind: 'unsupported', message } };
+}
+
+/** Drops the arguments that depend on the state, which the labels of TLC and of graphs lack too. */
+async function withConstantArguments(
+  outcome: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
+  const { trace = [] } = outcome.tlc;
+  if (trace.length < 2) return outcome;
+  const { readBehaviour } = await import('../../tla/spec/declarations.ts');
+  const source = { ...modelSource(context), cfg: context.model.cfg };
+  const spec = await readBehaviour(source).catch((error: unknown) => {
+    if (!(error instanceof SpecError)) throw error;
+  });
+  if (spec === undefined) return outcome;
+  const parameterNames = Object.fromEntries(spec.actions.map(({ name, params }) => [name, params]));
+  const steps: TlcResult['trace'] = trace.map((step) => {
+    const { action = '', args } = step;
+    const all = spec.declarations.operators.find(({ name }) => name === action)?.params;
+    if (!Object.hasOwn(parameterNames, action) || !args || all?.length !== args.length) return step;
+    return { ...step, args: parameterNames[action]!.map((name) => args[all.indexOf(name)]!) };
+  });
+  return { ...outcome, tlc: { ...outcome.tlc, trace: steps }, parameterNames };
+}

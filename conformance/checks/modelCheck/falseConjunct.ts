@@ -1,0 +1,54 @@
+/**
+ * Finds the false conjunct of a violated invariant or action property. The engine evaluates the
+ * property again at the end of the counterexample, whichever checker found that. A failure to do so
+ * never changes the verdict.
+ */
+import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
+import type { HostedModel } from '../../tla/engine/host/hostedModel.ts';
+import { parseState } from '../../tla/engine/tlaValues.ts';
+import { writeCauses } from '../../tla/engine/writeProbed.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
+import type { TlcResult } from '../../tla/tlc/result.ts';
+import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+
+type Violation = Pick<TlcResult, 'kind' | 'property' | 'trace' | 'falseConjunct'>;
+
+const lacksFalseConjunct = ({ kind, trace = [], falseConjunct }: Violation): boolean =>
+  (kind === 'invariant' || kind === 'action-property') && trace.length > 0 && !falseConjunct;
+
+/** Whether an error means only that the engine cannot explain a result. */
+export const isBeyondEngine = (error: unknown): error is Error =>
+  shouldFallBackToTlc(error) ||
+  isStackOverflow(error) ||
+  error instanceof SpecError ||
+  error instanceof ValueError;
+
+export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Promise<TlcResult> {
+  if (![tlc, ...tlc.further].some(lacksFalseConjunct)) return tlc;
+  const text = await model.sources();
+  const find = ({ kind, property, trace = [] }: Violation): QuotedConjunct | undefined => {
+    const target = { isInvariant: kind === 'invariant', isInitial: trace.length === 1, property };
+    const compiled = writeCauses(model.syntax, model.cfg, target);
+    const functions = model.instantiate(compiled);
+    const states = trace.map(({ state }) => parseState(compiled.variables, state));
+    const listener = new DeepestFailure(compiled.probes, text, quotedConjunct);
+    functions['setListener']!(listener);
+    model.evaluateAt(compiled.variables, states, () => {
+      functions['setStep']!(states.at(-2) ?? states[0], states.at(-1));
+      functions['findCause']!();
+    });
+    return listener.conjuncts[0];
+  };
+  const explained = <T extends Violation>(violation: T): T => {
+    try {
+      const falseConjunct = lacksFalseConjunct(violation) ? find(violation) : undefined;
+      return falseConjunct ? { ...violation, falseConjunct } : violation;
+    } catch (error) {
+      if (isBeyondEngine(error)) return violation;
+      throw error;
+    }
+  };
+  return { ...explained(tlc), further: tlc.further.map(explained) };
+}

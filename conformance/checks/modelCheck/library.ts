@@ -1,0 +1,72 @@
+/**
+ * The public model-checking functions, which wrap `checkModel` and preserve their released
+ * signatures.
+ */
+import { assertSpecExists } from '../../tla/spec/contentKey.ts';
+import type { GraphOptions, GraphResult, SimulationResult } from '../../tla/spec/graphOf.ts';
+import type { SimulateMode } from '../../tla/tlc/flags.ts';
+import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { checkModel, type CheckOptions } from './checkModel.ts';
+
+interface GapOptions {
+  /** Which gaps make the `verdict` unknown. Default: only those that no project can accept. */
+  readonly gaps?: GapPolicy;
+}
+
+/** Whereas `tlc.verdict` is that of the search, `verdict` also takes the gaps into account. */
+type Concluded = Pick<Conclusion, 'verdict' | 'claims' | 'gaps'>;
+
+async function checkForLibrary(
+  { gaps: policy, ...options }: GraphOptions & GapOptions,
+  outputOptions: Pick<CheckOptions, 'output' | 'mode'>,
+) {
+  // `bound` lists the action names of a binding.
+  const { module, cfg, libraryPaths = [], modules = [], bound = [] } = options;
+  const { checkpoints: _checkpoints, cache: _cache, deadlock, ...sharedOptions } = options;
+  await assertSpecExists(module);
+  const result = await checkModel(
+    { module, cfg, libraryPaths, modules, ...(options.bound && { bound }) },
+    {
+      coverage: false,
+      ...sharedOptions,
+      ...outputOptions,
+      ...(deadlock === false && { deadlock }),
+      forReplay: true,
+      tlcDefaults: options,
+    },
+  );
+  const { variables, actions, parameterNames, constants, boundedLeaves, warnings } = result;
+  // `boundedLeaves` means that a constraint, not a deadlock, may leave a state without edges.
+  const modelDescription = variables &&
+    actions &&
+    constants && {
+      variables,
+      actions,
+      parameterNames,
+      constants,
+      boundedLeaves: boundedLeaves ?? false,
+    };
+  const { verdict, claims, gaps } = conclude(result.findings, policy);
+  const tlc = { ...result.tlc, warnings };
+  return { result, publicResult: { ...modelDescription, tlc, verdict, claims, gaps } };
+}
+
+/** Model-checks a spec and builds its state graph, with actions and arguments on the edges. */
+export async function stateGraph(
+  options: GraphOptions & GapOptions & Pick<CheckOptions, 'checker'>,
+): Promise<GraphResult & Concluded> {
+  const { result, publicResult } = await checkForLibrary(options, { output: 'graph' });
+  const graph = result.graph();
+  return { ...publicResult, ...(graph && { graph }) };
+}
+
+/** Generates random behaviours with TLC, including the action and arguments of each step. */
+export async function simulate(
+  options: GraphOptions & GapOptions & Omit<SimulateMode['simulate'], 'traces'>,
+): Promise<SimulationResult & Concluded> {
+  const { num, depth, seed } = options;
+  const mode = { simulate: { num, depth, seed } };
+  const { result, publicResult } = await checkForLibrary(options, { output: 'traces', mode });
+  return { ...publicResult, traces: result.traces };
+}

@@ -1,0 +1,172 @@
+/**
+ * Decides a model, and then looks for reasons why the verdict may mean less than it seems to. The
+ * lints run after the search, on the states that it stored, so the search itself pays nothing.
+ *
+ * Invariants:
+ * - A pass under a SYMMETRY says how far the SYMMETRY was tested.
+ * - A pass under a SYMMETRY that was found to be false is discarded.
+ * - A counterexample that the specification excludes is not a violation, and a graph with such
+ *   steps is not replayed.
+ * - If the engine cannot evaluate a lint's part of the spec, the lint is silent.
+ */
+import { runYielding } from '../../../tla/engine/runYielding.ts';
+import { loadProgram } from '../../../tla/engine/loadProgram.ts';
+import type { Program } from '../../../tla/engine/program.ts';
+import { budgetOf, withinBudget } from '../../../tla/engine/value/budget.ts';
+import { nextStep } from '../../../report/text/nextStep.ts';
+import { formatCfg } from '../../../tla/spec/cfg.ts';
+import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
+import type { TlcResult } from '../../../tla/tlc/result.ts';
+import type { CheckContext, SearchOutcome, VisitedStates } from '../checkModel.ts';
+import { decideModel } from '../decide.ts';
+import { isModelProblem, modelSource } from '../engineSearch.ts';
+import type { Lint } from '../warnings.ts';
+import { missingFairness } from './fairness.ts';
+import {
+  doubtExcludedSteps,
+  doubtExcludedTrace,
+  doubtUntestedTrace,
+  ignoredConjuncts,
+} from './ignoredConjuncts.ts';
+import { impossibleActions } from './impossibleActions.ts';
+import { ModelTerms, spanKey } from './modelTerms.ts';
+import { falsePremises } from './premises.ts';
+import { settledProperties } from './settledProperties.ts';
+import {
+  fallbackLints,
+  passLints,
+  textLints,
+  unexplained,
+  type StaticLint,
+} from './staticLints.ts';
+import { unguardedStuttering } from './stuttering.ts';
+import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
+
+interface Search {
+  readonly context: CheckContext;
+  readonly outcome: SearchOutcome;
+  /** Undefined if the engine did not search. */
+  readonly visited: VisitedStates | undefined;
+}
+
+export async function decideAndLint(context: CheckContext): Promise<SearchOutcome> {
+  let search = await decide(context);
+  try {
+    const { symmetry, lint } = (await checkSymmetry(search)) ?? {};
+    if (symmetry?.status === 'false') search = await decide(withoutSymmetry(context));
+    const lints = [...(lint ? [lint] : []), ...(await findLints(search))];
+    const { verdict } = search.outcome.tlc;
+    const isDoubtful =
+      (verdict === 'violation' || (verdict === 'ok' && context.options.forReplay === true)) &&
+      lints.some(({ gap }) => gap === 'ignored-conjunct');
+    const outcome = isDoubtful ? await doubtExcludedBehaviours(search) : search.outcome;
+    return { ...outcome, ...(symmetry && { symmetry }), ...(lints.length > 0 && { lints }) };
+  } catch (error) {
+    if (!context.options.signal?.aborted) throw error;
+    const message = 'The search was interrupted.';
+    return { tlc: { ...search.outcome.tlc, verdict: 'unknown', kind: 'interrupted', message } };
+  }
+}
+
+async function decide(context: CheckContext): Promise<Search> {
+  let visited: VisitedStates | undefined;
+  const outcome = await decideModel({ ...context, onVisited: (states) => (visited = states) });
+  return { context, outcome, visited };
+}
+
+/** The checkpoints and the distributed workers belong to the first search. */
+function withoutSymmetry(context: CheckContext): CheckContext {
+  const { symmetry: _symmetry, ...cfg } = context.model.cfg;
+  const { checkpoints: _checkpoints, run: _run, ...options } = context.options;
+  return { ...context, options, model: { ...context.model, cfg, cfgText: formatCfg(cfg) } };
+}
+
+function runWithinLimits<T>({ options }: CheckContext, work: Generator<void, T>): Promise<T> {
+  const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
+  return runYielding(work, { timeoutMs, memoryMb, signal });
+}
+
+/** A program without a host, so that evaluating it again has no side effects. */
+const programOf = (context: CheckContext): Promise<Program> => loadProgram(modelSource(context));
+
+const termsOf = (context: CheckContext): Promise<ModelTerms> =>
+  ModelTerms.load(modelSource(context), context.model.closure);
+
+async function doubtExcludedBehaviours({ context, outcome }: Search): Promise<SearchOutcome> {
+  const model = await termsOf(context);
+  const doubt = (): TlcResult =>
+    outcome.tlc.verdict === 'ok'
+      ? doubtExcludedSteps(model, outcome)
+      : doubtExcludedTrace(model, outcome.tlc);
+  const tlc =
+    (await unlessUnsupported(() => withinBudget(budgetOf(context.options), doubt))) ??
+    doubtUntestedTrace(model, outcome.tlc);
+  return tlc === outcome.tlc ? outcome : { ...outcome, tlc, next: nextStep('excluded') };
+}
+
+/** A violation needs no test, because its trace consists of real steps. */
+async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefined> {
+  const { context, outcome, visited } = search;
+  const { symmetry: name } = context.model.cfg;
+  const { mode } = context.options;
+  const isSimulation = typeof mode === 'object' && 'simulate' in mode;
+  if (name === undefined || outcome.tlc.verdict !== 'ok' || isSimulation) return undefined;
+  const untested = (detail: string): SymmetryOutcome => ({
+    symmetry: { name, status: 'untested', detail },
+  });
+  if (context.checker === 'tlc' && visited === undefined)
+    return untested('the engine was switched off');
+  if (context.options.allowOverrides) return untested('the engine cannot run Java overrides');
+  try {
+    const [model, program] = [await termsOf(context), await programOf(context)];
+    return await runWithinLimits(context, testSymmetry(model, program, visited, outcome.tlc));
+  } catch (error) {
+    if (!isModelProblem(error)) throw error;
+    return untested(error.message);
+  }
+}
+
+async function findLints({ context, outcome: { tlc }, visited }: Search): Promise<Lint[]> {
+  const { explain, files, signal } = context.options;
+  // The files on disk are not the text of a mutant or a generated module.
+  if (explain === false || files.modules?.length || signal?.aborted) return [];
+  if (['parse', 'config', 'crash', 'disk'].includes(tlc.kind ?? '')) return [];
+  const model = await unlessUnsupported(() => termsOf(context));
+  if (model === undefined) return [];
+  const program = (): Promise<Program> => programOf(context);
+  const bind = (lint: StaticLint) => (): Lint[] => lint(model, context.options.reach ?? []);
+  const lints: (() => Lint[] | Promise<Lint[]>)[] = [
+    () => ignoredConjuncts(model),
+    ...[...textLints, ...(tlc.verdict === 'ok' ? [...passLints, unguardedStuttering] : [])].map(
+      bind,
+    ),
+  ];
+  // A VIEW hides states in which a premise may hold.
+  if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)
+    lints.push(() =>
+      falsePremises(model, visited.states, program, (work) => runWithinLimits(context, work)),
+    );
+  if (tlc.verdict === 'ok' || tlc.kind === 'liveness')
+    lints.push(() => impossibleActions(model, new SpecTexts(files), tlc));
+  if (tlc.kind === 'liveness')
+    lints.push(async () => runWithinLimits(context, missingFairness(model, await program(), tlc)));
+  const found: Lint[] = [];
+  for (const lint of lints) found.push(...((await unlessUnsupported(lint)) ?? []));
+  const fallbacks: typeof lints = [
+    ...fallbackLints.map(bind),
+    () => (visited ? settledProperties(model, visited.states, program) : []),
+  ];
+  for (const lint of tlc.verdict === 'ok' ? fallbacks : [])
+    found.push(...unexplained((await unlessUnsupported(lint)) ?? [], found));
+  // A module that is instantiated twice has each of its mistakes twice.
+  return [...new Map(found.map((each) => [`${spanKey(each.span)} ${each.gap}`, each])).values()];
+}
+
+async function unlessUnsupported<T>(work: () => T | Promise<T>): Promise<T | undefined> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!isModelProblem(error)) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,92 @@
+/** Finds an action that is defined among the others, but is missing from the next-state relation. */
+import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { variableBit } from '../../../tla/engine/variableBit.ts';
+import type { Definition } from '../../../tla/spec/syntax.ts';
+import type { XmlElement } from '../../../tla/spec/xml.ts';
+import type { Lint } from '../warnings.ts';
+import { isBuiltin, type SpecTerms } from './modelTerms.ts';
+
+const actionLevel = 2;
+
+const disjunctsOf = (term: Term): readonly Term[] =>
+  isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
+    ? operandsOf(term).flatMap(disjunctsOf)
+    : [term];
+
+/** Finds the actions that `Spec` has beside the cfg's NEXT, as in `[][Next \/ Reset]_vars`. */
+function partOfSpec(model: SpecTerms, used: ReadonlySet<string>): Lint[] {
+  const { next } = model.cfg;
+  const [spec] = next === undefined ? [] : model.callsOf(['Spec']);
+  if (spec === undefined) return [];
+  const actions = model
+    .namedConjuncts(spec)
+    .flatMap((term) => (isBuiltin(term, '[]') ? operandsOf(term) : []))
+    .filter((term) => isBuiltin(term, '$SquareAct'))
+    .flatMap((term) => disjunctsOf(operandsOf(term)[0]!));
+  if (!actions.some((each) => model.callee(each)?.name === next)) return [];
+  return actions.flatMap((term): Lint[] => {
+    const action = model.callee(term);
+    if (action === undefined || used.has(action.id)) return [];
+    const message = `the cfg names NEXT ${next}, so the action ${action.name} of Spec was not checked`;
+    const fix = 'Use SPECIFICATION Spec instead of INIT and NEXT.';
+    return [{ span: term.span, property: action.name, gap: 'omitted-action', message, fix }];
+  });
+}
+
+/** Finds the rest of Next, if the cfg's next-state relation is only one of its disjuncts. */
+function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string>): Lint[] {
+  const { cfg, reader, behaviour } = model;
+  const checked = cfg.next ?? (behaviour.next && model.callee(behaviour.next.term)?.name);
+  const disjuncts = next.kind === 'operator' ? disjunctsOf(reader.operator(next).body) : [];
+  if (!checked || !disjuncts.some((each) => model.callee(each)?.name === checked)) return [];
+  return disjuncts.flatMap((term): Lint[] => {
+    const { id, name } = model.callee(term) ?? {};
+    if (id !== undefined && used.has(id)) return [];
+    const message = `the model takes only the steps of ${checked}, so this part of Next was not checked`;
+    const fix = `Use Next instead of ${checked}.`;
+    return [
+      { span: term.span, ...(name && { property: name }), gap: 'omitted-action', message, fix },
+    ];
+  });
+}
+
+/** `goals` are used although neither the spec nor the cfg names them. */
+export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
+  const { reader, analysis, cfg } = model;
+  const { syntax } = reader;
+  const used = new Set(
+    model.systemRoots().flatMap((root) => [...analysis.reachableOperators(root)]),
+  );
+  const next = syntax.named('Next');
+  const ofSpec = partOfSpec(model, used);
+  if (next === undefined || ofSpec.length > 0) return ofSpec;
+  if (!used.has(next.id)) return partOfNext(model, next, used);
+  const cfgWords = new Set([...(JSON.stringify(cfg).match(/\w+/g) ?? []), ...goals]);
+  const allVariables = model.variables.reduce((bits, _, i) => bits | variableBit(i), 0);
+  const isWholeAction = (definition: Definition | undefined): boolean =>
+    definition?.kind === 'operator' &&
+    definition.level === actionLevel &&
+    analysis.operatorDependencies(reader.operator(definition)).variables === allVariables;
+  // What follows Next is usually a variant of it, a property or a goal.
+  const candidates = syntax.visible
+    .filter(({ span }) => span.module === next.span.module && span.line < next.span.line)
+    .filter(({ id, name }) => !used.has(id) && !cfgWords.has(name) && !name.includes('Next'))
+    .filter(isWholeAction)
+    .filter((each) => {
+      const callees = analysis.reachableOperators(reader.operator(each).body);
+      return ![...callees].some((id) => isWholeAction(syntax.definition(id)));
+    });
+  if (candidates.length === 0) return [];
+  const refersTo = (element: XmlElement, id: string): boolean =>
+    syntax.operator(element)?.id === id || element.children.some((each) => refersTo(each, id));
+  const bodies = [...syntax.definitions].flatMap(({ body }) => body ?? []);
+  return candidates
+    .filter(({ id }) => !bodies.some((body) => refersTo(body, id)))
+    .map(({ name, span }) => ({
+      span,
+      property: name,
+      gap: 'omitted-action',
+      message: `the action ${name} is not part of Next, so its steps were not checked`,
+      fix: 'Add it to Next, or remove it.',
+    }));
+}

@@ -1,0 +1,45 @@
+/** Locates the lints of a search, which may be a cached one, in the user's files. */
+import type { ModelReport } from '../../../report/schemas/verifyReport.ts';
+import { locationPrefix, type Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { CheckContext } from '../checkModel.ts';
+import { sharedPremise, type SharedGap } from '../sharedGaps.ts';
+import { lintDiagnostic, lintText, type Lint } from '../warnings.ts';
+
+export interface PresentedLints {
+  /** All lints but the premises that are left to other models. */
+  readonly lints: readonly Diagnostic[];
+  readonly gaps: readonly Gap[];
+  readonly sharedGaps: readonly SharedGap[];
+  /** The premises of `sharedGaps`, as reports have them. */
+  readonly falsePremises: Readonly<NonNullable<ModelReport['falsePremises']>>;
+}
+
+export function presentLints(found: readonly Lint[], context: CheckContext): PresentedLints {
+  const lints: Diagnostic[] = [];
+  const gaps: Gap[] = [];
+  const sharedGaps: SharedGap[] = [];
+  const falsePremises: NonNullable<ModelReport['falsePremises']> = [];
+  for (const lint of found) {
+    const diagnostic = lintDiagnostic(lint, context);
+    const { file = '', line = 0, column } = diagnostic;
+    const place = locationPrefix(diagnostic).replace(/: $/, '');
+    const details = {
+      ...(lint.property && { name: lint.property }),
+      location: { file, line, column },
+    };
+    const own = lint.gap && gap(lint.gap, lintText(diagnostic), details);
+    const shared = own?.id === 'false-premise' ? sharedPremise(own, place, context) : undefined;
+    if (shared === undefined || shared.models < 2) {
+      lints.push(diagnostic);
+      if (own) gaps.push(own);
+      continue;
+    }
+    const { models } = shared;
+    const message = `this premise in ${lint.property} holds in none of the ${models} models that check it, so its conclusion was never tested`;
+    const warning = lintText({ ...diagnostic, message });
+    falsePremises.push({ place, models, warning });
+    sharedGaps.push({ ...shared, gap: { ...shared.gap, text: warning } });
+  }
+  return { lints, gaps, sharedGaps, falsePremises };
+}

@@ -1,0 +1,102 @@
+/**
+ * The lints that need no states. Every command that judges a spec takes them from here, so a new
+ * one reaches all of them.
+ */
+import type { Cfg } from '../../../tla/spec/cfg.ts';
+import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
+import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
+import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { isModelProblem } from '../engineSearch.ts';
+import type { Lint } from '../warnings.ts';
+import { assumedProperties } from './assumedProperties.ts';
+import { misalignedBullets } from './bullets.ts';
+import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';
+import { unknownStrings } from './literals.ts';
+import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
+import { misspeltBooleans, stringsForModelValues, unreachableValues } from './modelValues.ts';
+import { omittedActions } from './omittedActions.ts';
+import {
+  constantProperties,
+  existentialImplications,
+  initialPremises,
+  statePredicateProperties,
+} from './trivialProperties.ts';
+import { changedAndUnchanged } from './unchanged.ts';
+
+/** `goals` are the definitions that are used although neither the spec nor the cfg names them. */
+export type StaticLint = (model: SpecTerms, goals: readonly string[]) => Lint[];
+
+const propertiesOf = (model: SpecTerms): PropertyTerms[] =>
+  model.propertyTerms([...model.cfg.invariants, ...model.cfg.properties]);
+
+const asSuspect = (lints: readonly Lint[]): Lint[] =>
+  lints.map((lint) => ({ ...lint, gap: 'suspect-formula' }));
+
+/** These mistakes may also explain a violation. */
+export const textLints: readonly StaticLint[] = [
+  (model) => asSuspect(misalignedBullets(model)),
+  (model) => asSuspect(changedAndUnchanged(model)),
+  (model) => asSuspect(stringsForModelValues(model)),
+  (model) => asSuspect(misspeltBooleans(model)),
+];
+
+export const passLints: readonly StaticLint[] = [
+  statePredicateProperties,
+  initialPremises,
+  constantProperties,
+  existentialImplications,
+];
+
+/** One mistake often trips several lints, so these are dropped where another one was found. */
+export const fallbackLints: readonly StaticLint[] = [
+  replacedProperties,
+  replacedActions,
+  (model) => formulaLints(model, propertiesOf(model)),
+  (model) => unknownStrings(model, propertiesOf(model)),
+  (model) => unreachableValues(model, propertiesOf(model)),
+  assumedProperties,
+  omittedActions,
+];
+
+const isSameLine = (first: Span, second: Span): boolean =>
+  first.module === second.module && first.line === second.line;
+
+export const unexplained = (lints: readonly Lint[], found: readonly Lint[]): Lint[] =>
+  lints.filter(
+    ({ property, span }) =>
+      !found.some(
+        (each) => (property && each.property === property) || isSameLine(each.span, span),
+      ),
+  );
+
+/** A lint is silent if the engine cannot read its part of the spec. */
+function unlessUnsupported<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (!isModelProblem(error)) throw error;
+    return undefined;
+  }
+}
+
+interface ParsedModel {
+  readonly source: SpecSource;
+  readonly syntax: SpecSyntax;
+  /** It names the invariants and properties that the command checks. */
+  readonly cfg: Cfg;
+}
+
+/** The lints of a pass that no model check has reached. `own` are those of the command. */
+export function staticLints(
+  { source, syntax, cfg }: ParsedModel,
+  own: readonly StaticLint[] = [],
+  goals: readonly string[] = [],
+): Lint[] {
+  const { files } = specClosure(source.module, source.libraryPaths ?? []);
+  const model = unlessUnsupported(() => new SpecTerms(syntax, cfg, files));
+  const run = (lint: StaticLint): Lint[] =>
+    (model && unlessUnsupported(() => lint(model, goals))) ?? [];
+  const found = [...own, ...textLints, ...passLints].flatMap(run);
+  for (const lint of fallbackLints) found.push(...unexplained(run(lint), found));
+  return found;
+}

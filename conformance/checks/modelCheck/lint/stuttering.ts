@@ -1,0 +1,32 @@
+/** Finds an unguarded stuttering step in the next-state relation, with which no state is a deadlock. */
+import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { deadlockClaim } from '../modelFindings.ts';
+import type { Lint } from '../warnings.ts';
+import { conjunctsOf, isBuiltin, keyOf, type SpecTerms } from './modelTerms.ts';
+
+function changesNothing(term: Term): boolean {
+  if (!isBuiltin(term, '=')) return isBuiltin(term, 'UNCHANGED');
+  const [left, right] = operandsOf(term);
+  return isBuiltin(left, "'") && keyOf(left!, true) === keyOf(right!);
+}
+
+export function unguardedStuttering(model: SpecTerms): Lint[] {
+  const { next } = model.behaviour;
+  if (next === undefined || model.cfg.checkDeadlock === false) return [];
+  // A set that depends on the state is a guard.
+  const hasConstantSets = (term: Term): boolean =>
+    term.kind === 'binding' &&
+    term.binders.every(({ domain }) => domain !== undefined && model.isConstant(domain));
+  const steps = model.namedDisjuncts(next.term, hasConstantSets);
+  // A spec whose only step is stuttering is about its initial states.
+  if (!steps.some((term) => isBuiltin(term, '\\lor', '$DisjList'))) return [];
+  return steps
+    .filter((term) => conjunctsOf(term).every(changesNothing))
+    .map(({ span }) => ({
+      span,
+      property: deadlockClaim,
+      gap: 'assumed-property',
+      message: 'this step is always enabled, so the check for deadlock cannot fail',
+      fix: 'Guard it with the condition for termination, or put CHECK_DEADLOCK FALSE in the cfg.',
+    }));
+}

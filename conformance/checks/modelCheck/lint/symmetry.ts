@@ -1,0 +1,225 @@
+/**
+ * Tests a cfg's SYMMETRY after a pass, and locates the cause if it is false.
+ *
+ * Comparing every state with all its images costs as much as a search without the SYMMETRY, so only
+ * a small model is tested completely. Of a larger one, a sample is tested. Its constants must then
+ * be symmetric too, because one that is not may matter only in a few states.
+ */
+import type { Subformula } from '../../../tla/engine/behaviour.ts';
+import { EvaluationError, isStackOverflow, UnsupportedError } from '../../../tla/engine/errors.ts';
+import type { ReachedStates } from '../../../tla/engine/explore.ts';
+import type { Program } from '../../../tla/engine/program.ts';
+import type { Permutation } from '../../../tla/engine/search/symmetry.ts';
+import { SymmetryTest, type Asymmetry } from '../../../tla/engine/symmetryTest.ts';
+import type { Term } from '../../../tla/engine/term.ts';
+import { textOf } from '../../../tla/engine/tlaValues.ts';
+import { SetLike, SetValue, type Value } from '../../../tla/engine/value/value.ts';
+import { formatInteger } from '../../../report/text/columns.ts';
+import type { SymmetryResult } from '../../../report/schemas/symmetry.ts';
+import type { TlcResult } from '../../../tla/tlc/result.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+import type { VisitedStates } from '../checkModel.ts';
+import type { Lint } from '../warnings.ts';
+import {
+  descendants,
+  isBuiltin,
+  spanKey,
+  spreadIndexes,
+  subterms,
+  withinInstances,
+  type ModelTerms,
+} from './modelTerms.ts';
+
+export interface SymmetryOutcome {
+  readonly symmetry: SymmetryResult;
+  /** Set if the SYMMETRY is false. */
+  readonly lint?: Lint;
+}
+
+/** A sample generates this many states, or this fraction of the search's if that is more. */
+const sampleWorkMin = 10_000;
+const sampleWorkFraction = 0.01;
+/** A model is tested completely if that takes at most this many times the work of a sample. */
+const completeWorkFactor = 4;
+/** With symmetric constants, only a CHOOSE is likely to break the symmetry, so it gets more work. */
+const chooseWorkFactor = 5;
+/** In a sample, more states find more than further permutations of one state do. */
+const sampledPermutationsMax = 5;
+/** The size of the test's own search, for a model that only TLC could search. */
+const ownStatesMax = 2_000;
+const nameLengthMax = 60;
+
+const fix = 'Remove SYMMETRY from the cfg, or treat all permuted values alike';
+
+export function* testSymmetry(
+  model: ModelTerms,
+  program: Program,
+  visited: VisitedStates | undefined,
+  { distinct, generated }: Pick<TlcResult, 'distinct' | 'generated'>,
+): Generator<void, SymmetryOutcome> {
+  const name = model.cfg.symmetry!;
+  const test = new SymmetryTest(program);
+  const permutationCount = test.group.length - 1;
+  if (permutationCount === 0)
+    return { symmetry: { name, status: 'holds', detail: 'it merged no states' } };
+  const falsified = (lint: Lint): SymmetryOutcome => ({
+    symmetry: { name, status: 'false', detail: 'the model was searched again without it' },
+    lint: { ...lint, message: `SYMMETRY ${name} is false: ${lint.message}` },
+  });
+  const initial = test.initialStates();
+  const states = visited?.states.size
+    ? visited.states
+    : yield* test.searchFrom(initial ?? [], ownStatesMax);
+  const sampleWork =
+    Math.max(sampleWorkMin, generated * sampleWorkFraction) *
+    (choicesIn(model, symmetricFormulas(model)).length > 0 ? chooseWorkFactor : 1);
+  const isSmall = generated * test.group.length <= sampleWork * completeWorkFactor;
+  const [perState, workMax] = isSmall
+    ? [permutationCount, Infinity]
+    : [Math.min(permutationCount, sampledPermutationsMax), sampleWork];
+  const { count, asymmetry } = yield* compareStates(test, states, perState, workMax);
+  const found =
+    asymmetry ?? initial?.map((each) => test.checkInitialProperties(each)).find(Boolean);
+  if (found) return falsified(yield* explain(model, test, found));
+  const isComplete = visited?.isComplete && count === states.size && perState === permutationCount;
+  const constant = isComplete
+    ? undefined
+    : yield* findConstant(model, test, symmetricFormulas(model));
+  if (constant) return falsified(constant);
+  const stateText = isComplete ? 'all' : `${formatInteger(count)} of`;
+  const groupText = perState === permutationCount ? 'all' : `${perState + 1} of`;
+  const tested = `tested on ${stateText} ${formatInteger(isComplete ? count : Math.max(count, distinct))} states, each with ${groupText} ${formatInteger(test.group.length)} permutations`;
+  const caveats = [
+    ...(isComplete ? [] : ['a difference elsewhere could hide a violation']),
+    ...(model.behaviour.temporal.length > 0
+      ? ['it can hide a violation of liveness even if it holds']
+      : []),
+    ...(initial === undefined ? ['the initial states were too many to test'] : []),
+    ...(initial === undefined || (yield* test.isClosed(initial))
+      ? []
+      : ['the initial states are not symmetric, which by itself hides no violation']),
+  ];
+  const status = caveats.length === 0 ? 'holds' : 'partial';
+  return { symmetry: { name, status, detail: [tested, ...caveats].join('; ') } };
+}
+
+/** Compares states with `perState` of their images each, until the work is used up. */
+function* compareStates(
+  test: SymmetryTest,
+  states: ReachedStates,
+  perState: number,
+  workMax: number,
+): Generator<void, { readonly count: number; readonly asymmetry?: Asymmetry }> {
+  const permutations = [...spreadIndexes(test.group.length - 1)].map((index) => index + 1);
+  let count = 0;
+  for (const index of spreadIndexes(states.size)) {
+    if (test.work > workMax) break;
+    const state: Value[] = [];
+    states.read(index, state);
+    const chosen = Array.from(
+      { length: perState },
+      (_, i) => permutations[(count * perState + i) % permutations.length]!,
+    );
+    const asymmetry = test.compare(state, chosen);
+    if (asymmetry) return { count, asymmetry };
+    count++;
+    yield;
+  }
+  return { count };
+}
+
+/** The formulas that must be symmetric. */
+function symmetricFormulas({ behaviour }: ModelTerms): Subformula[] {
+  const { next, invariants, constraints, stepConstraints, temporal } = behaviour;
+  const properties = [...invariants, ...behaviour.steps, ...temporal];
+  return [...(next ? [next] : []), ...properties, ...constraints, ...stepConstraints];
+}
+
+const choicesIn = (model: ModelTerms, roots: readonly Subformula[]): Term[] =>
+  model
+    .bodiesFrom(roots.map(withinInstances))
+    .flatMap((body) => descendants(body))
+    .filter((term) => isBuiltin(term, '$BoundedChoose') && model.text(term.span) !== '');
+
+const permutationText = (permutation: Permutation): string =>
+  Array.from(permutation, ([from, to]) => `${textOf(from)} to ${textOf(to)}`).join(', ');
+
+/** Points at a constant or a CHOOSE within the formula, or else at the formula itself. */
+function* explain(
+  model: ModelTerms,
+  test: SymmetryTest,
+  { formula, state, permutation }: Asymmetry,
+): Generator<void, Lint> {
+  const difference = permutation
+    ? `${formula.name} treats a state differently after renaming ${permutationText(permutation)}`
+    : `${formula.name} is false in only some of the symmetric initial states`;
+  const values = model.variables.map((name, i) => ({ name, value: textOf(state[i]!) }));
+  const operator = model.reader.named(formula.name);
+  const roots = operator ? [{ term: operator.body, instances: [] }] : [];
+  const constant = yield* findConstant(model, test, roots);
+  if (constant)
+    return { ...constant, message: difference, values: [...(constant.values ?? []), ...values] };
+  const choices = choicesIn(model, roots);
+  const choice = choices.find((term) => isBuiltin(subterms(term).at(-1), 'TRUE')) ?? choices[0];
+  return {
+    span: choice?.span ?? formula.span,
+    message: difference,
+    values,
+    fix: `${fix}${choice ? ': a CHOOSE with several candidates prefers one of them, unlike \\E' : ''}.`,
+  };
+}
+
+/** Finds a constant expression that a permutation changes, such as one of the permuted values. */
+function* findConstant(
+  model: ModelTerms,
+  test: SymmetryTest,
+  roots: readonly Subformula[],
+): Generator<void, Lint | undefined> {
+  const queue = [...roots];
+  const visited = new Set<string>();
+  for (const { term, instances } of queue) {
+    const callee = model.callee(term);
+    const isName = 'args' in term && term.args.length === 0 && term.kind !== 'binding';
+    const identity = isName && 'id' in term ? term.id : spanKey(term.span);
+    const key = [term.kind, identity, ...instances.map(({ span }) => spanKey(span))].join();
+    if (visited.size === visited.add(key).size) continue;
+    const result = testConstant(model, test, withinInstances({ term, instances }));
+    if (result === 'symmetric') continue;
+    if (result === 'unknown') {
+      if (term.kind === 'instance')
+        queue.push({ term: term.body, instances: [...instances, term] });
+      else queue.push(...subterms(term).map((each) => ({ term: each, instances })));
+      if (callee) queue.push({ term: callee.body, instances });
+      yield;
+      continue;
+    }
+    const name = shorten(model.text(term.span), nameLengthMax);
+    return {
+      span: term.span,
+      message: `the constant ${name} changes by renaming ${permutationText(result.permutation)}`,
+      values: [{ name, value: textOf(result.value) }],
+      fix: `${fix}: ${name} tells them apart.`,
+    };
+  }
+  return undefined;
+}
+
+/** The result is unknown for a term that is not constant, or whose value is not an explicit one. */
+function testConstant(
+  model: ModelTerms,
+  test: SymmetryTest,
+  term: Term,
+): 'symmetric' | 'unknown' | { readonly value: Value; readonly permutation: Permutation } {
+  if (term.kind === 'number' || term.kind === 'string') return 'symmetric';
+  if (!model.isConstant(term)) return 'unknown';
+  try {
+    const value = model.compile(term)([], []);
+    if (value instanceof SetLike && !(value instanceof SetValue)) return 'unknown';
+    const permutation = test.findMoving(value);
+    return permutation ? { value, permutation } : 'symmetric';
+  } catch (error) {
+    const hasNoValue = error instanceof EvaluationError || error instanceof UnsupportedError;
+    if (hasNoValue || isStackOverflow(error)) return 'unknown';
+    throw error;
+  }
+}

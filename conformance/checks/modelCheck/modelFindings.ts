@@ -1,0 +1,180 @@
+/**
+ * Turns a model check into claims and gaps. The claims come from the cfg as the user wrote it, so
+ * one that the options or the checker drop has no evidence.
+ */
+import { basename } from 'node:path';
+import { nextStep } from '../../report/text/nextStep.ts';
+import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
+import { isSelfNamedModelValue, namesIn, type Cfg } from '../../tla/spec/cfg.ts';
+import type { TlcResult, TlcVerdict } from '../../tla/tlc/result.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import {
+  gap,
+  type Claim,
+  type Findings,
+  type Gap,
+  type Scope,
+} from '../../base/verdict/findings.ts';
+import type { CheckContext } from './checkModel.ts';
+import type { ModelFiles } from './modelInput.ts';
+import { hasNoBehaviour, isRandom } from './warnings.ts';
+
+export const deadlockClaim = 'deadlock freedom';
+const assumptionsClaim = 'the ASSUMEs';
+/** All that a search checks if nothing else is asked for. */
+const evaluationClaim = 'no evaluation error';
+const valueLengthMax = 60;
+
+export const subjectOf = ({ name, module }: ModelFiles): string => name ?? basename(module, '.tla');
+
+/** The constants and constraints of a cfg, such as `Nodes = {a, b}, CONSTRAINT Small`. */
+export function boundsOf({ constants, constraints, actionConstraints }: Cfg): string {
+  const assignments = constants
+    .filter((each) => !isSelfNamedModelValue(each))
+    .map(({ name, at = '', kind, value }) => {
+      const compact = value.replace(/("(?:[^"\\]|\\.)*")|(?<=[{[(<]) | (?=[,}\])>])/g, '$1');
+      return [name + at, `${name}${at} ${kind} ${shorten(compact, valueLengthMax)}`] as const;
+    });
+  return [
+    // Of two values for one constant, TLC takes the last.
+    ...new Map(assignments).values(),
+    ...constraints.map((name) => `CONSTRAINT ${name}`),
+    ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
+  ].join(', ');
+}
+
+/** The names of what a search of this cfg checks. */
+export function propertyNames(cfg: Cfg): string[] {
+  if (hasNoBehaviour(cfg)) return [assumptionsClaim, ...cfg.invariants, ...cfg.properties];
+  const names = new Set([...cfg.invariants, ...cfg.properties, ...namesIn(cfg, 'postcondition')]);
+  if (cfg.checkDeadlock ?? true) names.add(deadlockClaim);
+  return names.size > 0 ? [...names] : [evaluationClaim];
+}
+
+const scopeOf = ({ constraints, actionConstraints }: Cfg): Scope =>
+  constraints.length + actionConstraints.length > 0 ? 'bounded' : 'exhaustive';
+
+/** The claims of a complete search that passed with this many distinct states. */
+export function passedClaims(subject: string, cfg: Cfg, evidence: number): Claim[] {
+  const common = { kind: 'property', subject, scope: scopeOf(cfg), bounds: boundsOf(cfg) } as const;
+  return propertyNames(cfg).map((name) => ({ ...common, name, evidence }));
+}
+
+/**
+ * Classifies how a search ended. A spec that cannot be evaluated is a usage error, and reaching a
+ * limit is inconclusive.
+ */
+export function endingOf(
+  verdict: TlcVerdict,
+  kind: string | null | undefined,
+): 'ok' | 'violation' | 'interrupted' | 'environment' | 'usage' | 'inconclusive' {
+  if (verdict === 'ok' || verdict === 'violation') return verdict;
+  if (kind === 'interrupted') return kind;
+  if (kind === 'disk' || kind === 'crash') return 'environment';
+  return verdict === 'error' ? 'usage' : 'inconclusive';
+}
+
+type Failure = Pick<TlcResult, 'kind' | 'property' | 'message'>;
+
+function violatedName({ kind, property }: Failure, cfg: Cfg): string {
+  if (kind === 'deadlock') return deadlockClaim;
+  if (kind === 'assume') return assumptionsClaim;
+  if (kind === 'empty') return 'a model with states';
+  if (kind === 'assert') return 'the assertions';
+  return property ?? (cfg.properties.join(' or ') || 'the specification');
+}
+
+/** What a search that did not pass has found. `claims` are those that it was to check. */
+export function failureFindings(
+  tlc: Failure & Pick<TlcResult, 'verdict' | 'further'>,
+  claims: readonly Claim[],
+  cfg: Cfg,
+  next = nextStep(tlc.kind ?? '', tlc.message),
+): Findings {
+  const unchecked = claims.map((claim) => ({ ...claim, evidence: 0 }));
+  const summary = ({ message, kind }: Failure): string => message?.split('\n')[0] ?? kind ?? '';
+  const ending = endingOf(tlc.verdict, tlc.kind);
+  if (ending === 'interrupted') return { claims: unchecked, gaps: [], isInterrupted: true };
+  if (ending === 'usage' || ending === 'environment')
+    return { claims: unchecked, gaps: [], errors: [ending] };
+  const first = claims[0]!;
+  if (ending === 'inconclusive') {
+    const id = tlc.kind === 'timeout' || tlc.kind === 'memory' ? 'unfinished' : 'undecided';
+    return { claims: unchecked, gaps: [gap(id, summary(tlc), { subject: first.subject, next })] };
+  }
+  const violated = [tlc, ...tlc.further].map((each) => ({
+    ...first,
+    name: violatedName(each, cfg),
+    evidence: 1,
+    violation: summary(each),
+  }));
+  const others = unchecked.filter(({ name }) => !violated.some((each) => each.name === name));
+  return { claims: [...violated, ...others], gaps: [] };
+}
+
+/** The scope and the bounds of a search that the options or the spec have narrowed. */
+function reachOf(
+  { queue }: TlcResult,
+  { options: { mode }, original }: CheckContext,
+): Pick<Claim, 'scope' | 'bounds'> {
+  const within = (scope: Scope, limit?: string): Pick<Claim, 'scope' | 'bounds'> => ({
+    scope,
+    bounds: [boundsOf(original.cfg), limit].filter(Boolean).join(', '),
+  });
+  if (typeof mode === 'object' && 'dfid' in mode) return within('bounded', `depth ${mode.dfid}`);
+  if (typeof mode === 'object') return within('sampled', 'random behaviours');
+  return within(queue > 0 || isRandom(original) ? 'sampled' : scopeOf(original.cfg));
+}
+
+export interface CheckEvidence {
+  /** The result of the search, or of the search for goals if that did not finish. */
+  readonly tlc: TlcResult;
+  readonly goals: readonly GoalResult[] | undefined;
+  /** They qualify a pass, and are dropped if there is none. */
+  readonly gaps: readonly Gap[];
+  readonly next: string | undefined;
+}
+
+export function modelFindings(
+  { tlc, goals = [], gaps, next }: CheckEvidence,
+  context: CheckContext,
+): Findings {
+  const { options, original, model } = context;
+  const subject = subjectOf(options.files);
+  const common = { subject, ...reachOf(tlc, context) };
+  const checked = propertyNames(model.cfg);
+  const evidence = Math.max(tlc.distinct, tlc.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
+  const requested = new Set([
+    ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),
+    ...checked,
+  ]);
+  const claims = [...requested].map((name): Claim => {
+    const isChecked = hasNoBehaviour(model.cfg)
+      ? name === assumptionsClaim
+      : checked.includes(name);
+    return { kind: 'property', name, ...common, evidence: isChecked ? evidence : 0 };
+  });
+  for (const name of options.reach ?? []) {
+    const isReached = goals.some((goal) => goal.name === name && goal.reached);
+    claims.push({ kind: 'goal', name, ...common, evidence: Number(isReached) });
+  }
+  if (tlc.verdict !== 'ok' && tlc.kind !== 'goal')
+    return failureFindings(tlc, claims, original.cfg, next);
+  const skipped = [...requested]
+    .filter((name) => !checked.includes(name))
+    .flatMap((name) => skippedByFlag(name, context));
+  const unreached = goals
+    .filter(({ reached }) => !reached)
+    .map(({ name }) => gap('unreached-goal', `the goal ${name} was never reached`, { name }));
+  return {
+    claims,
+    gaps: [...unreached, ...gaps, ...skipped].map((each) => ({ ...each, subject })),
+  };
+}
+
+function skippedByFlag(name: string, { options, original }: CheckContext): Gap[] {
+  const isProperty = options.liveness === 'off' && original.cfg.properties.includes(name);
+  if (!isProperty && name !== deadlockClaim) return [];
+  const accepted = `requested with ${isProperty ? '--liveness off' : '--no-deadlock'}`;
+  return [gap('skipped-temporal-check', `${name} was not checked`, { name, accepted })];
+}

@@ -1,0 +1,477 @@
+/**
+ * Provides the state graph or behaviours that code is replayed against. They come from
+ * `checkModel`, or from a recording (a graph that was saved earlier) if Java is not installed.
+ *
+ * Invariants:
+ * - A model that fails or was not searched completely is never replayed.
+ * - A recording of a different spec or cfg is rejected.
+ */
+import { readFile } from 'node:fs/promises';
+import { relative } from 'node:path';
+import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import { decodeGraph } from '../../tla/graph/saved/savedGraph.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
+import { modelHash, type Model } from '../../project/config/project.ts';
+import type { RunContext, TaskError, TaskTools } from '../../project/tasks/runContext.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { behaviourText } from '../../report/text/behaviourText.ts';
+import { nextStep } from '../../report/text/nextStep.ts';
+import type { BehaviourView } from '../../report/views/reportPage.ts';
+import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import { secondOpinionText } from '../../report/text/secondOpinionText.ts';
+import { toBehaviourView } from '../../report/views/behaviourView.ts';
+import { Cache } from '../../base/cache/cache.ts';
+import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
+import { readCfgText } from '../../tla/tlc/cfgText.ts';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import type { SimulateMode } from '../../tla/tlc/flags.ts';
+import { jarFor } from '../../tla/tlc/jar.ts';
+import { findJava } from '../../tla/tlc/java.ts';
+import type { TlcResult } from '../../tla/tlc/result.ts';
+import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
+import { checkModel, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
+import { endingOf, passedClaims } from './modelFindings.ts';
+import { readModelInput } from './modelInput.ts';
+import {
+  readRecording,
+  recordedStatesMax,
+  recordingPath,
+  writeRecording,
+} from './recordedGraph.ts';
+import type { SharedGap } from './sharedGaps.ts';
+import { caveatText, cfgWarnings, gapsAmong } from './warnings.ts';
+
+/** A model's actions and constants, as plain data. */
+export interface ModelFacts {
+  /** The value of each constant, as TLA+ text. */
+  readonly constants: Readonly<Record<string, string>>;
+  readonly parameterNames: ParameterNames;
+  /** Which states without outgoing edges lie on the bound of a constraint, and are not deadlocks. */
+  readonly boundedLeaves: BoundedLeaves;
+  readonly warnings?: readonly string[];
+}
+
+/** The part of a `ModelResult` that is passed between threads and stored in a recording. */
+export interface ModelCheckResult
+  extends
+    ModelFacts,
+    Pick<
+      TlcResult,
+      | 'verdict'
+      | 'kind'
+      | 'property'
+      | 'distinct'
+      | 'generated'
+      | 'depth'
+      | 'seconds'
+      | 'diagnostic'
+    > {
+  /** The failure and its counterexample, as text. */
+  readonly message?: string;
+  /** The same failure as structured data, for HTML reports. */
+  readonly shown?: BehaviourView;
+}
+
+/** The outcome of checking a model or loading its recording, with access to its graph. */
+export interface Exploration {
+  readonly source: 'tlc' | 'recording' | 'none';
+  readonly cached: boolean;
+  /** Identifies the graph in the cache keys of derived results. */
+  readonly key: string;
+  /** The model's verdict and statistics. Absent if the model was not checked. */
+  readonly facts?: ModelCheckResult;
+  /** The model's claims and gaps. Empty if the model was not checked. */
+  readonly findings: Findings;
+  readonly sharedGaps?: readonly SharedGap[];
+  readonly decidedBy?: ModelResult['decidedBy'];
+  readonly secondOpinion?: SecondOpinion | undefined;
+  readonly goals?: ModelResult['goals'];
+  readonly falsePremises?: ModelResult['falsePremises'];
+  /** The error that prevented a verdict, if the model was searched. */
+  readonly error?: TaskError | undefined;
+  /** The reason that the model was not checked, when `facts` is absent. */
+  readonly missing?: string;
+  /** Set if a recording exists but was made from a different spec or cfg. */
+  readonly isStale?: true;
+  graph(): Promise<StateGraph | undefined>;
+}
+
+export interface ExplorationRequest {
+  readonly model: Model;
+  readonly context: RunContext;
+  readonly cache: Cache;
+  readonly tools: TaskTools;
+}
+
+export interface GraphSettings extends Pick<CheckOptions, 'checker' | 'engineTimeoutMs'> {
+  readonly jar?: string | undefined;
+  /** Time limit for one TLC run. */
+  readonly timeoutMs: number;
+  readonly memoryMb: number;
+  readonly seed: number;
+  /** The directory of the result cache. */
+  readonly cache: string;
+  readonly signal: AbortSignal;
+  readonly onDetail?: (text: string) => void;
+  readonly onWarning?: (text: string) => void;
+}
+
+export interface ModelGraph extends Pick<
+  Exploration,
+  'key' | 'cached' | 'secondOpinion' | 'findings'
+> {
+  readonly graph: StateGraph;
+  readonly facts: ModelFacts;
+  readonly source: 'tlc' | 'recording';
+}
+
+/**
+ * Below this many generated states, Java's optimizing compiler costs TLC more time than it saves.
+ */
+const tinyModelStatesMax = 150_000;
+const progressIntervalMs = 200;
+
+/**
+ * Locates TLC. Returns undefined if Java is not installed, which is not an error: recorded graphs
+ * are replayed instead.
+ */
+export async function findTlcIfAvailable(
+  jar: string | undefined,
+  signal?: AbortSignal,
+): Promise<RunContext['tlc']> {
+  try {
+    await findJava();
+  } catch (error) {
+    if (error instanceof EnvironmentError && error.code === 'no-java') return undefined;
+    throw error;
+  }
+  const { path, sha256, version } = await jarFor({ jar: jar === undefined ? {} : { jar }, signal });
+  return { jar: path, sha256, version };
+}
+
+function toCheckOptions(options: Omit<GraphSettings, 'seed'>): CheckOptions {
+  const { timeoutMs, memoryMb, signal, jar, checker, engineTimeoutMs } = options;
+  let lastReportAt = 0;
+  return {
+    timeoutMs,
+    memoryMb,
+    signal,
+    checker,
+    engineTimeoutMs,
+    confirmsAllLiveness: engineTimeoutMs !== undefined,
+    coverage: false,
+    ...(jar !== undefined && { jar: { jar } }),
+    cache: new Cache({ folder: options.cache, warn: options.onWarning ?? (() => undefined) }),
+    onProgress: ({ phase, distinct, queue }) => {
+      if (phase === 'simulation' || performance.now() - lastReportAt < progressIntervalMs) return;
+      lastReportAt = performance.now();
+      options.onDetail?.(`${distinct} states, ${queue} to go`);
+    },
+  };
+}
+
+/** Returns the files and settings of a model that is listed in models.json. */
+export function projectModelInputs({
+  model,
+  context,
+  tools,
+}: Omit<ExplorationRequest, 'cache'>): [SpecFiles, GraphSettings] {
+  const { name, module, cfg, bound } = model;
+  const { root, libraries: libraryPaths, limits, seed, cache, tlc, checker } = context;
+  const { signal, detail: onDetail, warn: onWarning } = tools;
+  return [
+    { name, module, cfg, root, libraryPaths, ...(bound && { bound }) },
+    { ...limits, seed, cache, signal, onDetail, onWarning, checker, jar: tlc?.jar },
+  ];
+}
+
+/**
+ * How long the engine (Bisim's own TLA+ evaluator) may search. With `brief`, it stops when TLC has
+ * finished, and `complete` allows the model's whole time limit. `none` is for tasks that run after
+ * the model's own check, and reuse its result.
+ */
+type CrossCheckEffort = 'none' | 'brief' | 'complete';
+
+function projectCheckArguments(
+  request: ExplorationRequest,
+  effort: CrossCheckEffort,
+): [SpecFiles, CheckOptions] {
+  const [files, settings] = projectModelInputs(request);
+  const { replay, tours, mode, expect, reach } = request.model.row;
+  const { secondOpinion, engineTimeoutMs, comparesGraphs, limits, root } = request.context;
+  const options: CheckOptions = {
+    ...toCheckOptions(settings),
+    ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
+    cwd: root,
+    ...(effort !== 'none' && { reach }),
+    secondOpinion,
+    comparesGraphs,
+    confirmsAllLiveness: engineTimeoutMs !== undefined,
+    engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
+    // `tiny` tunes the JVM for a short run.
+    tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyModelStatesMax },
+  };
+  return [files, options];
+}
+
+/**
+ * Checks a model that is listed in models.json. `model.row` is its entry in that file, in which
+ * `replay` and `tours` request checks of the code that need the state graph.
+ */
+export async function explore(
+  request: ExplorationRequest,
+  effort: CrossCheckEffort = 'none',
+): Promise<Exploration> {
+  const { model, context } = request;
+  const [files, options] = projectCheckArguments(request, effort);
+  if (context.tlc === undefined) {
+    const isReplayed = model.row.replay || model.row.tours;
+    return isReplayed
+      ? loadRecordedExploration(files)
+      : notExplored('no Java: TLC alone checks this model');
+  }
+  const result = await checkModel(files, options);
+  const shouldRecord = context.record && effort !== 'none' && result.distinct <= recordedStatesMax;
+  const graph = shouldRecord ? result.graph() : undefined;
+  // Store only TLC's warnings, not the notes that `checkModel` adds to them. The notes that depend
+  // on the cfg are recomputed when the recording is read.
+  if (graph)
+    await writeRecording(
+      model,
+      summarizeResult({ ...result, warnings: result.tlc.warnings }),
+      graph,
+    );
+  return toExploration(files, result);
+}
+
+/**
+ * Whether the engine agrees with TLC on the unmutated model. Only then may it kill this model's
+ * mutants, because an engine that wrongly rejects the model would kill them all. If it is the only
+ * checker, it must accept the model.
+ */
+export async function engineAgrees(request: ExplorationRequest): Promise<boolean> {
+  const checkArguments = projectCheckArguments(request, 'complete');
+  if (request.context.tlc === undefined || !(await isCached(...checkArguments))) return false;
+  const { verdict, secondOpinion } = await checkModel(...checkArguments);
+  return request.context.checker === 'engine'
+    ? verdict === 'ok'
+    : secondOpinion?.status === 'agreed';
+}
+
+/** Checks the model of a binding. */
+export async function exploreFiles(files: SpecFiles, options: GraphSettings): Promise<Exploration> {
+  if ((await findTlcIfAvailable(options.jar, options.signal)) === undefined)
+    return loadRecordedExploration(files);
+  makeFolder(options.cache);
+  const outputOptions = { output: 'graph', forReplay: true } as const;
+  const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
+  // The reports of replay have no field for the second opinion.
+  const { secondOpinion: opinion, verdict, warnings } = result;
+  const caveats = verdict === 'ok' && opinion !== undefined ? caveatsOf(opinion) : [];
+  return toExploration(files, { ...result, warnings: [...warnings, ...caveats] });
+}
+
+function caveatsOf(opinion: SecondOpinion): string[] {
+  if (opinion.status !== 'agreed')
+    return [`the model was checked by ${secondOpinionText(opinion)}`];
+  return opinion.compared === 'counts'
+    ? ['TLC confirmed the numbers of states and steps in the engine’s graph, but not each edge']
+    : [];
+}
+
+/** Like `exploreFiles`, but throws unless the model passes. */
+export async function modelGraph(files: SpecFiles, options: GraphSettings): Promise<ModelGraph> {
+  const exploration = await exploreFiles(files, options);
+  const { facts, missing, source, key, cached, secondOpinion, findings } = exploration;
+  if (facts === undefined || source === 'none') {
+    const advice =
+      'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
+    throw new EnvironmentError('no-java', `${files.name}: ${missing}`, advice);
+  }
+  const graph = await exploration.graph();
+  if (graph !== undefined) return { graph, facts, key, source, cached, secondOpinion, findings };
+  const advice =
+    'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulate. Or raise --timeout or --memory, or take a smaller model.';
+  const checker = options.checker === 'engine' ? 'the engine' : 'TLC';
+  throw modelFailureError(files, facts, ["the model's graph", advice], checker);
+}
+
+/** Generates at least one random behaviour. Throws if the model fails on any of them. */
+export async function modelBehaviours(
+  files: SpecFiles,
+  options: GraphSettings,
+  simulate: SimulateMode['simulate'],
+): Promise<{
+  readonly traces: readonly Trace[];
+  readonly facts: ModelCheckResult;
+  readonly findings: Findings;
+  readonly key: string;
+}> {
+  const outputOptions = { mode: { simulate }, output: 'traces', forReplay: true } as const;
+  const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
+  const checkResult = summarizeResult(result);
+  if (result.verdict === 'ok')
+    return {
+      traces: result.traces,
+      facts: checkResult,
+      findings: result.findings,
+      key: result.key,
+    };
+  throw modelFailureError(files, checkResult, [
+    'its simulation',
+    'Raise --timeout, or generate fewer behaviours: --num 100.',
+  ]);
+}
+
+/**
+ * Builds the error for a model that did not pass. Code cannot be checked against a spec that
+ * violates its own properties.
+ */
+function modelFailureError(
+  { name, module, cfg }: SpecFiles,
+  { verdict, kind, message, diagnostic }: ModelCheckResult,
+  [activity, adviceIfUnfinished]: readonly [string, string],
+  checker = 'TLC',
+): Error {
+  const problem = message ?? kind ?? verdict;
+  const exit = endingOf(verdict, kind);
+  if (exit === 'interrupted') return new ModelUndecided('interrupted');
+  if (exit === 'environment')
+    return new EnvironmentError(
+      kind === 'disk' ? kind : 'tlc-start',
+      `${name}: ${problem}`,
+      nextStep(kind ?? ''),
+    );
+  if (exit === 'inconclusive') {
+    const advice =
+      kind === 'timeout' || kind === 'memory' ? adviceIfUnfinished : nextStep(kind ?? '', problem);
+    return new ModelUndecided(
+      `${name}: ${checker} did not finish ${activity} (${problem})`,
+      advice,
+    );
+  }
+  const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
+  const deadlockHint =
+    kind === 'deadlock'
+      ? `If the model is meant to end, add CHECK_DEADLOCK FALSE to ${config}. `
+      : '';
+  const advice = `${deadlockHint}Run bisim check ${spec} --config ${config} ${deadlockHint === '' ? 'first' : 'to see the path'}.`;
+  const fix = kind === 'deadlock' ? undefined : diagnostic?.fix;
+  const error = new UsageError(
+    'model-fails',
+    `${checker} rejects the model ${name}: ${problem}`,
+    fix ?? advice,
+  );
+  return Object.assign(error, { diagnostic });
+}
+
+function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
+  const { verdict, kind, cached, key, decidedBy, secondOpinion, goals } = result;
+  const checkResult = summarizeResult(result);
+  const { message = '' } = checkResult;
+  const exit = endingOf(verdict, kind);
+  const next = result.next ?? nextStep(kind ?? '', message);
+  const error =
+    exit === 'ok' || exit === 'violation'
+      ? undefined
+      : {
+          exit: exit === 'interrupted' ? ('inconclusive' as const) : exit,
+          what: `${name} (${kind})`,
+          message,
+          next,
+          ...(checkResult.diagnostic && { diagnostic: checkResult.diagnostic }),
+        };
+  const graph = (): Promise<StateGraph | undefined> => Promise.resolve(result.graph());
+  return {
+    source: 'tlc',
+    cached,
+    key,
+    facts: checkResult,
+    decidedBy,
+    secondOpinion,
+    goals,
+    findings: result.findings,
+    sharedGaps: result.sharedGaps,
+    falsePremises: result.falsePremises,
+    error,
+    graph,
+  };
+}
+
+function summarizeResult(result: ModelResult): ModelCheckResult {
+  const { verdict, kind, property, distinct, generated, depth, seconds, warnings } = result;
+  const { constants = {}, parameterNames, boundedLeaves = false } = result;
+  const failureView =
+    verdict === 'ok' ? undefined : toBehaviourView(result.tlc, { parameterNames });
+  const engineNote = result.decidedBy === 'engine' ? result.notes.slice(0, 1) : [];
+  return {
+    verdict,
+    ...(kind !== null && { kind }),
+    ...(property !== null && { property }),
+    ...(failureView && { message: [behaviourText(failureView), ...engineNote].join('\n') }),
+    ...(result.tlc.diagnostic && { diagnostic: result.tlc.diagnostic }),
+    ...(failureView && failureView.steps.length > 0 && { shown: failureView }),
+    distinct,
+    generated,
+    depth,
+    seconds,
+    constants,
+    parameterNames,
+    boundedLeaves,
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+const notExplored = (notCheckedReason: string): Exploration => ({
+  source: 'none',
+  cached: false,
+  key: '',
+  findings: { claims: [], gaps: [] },
+  missing: notCheckedReason,
+  graph: () => Promise.resolve(undefined),
+});
+
+async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
+  const path = recordingPath(files);
+  const bytes = await readFile(path).catch(() => undefined);
+  if (bytes === undefined) return notExplored('no Java, and no recorded graph');
+  const { hash, facts, graph } = readRecording(path, bytes);
+  if (hash !== modelHash(files.root, specClosure(files.module, files.libraryPaths), files.cfg)) {
+    const notCheckedReason =
+      'no Java, and the recorded graph is of an older spec or cfg: run bisim verify --record where there is Java';
+    return { ...notExplored(notCheckedReason), isStale: true };
+  }
+  const input = readModelInput(files);
+  const caveats = cfgWarnings(input);
+  const warnings = [
+    ...new Set([...input.gaps, ...(facts.warnings ?? []), ...caveats].map(caveatText)),
+  ];
+  const recorded = gap('recorded-graph', 'there is no Java, so the model was not checked again');
+  const findings = {
+    claims: passedClaims(files.name, input.cfg, facts.distinct),
+    gaps: [recorded, ...input.gaps, ...gapsAmong(caveats)],
+  };
+  return {
+    source: 'recording',
+    cached: false,
+    key: hashParts(['recording', bytes]),
+    findings: withSubject(findings, files.name),
+    facts: { ...facts, ...(warnings.length > 0 && { warnings }) },
+    graph: () => Promise.resolve(decodeGraph(graph)),
+  };
+}
+
+export const isRepeatable = ({ closure, cfg }: Model): boolean =>
+  findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined;
+
+/** Whether the modules and the cfg are unchanged since the project was loaded. */
+export const isModelUnchanged = (root: string, { hash, closure, cfg }: Model): boolean =>
+  isHashUnchanged(hash, () => modelHash(root, closure, cfg));

@@ -1,0 +1,160 @@
+/** Reads a model's files before any JVM starts, and computes cache keys from their content. */
+import { readFileSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
+import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
+import { cacheKey } from '../../base/cache/cache.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { isSelfNamedModelValue, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { cfgName, cfgText as cfgTextOf } from '../../tla/tlc/cfgText.ts';
+import type { Jar } from '../../tla/tlc/jar.ts';
+import { specBytesMax, type GeneratedModule } from '../../tla/tlc/stage.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+
+/** The largest integer TLC can hold. */
+const integerMax = 2n ** 31n - 1n;
+
+export interface ModelFiles {
+  /** The subject of the model's claims. Default: the name of the module. */
+  readonly name?: string;
+  /** Path of the root .tla. */
+  readonly module: string;
+  /** Path of a .cfg, or its text. */
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+  /** Module texts that replace the files of the same name, as in a mutant. */
+  readonly modules?: readonly GeneratedModule[];
+  /** The names of a binding's actions, which determine how Next is split into actions. */
+  readonly bound?: readonly string[];
+}
+
+export interface ModelInput {
+  readonly files: ModelFiles;
+  /** Absolute paths of the module and all modules that it may import, sorted. */
+  readonly closure: readonly string[];
+  readonly cfgText: string;
+  /** Empty if there is a `cfgError`. */
+  readonly cfg: Cfg;
+  readonly cfgError?: SpecError;
+  /**
+   * The name of an operator in the model, such as a random choice, that can make another run reach
+   * a different verdict. Undefined if there is none.
+   */
+  readonly unrepeatableOperator: string | undefined;
+  /** The parts of the cfg that TLC silently ignores. */
+  readonly gaps: readonly Gap[];
+}
+
+export function readModelInput(files: ModelFiles): ModelInput {
+  const closure = specClosure(files.module, files.libraryPaths).files;
+  const cfgText = cfgTextOf(files.cfg);
+  const commonFields = {
+    files,
+    closure,
+    cfgText,
+    unrepeatableOperator: findUnrepeatableName(closure, cfgText),
+  };
+  try {
+    const cfg = parseCfg(cfgText, cfgName(files.cfg));
+    rejectLargeIntegers(cfg, cfgName(files.cfg));
+    return { ...commonFields, cfg, gaps: unknownConstantGaps(cfg, files, closure) };
+  } catch (cfgError) {
+    if (!(cfgError instanceof SpecError)) throw cfgError;
+    return { ...commonFields, cfg: parseCfg(''), cfgError, gaps: [] };
+  }
+}
+
+/** TLC's integers have 32 bits, and a larger literal crashes it with a NumberFormatException. */
+function rejectLargeIntegers(cfg: Cfg, path: string): void {
+  for (const { name, value } of cfg.constants) {
+    const numbers = value.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/(?<!\w)-?\d+(?!\w)/g) ?? [];
+    const tooLarge = numbers.find((digits) => {
+      const integer = BigInt(digits);
+      return integer > integerMax || integer < -integerMax - 1n;
+    });
+    if (tooLarge === undefined) continue;
+    throw new UsageError(
+      'large-integer',
+      `${path}: ${name} holds ${tooLarge}, but TLC's integers have 32 bits`,
+      'Use a smaller number; let times be relative, in milliseconds.',
+    );
+  }
+}
+
+/**
+ * Finds constants that the cfg sets but the spec never mentions, which suggests a typo or the
+ * cfg of another spec. TLC was observed to accept them silently.
+ */
+function unknownConstantGaps(cfg: Cfg, files: ModelFiles, closure: readonly string[]): Gap[] {
+  const texts = closure
+    .filter((path) => statSync(path).size <= specBytesMax)
+    .map((path) => readModule(path));
+  const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
+  // Names are not always single words: an operator such as `_|_` has none, and `Queue!Size` has
+  // two.
+  const isMentioned = (part: string): boolean =>
+    /^\w+$/.test(part) ? words.has(part) : texts.some((text) => text.includes(part));
+  const unmentionedConstants = cfg.constants.filter(
+    ({ name }) => !name.split('!').every(isMentioned),
+  );
+  // Model values that only the cfg uses are harmless, unless the spec mentions none of the cfg's
+  // constants, in which case the cfg belongs to another spec.
+  const hasKnownConstant = unmentionedConstants.length < cfg.constants.length;
+  const suspicious = unmentionedConstants.filter(
+    (each) => !hasKnownConstant || !isSelfNamedModelValue(each),
+  );
+  if (suspicious.length === 0) return [];
+  const names = suspicious.map(({ name }) => name).join(', ');
+  const problem = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
+  return [gap('ignored-constant', `${problem}: TLC ignores that`)];
+}
+
+const readNamesAndContents = (closure: readonly string[]): (string | Buffer)[] =>
+  closure.flatMap((path) => [basename(path), newTranslationOf(path) ?? readFileSync(path)]);
+
+/**
+ * The cache key of a check. It covers everything that can change the verdict or its presentation,
+ * including this toolkit.
+ */
+export function checkKey(
+  { files, closure, cfgText }: ModelInput,
+  jar: Jar,
+  options: Readonly<Record<string, unknown>>,
+): string {
+  return cacheKey([
+    'check',
+    hashToolkitSources(
+      ...specReaders,
+      'tla/engine',
+      'project/config',
+      'checks/modelCheck',
+      'base/verdict',
+    ),
+    jar.sha256,
+    basename(files.module),
+    // The cfg's file name is included because it appears in messages.
+    JSON.stringify([options, files.modules, files.bound, basename(cfgName(files.cfg))]),
+    cfgText,
+    ...readNamesAndContents(closure),
+  ]);
+}
+
+/**
+ * The key of a checkpoint, which covers everything that the checkpoint depends on. Users store
+ * checkpoints, so the key must stay stable across releases.
+ */
+export function checkpointKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
+  // A newer key version invalidates older multi-worker checkpoints, which may lack behaviours that
+  // a temporal property needs.
+  const keyVersion = cfg.properties.length > 0 ? 'search-2' : 'search';
+  return cacheKey([
+    keyVersion,
+    jar.sha256,
+    basename(files.module),
+    cfgText,
+    ...readNamesAndContents(closure),
+  ]);
+}

@@ -1,0 +1,131 @@
+/**
+ * The models of one models.json usually share a spec, and each exercises only a part of it. An
+ * action that is never taken, or a premise that never holds, is therefore a gap only if that is so
+ * in all of them. The check of one model lists it as accepted, and `verify` decides.
+ */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { readModels } from '../../project/config/manifests.ts';
+import { rootModule } from '../../project/config/project.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { readCfg } from '../../tla/spec/cfg.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { terminatingName } from '../../tla/spec/terminating.ts';
+import type { TlcCoverage } from '../../tla/tlc/result.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { CheckContext } from './checkModel.ts';
+
+export interface SharedGap {
+  readonly gap: Gap;
+  /** Equal for the same action or premise in all models of one models.json. */
+  readonly key: string;
+  /** The number of models that could close the gap, including this one. */
+  readonly models: number;
+  /** The names of those models. */
+  readonly names: readonly string[];
+}
+
+interface ListedModel {
+  readonly module: string;
+  readonly cfg: string;
+}
+
+/** How the check of a single model reports a shared gap. */
+export function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
+  if (models < 2) return found;
+  const text = found.id === 'false-premise' ? `a premise of ${found.name} never held` : found.text;
+  return { ...found, text, accepted: 'left to the other models of models.json' };
+}
+
+/**
+ * The gaps that no model has closed, each once. `shared` has those of all models that were checked.
+ * A gap is accepted if one of the `unsearched` models may yet close it.
+ */
+export function gapsOfAllModels(
+  shared: readonly SharedGap[],
+  unsearched: ReadonlySet<string> = new Set(),
+): Gap[] {
+  return shared.flatMap((each) => {
+    const same = shared.filter(({ key }) => key === each.key);
+    if (same[0] !== each) return [];
+    if (same.length >= each.models) return each.gap;
+    const { length: pending } = each.names.filter((name) => unsearched.has(name));
+    const what = each.gap.id === 'false-premise' ? 'a premise never held' : 'never taken';
+    const accepted = `${what}, but this run skipped or only sampled other models of the spec`;
+    return same.length + pending >= each.models ? { ...gapOfOneModel(each), accepted } : [];
+  });
+}
+
+/**
+ * Returns the models of the models.json that lists the checked cfg, or none. One that is expected
+ * to fail establishes nothing, and so cannot close a gap.
+ */
+function listedModels({ options, original }: CheckContext): ListedModel[] {
+  const { cfg } = options.originalFiles ?? original.files;
+  const folder = resolve(dirname(cfg));
+  const manifest = join(folder, 'models.json');
+  if (!cfg.endsWith('.cfg') || !existsSync(manifest)) return [];
+  const models = readModels(manifest).models.map((row) => ({
+    module: rootModule(folder, row),
+    cfg: resolve(folder, row.cfg),
+    mustPass: row.expect.verdict === 'ok',
+  }));
+  return models.some((each) => each.cfg === resolve(cfg))
+    ? models.filter((each) => each.mustPass && existsSync(each.cfg))
+    : [];
+}
+
+function share(
+  found: Gap,
+  place: string,
+  context: CheckContext,
+  couldClose: (model: ListedModel) => boolean,
+): SharedGap {
+  const { cfg } = context.options.originalFiles ?? context.original.files;
+  const key = JSON.stringify([found.id, resolve(dirname(cfg)), place]);
+  try {
+    const names = listedModels(context)
+      .filter(couldClose)
+      .map((model) => basename(model.cfg, '.cfg'));
+    return { gap: found, key, models: names.length, names };
+  } catch (error) {
+    // `verify` reports the mistakes of other models. They do not concern the check of this one.
+    if (error instanceof UsageError || error instanceof SpecError)
+      return { gap: found, key, models: 0, names: [] };
+    throw error;
+  }
+}
+
+/** `found.name` is the property that has the premise. */
+export const sharedPremise = (found: Gap, place: string, context: CheckContext): SharedGap =>
+  share(found, place, context, ({ cfg }) => {
+    const { invariants, properties } = readCfg(cfg);
+    return [...invariants, ...properties].includes(found.name ?? '');
+  });
+
+export function neverTakenActions(
+  coverage: readonly TlcCoverage[],
+  context: CheckContext,
+): SharedGap[] {
+  const taken = new Set(coverage.filter(({ generated }) => generated).map(({ action }) => action));
+  // An algorithm that loops for ever has the translator's Terminating too.
+  const neverTaken = coverage.filter(
+    ({ action, initial }) => !initial && !taken.has(action) && action !== terminatingName,
+  );
+  const closures = new Map<string, readonly string[]>();
+  const { libraryPaths } = context.original.files;
+  const filesOf = (root: string): readonly string[] =>
+    closures.get(root) ??
+    closures.set(root, specClosure(root, libraryPaths, withoutComments).files).get(root)!;
+  return [...new Map(neverTaken.map(({ action, module }) => [action, module]))].map(
+    ([name, module]) =>
+      share(
+        gap('action-never-taken', `the action ${name} was never taken`, { name }),
+        `${module}!${name}`,
+        context,
+        (model) => filesOf(model.module).some((path) => basename(path, '.tla') === module),
+      ),
+  );
+}

@@ -1,0 +1,285 @@
+/**
+ * The caveats of a model check's verdict. Add a new one to `cfgWarnings` if it follows from the spec
+ * and cfg, and to `modelNotes` if it depends on the run. Both are issued only if the source text
+ * makes them certain. A caveat about a place in the spec is a `Lint`, and belongs in lint/. Every
+ * entry point shows all three.
+ */
+import { existsSync } from 'node:fs';
+import { basename, relative } from 'node:path';
+import type { SymmetryResult } from '../../report/schemas/symmetry.ts';
+import { symmetryText } from '../../report/text/symmetryText.ts';
+import {
+  detailLines,
+  escapeControlCharacters,
+  excerptAt,
+  locationPrefix,
+  type Diagnostic,
+} from '../../base/errors/diagnostic.ts';
+import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { namesIn, type Cfg } from '../../tla/spec/cfg.ts';
+import type { Span } from '../../tla/spec/syntax.ts';
+import type { TlcResult } from '../../tla/tlc/result.ts';
+import { sectionList } from '../../tla/tlc/cfgSections.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { CheckContext } from './checkModel.ts';
+import type { ModelInput } from './modelInput.ts';
+
+/** A gap if a pass covers less than the user asked for, and otherwise a remark. */
+export type Caveat = Gap | string;
+
+export const caveatText = (caveat: Caveat): string =>
+  typeof caveat === 'string' ? caveat : caveat.text;
+
+export const gapsAmong = (caveats: readonly Caveat[]): Gap[] =>
+  caveats.filter((caveat) => typeof caveat !== 'string');
+
+export const isRandom = ({ unrepeatableOperator = '' }: ModelInput): boolean =>
+  unrepeatableOperator.includes('Random');
+
+type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
+
+/**
+ * Returns the caveats of one run, which TLC or the engine (Bisim's own evaluator) decided.
+ * `original.closure` lists the files of the spec and of the modules that it imports.
+ */
+export function modelNotes(
+  tlc: TlcResult,
+  decidedBy: 'tlc' | 'engine',
+  { options, original, model: { cfg }, jar }: CheckContext,
+): Caveat[] {
+  if (tlc.verdict === 'error') return [];
+  const isTlc = decidedBy === 'tlc';
+  const checker = isTlc ? 'TLC' : 'the engine';
+  const notes = cfgWarnings(original);
+  const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
+    void (applies && notes.push(caveat));
+  for (const path of options.allowOverrides ? [] : original.closure) {
+    const classFile = path.replace(/\.tla$/, '.class');
+    addNoteIf(
+      existsSync(classFile),
+      gap(
+        'override-not-loaded',
+        `${basename(classFile)} was not loaded, so the TLA+ definitions were evaluated: if they are placeholders, add --allow-overrides`,
+      ),
+    );
+  }
+  // Note the cfg sections that were skipped. Some need a rolling build of TLC 1.8.
+  for (const { field, keywords, isOptional, needsRolling } of sectionList) {
+    const [name] = field === 'alias' ? [] : namesIn(original.cfg, field);
+    const isSkipped = isOptional
+      ? !(needsRolling && jar.rolling && isTlc)
+      : !namesIn(cfg, field).length;
+    addNoteIf(
+      name !== undefined && isSkipped && field !== 'properties',
+      gap('ignored-cfg-section', `${keywords[0]} ${name} was not evaluated`, { name }),
+    );
+  }
+  addNoteIf(
+    options.run !== undefined,
+    'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
+  );
+  // A caller that requests behaviours already knows that they are a sample.
+  if (typeof options.mode === 'object' && tlc.verdict === 'ok' && options.output === undefined)
+    notes.push(
+      `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
+    );
+  // TLC reports success after TLCSet("exit", TRUE).
+  addNoteIf(
+    tlc.verdict === 'ok' && typeof options.mode !== 'object' && tlc.queue > 0,
+    gap(
+      'search-ended-by-spec',
+      'not every state was searched: the spec ended the search with states left on the queue',
+    ),
+  );
+  if (hasNoBehaviour(cfg))
+    addNoteIf(
+      tlc.verdict === 'ok',
+      `the cfg names no Init: ${checker} evaluated the ASSUMEs alone`,
+    );
+  else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
+    const checked = (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'evaluation errors alone';
+    notes.push(gap('no-property', `the cfg names no property: ${checker} looked for ${checked}`));
+  }
+  addNoteIf(
+    isTlc && tlc.workers === 1 && (options.workers ?? 1) !== 1,
+    'one worker searched: with several, TLC misses violated temporal properties',
+  );
+  addNoteIf(
+    options.continueAfter && tlc.verdict === 'violation',
+    'steps are counted again for each counterexample that TLC shows',
+  );
+  const { properties } = original.cfg;
+  addNoteIf(
+    options.liveness === 'off' && properties.length > 0,
+    `left out by --liveness off: ${properties.join(', ')}`,
+  );
+  const unrepeatable = `another run may reach a different verdict: the spec has ${original.unrepeatableOperator}`;
+  addNoteIf(
+    isTlc && original.unrepeatableOperator !== undefined,
+    isRandom(original) ? gap('random-choice', unrepeatable) : unrepeatable,
+  );
+  return notes;
+}
+
+export function editedAlgorithms({ closure }: CfgAndModules): string[] {
+  return closure
+    .filter((path) => newTranslationOf(path) !== undefined)
+    .map(
+      (path) =>
+        `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: line numbers refer to the new translation, which bisim check --write-translation saves`,
+    );
+}
+
+export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
+  const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
+  return [...repeatedConstants(cfg), ...viewWarnings(cfg), ...constraintWarnings(cfg, bodies)];
+}
+
+/** Warns of constants that the cfg assigns different values. TLC uses the last one. */
+export function repeatedConstants({ constants }: Cfg): Gap[] {
+  const lastValues = new Map<string, string>();
+  const notes = new Map<string, Gap>();
+  for (const { name, at = '', module = '', value } of constants) {
+    const key = [name, at, module].join(' ');
+    const previousValue = lastValues.get(key);
+    if (previousValue !== undefined && previousValue !== value) {
+      const text = `the cfg gives ${name}${at} more than once: TLC took the last, ${value}`;
+      notes.set(key, gap('repeated-constant', text, { name }));
+    }
+    lastValues.set(key, value);
+  }
+  return [...notes.values()];
+}
+
+type DefinitionBodies = ReadonlyMap<string, string>;
+
+/** TLC trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
+function viewWarnings({ view }: Cfg): Gap[] {
+  if (view === undefined) return [];
+  return [
+    gap(
+      'view-assumed',
+      `of the states that VIEW ${view} merges, TLC explored only the first: violations that depend on more than ${view} may be missed`,
+      { name: view },
+    ),
+  ];
+}
+
+/** A SYMMETRY is a caveat of the verdict unless it passed every test. */
+export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
+  if (symmetry === undefined || symmetry.status === 'holds') return [];
+  const { name, status } = symmetry;
+  return symmetryText(symmetry).map((text) =>
+    status === 'false' ? text : gap('symmetry-assumed', text, { name }),
+  );
+}
+
+/** A probable mistake in the spec. It names a module and not a path, so that it can be cached. */
+export interface Lint extends Pick<Diagnostic, 'message' | 'values' | 'notes'> {
+  readonly span: Span;
+  readonly fix: string;
+  /** Set if the lint says that this model leaves a part of this property untested. */
+  readonly property?: string;
+  /** Set if the mistake weakens a pass. */
+  readonly gap?: GapId;
+}
+
+/** Adds the file and the source line to a lint. */
+export function lintDiagnostic(
+  { span, property: _property, gap: _gap, ...rest }: Lint,
+  { options, original: { closure, files } }: CheckContext,
+): Diagnostic {
+  const { cwd = process.cwd(), originalFiles = files } = options;
+  const name = `${span.module}.tla`;
+  const path = closure.find((each) => basename(each) === name);
+  const shownPath = name === basename(files.module) ? originalFiles.module : path;
+  const file = shownPath === undefined ? name : relative(cwd, shownPath);
+  const excerpt = excerptAt(file, path && readModule(path), span);
+  return { severity: 'warning', ...excerpt, ...rest };
+}
+
+/** The form of a lint in a list of warnings, whose reporters add the word "warning". */
+export const lintText = (lint: Diagnostic): string =>
+  [
+    escapeControlCharacters(`${locationPrefix(lint)}${lint.message}`),
+    ...detailLines(lint),
+    escapeControlCharacters(`  fix: ${lint.fix}`),
+  ].join('\n');
+
+/**
+ * Warns of constraints. For safety they are bounds like the constants. But a behaviour that violates
+ * one is discarded, so it cannot violate a liveness property either.
+ */
+function constraintWarnings(
+  { constraints, actionConstraints, properties }: Cfg,
+  bodies: DefinitionBodies,
+): Caveat[] {
+  const constraintNames = [
+    ...constraints.map((name) => `CONSTRAINT ${name}`),
+    ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
+  ];
+  if (constraintNames.length === 0) return [];
+  const livenessCaveat =
+    properties.length === 0
+      ? ''
+      : ', and behaviours that lead there were not checked against any PROPERTY';
+  const text = `wherever ${constraintNames.join(' or ')} is false, nothing beyond was checked${livenessCaveat}`;
+  const hasLiveness = properties
+    .flatMap((name) => [...reachableWords(name, bodies)])
+    .some((name) => livenessSyntax.test(bodies.get(name) ?? ''));
+  return [hasLiveness ? gap('constrained-liveness', text) : text];
+}
+
+const livenessSyntax = /(?<!<)<>|~>|\b[WS]F_/;
+const definitionHead = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
+
+function parseDefinitions(texts: readonly string[]): Map<string, string> {
+  const bodies = new Map<string, string>();
+  for (const text of texts) {
+    const heads = [...text.matchAll(definitionHead)];
+    for (const [at, { 0: head, 1: name = '', index }] of heads.entries()) {
+      const body = text.slice(index + head.length, heads[at + 1]?.index);
+      bodies.set(name, `${bodies.get(name) ?? ''}\n${body}`);
+    }
+  }
+  return bodies;
+}
+
+/** Returns the name and every word that its definition mentions, transitively. */
+function reachableWords(name: string, bodies: DefinitionBodies): ReadonlySet<string> {
+  const words = new Set([name]);
+  for (const word of words) {
+    for (const next of bodies.get(word)?.match(/\w+/g) ?? []) words.add(next);
+  }
+  return words;
+}
+
+export const engineAloneNote = (reason: string): string => `checked by the engine alone: ${reason}`;
+
+export const emptyInitMessage = 'Init is true in no state: nothing was checked.';
+
+/**
+ * Given a cfg without Init and Next, TLC treats the module as having no variables, and only
+ * evaluates its ASSUMEs.
+ */
+export const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
+  (specification ?? init) === undefined;
+
+const hasAssumption = ({ closure }: CfgAndModules): boolean =>
+  closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readModule(path)));
+
+/**
+ * Turns a pass without any state into a violation: TLC finds no error if Init is never true. A
+ * module that consists of ASSUMEs still passes.
+ */
+export function rejectEmptySearch(tlc: TlcResult, model: CfgAndModules): TlcResult {
+  if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
+  const isConstantModule = hasNoBehaviour(model.cfg);
+  if (isConstantModule && hasAssumption(model)) return tlc;
+  const message = isConstantModule
+    ? 'The spec has neither behaviours nor an ASSUME: nothing was checked.'
+    : emptyInitMessage;
+  return { ...tlc, verdict: 'violation', kind: 'empty', message };
+}

@@ -1,0 +1,79 @@
+// Selects one action of a next-state relation, or one lemma of an invariant.
+
+import type { Operator, Term } from '../../../tla/engine/term.ts';
+import type { Named } from '../../../tla/smt/translation.ts';
+import type { Span } from '../../../tla/spec/syntax.ts';
+import type { Evaluator } from './evaluator.ts';
+
+export const isAnd = (name: string): boolean => name === '$ConjList' || name === '\\land';
+export const isOr = (name: string): boolean => name === '$DisjList' || name === '\\lor';
+export const isNot = (name: string): boolean => name === '\\lnot' || name === '\\neg';
+
+/** Splits a conjunction, looking into definitions without parameters. */
+export function conjunctsOf(evaluator: Evaluator, term: Term): readonly Term[] {
+  if (term.kind === 'builtin' && isAnd(term.name))
+    return term.args.flatMap((each) => conjunctsOf(evaluator, each));
+  const isName = term.kind === 'call' && term.args.length === 0;
+  const body = isName ? evaluator.definition(term.operator)?.body : undefined;
+  return body === undefined ? [term] : conjunctsOf(evaluator, body);
+}
+
+let copyCount = 0;
+
+/** Builds `LET Op(params) == body IN Op(args)`. The LET keeps the enclosing names in scope. */
+export function applyOperator(
+  { name, params }: Pick<Operator, 'name' | 'params'>,
+  args: readonly Term[],
+  body: Term,
+): Term {
+  const { span } = body;
+  const operator: Operator = { id: `copy ${++copyCount}`, name, module: '', params, span, body };
+  return { kind: 'let', operators: [operator], body: { kind: 'call', operator, args, span }, span };
+}
+
+const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
+  [module, line, column, endLine, endColumn].join();
+
+/**
+ * Drops the disjuncts (of an action) or conjuncts (of a lemma) that do not lead to `target`. A step
+ * of the result is therefore a step of the formula, and a state that violates the result also
+ * violates the formula.
+ */
+export function selectPart(
+  evaluator: Evaluator,
+  formula: Term,
+  target: Named,
+  kind: 'action' | 'lemma',
+): Term {
+  const isPrunableJunction = kind === 'action' ? isOr : isAnd;
+  const quantifier = kind === 'action' ? '$BoundedExists' : '$BoundedForall';
+  const select = (term: Term, callers: readonly string[]): Term | undefined => {
+    if (spanKey(term.span) === spanKey(target.span)) return term;
+    if (term.kind === 'call') {
+      if (
+        term.operator.name === target.name ||
+        spanKey(term.operator.span) === spanKey(target.span)
+      )
+        return term;
+      const operator = evaluator.definition(term.operator);
+      if (operator === undefined || callers.includes(operator.id)) return undefined;
+      const body = select(operator.body, [...callers, operator.id]);
+      return body && applyOperator(operator, term.args, body);
+    }
+    if (term.kind === 'let' || term.kind === 'instance') {
+      const body = select(term.body, callers);
+      return body && { ...term, body };
+    }
+    if (term.kind !== 'builtin' && term.kind !== 'binding') return undefined;
+    if (!isPrunableJunction(term.name) && !isAnd(term.name) && term.name !== quantifier)
+      return undefined;
+    const parts = term.args.map((each) => select(each, callers));
+    const selectedParts = parts.filter((each) => each !== undefined);
+    if (selectedParts.length === 0) return undefined;
+    const args = isPrunableJunction(term.name)
+      ? selectedParts
+      : parts.map((each, i) => each ?? term.args[i]!);
+    return { ...term, args };
+  };
+  return select(formula, []) ?? formula;
+}

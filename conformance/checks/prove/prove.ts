@@ -1,0 +1,244 @@
+// Proves with an SMT solver that an invariant is inductive and implies the properties.
+//
+// A "scope" says which constants are open (arbitrary) and which keep their values from the cfg. The
+// proof is attempted in the widest scope that can be translated. The "instance" is the scope in
+// which all constants keep their values, where counterexamples are easier to find.
+
+import { locationText } from '../../report/text/proofText.ts';
+import type { ProofProblem, ProofReport } from '../../report/schemas/proveReport.ts';
+import { Untranslatable } from '../../tla/smt/translation.ts';
+import { withAssumptions } from './loadInput.ts';
+import { searchOtherInstances } from './otherInstances.ts';
+import { separatingAssumptions } from './overlaps.ts';
+import { defaultRlimit, escalatingLimits, firstRlimit, type Hints } from './portfolio.ts';
+import type { Refutation } from './refute.ts';
+import type { ProofRequest } from './request.ts';
+import {
+  checkCfgNames,
+  checkFormulaNames,
+  checkHints,
+  locate,
+  unusedCfgEntries,
+} from './request.ts';
+import type { ProofTools, ProofRun } from './run.ts';
+import type { Scope, WidestScope } from './scope.ts';
+import { Scopes } from './scope.ts';
+import { ScopeProof } from './scopeProof.ts';
+import { AnswerCache } from './solver/answerCache.ts';
+
+export interface Proof {
+  readonly verdict: ProofReport['result'];
+  readonly report: ProofReport;
+  /** The counterexamples that the engine, Bisim's own evaluator, confirmed. */
+  readonly refutations: readonly Refutation[];
+  /** The scope for which the verdict holds. Undefined if the spec cannot be translated. */
+  readonly scope?: Scope;
+  /** The solver attempts that succeeded in that scope. */
+  readonly hints?: Hints;
+  /** The constants that are open in the widest scope, even if the verdict needed no such scope. */
+  readonly open?: readonly string[];
+}
+
+export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
+  checkFormulaNames(request);
+  const run: ProofRun = {
+    ...tools,
+    request,
+    scopes: new Scopes(request, tools.signal),
+    answers: new AnswerCache(tools.solver, tools.cache),
+    limits: escalatingLimits(request.rlimit ?? defaultRlimit),
+    ...(request.onlyRefutes && { limits: [firstRlimit], isPreliminary: true }),
+    startedMs: performance.now(),
+  };
+  try {
+    const proof = await proveInWidestScope(run);
+    const separation = await findSeparation(run, proof.refutations);
+    return separation ? { ...proof, report: { ...proof.report, separation } } : proof;
+  } catch (error) {
+    const report = { ...emptyReport(run), problems: [problemOf(run, error)] };
+    return { verdict: 'undecided', report, refutations: [] };
+  }
+}
+
+/**
+ * If the counterexamples need constants to overlap, repeats the proof under the assumption that they
+ * do not. That may reveal further overlaps, so the advice to the user is complete.
+ */
+async function findSeparation(
+  run: ProofRun,
+  refutations: readonly Refutation[],
+): Promise<ProofReport['separation']> {
+  const { request } = run;
+  const assumptionLists = refutations.map(separatingAssumptions);
+  const assumptions = [...new Set(assumptionLists.flat())];
+  if (request.skipSeparation || request.focus !== undefined || assumptions.length === 0)
+    return undefined;
+  if (assumptionLists.some((each) => each.length === 0)) return { assumptions, result: 'refuted' };
+  const input = await withAssumptions(request, assumptions);
+  const { report } = await prove({ ...request, ...input, skipInstance: true }, run);
+  const { assumptions: others = [], result } = report.separation ?? { result: report.result };
+  return { assumptions: [...assumptions, ...others], result };
+}
+
+/** The lemmas about counting are incomplete, so a proof may succeed only for the cfg's sets. */
+async function proveInWidestScope(run: ProofRun): Promise<Proof> {
+  const { request, scopes, signal } = run;
+  const widest = await scopes.widest();
+  const proof = await proveInScope(run, widest);
+  const mayNarrow = request.mayFixCountedSets && 'fixed' in request.scope && !signal?.aborted;
+  if (!mayNarrow || proof.verdict === 'refuted') return proof;
+  if (proof.verdict === 'proved') return withOtherInstances(run, widest, proof);
+  if (!widest.scope.translation.countsOpenSets) return proof;
+  const narrowerScope = await scopes.widest({ withoutCounting: true });
+  const narrower = await proveInScope(run, narrowerScope);
+  if (narrower.verdict === 'proved') return withOtherInstances(run, narrowerScope, narrower);
+  return narrower.verdict === 'refuted' ? narrower : proof;
+}
+
+/** Settles for the constants that had to stay fixed only if no other value has a counterexample. */
+async function withOtherInstances(run: ProofRun, scope: WidestScope, proof: Proof): Promise<Proof> {
+  const { instances: otherInstances, failed } = await searchOtherInstances(run, scope);
+  if (otherInstances.length === 0) return proof;
+  const { cached, seconds } = emptyReport(run);
+  if (failed === undefined)
+    return { ...proof, report: { ...proof.report, otherInstances, cached, seconds } };
+  const report = reportOf(run, failed, scope.obstacles);
+  const resized = Object.keys(otherInstances.at(-1)!.constants);
+  for (const { chosenConstants } of report.obligations) chosenConstants?.unshift(...resized);
+  return {
+    verdict: 'refuted',
+    report: { ...report, otherInstances, instance: 'proved' },
+    refutations: failed.refutations,
+    scope: failed.scope,
+  };
+}
+
+async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> {
+  checkHints(run.request, widest.scope.translation);
+  const generalProof = new ScopeProof(run, widest.scope);
+  const instance = await createInstanceProof(run, widest.scope);
+  const isSpecialCase = run.scopes.restoredDefinitions(widest.scope).length === 0;
+  const problems: ProofProblem[] = [];
+  try {
+    await instance?.attempt();
+    if (instance?.result !== 'refuted' || !isSpecialCase) await generalProof.attempt();
+  } catch (error) {
+    problems.push(problemOf(run, error));
+  }
+  const decisiveProof =
+    instance?.result === 'refuted' && generalProof.result === 'undecided' ? instance : generalProof;
+  const report = reportOf(run, decisiveProof, widest.obstacles);
+  report.problems.push(...problems);
+  if (decisiveProof === generalProof)
+    report.instance = generalProof.excludesCfg ? 'excluded' : instance && instanceResult(instance);
+  else if (!isSpecialCase)
+    report.notes.push('Without the cfg’s overrides of definitions, the result is undecided.');
+  return {
+    verdict: report.result,
+    report,
+    refutations: decisiveProof.refutations,
+    scope: decisiveProof.scope,
+    open: widest.scope.open,
+    hints: decisiveProof.hints,
+  };
+}
+
+/**
+ * Prepares a quick proof at the cfg's constants. It precedes the proof for a wider scope, and only
+ * serves to find counterexamples early.
+ */
+async function createInstanceProof(run: ProofRun, widest: Scope): Promise<ScopeProof | undefined> {
+  if (run.request.skipInstance || widest.open.length === 0) return undefined;
+  const scope = await run.scopes.get([]);
+  if (scope instanceof Untranslatable) return undefined;
+  return new ScopeProof({ ...run, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
+}
+
+function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['instance'] {
+  const violatesAssumptions = satisfiability.some(
+    ({ kind, answer }) => kind === 'assumptions' && answer === 'unsat',
+  );
+  return violatesAssumptions ? 'excluded' : result;
+}
+
+/** Converts an error that leaves the proof undecided into a problem. Rethrows any other error. */
+function problemOf({ request, signal }: ProofRun, error: unknown): ProofProblem {
+  if (error instanceof Untranslatable) {
+    checkCfgNames(request);
+    const location = error.span && locate(request, error.span);
+    return { kind: 'untranslatable', message: error.message, next: error.hint, location };
+  }
+  if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
+  const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
+  return { kind: 'timeout', message: 'the time limit was reached', next };
+}
+
+function emptyReport({ request, solver, answers, startedMs }: ProofRun): ProofReport {
+  const { name, version, build } = solver.program;
+  return {
+    result: 'undecided',
+    invariants: [...request.invariants],
+    properties: [...request.properties],
+    lemmas: [],
+    constants: [],
+    obligations: [],
+    satisfiability: [],
+    problems: [],
+    unused: [],
+    notes: [],
+    solver: { name, version, build, rlimit: request.rlimit ?? defaultRlimit },
+    cached: answers.isCached,
+    seconds: (performance.now() - startedMs) / 1_000,
+  };
+}
+
+function reportOf(
+  run: ProofRun,
+  proof: ScopeProof,
+  obstacles: WidestScope['obstacles'],
+): ProofReport {
+  const { result, obligations, satisfiability } = proof;
+  const { translation } = proof.scope;
+  const lemmas = translation.lemmas.map(({ name }) => name);
+  const constants = translation.constants.map((constant) => {
+    const obstacle = obstacles.get(constant.name);
+    const isGeneralizable = !constant.isOpen && run.scopes.openable.includes(constant.name);
+    if (obstacle === undefined)
+      return isGeneralizable ? { ...constant, isGeneralizable } : constant;
+    const locationPrefix = obstacle.span
+      ? `${locationText(locate(run.request, obstacle.span))}: `
+      : '';
+    return { ...constant, isGeneralizable, reason: locationPrefix + obstacle.message };
+  });
+  const assumed = [...(run.request.assume ?? []), ...translation.assumed];
+  const failures = [...run.answers.failures]
+    .sort()
+    .slice(0, 3)
+    .map((text) => `a solver call failed: ${text}`);
+  const next = 'Try another solver with --solver, or inspect the queries with --dump.';
+  const isUndecided = result === 'undecided';
+  const solverProblems = failures.map((message): ProofProblem => ({
+    kind: 'solver',
+    message,
+    next,
+  }));
+  return {
+    ...emptyReport(run),
+    result,
+    // The translation may have added the type invariant.
+    invariants: [
+      ...new Set([
+        ...translation.lemmas.map(({ invariant }) => invariant),
+        ...run.request.invariants,
+      ]),
+    ],
+    lemmas,
+    constants,
+    ...(assumed.length > 0 && { assumed }),
+    obligations,
+    satisfiability,
+    problems: [...(isUndecided ? solverProblems : []), ...proof.problems],
+    unused: unusedCfgEntries(run.request, lemmas),
+    notes: [...translation.notes, ...(isUndecided ? [] : failures)],
+  };
+}

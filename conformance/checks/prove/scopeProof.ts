@@ -1,0 +1,343 @@
+// The proof for one scope, which is a choice of the constants that are open (arbitrary) instead of
+// fixed by the cfg. Each proof obligation consists of SMT queries that must all be unsatisfiable.
+// They are tried in rounds with increasing resource limits (`rlimit`). Contradictory hypotheses
+// prove anything, so a proof must also show that its hypotheses are satisfiable.
+
+import { formatInteger } from '../../report/text/columns.ts';
+import type {
+  ObligationReport,
+  ProofProblem,
+  ProofReport,
+  SatisfiabilityReport,
+} from '../../report/schemas/proveReport.ts';
+import type { Obligation, Query, Satisfiability } from '../../tla/smt/translation.ts';
+import { smallInstanceCores } from './cores.ts';
+import { attemptsAt, decide, type Attempt, type Hints, type Round } from './portfolio.ts';
+import { refute, type Refutation } from './refute.ts';
+import { locate } from './request.ts';
+import { forEachInParallel, type ProofRun } from './run.ts';
+import type { Scope } from './scope.ts';
+import type { Answer } from './solver/solver.ts';
+import { modelStrategy, strategyCount } from './solver/strategies.ts';
+
+async function anySatisfiable(
+  run: ProofRun,
+  { queries }: Satisfiability,
+  rlimit: number,
+): Promise<Answer> {
+  let result: Answer = 'unsat';
+  for (const query of queries) {
+    const { answer } = await decide(
+      query,
+      [{ rlimit }, { rlimit, strategy: modelStrategy }],
+      run.answers,
+    );
+    if (answer === 'sat' && query.isExact()) return answer;
+    if (answer !== 'unsat') result = 'unknown';
+  }
+  return result;
+}
+
+/**
+ * Checks that a hypothesis is satisfiable. A model of a special case (such as small sets) is a
+ * model of the scope, but only the scope itself can show `unsat`.
+ */
+async function isSatisfiable(
+  run: ProofRun,
+  scope: Scope,
+  check: Satisfiability,
+  onUnsatisfiable: (specialCase: Scope) => void,
+): Promise<Answer> {
+  for (const rlimit of run.limits) {
+    for await (const specialCase of run.scopes.specialCases(scope)) {
+      const matchingCheck = specialCase.translation.satisfiability.find(
+        ({ kind, name }) => kind === check.kind && name === check.name,
+      );
+      const answer = matchingCheck && (await anySatisfiable(run, matchingCheck, rlimit));
+      if (answer === 'sat' || (answer === 'unsat' && specialCase === scope)) return answer;
+      if (answer === 'unsat') onUnsatisfiable(specialCase);
+    }
+  }
+  return 'unknown';
+}
+
+const vacuityMessages = {
+  assumptions: [
+    'constants that satisfy the assumptions',
+    'Correct the ASSUME statements or the cfg.',
+  ],
+  init: ['initial states', 'Correct the initial predicate.'],
+  invariant: ['states that satisfy the invariant', 'Correct the invariant.'],
+  action: ['enabled actions', 'Correct the guards of the actions.'],
+} as const;
+
+/**
+ * Returns the problem to report if the proof may be vacuous, or undefined if any of the checks,
+ * which are all of this `kind`, found a model.
+ */
+function vacuityProblem(
+  kind: Satisfiability['kind'],
+  checks: readonly SatisfiabilityReport[],
+): ProofProblem | undefined {
+  if (checks.some(({ answer }) => answer === 'sat')) return undefined;
+  const [what, next] = vacuityMessages[kind];
+  const problem = { kind: 'vacuous', location: checks[0]?.location } as const;
+  if (checks.every(({ answer }) => answer === 'unsat')) {
+    return { ...problem, message: `there are no ${what}, so a proof would be vacuous`, next };
+  }
+  const message = `the solver found no ${what}, so a proof might be vacuous`;
+  return { ...problem, message, next: 'Use smaller constants in the cfg, or raise --rlimit.' };
+}
+
+interface Goal {
+  readonly obligation: Obligation;
+  /** The queries not yet shown unsatisfiable. The obligation is proved when none is left. */
+  readonly remaining: Set<Query>;
+  /** The attempts that proved the other queries. */
+  readonly provedBy: Attempt[];
+  /**
+   * Why further attempts are pointless: a query is satisfiable, or the highest resource limit was
+   * reached.
+   */
+  giveUpReason?: 'sat' | 'limit';
+  /** The lemmas that suffice in a small instance. Set when the highest limit was reached. */
+  core?: readonly string[] | undefined;
+  refutation?: Refutation | undefined;
+  seconds: number;
+}
+
+async function firstOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of items) return item;
+  return undefined;
+}
+
+const isProved = ({ remaining }: Goal): boolean => remaining.size === 0;
+const isRefuted = ({ refutation }: Goal): boolean => refutation?.counterexample.confirmed === true;
+
+/** The proof in one scope. Its results can be read at any time, such as after a timeout. */
+export class ScopeProof {
+  readonly scope: Scope;
+  readonly satisfiability: SatisfiabilityReport[] = [];
+  readonly problems: ProofProblem[] = [];
+  /** Whether the constants of the cfg were found to violate an assumption. */
+  excludesCfg = false;
+  readonly #run: ProofRun;
+  readonly #goals: readonly Goal[];
+  #isNonVacuous = false;
+
+  constructor(run: ProofRun, scope: Scope) {
+    if (scope.maxSize !== undefined) throw new Error('a size-limited scope proves nothing');
+    this.#run = run;
+    this.scope = scope;
+    this.#goals = scope.translation.obligations.map((obligation) => ({
+      obligation,
+      remaining: new Set(obligation.queries),
+      provedBy: [],
+      seconds: 0,
+    }));
+  }
+
+  get result(): ProofReport['result'] {
+    if (this.#goals.some(isRefuted)) return 'refuted';
+    return this.#isNonVacuous && this.#goals.every(isProved) ? 'proved' : 'undecided';
+  }
+
+  get obligations(): ObligationReport[] {
+    return this.#goals.map((goal) => this.#report(goal));
+  }
+
+  /** The attempts with which a later run can repeat this proof without searching. */
+  get hints(): Hints {
+    return new Map(
+      this.#goals
+        .filter(({ provedBy }) => provedBy.some(({ isDefault }) => !isDefault))
+        .map(({ obligation, provedBy }) => [obligation.id, provedBy]),
+    );
+  }
+
+  get refutations(): Refutation[] {
+    return this.#goals.filter(isRefuted).flatMap(({ refutation }) => refutation ?? []);
+  }
+
+  /**
+   * Runs the proof: first that every expression is defined, then the other obligations, and last
+   * that the hypotheses are satisfiable.
+   */
+  async attempt(): Promise<void> {
+    const { focus, onlyRefutes } = this.#run.request;
+    if (focus !== undefined) return this.#discharge(this.#goalsOf(focus));
+    if (!onlyRefutes && !(await this.#hasModel('assumptions'))) return;
+    await this.#dischargeAll();
+    if (onlyRefutes || !this.#goals.every(isProved)) return;
+    this.#isNonVacuous =
+      (await this.#hasModel('init')) &&
+      (await this.#hasModel('invariant')) &&
+      (await this.#hasModel('action'));
+  }
+
+  /** Like `attempt`, but `proved` means only that there is no counterexample, perhaps vacuously. */
+  async searchForCounterexample(): Promise<ProofReport['result'] | 'excluded'> {
+    const run = this.#run;
+    const check = this.scope.translation.satisfiability.find(({ kind }) => kind === 'assumptions')!;
+    if ((await anySatisfiable(run, check, run.limits[0]!)) === 'unsat') return 'excluded';
+    await this.#dischargeAll();
+    return this.#goals.every(isProved) ? 'proved' : this.result;
+  }
+
+  async #dischargeAll(): Promise<void> {
+    const isDefinedness = ({ obligation }: Goal): boolean => obligation.kind === 'definedness';
+    await this.#discharge(this.#goals.filter(isDefinedness));
+    if (this.#goals.some(isRefuted)) return;
+    await this.#discharge(this.#goals.filter((goal) => !isDefinedness(goal)));
+  }
+
+  #goalsOf(name: string): Goal[] {
+    const lemmas = this.scope.translation.lemmas.filter(({ invariant }) => invariant === name);
+    const names = [name, ...lemmas.map((lemma) => lemma.name)];
+    return this.#goals.filter(({ obligation }) => names.includes(obligation.goal ?? ''));
+  }
+
+  /**
+   * Tries to prove the goals, in one round per resource limit. With open constants, the solver
+   * rarely answers `sat` for a false obligation, so small counterexamples are sought between
+   * rounds.
+   */
+  async #discharge(goals: readonly Goal[]): Promise<void> {
+    const { limits, request, isPreliminary } = this.#run;
+    for (const rlimit of limits) {
+      const pending = goals.filter((goal) => !isProved(goal) && goal.giveUpReason === undefined);
+      await forEachInParallel(this.#run, pending, (goal) => this.#tryToProve(goal, rlimit));
+      for (const goal of goals.filter((each) => !isProved(each))) {
+        if ((request.skipInstance || isPreliminary) && goal.giveUpReason === undefined) continue;
+        await this.#tryToRefute(goal, rlimit);
+        if (request.stopAtFailure && isRefuted(goal)) return;
+      }
+      if (goals.some(isRefuted)) return;
+    }
+  }
+
+  async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
+    const { request, solver, answers, limits, isPreliminary } = this.#run;
+    this.#reportProgress(`${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`);
+    const started = performance.now();
+    const round: Round = {
+      rlimit,
+      strategyCount: strategyCount(solver.program),
+      lemmas: this.scope.translation.lemmas.map(({ name }) => name),
+      uses: request.uses,
+      stored: (request.hints?.get(goal.obligation.id) ?? []).map((attempt) => ({
+        ...attempt,
+        rlimit: Math.min(attempt.rlimit, limits.at(-1)!),
+      })),
+      cores: () => smallInstanceCores(this.#run, this.scope, goal.obligation),
+      prefersCores: request.prefersCores,
+    };
+    for (const query of goal.remaining) {
+      const attempts = isPreliminary ? [{ rlimit }] : attemptsAt(goal.obligation, round);
+      const { answer, attempt } = await decide(query, attempts, answers);
+      if (answer === 'sat') goal.giveUpReason = 'sat';
+      if (answer === 'unknown' && rlimit === limits.at(-1) && !isPreliminary) {
+        goal.giveUpReason = 'limit';
+        if (goal.obligation.kind !== 'initiation') goal.core = await firstOf(round.cores());
+      }
+      if (answer !== 'unsat') break;
+      goal.remaining.delete(query);
+      goal.provedBy.push(attempt!);
+    }
+    goal.seconds += (performance.now() - started) / 1_000;
+  }
+
+  async #tryToRefute(goal: Goal, rlimit: number): Promise<void> {
+    if (goal.refutation !== undefined) return;
+    this.#reportProgress(`looking for a counterexample to ${goal.obligation.id}`);
+    const started = performance.now();
+    goal.refutation = await refute(this.#run, this.scope, goal.obligation.id, rlimit);
+    // A model of a special case rules out a proof, even if the engine cannot confirm it.
+    if (goal.refutation !== undefined) goal.giveUpReason = 'sat';
+    goal.seconds += (performance.now() - started) / 1_000;
+  }
+
+  async #hasModel(kind: Satisfiability['kind']): Promise<boolean> {
+    const reports: SatisfiabilityReport[] = [];
+    for (const check of this.scope.translation.satisfiability) {
+      if (check.kind !== kind) continue;
+      this.#reportProgress(`looking for a model of ${check.name}`);
+      const answer = await isSatisfiable(this.#run, this.scope, check, (specialCase) => {
+        const { open, maxSize } = specialCase;
+        const hasCfgConstants =
+          this.#run.scopes.restoredDefinitions(specialCase).length === open.length;
+        this.excludesCfg ||= kind === 'assumptions' && hasCfgConstants && maxSize === undefined;
+      });
+      const location = locate(this.#run.request, check.span);
+      reports.push({ kind, name: check.name, location, answer });
+    }
+    this.satisfiability.push(...reports);
+    const problem = vacuityProblem(kind, reports);
+    if (problem !== undefined) this.problems.push(problem);
+    return problem === undefined;
+  }
+
+  #reportProgress(activity: string): void {
+    this.#run.signal?.throwIfAborted();
+    this.#run.onProgress?.({
+      isInstance: this.scope.open.length === 0,
+      proved: this.#goals.filter(isProved).length,
+      total: this.#goals.length,
+      activity,
+    });
+  }
+
+  #report(goal: Goal): ObligationReport {
+    const { obligation, refutation, giveUpReason, seconds } = goal;
+    const { id, kind, action, queries } = obligation;
+    const [failedQuery] = goal.remaining;
+    const undefinedAt = (refutation?.query ?? failedQuery)?.undefinedAt;
+    const location = locate(this.#run.request, (undefinedAt ?? obligation).span);
+    const report = {
+      id,
+      kind,
+      action,
+      goal: obligation.goal,
+      location,
+      queries: queries.length,
+      ...(obligation.isTrivial === true && { isTrivial: true }),
+      seconds,
+    };
+    if (refutation !== undefined) {
+      const { counterexample, model } = refutation;
+      const reason = counterexample.confirmed
+        ? counterexample.title
+        : 'the engine could not confirm the solver’s counterexample';
+      const chosenConstants = Object.keys(model.constants ?? {});
+      return {
+        ...report,
+        status: isRefuted(goal) ? 'refuted' : 'undecided',
+        reason,
+        counterexample,
+        chosenConstants,
+      };
+    }
+    if (isProved(goal)) return { ...report, status: 'proved' };
+    if (giveUpReason === undefined) return { ...report, status: 'skipped' };
+    const cause =
+      giveUpReason === 'sat'
+        ? 'the solver reports a counterexample, but no finite one was found'
+        : `no answer within the resource limit of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
+    const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;
+    return { ...report, status: 'undecided', reason, suspects: this.#suspectsOf(goal) };
+  }
+
+  /** The solver failed even with only the lemmas of the core, so the cause is sought among those. */
+  #suspectsOf({ obligation, remaining, core }: Goal): ObligationReport['suspects'] {
+    const [query] = remaining;
+    const name = obligation.goal === undefined ? obligation.action! : `the goal ${obligation.goal}`;
+    const found = query!.suspects({ name, span: obligation.span }, core);
+    const { request } = this.#run;
+    return (
+      found && {
+        cause: found.cause,
+        items: found.items.map(({ span, text }) => ({ location: locate(request, span), text })),
+      }
+    );
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Negative controls (deliberately wrong inputs, "known-bad cases" in reports) that do not depend on
+ * the project. TLC must reject a spec whose invariant, action property and liveness property are
+ * false, and the history checker must reject a stale read. Otherwise the run fails.
+ */
+import { Cache } from '../../base/cache/cache.ts';
+import { kv } from '../linearize/models/kv.ts';
+import { checkLinearizable } from '../linearize/linearizability.ts';
+import type { Operation } from '../../project/binding/operation.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
+import { runTlc } from '../../tla/tlc/run.ts';
+import { graphReaderHash } from '../../project/config/environmentHash.ts';
+import { type NegativeControl, negativeControl } from './negativeControls.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+
+const moduleText = `---- MODULE BisimKnownBad ----
+EXTENDS Naturals
+VARIABLE x
+Init == x = 0
+Step == x < 2 /\\ x' = x + 1
+Rest == x = 2 /\\ x' = x
+Next == Step \\/ Rest
+Spec == Init /\\ [][Next]_x
+SmallInv == x < 2
+StillProp == [][x' = x]_x
+BackProp == []<>(x = 0)
+====
+`;
+
+/** Each property, with the kind of violation that TLC must report for it. */
+const falseProperties = [
+  { line: 'INVARIANT SmallInv', kind: 'invariant' },
+  { line: 'PROPERTY StillProp', kind: 'action-property' },
+  { line: 'PROPERTY BackProp', kind: 'liveness' },
+];
+
+export async function runCheckerControls(
+  context: RunContext,
+  tools: TaskTools,
+): Promise<NegativeControl[]> {
+  const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
+  const cache = new Cache({ folder: context.cache, warn: tools.warn });
+  let controls = (await cache.getJson(key)) as NegativeControl[] | undefined;
+  if (controls === undefined) {
+    controls = [];
+    for (const control of falseProperties)
+      controls.push(await runTlcControl(control, context, tools));
+    if (controls.every((control) => control.rejected)) await cache.putJson(key, controls);
+  }
+  return [runStaleReadControl(), ...controls];
+}
+
+async function runTlcControl(
+  { line, kind }: (typeof falseProperties)[number],
+  context: RunContext,
+  tools: TaskTools,
+): Promise<NegativeControl> {
+  const folder = join(context.temporary, 'known-bad');
+  makeFolder(folder);
+  const module = join(folder, 'BisimKnownBad.tla');
+  writeFileSync(module, moduleText);
+  const result = await runTlc({
+    module,
+    cfg: `SPECIFICATION Spec\n${line}\nCHECK_DEADLOCK TRUE\n`,
+    timeoutMs: context.limits.timeoutMs,
+    memoryMb: 256,
+    tiny: true,
+    signal: tools.signal,
+    ...(context.tlc === undefined ? {} : { jar: { jar: context.tlc.jar } }),
+  });
+  // A search that was interrupted has neither accepted nor rejected the spec.
+  tools.signal.throwIfAborted();
+  const rejected = result.verdict === 'violation' && result.kind === kind;
+  const detail = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'no message'}`;
+  return { check: 'TLC', what: `a spec with ${line}${detail}`, rejected };
+}
+
+/** A read that began after a write had completed, but did not see it. */
+function runStaleReadControl(): NegativeControl {
+  const put: Operation = {
+    process: 1,
+    op: 'put',
+    key: 'k',
+    value: 1,
+    result: null,
+    invoke: 0,
+    return: 1,
+    status: 'ok',
+  };
+  const stale = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
+  return negativeControl('a stale read', checkLinearizable([put, stale], kv), 'history');
+}

@@ -1,0 +1,181 @@
+/**
+ * Compares code with its model. Every driver and strategy reports a mismatch through these
+ * functions, so a bug has the same kind and text in every mode.
+ *
+ * The model is a state graph. Each edge has a label, which is an action with its arguments. A "row"
+ * is a state as an array with one interned value ID per variable. A step can mismatch in two ways:
+ * - `missing`: the model has an edge, and no result of the code's action matches its target.
+ * - `forbidden`: the code has a result, and no edge with its label leads there.
+ */
+import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
+import { callText, labelText } from './coverage.ts';
+import { withAttemptedStep, type FailureKind, type FailureReport } from './failure.ts';
+import type { FailureLocator } from './failureLocator.ts';
+
+/**
+ * The nodes of the graph at which the code may be: one, or several if the code does not expose all
+ * variables.
+ */
+export type Nodes = readonly number[];
+
+type HasGraph = { readonly graph: StateGraph };
+
+/** The edges that leave any of the nodes, optionally only those with one label. */
+export function edgesOf({ graph }: HasGraph, nodes: Nodes, label?: number): number[] {
+  const edges: number[] = [];
+  for (const node of nodes) {
+    const end = graph.edgeOffset[node + 1]!;
+    for (let edge = graph.edgeOffset[node]!; edge < end; edge += 1)
+      if (label === undefined || graph.edgeLabel[edge] === label) edges.push(edge);
+  }
+  return edges;
+}
+
+export function targetNodes({ graph }: HasGraph, edges: readonly number[]): Nodes {
+  if (edges.length === 1) return [graph.edgeTarget[edges[0]!]!];
+  return [...new Set(edges.map((edge) => graph.edgeTarget[edge]!))].sort((a, b) => a - b);
+}
+
+/** A failed step, before its path and differences are computed. */
+export interface Rejection {
+  readonly kind: FailureKind;
+  readonly summary: string;
+  readonly label?: EdgeLabel | undefined;
+  readonly choice?: unknown;
+  /**
+   * The states observed in the code, each as a row of interned value IDs. The report uses the one
+   * nearest to the model's.
+   */
+  readonly rows?: readonly Int32Array[];
+  /** The node whose state was expected. */
+  readonly expected?: number;
+  /** The edge that was to be taken. */
+  readonly edge?: number;
+  /** The model's successors, if the graph is a trace and therefore lacks them. */
+  readonly allowed?: readonly Int32Array[] | undefined;
+  /** The calls that the code refused. */
+  readonly refused?: readonly string[];
+  readonly error?: NonNullable<FailureReport['error']>;
+}
+
+/** Thrown to end the current path at a failed step. */
+export class RejectionError extends Error {
+  override readonly name = 'RejectionError';
+
+  constructor(readonly rejection: Rejection) {
+    super(rejection.summary);
+  }
+}
+
+type HasValueTable = Pick<StateGraph, 'values'>;
+
+/** `rows` are the code's actual results. `label` is undefined if a trace does not name the step. */
+export function missingStep(
+  values: HasValueTable,
+  label: EdgeLabel | undefined,
+  rows: readonly Int32Array[],
+): Rejection {
+  const name = label === undefined ? 'a step' : callText(values, label);
+  const summary =
+    rows.length === 0
+      ? `the model can do ${name} here, but it is not enabled in the code`
+      : `the model's ${name} reaches a state that the code's does not`;
+  return { kind: 'missing', summary, label, rows };
+}
+
+export function missingEdge(
+  graph: StateGraph,
+  edge: number,
+  rows: readonly Int32Array[] = [],
+): Rejection {
+  const step = missingStep(graph, graph.labels[graph.edgeLabel[edge]!], rows);
+  return { ...step, edge, expected: graph.edgeTarget[edge]! };
+}
+
+interface CodeStep {
+  readonly choice: unknown;
+  readonly row: Int32Array;
+  /** Whether the model enables the same call. */
+  readonly isEnabled: boolean;
+  /** Running code reported a step, but its observed state did not change. */
+  readonly isStateUnchanged?: boolean;
+}
+
+export function forbiddenStep(values: HasValueTable, label: EdgeLabel, step: CodeStep): Rejection {
+  const { choice, row, isEnabled, isStateUnchanged = false } = step;
+  const name = callText(values, label);
+  const hint = isStateUnchanged
+    ? ' (the state is unchanged, but a disabled action must return false)'
+    : '';
+  const summary = !isEnabled
+    ? `the code can do ${name} here, the model cannot${hint}`
+    : isStateUnchanged
+      ? `the code's ${name} has no effect, but the model's does (if the effect is only late, make the action or observe wait for it)`
+      : `the code's ${name} reaches a state that the model's does not`;
+  return { kind: 'forbidden', summary, label, choice, rows: [row.slice()] };
+}
+
+/** Where the code was before the failed step. */
+interface Position {
+  readonly location: Partial<FailureReport>;
+  readonly nodes: Nodes;
+  readonly row: Int32Array | undefined;
+}
+
+/** Completes a rejection with its path, and with the differences between code and model. */
+export function reportOf(
+  locator: FailureLocator,
+  position: Position,
+  rejection: Rejection,
+): FailureReport {
+  const { kind, summary, label, choice, edge, refused, error } = rejection;
+  const labelIndex = label === undefined ? -1 : locator.graph.labels.indexOf(label);
+  const attemptedStep =
+    edge !== undefined ? { edge } : labelIndex < 0 ? undefined : { probe: labelIndex };
+  return {
+    kind,
+    summary,
+    ...(label !== undefined && locator.label(label)),
+    ...(choice !== undefined && { choice: locator.choice(choice) }),
+    ...(attemptedStep === undefined
+      ? position.location
+      : withAttemptedStep(position.location, attemptedStep)),
+    ...describeDifferences(locator, position, rejection, labelIndex),
+    ...(refused !== undefined && { refused }),
+    ...(error !== undefined && { error }),
+  };
+}
+
+function describeDifferences(
+  locator: FailureLocator,
+  { nodes, row: before }: Position,
+  { kind, rows = [], expected, allowed }: Rejection,
+  label: number,
+): Pick<FailureReport, 'after' | 'differences' | 'comparedWith' | 'alike'> {
+  const { graph } = locator;
+  if (before === undefined) return { differences: [] };
+  if (expected !== undefined) {
+    const target = locator.row(expected);
+    const nearest = locator.nearest(target, rows);
+    return {
+      ...(nearest !== undefined && { after: locator.formatView(nearest) }),
+      differences: locator.differences(nearest ?? before, target),
+      comparedWith: kind === 'init' ? 'the requested initial state' : 'its state after the step',
+    };
+  }
+  const [row] = rows;
+  if (row === undefined) return { differences: [] };
+  const rowOf = (edge: number): Int32Array => locator.row(graph.edgeTarget[edge]!);
+  const nearest = locator.nearest(row, allowed ?? edgesOf(locator, nodes, label).map(rowOf));
+  const labelsWithSameResult = edgesOf(locator, nodes)
+    .filter((edge) => graph.edgeLabel[edge] !== label && locator.isSameView(row, rowOf(edge)))
+    .map((edge) => labelText(graph, graph.edgeLabel[edge]!));
+  return {
+    after: locator.formatView(row),
+    differences: locator.differences(row, nearest ?? before),
+    comparedWith:
+      nearest === undefined ? 'the state before the step' : 'the nearest of its successors',
+    // Other steps of the model that lead to exactly the state that the code reached.
+    alike: [...new Set(labelsWithSameResult)],
+  };
+}

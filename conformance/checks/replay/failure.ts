@@ -1,0 +1,205 @@
+/**
+ * The types that describe a replay failure: the shortest path to it, how code and model differ, and
+ * what the model allows instead. All values are TLA+ text, so a failure is plain JSON and can be
+ * stored.
+ */
+import type { ScheduleReport } from '../../report/schemas/schedule.ts';
+import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
+import type { NamedArgument, StateText, StepText } from '../../tla/value/stepText.ts';
+import { withText } from './failureText.ts';
+
+export type FailureKind =
+  /** The model can take a step that the code cannot. */
+  | 'missing'
+  /** The code can take a step that the model cannot. */
+  | 'forbidden'
+  /** The initial states of code and model differ. */
+  | 'init'
+  /** The binding, or the code behind it, threw. */
+  | 'threw'
+  /**
+   * Decoding a model state and viewing it gives a different state, or the view is not a TLA+ value.
+   */
+  | 'view'
+  /** An action mutated its input state. */
+  | 'mutated'
+  /** An action, called twice in one state, gave different results. */
+  | 'unstable'
+  /** Running code did not respond in time. */
+  | 'no-answer'
+  /** A guided walk reached a state in which the model violates its own cfg. */
+  | 'model'
+  /** Code that refines its spec can run for ever in a way that violates a property of the cfg. */
+  | 'liveness'
+  /** There was nothing to replay. */
+  | 'empty';
+
+export interface FailureStep extends Required<StepText> {
+  readonly label: string;
+  readonly choice?: string;
+  /**
+   * The changes that the step made. `code` is the value after the step, and `model` the value
+   * before.
+   */
+  readonly changes: readonly PartDifference[];
+  /** The changes to hidden variables, which only the model has. */
+  readonly hiddenChanges?: readonly PartDifference[];
+}
+
+/** A failing path as node and edge numbers of the graph, which can be shrunk, saved and rerun. */
+export interface FailingCase {
+  readonly start: number;
+  readonly edges: readonly number[];
+  /** The label that was called in the last state, if that call is not a step of the model. */
+  readonly probe?: number;
+  /** For each step, and then for a final call, the choice to try first (see `choiceText`). */
+  readonly choices?: readonly (string | null)[] | undefined;
+}
+
+/** The calls that overlapped, and their results. */
+export interface OverlapReport {
+  /** The step at which the first of them began. */
+  readonly step: number;
+  /** In the order in which they began. */
+  readonly calls: readonly {
+    readonly label: string;
+    readonly choice?: string;
+    readonly result: string;
+    /** The calls, numbered from 1, that had returned before this call began. */
+    readonly after?: readonly number[];
+  }[];
+  /** The delay between their starts, if any. */
+  readonly gap?: string;
+  /** The orders that the model allows. Present only if these calls failed, not a later step. */
+  readonly orders?: readonly string[];
+}
+
+export interface FailureReport {
+  readonly kind: FailureKind;
+  /** A one-sentence description. */
+  readonly summary: string;
+  readonly action?: string;
+  readonly args?: readonly NamedArgument[];
+  readonly choice?: string;
+  /**
+   * The graph node at which the failure occurred. If replay followed a path or trace, `step` is
+   * also set, to the number of the failing step.
+   */
+  readonly node?: number;
+  readonly step?: number;
+  readonly initial?: StateText;
+  /** The steps from `initial` to the failure. Absent if no initial state leads there. */
+  readonly path?: readonly FailureStep[];
+  /** The state in which the failure occurred. */
+  readonly state?: StateText;
+  /** The code's state after the step, if the code took one. */
+  readonly after?: StateText;
+  readonly differences: readonly VariableDifference[];
+  /** Describes which state the `model` side of the differences refers to. */
+  readonly comparedWith?: string;
+  /** Other steps of the model that lead to exactly the state that the code reached. */
+  readonly alike?: readonly string[];
+  /** The calls that the model enables in that state. */
+  readonly enabled?: readonly string[];
+  /** The calls that the code refused in that state. Only running code can refuse. */
+  readonly refused?: readonly string[];
+  /** The overlapping calls, if the failure involves any. */
+  readonly overlap?: OverlapReport;
+  /** The schedule, if the failure was found by searching schedules. */
+  readonly schedule?: ScheduleReport;
+  /** The guards of the action that are false in that state. */
+  readonly falseGuards?: readonly string[];
+  /** The same path in terms of the graph, for shrinking and rerunning it. */
+  readonly failing?: FailingCase;
+  readonly error?: { readonly message: string; readonly stack?: string };
+}
+
+/** A mismatch between code and model, with a formatted report in `text`. */
+export interface Failure extends FailureReport {
+  readonly text: string;
+}
+
+export interface FailureCount {
+  readonly kind: FailureKind;
+  readonly action?: string;
+  readonly count: number;
+}
+
+/**
+ * The number of failures retained per kind and action. The rest are only counted, so that they do
+ * not crowd out different failures.
+ */
+const retainedPerActionMax = 3;
+
+/** Retains the first failures and counts the rest. */
+export class FailureLog {
+  readonly failures: Failure[] = [];
+  total = 0;
+  private readonly max: number;
+  private readonly countsByKey = new Map<
+    string,
+    { kind: FailureKind; action?: string; count: number }
+  >();
+
+  constructor(max: number) {
+    this.max = max;
+  }
+
+  /** `report` may be expensive, so it is called only if the failure is retained. */
+  add(kind: FailureKind, action: string | undefined, report: () => FailureReport): void {
+    this.total += 1;
+    const key = `${kind} ${action ?? ''}`;
+    const entry = this.countsByKey.get(key) ?? { kind, ...(action && { action }), count: 0 };
+    this.countsByKey.set(key, entry);
+    entry.count += 1;
+    if (this.failures.length >= this.max || entry.count > retainedPerActionMax) return;
+    this.failures.push(withText(report()));
+  }
+
+  counts(): FailureCount[] {
+    return [...this.countsByKey.values()];
+  }
+}
+
+/**
+ * Extends the failing case with its last attempted step: an edge of the model, or the index of a
+ * label that has no such edge (`probe`).
+ */
+export function withAttemptedStep(
+  location: Partial<FailureReport>,
+  attempted: { readonly edge: number } | { readonly probe: number },
+): Partial<FailureReport> {
+  const { failing } = location;
+  if (failing === undefined) return location;
+  const extension = 'edge' in attempted ? { edges: [...failing.edges, attempted.edge] } : attempted;
+  return { ...location, failing: { ...failing, ...extension } };
+}
+
+/** The summaries of the two `init` failures. Callers compare with them to tell the two apart. */
+export const extraInitialState =
+  'the code starts in a state that is not an initial state of the model';
+
+export const missingInitialState =
+  'the model has an initial state in which the code does not start';
+
+/**
+ * Matches the stack frames of replay itself. In the bundle, replay is part of the chunks `tasks`
+ * and `runShard` (see scripts/rolldown.config.js).
+ */
+const replayFrame =
+  /[\\/](conformance[\\/]checks[\\/]replay[\\/]|dist[\\/]bundle[\\/](tasks|runShard)-)/;
+
+/**
+ * Returns an exception's message and stack, with the frames of the code and its binding but not
+ * those of replay.
+ */
+export function errorOf(cause: unknown): NonNullable<FailureReport['error']> {
+  if (!(cause instanceof Error)) return { message: String(cause) };
+  const { message, stack } = cause;
+  const frames = (stack ?? '').split('\n');
+  const end = frames.findIndex((frame) => replayFrame.test(frame));
+  return {
+    message,
+    ...(stack !== undefined && { stack: frames.slice(0, end < 0 ? undefined : end).join('\n') }),
+  };
+}

@@ -1,0 +1,172 @@
+/** Formats a replay failure (a mismatch between code and model) as plain text. */
+import { scheduleLines } from '../../report/text/scheduleText.ts';
+import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
+import { afterInitialState } from '../../report/viewer/scheduleLayout.ts';
+import { adviceFor } from './advice.ts';
+import type { Failure, FailureReport, FailureStep } from './failure.ts';
+
+const lineMax = 160;
+const changesShownMax = 20;
+const callsShownMax = 30;
+/** The maximum column width. Wider values are printed one below the other. */
+const columnMax = 44;
+
+const overlapHint =
+  'if these calls never overlap in production, or a check in the binding has raced, set `overlap.caller` or `overlap.except` in the binding';
+const faultHint =
+  'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
+
+function truncate(text: string, max = lineMax): string {
+  const line = text.replaceAll(/\s+/g, ' ');
+  return line.length <= max ? line : `${line.slice(0, max - 1)}…`;
+}
+
+function formatChange({ at, code, model }: PartDifference): string {
+  // `at` is the path to the changed part, followed by " has" for an element of a set. In a step's
+  // changes, `code` is the value after the step and `model` the value before.
+  if (at.endsWith(' has')) {
+    const set = at.slice(0, -' has'.length);
+    return code === undefined
+      ? `${set} loses ${truncate(model ?? '')}`
+      : `${set} gains ${truncate(code)}`;
+  }
+  return `${at} = ${truncate(code ?? '(gone)')}`;
+}
+
+function stepLines(step: FailureStep, number: number): string[] {
+  const choice = step.choice === undefined ? '' : `  with ${truncate(step.choice)}`;
+  const hidden = (step.hiddenChanges ?? []).map((each) => `${formatChange(each)}  (model only)`);
+  const allChanges = [...step.changes.map(formatChange), ...hidden];
+  const changes = allChanges.slice(0, changesShownMax).map((each) => `       ${each}`);
+  const omittedCount = allChanges.length - changes.length;
+  if (omittedCount > 0) changes.push(`       and ${omittedCount} more`);
+  if (allChanges.length === 0) changes.push('       (nothing changes)');
+  return [`  ${String(number).padStart(2)}. ${truncate(step.label)}${choice}`, ...changes];
+}
+
+function pathLines(failure: FailureReport): string[] {
+  const { path, initial } = failure;
+  if (initial === undefined) return [];
+  if (path === undefined) return ['unreachable from the initial states of the graph'];
+  const start = Object.entries(initial).map(
+    ([name, value]) => `       ${name} = ${truncate(value)}`,
+  );
+  // Steps are numbered as in TLC, the HTML report and the explorer: the initial state is step 1.
+  const steps = path.flatMap((step, i) => stepLines(step, i + 2));
+  return ['path:', '   1. initial state', ...start, ...steps];
+}
+
+/**
+ * Formats the differences in two columns: each part's value in the code and in the model. `model`
+ * describes which state of the model is shown.
+ */
+function differenceTable(differences: readonly VariableDifference[], model: string): string[] {
+  const parts = differences.flatMap((each) => each.parts);
+  if (parts.length === 0) return [];
+  const rows = parts
+    .slice(0, changesShownMax)
+    .map(({ at, code, model: modelValue }): string[] => [
+      truncate(at),
+      truncate(code ?? '(nothing)'),
+      truncate(modelValue ?? '(nothing)'),
+    ]);
+  const more = parts.length > changesShownMax ? [`and ${parts.length - changesShownMax} more`] : [];
+  const head = ['', 'code', `model: ${model}`];
+  const widths = [0, 1].map((column) =>
+    Math.max(...[head, ...rows].map((row) => row[column]!.length)),
+  );
+  if (widths.some((width) => width > columnMax)) {
+    const stacked = rows.flatMap(([at, code, modelValue]) => [
+      at!,
+      `  code   ${code}`,
+      `  model  ${modelValue}`,
+    ]);
+    return [`code and model (${model}):`, ...stacked, ...more];
+  }
+  const lines = [head, ...rows].map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+  return [...lines, ...more];
+}
+
+/**
+ * Formats the step at which code and model diverge, numbered as the last step of the path if there
+ * is one.
+ */
+function failingStepLines(failure: FailureReport): string[] {
+  const { action, args = [], choice, path, initial, differences, comparedWith } = failure;
+  const table = differenceTable(differences, comparedWith ?? 'its state');
+  if (action === undefined) return table;
+  const call =
+    args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
+  const followsPath = path !== undefined && initial !== undefined;
+  const number = followsPath ? `  ${String(path.length + 2).padStart(2)}. ` : 'step: ';
+  const description = `${truncate(call)}${choice === undefined ? '' : `  with ${truncate(choice)}`}`;
+  return [
+    `${number}${description}  <- code and model diverge`,
+    ...table.map((line) => `       ${line}`),
+  ];
+}
+
+/** The sequential part of the path, and then the calls with a lane each. */
+function overlapLines(failure: FailureReport): string[] {
+  const { overlap, schedule, path = [], differences, comparedWith = 'its state' } = failure;
+  const { calls, orders = [] } = overlap!;
+  const sequential = path.slice(0, schedule!.events[0]!.step - 1);
+  const hasFault = schedule!.events.some(({ kind }) => kind === 'fault' || kind === 'crash');
+  return [
+    ...pathLines({ ...failure, path: sequential }),
+    'schedule, with a lane per call:',
+    ...scheduleLines(afterInitialState(schedule!)),
+    '       <- code and model diverge',
+    ...differenceTable(differences, comparedWith).map((line) => `       ${line}`),
+    ...(orders.length === 0 ? [] : ['the model allows:', ...orders.map((order) => `  ${order}`)]),
+    ...(calls.length > 1 ? [overlapHint] : []),
+    ...(hasFault ? [faultHint] : []),
+  ];
+}
+
+export function withText(report: FailureReport): Failure {
+  return { ...report, text: failureText(report) };
+}
+
+export function withHint(failure: Failure, hint: string): Failure {
+  return { ...failure, text: `${failure.text}\n${hint}` };
+}
+
+export function emptyFailure(reason: string): Failure {
+  const summary = `${reason}: nothing was replayed, so nothing was checked`;
+  return withText({ kind: 'empty', summary, differences: [] });
+}
+
+function failureText(failure: FailureReport): string {
+  const { alike: stepsWithSameResult, enabled, error } = failure;
+  const lines = [`${failure.kind}: ${failure.summary}`];
+  if (failure.overlap === undefined)
+    lines.push(...pathLines(failure), ...failingStepLines(failure));
+  else lines.push(...overlapLines(failure));
+  if (stepsWithSameResult !== undefined && stepsWithSameResult.length > 0)
+    lines.push(`the model produces the same result for: ${stepsWithSameResult.join(', ')}`);
+  if (enabled !== undefined) {
+    const listed = enabled.slice(0, callsShownMax).join(', ');
+    const more =
+      enabled.length > callsShownMax ? ` and ${enabled.length - callsShownMax} more` : '';
+    lines.push(`the model allows there: ${enabled.length === 0 ? 'nothing' : listed + more}`);
+  }
+  if (failure.refused !== undefined && failure.refused.length > 0)
+    lines.push(`the code refused there: ${failure.refused.slice(0, callsShownMax).join(', ')}`);
+  if (error !== undefined && !failure.summary.includes(error.message)) lines.push(error.message);
+  if (error !== undefined) lines.push(...thrownAt(error.stack));
+  return [...lines, ...adviceFor(failure)].join('\n');
+}
+
+/**
+ * Prints only the top stack frame in the code or its binding. The JSON report has the whole stack.
+ */
+function thrownAt(stack = ''): string[] {
+  const frame = stack.split('\n').find((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
+  return frame === undefined ? [] : [`thrown by ${frame.trim().replace(/^at /, '')}`];
+}

@@ -1,0 +1,312 @@
+/**
+ * Derives the claims and gaps of a replay from its merged result. The claims are the binding, each
+ * action of the spec, each goal and each negative control. Their subject is the model's name.
+ */
+import { unknownSettings } from '../../project/binding/fields.ts';
+import { unreachedGoalsText } from '../../report/text/goalText.ts';
+import { reusedStepsText } from '../../report/text/memoText.ts';
+import { scheduleBoundsText } from '../../report/text/scheduleText.ts';
+import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
+import type { Claim, Findings, Gap, Scope } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { neverEnabledMessage, unnamedAction } from './coverage.ts';
+import { capabilitiesOf, type CodeBinding } from './driver.ts';
+import { unreachedGoalAdvice } from './goals.ts';
+import type { Comparison } from './replay.ts';
+import { controlVariables } from './rows.ts';
+import { conductGaps } from './running/conduct.ts';
+import type { ReplaySettings, Shard } from './shards/shard.ts';
+
+export interface FindingsRequest {
+  readonly subject: string;
+  /** The cfg's constants and constraints. */
+  readonly bounds: string;
+  readonly settings: ReplaySettings;
+  readonly shard: Shard;
+  /** Leaves the goals out of the claims. */
+  readonly defersGoals: boolean;
+}
+
+/** What a binding leaves out, whatever happens in the run. */
+export function bindingGaps(binding: CodeBinding): Gap[] {
+  const { name, hidden = [], ignored = [] } = binding;
+  return [
+    ...unknownSettings(binding).map(({ field, text }) =>
+      gap('unknown-setting', text, { name: field }),
+    ),
+    ...ignored.map((action) =>
+      gap('ignored-action', `${action}: ignored by the binding ${name}`, { name: action }),
+    ),
+    ...hidden
+      .filter((variable) => !controlVariables.includes(variable))
+      .map((variable) =>
+        gap('hidden-variable', `the variable ${variable} was not compared`, { name: variable }),
+      ),
+    ...actionsIgnoringChoices(binding).map((action) => {
+      const text = `${action} takes no choice, so its \`choices\` only decide whether the code is called`;
+      return gap('guard-in-binding', text, { name: action });
+    }),
+  ];
+}
+
+/** The choice is an action's third parameter. A function without any may be a wrapper. */
+function actionsIgnoringChoices({ actions, choices = {} }: CodeBinding): string[] {
+  return Object.keys(choices).filter((action) => [1, 2].includes(actions[action]?.length ?? 0));
+}
+
+/** What a shard reports about its binding, which only its own thread may have loaded. */
+export interface BindingFacts {
+  readonly name: string;
+  readonly isPure: boolean;
+  readonly refines: boolean;
+  /** Whether a replay without a mode would search the schedules of deterministic code. */
+  readonly hasSchedules?: boolean;
+}
+
+export function bindingFactsOf(binding: CodeBinding): BindingFacts {
+  const { hasImmutableStates, refines = false, overlaps, isSeeded } = capabilitiesOf(binding);
+  const hasSchedules = overlaps === true && isSeeded === true;
+  return { name: binding.name, isPure: hasImmutableStates, refines, hasSchedules };
+}
+
+export function replayFindings(run: Comparison, request: FindingsRequest): Findings {
+  const { subject, bounds, defersGoals } = request;
+  const common = { subject, scope: scopeOf(run, request), bounds };
+  const actions = actionCounts(run, request.settings);
+  const goals = defersGoals ? [] : (run.goals ?? []);
+  const claims = [
+    mainClaim(run, request, common),
+    ...actions.map(({ action, taken }): Claim => {
+      const failed = run.failures.find(({ failure }) => failure.action === action);
+      const violation = failed && { violation: failed.failure.summary };
+      return { ...common, kind: 'action', name: action, evidence: taken, ...violation };
+    }),
+    ...(run.guided?.checked ?? []).map((name): Claim => ({
+      ...common,
+      kind: 'property',
+      name,
+      evidence: run.guided!.states,
+    })),
+    ...goals.map(({ name, reached }): Claim => ({
+      ...common,
+      kind: 'goal',
+      name,
+      evidence: Number(reached),
+    })),
+    ...run.knownBad.map(({ what, rejected }): Claim => {
+      const violation = !rejected && { violation: `the checker accepted ${what}` };
+      return { ...common, kind: 'control', name: what, evidence: 1, ...violation };
+    }),
+  ];
+  const unreachedGoals = goals.flatMap((goal) => {
+    const text = unreachedGoalsText(request.shard.count > 1 ? 'this shard' : 'the code', [goal]);
+    const next = unreachedGoalAdvice(request.settings, request.shard);
+    return text === undefined ? [] : gap('unreached-goal', text, { name: goal.name, next });
+  });
+  const gaps =
+    run.verdict === 'ok'
+      ? [...strategyGaps(run), ...runGaps(run, request), ...actionGaps(run, request, actions)]
+      : failedRunGaps(run);
+  return withSubject({ claims, gaps: [...unreachedGoals, ...gaps] }, subject);
+}
+
+/**
+ * Adds the findings of the model's own check, whose gaps qualify only a pass. Replay has its own gap
+ * for an action that is never enabled.
+ */
+export function withModelFindings(findings: Findings, model: Findings | undefined): Findings {
+  if (model === undefined) return findings;
+  const isRepeated = ({ id, name }: Gap): boolean =>
+    id === 'action-never-taken' &&
+    findings.gaps.some((each) => each.id === 'unchecked-action' && each.name === name);
+  const hasFailed = findings.claims.some(({ violation }) => violation !== undefined);
+  const gaps = hasFailed ? [] : model.gaps.filter((each) => !isRepeated(each));
+  return mergeFindings([{ ...model, gaps }, findings]);
+}
+
+type ClaimBase = Pick<Claim, 'subject' | 'scope' | 'bounds'>;
+
+function mainClaim(run: Comparison, { settings }: FindingsRequest, common: ClaimBase): Claim {
+  const { binding, histories, schedules, failures, reason } = run;
+  const name = binding?.name ?? 'the binding';
+  const problem = failures[0]?.failure.summary ?? histories?.problems[0] ?? reason;
+  const violation = run.verdict === 'violation' && {
+    violation: (problem ?? 'the code does not conform').split('\n')[0]!,
+  };
+  if (settings.histories !== undefined) {
+    const evidence = histories?.count ?? 0;
+    return { ...common, kind: 'history', name, evidence, ...violation };
+  }
+  const limits = common.scope === 'bounded' && schedules && scheduleBoundsText(schedules);
+  const bounds = limits && { bounds: [common.bounds, limits].filter(Boolean).join('; ') };
+  // Each path also compares its initial state.
+  const evidence = run.steps + run.paths;
+  return { ...common, kind: 'binding', name, evidence, ...bounds, ...violation };
+}
+
+/** Running code has more state than the model, so no replay of it is exhaustive. */
+function scopeOf(run: Comparison, { settings, shard }: FindingsRequest): Scope {
+  const { coverage, schedules } = run;
+  if (coverage === undefined || shard.count > 1 || settings.histories !== undefined)
+    return 'sampled';
+  const hasEveryEdge = coverage.replayed + coverage.ignoredEdges === coverage.taken.length;
+  if (run.phases === undefined && settings.mode === 'edges')
+    return run.gaps.some(({ id }) => id === 'indistinct-states') ? 'sampled' : 'exhaustive';
+  if (schedules !== undefined) return schedules.completed.length > 0 ? 'bounded' : 'sampled';
+  return hasEveryEdge ? 'bounded' : 'sampled';
+}
+
+interface ActionCount {
+  readonly action: string;
+  /** The distinct edges or, without a graph, the steps that matched the model. */
+  readonly taken: number;
+  /** Absent without a graph. */
+  readonly edges?: number;
+}
+
+/** A replay of given traces or schedules is asked to check only the actions that they contain. */
+function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] {
+  const { guided, coverage, actions, ignored = [] } = run;
+  if (settings.histories !== undefined) return [];
+  const counts: readonly ActionCount[] =
+    guided?.actions ??
+    actions.map(({ action, replayed, edges }) => ({
+      action,
+      taken: replayed,
+      ...(coverage && { edges }),
+    }));
+  const isPrescribed = settings.mode === 'trace' || settings.schedules !== undefined;
+  return counts.filter(
+    ({ action, taken }) =>
+      action !== unnamedAction && !ignored.includes(action) && (taken > 0 || !isPrescribed),
+  );
+}
+
+const shardReason = 'requested with --shard';
+
+function actionGaps(
+  { binding, guided }: Comparison,
+  { settings, shard }: FindingsRequest,
+  actions: readonly ActionCount[],
+): Gap[] {
+  const leftToOtherShards = shard.count > 1 && { accepted: shardReason };
+  const coversEdges = ['edges', 'tours'].includes(settings.mode) && shard.count === 1;
+  const refines = binding?.refines === true;
+  return actions.flatMap(({ action: name, taken, edges }) => {
+    if (edges === 0) return gap('unchecked-action', neverEnabledMessage(name), { name });
+    if (taken === 0) {
+      const text = guided
+        ? `no guided walk took ${name}`
+        : `${name}: never taken by the code${refines ? ', which `refines` permits' : ''}`;
+      return gap('untaken-action', text, { name, ...leftToOtherShards });
+    }
+    if (edges === undefined || taken === edges || !coversEdges) return [];
+    const accepted = refines && { accepted: 'the binding has `refines`' };
+    return gap('untaken-edges', `${name}: ${taken} of ${edges} edges taken`, { name, ...accepted });
+  });
+}
+
+/** A pair of actions is missed only if every shard missed it. */
+function strategyGaps({ gaps, schedules }: Comparison): Gap[] {
+  const { neverOverlapped = [], keptApart = [], keptApartByChoice = [] } = schedules ?? {};
+  const missed = new Set([...neverOverlapped, ...keptApart, ...keptApartByChoice]);
+  return gaps.filter(({ id, name }) => id !== 'pair-not-overlapped' || missed.has(name!));
+}
+
+function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
+  // In the other modes, the check of the model has these gaps.
+  const gaps = settings.mode === 'guided' ? [...(run.target.guided?.specGaps ?? [])] : [];
+  const refusals = uncheckedRefusals(run, settings);
+  if (refusals !== undefined) {
+    const { reason, ...details } = refusals;
+    gaps.push(gap('unchecked-refusals', `disabled actions were not tried: ${reason}`, details));
+  }
+  const { mode, allPhases, histories, schedules } = settings;
+  const isPrescribed = mode === 'trace' || schedules !== undefined || histories !== undefined;
+  if (run.conduct !== undefined && !isPrescribed && mode !== 'overlap' && shard.count === 1) {
+    const isNew = (found: Gap): boolean =>
+      !run.gaps.some(({ id, name }) => id === found.id && name === found.name);
+    gaps.push(...conductGaps(run.conduct).filter(isNew));
+  }
+  if (run.binding?.hasSchedules && !isPrescribed && mode !== 'overlap' && allPhases !== true) {
+    const text = 'calls were not overlapped, so no race was looked for';
+    const [next, accepted] = ['Also run --mode overlap.', `requested with mode ${mode}`];
+    gaps.push(gap('calls-not-overlapped', text, { next, accepted }));
+  }
+  if (isSearchUnfinished(run)) {
+    const text = 'the search of schedules used up its steps before it completed its first bound';
+    gaps.push(gap('no-schedule-bound', text));
+  }
+  if (run.dropped > 0) {
+    const text = `a trace ends at its first ignored action; steps not run: ${run.dropped}`;
+    gaps.push(gap('truncated-trace', text));
+  }
+  if (run.reusedSteps > 0) {
+    const accepted = 'requested with `memoizeSteps`';
+    gaps.push(gap('memoized-steps', reusedStepsText(run.reusedSteps), { accepted }));
+  }
+  if (shard.count > 1) {
+    const text = `only shard ${shard.index + 1} of ${shard.count} ran`;
+    gaps.push(gap('replay-shard', text, { accepted: shardReason }));
+  }
+  return gaps;
+}
+
+/** A search that lacks control of the code, or that runs out of time, has other gaps. */
+function isSearchUnfinished({ schedules, gaps }: Comparison): boolean {
+  if (schedules?.hasPauses !== true || schedules.notExhaustive !== undefined) return false;
+  return schedules.completed.length === 0 && !gaps.some(({ id }) => id === 'replay-time-budget');
+}
+
+function uncheckedRefusals(
+  { refusalsSkipped, binding }: Comparison,
+  { offers, mode, histories, allPhases }: ReplaySettings,
+): { reason: string; accepted?: string } | undefined {
+  if (histories !== undefined || mode === 'trace') return undefined;
+  if (!offers && binding?.isPure === false)
+    return { reason: '--no-offers', accepted: 'requested with --no-offers' };
+  if (binding?.isPure === true && mode === 'tours' && allPhases !== true)
+    return { reason: 'tours of pure code take only edges', accepted: 'requested with mode tours' };
+  return refusalsSkipped === undefined ? undefined : { reason: refusalsSkipped };
+}
+
+/** A run that ended early says nothing about coverage, but a misspelt field may explain it. */
+function failedRunGaps({ verdict, reason, gaps, isUndecidable }: Comparison): Gap[] {
+  const misspelt = gaps.filter(({ id }) => id === 'unknown-setting');
+  if (verdict !== 'unknown') return misspelt;
+  const text = reason ?? 'the replay did not finish';
+  const ending =
+    isUndecidable === true
+      ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
+      : gap('unfinished', text);
+  return [ending, ...misspelt];
+}
+
+/** The gaps that the JSON field `warnings` of released versions had, and still has. */
+const formerWarnings: ReadonlySet<GapId> = new Set([
+  'unknown-setting',
+  'unchecked-action',
+  'unchecked-refusals',
+  'property-unchecked-for-code',
+  'goal-on-hidden-variable',
+  'truncated-trace',
+  'indistinct-states',
+  'memoized-steps',
+  'replay-time-budget',
+  'calls-not-overlapped',
+  'unchecked-final-state',
+  'variable-unchecked-after-fault',
+  'untaken-action',
+] as const);
+
+/** The run's advice and the text of its gaps, for the fields of reports that predate gaps. */
+export function warningsOf(run: {
+  readonly warning: readonly string[];
+  readonly findings: Findings;
+}): string[] {
+  const gaps = run.findings.gaps.filter(
+    ({ id, accepted }) =>
+      formerWarnings.has(id) && (id !== 'calls-not-overlapped' || accepted === undefined),
+  );
+  return [...run.warning, ...gaps.map(({ text }) => text)];
+}

@@ -1,0 +1,97 @@
+/**
+ * Checks that the code refuses the disabled actions along simulated behaviours. A trace does not say
+ * what else the model allows, so each one is walked again with the engine, which does.
+ */
+import { isRunning } from '../../../project/binding/loadBinding.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../../../tla/engine/errors.ts';
+import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import type { Trace } from '../../../tla/graph/traces/simulation.ts';
+import { Random } from '../../../base/runtime/random.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { adapterOf } from '../exec/adapterDriver.ts';
+import { runGuidedControls } from '../negativeControls.ts';
+import { emptyResult, type ShardResult } from '../shards/shard.ts';
+import type { ReplayContext } from '../strategies.ts';
+import { initialStatesOf, shrinkMismatch } from './guidedWalks.ts';
+import { fingerprintOf, loadSteppedModel } from './steppedModel.ts';
+import type { Strategy } from './strategy.ts';
+import { Walker } from './walker.ts';
+
+export async function checkRefusals(context: ReplayContext): Promise<ShardResult> {
+  // Pure code is always called with the disabled actions.
+  if (context.options.offers === false && isRunning(context.binding))
+    return { ...emptyResult, refusalsSkipped: '--no-offers' };
+  try {
+    return await walkTraces(context);
+  } catch (error) {
+    // Simulation is the mode for specs that only TLC can evaluate, so this is not an error.
+    const isEngineFailure =
+      shouldFallBackToTlc(error) ||
+      isStackOverflow(error) ||
+      (error instanceof UsageError && error.code === 'exec-picks');
+    if (!isEngineFailure) throw error;
+    return {
+      ...emptyResult,
+      refusalsSkipped: `the engine cannot evaluate the spec: ${(error as Error).message}`,
+    };
+  }
+}
+
+function fingerprintsOf(trace: Trace, variables: readonly string[], ids: ValueIds): number[] {
+  const columns = variables.map((name) => trace.variables.indexOf(name));
+  return Array.from({ length: trace.length }, (_, i) =>
+    fingerprintOf(
+      columns.map((column) => ids.value(trace.states[i * trace.variables.length + column]!)),
+    ),
+  );
+}
+
+async function walkTraces(context: ReplayContext): Promise<ShardResult> {
+  const { graph, traces = [], binding, options, settings, shard } = context;
+  const model = await loadSteppedModel(context.guided!, adapterOf(binding)?.picks);
+  const starts = initialStatesOf(model);
+  const startByFingerprint = new Map(starts.map((start) => [start.fingerprint, start]));
+  const checkedStates = new Set<number>();
+  let [labels, fingerprints]: [Trace['labels'], number[]] = [[], []];
+  const strategy: Strategy = {
+    resume: () => undefined,
+    // Code that makes its own choices may leave the trace. The walk then follows its actions.
+    next({ depth, fingerprint }, _successors, steps) {
+      checkedStates.add(fingerprint);
+      const sameAction = steps.filter(
+        ({ label }) => model.labels[label]!.action === labels[depth]?.action,
+      );
+      return (
+        sameAction.find((step) => step.fingerprint === fingerprints[depth + 1]) ?? sameAction[0]
+      );
+    },
+  };
+  const limits = { steps: Infinity, budgetMs: Infinity, depth: Infinity };
+  const random = new Random(settings.seed, shard.index);
+  const setting = { model, starts, binding, options, strategy, random, limits };
+  const walker = new Walker(setting);
+  const ids = new ValueIds(graph.values);
+  for (const { trace } of traces) {
+    [labels, fingerprints] = [trace.labels, fingerprintsOf(trace, model.variables, ids)];
+    if (walker.isFinished || fingerprints.every((each) => checkedStates.has(each))) continue;
+    const start = startByFingerprint.get(fingerprints[0]!);
+    if (start === undefined)
+      return {
+        ...emptyResult,
+        refusalsSkipped: 'the engine and TLC find different initial states',
+      };
+    const finding = await walker.walk(start);
+    // The model's own properties are TLC's to check.
+    if (finding !== undefined && 'failure' in finding)
+      return {
+        ...emptyResult,
+        verdict: 'violation',
+        failures: [await shrinkMismatch(setting, finding)],
+      };
+  }
+  const knownBad = walker.isFinished ? [] : await runGuidedControls(walker, 'simulated walks');
+  const reason = 'the run was stopped before the disabled actions were tried along every trace';
+  return walker.isFinished
+    ? { ...emptyResult, verdict: 'unknown', reason }
+    : { ...emptyResult, knownBad };
+}

@@ -1,0 +1,202 @@
+/**
+ * The replay strategies that the package exports as individual functions. A pure binding consists
+ * of functions from state to state, and a running binding drives stateful code. These functions
+ * call the code in the caller's thread, which cannot be terminated, so a `ThreadGuard` enforces
+ * their time limit.
+ */
+import { reusedStepsText } from '../../report/text/memoText.ts';
+import type { Binding } from '../../project/binding/binding.ts';
+import type { RunningBinding } from '../../project/binding/runningBinding.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import type { Path } from '../../tla/graph/tour.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import { withDeadline } from '../../base/limits/deadline.ts';
+import { TimeLimitError, timerMsMax } from '../../base/userCode/watchdog.ts';
+import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
+import { gap, withSubject, type Claim } from '../../base/verdict/findings.ts';
+import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
+import { bindingGaps } from './findings.ts';
+import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
+import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
+import {
+  replayEdges,
+  type Failure,
+  type ReplayResult,
+  buildReplayResult,
+} from './pure/replayGraph.ts';
+import { type ReplayOptions, PureReplayContext } from './pure/pureReplayContext.ts';
+import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
+import { timeoutReason, ThreadGuard } from './timeLimit.ts';
+import { runWalks, type WalkOptions } from './walks.ts';
+
+type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
+
+/** What a run established about the binding and each action, and what it did not. */
+export type ReplayFindings = Pick<Conclusion, 'claims' | 'gaps'>;
+
+/** `evidence` counts the run's comparisons. The subject is the binding, since a graph has no name. */
+function withFindings<Run extends ReplayResult | GraphRun>(
+  run: Run,
+  binding: CodeBinding,
+  {
+    evidence,
+    scope,
+    failure,
+  }: Pick<Claim, 'evidence' | 'scope'> & { failure: Failure | undefined },
+): Run & ReplayFindings {
+  const common = { subject: binding.name, scope };
+  const { reusedSteps = 0 } = run as Partial<ReplayResult>;
+  const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
+  const actionClaims = run.perAction
+    .filter(({ ignored }) => ignored !== true)
+    .map(({ action: name, replayed }): Claim => ({
+      ...common,
+      kind: 'action',
+      name,
+      evidence: replayed,
+    }));
+  const memoized = gap('memoized-steps', reusedStepsText(reusedSteps), {
+    accepted: 'requested with `memoizeSteps`',
+  });
+  const { verdict, claims, gaps } = conclude(
+    withSubject(
+      {
+        claims: [
+          { ...common, kind: 'binding', name: binding.name, evidence, ...violation },
+          ...actionClaims,
+        ],
+        gaps:
+          run.verdict === 'unknown'
+            ? [gap('unfinished', run.reason ?? 'the run was stopped')]
+            : [...bindingGaps(binding), ...(reusedSteps > 0 ? [memoized] : [])],
+      },
+      binding.name,
+    ),
+  );
+  const isVacuous = run.verdict === 'ok' && verdict !== 'ok';
+  return { ...run, ...(isVacuous && { verdict: 'unknown', reason: gaps[0]!.text }), claims, gaps };
+}
+
+/**
+ * Checks a pure binding against a whole state graph: in each state, the code must be able to take
+ * every transition of the model, and no others.
+ */
+export function replayGraph<S>(
+  graph: StateGraph,
+  binding: Binding<S>,
+  options: ReplayOptions,
+): ReplayResult & ReplayFindings {
+  const result = replayGraphGuarded(graph, binding, options);
+  const { replayed: evidence, failures } = result;
+  return withFindings(result, binding, { evidence, scope: 'exhaustive', failure: failures[0] });
+}
+
+function replayGraphGuarded<S>(
+  graph: StateGraph,
+  binding: Binding<S>,
+  options: ReplayOptions,
+): ReplayResult {
+  const guard = new ThreadGuard(binding, options.timeoutMs);
+  const context = new PureReplayContext(graph, guard.binding, options);
+  try {
+    return guard.runSync(() => replayEdges(context));
+  } catch (error) {
+    if (!(error instanceof TimeLimitError)) throw error;
+    return {
+      ...buildReplayResult(context, { pairs: 0, reason: error.message }),
+      verdict: 'unknown',
+    };
+  }
+}
+
+/**
+ * Replays traces of one model against a pure binding, reusing its setup between traces. A trace that
+ * exceeds `timeoutMs` throws a `TimeLimitError`.
+ */
+export class BehaviourRunner<S> extends UnguardedRunner<S> {
+  readonly #guard: ThreadGuard<Binding<S>>;
+
+  /** Every trace must have the same variables and value table as `template`. */
+  constructor(
+    template: Pick<Trace, 'variables' | 'values'>,
+    binding: Binding<S>,
+    options: BehaviourOptions & TimeLimit,
+  ) {
+    const guard = new ThreadGuard(binding, options.timeoutMs);
+    super(template, guard.binding, options);
+    this.#guard = guard;
+  }
+
+  override run(trace: Trace, probe?: Probe): BehaviourResult {
+    return this.#guard.runSync(() => super.run(trace, probe));
+  }
+
+  override runTour(graph: StateGraph, path: Path): BehaviourResult {
+    return this.#guard.runSync(() => super.runTour(graph, path));
+  }
+}
+
+/** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
+export function runBehaviour<S>(
+  trace: Trace,
+  binding: Binding<S>,
+  options: BehaviourOptions & TimeLimit,
+): BehaviourResult {
+  return new BehaviourRunner(trace, binding, options).run(trace);
+}
+
+/**
+ * Replays paths against a running binding. If `offers` is set, it also checks that the code refuses
+ * the actions that the model disables.
+ */
+export function replayRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: RunnerOptions & TimeLimit & { readonly paths: Iterable<Path> },
+): Promise<GraphRun & ReplayFindings> {
+  return runGuarded(graph, binding, options, (driver) =>
+    runPaths(driver, options, options.paths, (path) => driver.follow(path)),
+  ).then((run) => withPathFindings(run, binding));
+}
+
+/** Tests a running binding on seeded random walks that favour edges not yet covered. */
+export function walkRunning<S>(
+  graph: StateGraph,
+  binding: RunningBinding<S>,
+  options: WalkOptions & TimeLimit,
+): Promise<GraphRun & ReplayFindings> {
+  return runGuarded(graph, binding, options, (driver) => runWalks(driver, options)).then((run) =>
+    withPathFindings(run, binding),
+  );
+}
+
+function withPathFindings(run: GraphRun, binding: CodeBinding): GraphRun & ReplayFindings {
+  const failure = run.failed[0]?.failure;
+  return withFindings(run, binding, { evidence: run.steps, scope: 'sampled', failure });
+}
+
+async function runGuarded(
+  graph: StateGraph,
+  binding: CodeBinding,
+  options: RunnerOptions & TimeLimit,
+  strategy: (driver: Driver) => Promise<GraphRun>,
+): Promise<GraphRun> {
+  const { timeoutMs = Infinity, signal: callerSignal = new AbortController().signal } = options;
+  if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options));
+  const guard = new ThreadGuard(binding, timeoutMs);
+  return withDeadline(callerSignal, timeoutMs, async (signal) => {
+    const driver = driverFor(graph, guard.binding, { ...options, signal });
+    // This runner runs nothing. It provides an empty result with the elapsed time if the strategy
+    // has to be abandoned.
+    const emptyRunner = new ConcurrentRunner(driver, options);
+    try {
+      const run = await guard.run(() => strategy(driver));
+      const timedOut = run.reason !== undefined && signal.aborted && !callerSignal.aborted;
+      return timedOut ? { ...run, reason: timeoutReason(timeoutMs) } : run;
+    } catch (error) {
+      if (!(error instanceof TimeLimitError)) throw error;
+      const emptyRun = await emptyRunner.runToResult(() => Promise.resolve());
+      return { ...emptyRun, verdict: 'unknown', failed: [], reason: error.message };
+    }
+  });
+}

@@ -1,0 +1,335 @@
+/**
+ * Replays one behaviour on pure code (functions from state to state), step by step. The behaviour
+ * is a path through a graph, or a random walk by TLC. The code's state is carried from step to step
+ * rather than decoded from the model's. Its view, which is that state expressed as the spec's
+ * variables, must equal the model's state after every step. The events that clients see along the
+ * way form the history.
+ *
+ * If several results of a step have the same view, replay continues with the first.
+ */
+import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
+import type { Trace } from '../../../tla/graph/traces/simulation.ts';
+import { type Path, pathTree } from '../../../tla/graph/tour.ts';
+import type { HistoryEvent } from '../../../project/binding/operation.ts';
+import type { ValueTable } from '../../../tla/value/table.ts';
+import {
+  type Binding,
+  BindingError,
+  checkBinding,
+  checkView,
+} from '../../../project/binding/binding.ts';
+import { ActionInvoker, callBinding, BindingCallError } from '../actionInvoker.ts';
+import {
+  forbiddenStep,
+  missingStep,
+  RejectionError,
+  type Rejection,
+  reportOf,
+} from '../compare.ts';
+import type { DriverOptions, PathResult, Probe } from '../driver.ts';
+import { errorOf, type Failure } from '../failure.ts';
+import { FailureLocator } from '../failureLocator.ts';
+import { withText } from '../failureText.ts';
+import { ViewError } from '../rows.ts';
+import { seal, thrownKind } from './seal.ts';
+import { StateReader } from './stateReader.ts';
+
+export type BehaviourOptions = Pick<DriverOptions, 'constants' | 'parameterNames' | 'labels'>;
+
+export type BehaviourResult = PathResult & { readonly verdict: 'ok' | 'violation' };
+
+/** Converts a path through a state graph to a trace. */
+export function traceOf(graph: StateGraph, path: Path): Trace {
+  const width = graph.variables.length;
+  const states = new Int32Array((path.edges.length + 1) * width);
+  const copy = (node: number, at: number): void => {
+    for (let i = 0; i < width; i += 1) states[at * width + i] = graph.states[node * width + i]!;
+  };
+  copy(path.start, 0);
+  path.edges.forEach((edge, i) => copy(graph.edgeTarget[edge]!, i + 1));
+  const labels = Array.from(path.edges, (edge) => graph.labels[graph.edgeLabel[edge]!]);
+  const { variables, values } = graph;
+  return { variables, values, length: path.edges.length + 1, states, labels };
+}
+
+/**
+ * Truncates a trace to `steps` steps, or just before its first ignored action if that is earlier.
+ */
+export function tracePrefix(trace: Trace, steps: number, ignored: readonly string[] = []): Trace {
+  const firstIgnoredStep = trace.labels.findIndex(
+    (label) => label && ignored.includes(label.action),
+  );
+  const length = Math.min(
+    trace.length,
+    steps + 1,
+    firstIgnoredStep < 0 ? Infinity : firstIgnoredStep + 1,
+  );
+  if (length === trace.length) return trace;
+  const states = trace.states.slice(0, length * trace.variables.length);
+  return { ...trace, length, states, labels: trace.labels.slice(0, length - 1) };
+}
+
+interface Step<S> {
+  readonly label: EdgeLabel;
+  readonly labelIndex: number;
+  readonly state: S;
+  readonly choice: unknown;
+}
+
+/** The code's state at a node that was reached by its shortest path, and the history up to it. */
+interface Checkpoint<S> {
+  readonly state: S;
+  readonly events: readonly HistoryEvent[];
+}
+
+const checkpointsMax = 50_000;
+
+/** Replays traces of one model against a pure binding, reusing its setup between traces. */
+export class BehaviourRunner<S> {
+  private readonly binding: Binding<S>;
+  private readonly options: BehaviourOptions;
+  private readonly invoker: ActionInvoker<S>;
+  private readonly values: ValueTable;
+  private readonly variables: readonly string[];
+  private readonly reader: StateReader<S>;
+  private readonly row: Int32Array;
+  private readonly checkpoints = new Map<number, Checkpoint<S>>();
+
+  /** Every trace must have the same variables and value table as `template`. */
+  constructor(
+    template: { readonly variables: readonly string[]; readonly values: ValueTable },
+    binding: Binding<S>,
+    options: BehaviourOptions,
+  ) {
+    const actions = new Set(Object.keys(options.parameterNames));
+    checkBinding(binding, { actions, variables: template.variables });
+    this.binding = binding;
+    this.options = options;
+    this.values = template.values;
+    this.variables = template.variables;
+    this.invoker = new ActionInvoker({ ...options, binding, labels: [] });
+    this.reader = new StateReader(template.values, template.variables, binding);
+    this.row = new Int32Array(template.variables.length).fill(-1);
+  }
+
+  /**
+   * Replays `trace`. If `probe` is given, then makes that one extra call in the final state, which
+   * the code must refuse or answer with an allowed state.
+   */
+  run(trace: Trace, probe?: Probe): BehaviourResult {
+    return this.follow(trace, [], probe);
+  }
+
+  /**
+   * Replays a tour: one of a set of paths that together cover the runner's graph. Most steps of a
+   * tour belong to a shortest path that other tours share, so a tour resumes from the last state
+   * that an earlier one has already checked.
+   */
+  runTour(graph: StateGraph, path: Path): BehaviourResult {
+    const tree = pathTree(graph);
+    const shortestPrefix = [path.start];
+    for (const edge of path.edges) {
+      const target = graph.edgeTarget[edge]!;
+      if (tree.edge[target] !== edge) break;
+      shortestPrefix.push(target);
+    }
+    return this.follow(traceOf(graph, path), shortestPrefix);
+  }
+
+  /**
+   * `shortestPrefix` lists the nodes of the longest prefix of the trace that is a shortest path. Other
+   * tours share this prefix, so checkpoints are saved and resumed along it.
+   */
+  private follow(trace: Trace, shortestPrefix: readonly number[], probe?: Probe): BehaviourResult {
+    if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
+      throw new TypeError('the trace and the runner have different variables or value tables');
+    const { checkpoints } = this;
+    let at = shortestPrefix.findLastIndex((node) => checkpoints.has(node));
+    const checkpoint = at < 0 ? undefined : checkpoints.get(shortestPrefix[at]!);
+    const events = [...(checkpoint?.events ?? [])];
+    try {
+      let state = checkpoint === undefined ? this.start(trace) : checkpoint.state;
+      for (at = Math.max(at, 0); at < trace.length - 1; at += 1) {
+        const step = this.takeStep(trace, at, state);
+        this.recordHistory(step, state, events);
+        state = step.state;
+        const node = shortestPrefix[at + 1];
+        // A state that cannot be frozen might be changed by a later step.
+        if (node !== undefined && checkpoints.size < checkpointsMax && seal(state))
+          checkpoints.set(node, { state, events: [...events] });
+      }
+      if (probe !== undefined) this.runProbe(state, probe);
+      return { verdict: 'ok', steps: at, events };
+    } catch (error) {
+      const label = at === trace.length - 1 ? probe?.label : trace.labels[at];
+      const failure = this.buildFailure(trace, at, { label, ...rejectionOf(error) });
+      return { verdict: 'violation', steps: Math.max(at, 0), events, failure };
+    }
+  }
+
+  private start(trace: Trace): S {
+    const { binding } = this;
+    if (trace.length === 0)
+      throw new RejectionError({ kind: 'empty', summary: 'the behaviour has no states' });
+    const initial = callBinding('init', () => binding.init(this.options.constants));
+    for (const state of Array.isArray(initial) ? (initial as readonly S[]) : [initial as S]) {
+      checkView(
+        binding,
+        this.variables,
+        callBinding('view', () => binding.view(state)),
+      );
+      if (!this.matchesTrace(state, trace, 0)) continue;
+      this.reader.useLastAsBase(state, this.row);
+      return state;
+    }
+    const summary = "the code never starts in the behaviour's first state";
+    throw new RejectionError({ kind: 'init', summary });
+  }
+
+  /** Makes the code take the step from state `at` of the trace to the next state. */
+  private takeStep(trace: Trace, at: number, state: S): Step<S> {
+    seal(state);
+    const traceLabel = trace.labels[at];
+    let matchingStep: Step<S> | undefined;
+    const mismatchedRows: Int32Array[] = [];
+    for (const label of this.candidateLabels(traceLabel)) {
+      const labelIndex = this.invoker.labelIndexOf(label);
+      this.invoker.visitResults(state, labelIndex, (result, choice) => {
+        if (this.matchesTrace(result, trace, at + 1))
+          matchingStep = { label, labelIndex, state: result, choice };
+        else mismatchedRows.push(this.row.slice());
+        return matchingStep !== undefined;
+      });
+      if (matchingStep !== undefined) break;
+    }
+    matchingStep ??= this.stutter(trace, at, state);
+    if (matchingStep === undefined)
+      throw new RejectionError({
+        ...missingStep(trace, traceLabel, mismatchedRows),
+        expected: at + 1,
+      });
+    this.reader.useLastAsBase(matchingStep.state, this.row);
+    return matchingStep;
+  }
+
+  /**
+   * If the step changes only a program counter (`pc`) that the code does not expose, the code
+   * matches it by keeping its state.
+   */
+  private stutter(trace: Trace, at: number, state: S): Step<S> | undefined {
+    const width = this.variables.length;
+    const [label] = this.candidateLabels(trace.labels[at]);
+    const changesOnlyProgramCounter = this.reader.isControlOnly(
+      trace.states,
+      at * width,
+      (at + 1) * width,
+    );
+    if (
+      label === undefined ||
+      !changesOnlyProgramCounter ||
+      !this.matchesTrace(state, trace, at + 1)
+    )
+      return undefined;
+    return { label, labelIndex: this.invoker.labelIndexOf(label), state, choice: undefined };
+  }
+
+  private runProbe(state: S, { label, allowed }: Probe): void {
+    const { reader, row, values } = this;
+    seal(state);
+    this.invoker.visitResults(state, this.invoker.labelIndexOf(label), (result, choice) => {
+      reader.readState(result, row);
+      if (allowed.some((each) => reader.equal(row, each, 0))) return;
+      const step = { choice, row, isEnabled: allowed.length > 0 };
+      throw new RejectionError({ ...forbiddenStep({ values }, label, step), allowed });
+    });
+  }
+
+  /** The labels that a step may have. There is only one if the trace specifies it in full. */
+  private candidateLabels(traceLabel: EdgeLabel | undefined): readonly EdgeLabel[] {
+    const { parameterNames, labels } = this.options;
+    if (
+      traceLabel !== undefined &&
+      (parameterNames[traceLabel.action]?.length ?? 0) === traceLabel.args.length
+    )
+      return [traceLabel];
+    if (labels === undefined) {
+      throw new BindingError(
+        'unlabelled-step',
+        `the trace does not specify ${traceLabel === undefined ? 'the action' : `the arguments of ${traceLabel.action}`} of a step`,
+        'pass all labels of the model, or include actions and their arguments in the trace',
+      );
+    }
+    return traceLabel === undefined
+      ? labels
+      : labels.filter(({ action }) => action === traceLabel.action);
+  }
+
+  /** Whether the view of `state` equals state `at` of the trace. */
+  private matchesTrace(state: S, trace: Trace, at: number): boolean {
+    this.reader.readState(state, this.row);
+    return this.reader.equal(this.row, trace.states, at * this.variables.length);
+  }
+
+  private recordHistory(
+    { label, labelIndex, state, choice }: Step<S>,
+    before: S,
+    events: HistoryEvent[],
+  ): void {
+    if (this.binding.history === undefined) return;
+    const args = this.invoker.argsOf(labelIndex);
+    const newEvents = callBinding('history', () =>
+      this.binding.history?.(label.action, args, before, state, choice),
+    );
+    if (Array.isArray(newEvents)) events.push(...(newEvents as readonly HistoryEvent[]));
+    else if (newEvents !== undefined) events.push(newEvents as HistoryEvent);
+  }
+
+  /** `at` is the state before the failed step, or -1 if the first state does not match. */
+  private buildFailure(trace: Trace, at: number, rejection: Rejection): Failure {
+    const locator = new FailureLocator(
+      traceToGraph(trace),
+      this.options.parameterNames,
+      this.reader.columns,
+    );
+    const node = Math.max(at, 0);
+    const {
+      enabled: _,
+      node: __,
+      failing: ___,
+      ...path
+    } = trace.length === 0 ? {} : locator.describeNode(node);
+    const position = { location: { step: at + 1, ...path }, nodes: [], row: locator.row(node) };
+    return withText(reportOf(locator, position, rejection));
+  }
+}
+
+/** Converts an error thrown by the code under test to a rejection. Rethrows any other error. */
+function rejectionOf(error: unknown): Rejection {
+  if (error instanceof RejectionError) return error.rejection;
+  if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
+  if (!(error instanceof BindingCallError)) throw error;
+  const { cause, choice } = error;
+  if (cause instanceof BindingError) throw cause;
+  const kind = thrownKind(cause);
+  return { kind, summary: error.summary(kind), choice, error: errorOf(cause) };
+}
+
+/** Converts a trace to a linear graph with one node per state, for use in failure reports. */
+export function traceToGraph(trace: Trace): StateGraph {
+  const { variables, values, states, length } = trace;
+  const edgeCount = Math.max(0, length - 1);
+  const unknownLabel: EdgeLabel = { action: '(unknown action)', args: [] };
+  return {
+    variables,
+    values,
+    nodeCount: length,
+    states,
+    initial: Int32Array.of(...(length === 0 ? [] : [0])),
+    edgeOffset: Int32Array.from({ length: length + 1 }, (_, node) => Math.min(node, edgeCount)),
+    edgeTarget: Int32Array.from({ length: edgeCount }, (_, edge) => edge + 1),
+    edgeLabel: Int32Array.from({ length: edgeCount }, (_, edge) => edge),
+    labels: Array.from({ length: edgeCount }, (_, edge) => trace.labels[edge] ?? unknownLabel),
+    edgeCount,
+    rawEdgeCount: edgeCount,
+  };
+}

@@ -1,0 +1,244 @@
+/**
+ * Replay checks code against a model by making the code take the model's steps. This is the single
+ * implementation behind `bisim replay`, `verify`, `mutate`, `coverage`, Vitest and the library.
+ * Entry points choose a target and settings, and present the result.
+ *
+ * The work is split into shards, which run in separate threads or on separate machines. A negative
+ * control (`knownBad` in results) is a deliberately corrupted model that replay must reject.
+ *
+ * Invariant: a replay's verdict is concluded from its findings. It passes only if the code took a step, nothing was left undecided, and at least
+ * one negative control ran and all were rejected.
+ */
+import { boundsOf } from '../modelCheck/modelFindings.ts';
+import type { ModelFacts } from '../modelCheck/modelGraph.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { readCfg } from '../../tla/spec/cfg.ts';
+import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
+import type { Findings } from '../../base/verdict/findings.ts';
+import { type ActionCoverage, EdgeCoverage, sumByAction } from './coverage.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
+import { emptyFailure } from './failureText.ts';
+import { withFalseGuards } from './falseGuards.ts';
+import { bindingFactsOf, replayFindings } from './findings.ts';
+import { unreachedGoalsReason } from './goals.ts';
+import type { GuidedModel } from './guided/guidedModel.ts';
+import { timeoutAfterBudget } from './guided/walkLimits.ts';
+import type { ModelTraces } from './modelTraces.ts';
+import { onlyIgnoredEdgesMessage } from './pure/replayGraph.ts';
+import { sumResults, singleShard } from './shards/shard.ts';
+import type { ReplaySettings, Shard, ShardJob, ShardResult, MergedResult } from './shards/shard.ts';
+import { type PoolOptions, runShards } from './shards/shardPool.ts';
+import { propertySource, withUncheckedProperties } from './uncheckedProperties.ts';
+
+/**
+ * What the code is checked against: a state graph, traces, or a `guided` model, which is evaluated
+ * on demand during random walks. `facts` holds the model's constants and the parameter names of its
+ * actions.
+ */
+export interface ReplayTarget {
+  readonly facts: ModelFacts;
+  readonly graph?: StateGraph;
+  readonly traces?: Pick<ModelTraces, 'traces' | 'probes'>;
+  readonly guided?: GuidedModel;
+}
+
+export interface ReplayRequest extends Omit<PoolOptions, 'onProgress'> {
+  readonly settings: ReplaySettings;
+  /** The part of the work that this machine does. Default: all. */
+  readonly shard?: Shard;
+  /** The number of threads. Default: 1. */
+  readonly parallel?: number;
+  /**
+   * How many instances of stateful code each thread may have at once. Default: the binding's
+   * `subjects`.
+   */
+  readonly subjects?: number | undefined;
+  /** The spec, which is needed to name a false guard and to account for the cfg's properties. */
+  readonly spec?: { readonly files: SpecFiles; readonly cache: string; readonly jar?: string };
+  /** Leaves it to the caller to judge `goals`, so that a missed one does not change the verdict. */
+  readonly defersGoals?: boolean;
+  readonly onDetail?: ((text: string) => void) | undefined;
+  /** Called at most once, as soon as the binding's `start` proves to be slow. */
+  readonly onSlowStart?: ((text: string) => void) | undefined;
+}
+
+/** The merged results of all shards, with the coverage that follows from them. */
+export interface Comparison extends MergedResult {
+  /**
+   * For an adapter (an external program under test), the target's labels also include the values
+   * that its actions choose with `\E`.
+   */
+  readonly target: ReplayTarget;
+  readonly shards: readonly ShardResult[];
+  readonly coverage?: EdgeCoverage;
+  readonly actions: readonly ActionCoverage[];
+  /** Present if there are goals, and the comparison with the model passed. */
+  readonly goals?: readonly GoalResult[];
+}
+
+/** `verdict` is what `findings` amount to without a project's policy on gaps. */
+export interface ReplayRun extends Omit<Comparison, 'gaps'> {
+  readonly findings: Findings;
+}
+
+/** A replay has a result for an interruption, and throws its errors. */
+export const replayVerdict = ({ verdict }: Conclusion): ReplayRun['verdict'] =>
+  verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
+
+export async function replay(
+  originalTarget: ReplayTarget,
+  request: ReplayRequest,
+): Promise<ReplayRun> {
+  const { settings, signal, shard = singleShard, parallel = 1, subjects, spec, onDetail } = request;
+  const target =
+    (await adapterOf(request.binding)?.prepare(originalTarget, signal)) ?? originalTarget;
+  const { graph, traces, guided } = target;
+  const { constants, parameterNames, boundedLeaves } = target.facts;
+  const source = graph && (await propertySource(spec));
+  const jobs = Array.from({ length: parallel }, (_, i): ShardJob => ({
+    transpiled: cacheFolder('transpiled'),
+    settings,
+    // Splits this machine's shard between the threads. Together they take the same paths as a
+    // single thread would.
+    shard: { index: shard.index + i * shard.count, count: shard.count * parallel },
+    facts: { constants, parameterNames, boundedLeaves },
+    subjects,
+    source,
+    graph,
+    guided,
+    traces: traces?.traces,
+    probes: traces?.probes,
+  }));
+  const progressByShard = jobs.map(() => 0);
+  let { onSlowStart } = request;
+  const onProgress = (
+    index: number,
+    count: number,
+    total: number | undefined,
+    note?: string,
+  ): void => {
+    progressByShard[index] = count;
+    const doneCount = progressByShard.reduce((a, b) => a + b, 0);
+    const done =
+      total === undefined
+        ? `${doneCount} ${settings.mode === 'guided' ? 'steps' : 'paths'}`
+        : `${doneCount} of ${total}`;
+    onDetail?.(note === undefined ? done : `${done}; ${note}`);
+    if (note === undefined) return;
+    onSlowStart?.(note);
+    onSlowStart = undefined;
+  };
+  const timeoutMs = timeoutAfterBudget(guided ? settings : {}, request.timeoutMs);
+  const shards = await runShards(jobs, { ...request, timeoutMs, onProgress });
+  const run = mergeResults(shards, target, request);
+  if (spec === undefined) return run;
+  if (run.verdict === 'ok' && request.part === undefined)
+    return withUncheckedProperties(run, request);
+  const failures = run.failures.map(({ failure }) => failure);
+  // The violation stands even if it cannot be explained.
+  const explained = await withFalseGuards(failures, spec.files, { ...spec, signal }).catch(
+    () => failures,
+  );
+  return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
+}
+
+const noControlReason =
+  'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
+
+/** Computes the verdict of a replay from the results of its shards or parts. */
+export function mergeResults(
+  shards: readonly ShardResult[],
+  target: ReplayTarget,
+  request: Pick<ReplayRequest, 'settings' | 'shard' | 'binding' | 'part' | 'defersGoals' | 'spec'>,
+): ReplayRun {
+  const { settings, shard = singleShard, part, defersGoals = false, spec } = request;
+  const compared = mergeComparisons(shards, target, request);
+  const hasGoals = compared.verdict === 'ok' && part === undefined;
+  const goals = (hasGoals ? settings.goals : undefined)?.names.map((name) => ({
+    name,
+    reached: compared.reachedGoals?.includes(name) === true,
+  }));
+  const comparison = { ...compared, ...(goals && { goals }) };
+  const subject = spec?.files.name ?? 'the model';
+  const bounds = spec === undefined ? '' : boundsOf(readCfg(spec.files.cfg));
+  const findings = replayFindings(comparison, { subject, bounds, settings, shard, defersGoals });
+  const { gaps: _, ...run } = { ...comparison, findings };
+  // A part may have no path to run, which matters only if no other part has one.
+  if (part !== undefined) return run;
+  const reason = run.reason ?? unreachedGoalsReason(defersGoals ? [] : goals, settings, shard);
+  return { ...run, reason, verdict: replayVerdict(conclude(findings)) };
+}
+
+function mergeComparisons(
+  ...[shards, target, request]: Parameters<typeof mergeResults>
+): Comparison {
+  const { settings, shard = singleShard, binding, part } = request;
+  const total = sumResults(shards);
+  const { graph, facts } = target;
+  const coverage = graph && new EdgeCoverage(graph, binding?.ignored ?? total.ignored);
+  if (total.taken !== undefined) coverage?.merge(total.taken);
+  const actionNames = Object.keys(facts.parameterNames);
+  const { traceActions = [] } = total;
+  const actions =
+    coverage?.actions(actionNames) ??
+    (traceActions.length === 0
+      ? []
+      : sumByAction(actionNames, traceActions, new Set(total.ignored)));
+  const run = {
+    ...total,
+    binding: total.binding ?? (binding && bindingFactsOf(binding)),
+    target,
+    shards,
+    actions,
+    warning: [...total.warning, total.closeProblem ?? []].flat(),
+    ...(coverage && { coverage }),
+  };
+  const fail = (reason: string): Comparison => ({ ...run, verdict: 'violation', reason });
+  const acceptedControls = total.knownBad
+    .filter(({ rejected }) => !rejected)
+    .map(({ what }) => what);
+  if (acceptedControls.length > 0)
+    return fail(`self-test failed: the checker accepted ${acceptedControls.join(', ')}`);
+  // If only one `part` of the replay was run, the caller merges the parts and applies the checks
+  // below later. A history check detects an empty run itself.
+  if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
+  const emptyReason = emptyRunReason(run, settings, shard);
+  if (emptyReason !== undefined) {
+    const failures = [{ failure: emptyFailure(emptyReason) }];
+    return { ...run, verdict: 'violation', failures, failureCount: 1 };
+  }
+  return total.knownBad.length > 0 || settings.firstFailureOnly === true
+    ? run
+    : fail(noControlReason);
+}
+
+/** Returns the reason why the run checked nothing, or undefined if it checked something. */
+function emptyRunReason(
+  run: Comparison,
+  settings: ReplaySettings,
+  shard: Shard,
+): string | undefined {
+  const { mode } = settings;
+  const { coverage, target } = run;
+  if (run.paths === 0) {
+    const noun = target.traces ? 'trace' : mode === 'overlap' ? mode : 'tour';
+    const where = shard.count > 1 ? ` for shard ${shard.index + 1} of ${shard.count}` : '';
+    return `there is no ${noun} to run${where}`;
+  }
+  if (target.traces !== undefined && run.steps === 0) {
+    if (run.dropped > 0) return 'no trace has a step before its first ignored action';
+    // A saved failure of the initial state has no steps, and still checks something.
+    return target.traces.probes === undefined ? 'no trace has a step' : undefined;
+  }
+  if (coverage === undefined || coverage.replayed > 0) return undefined;
+  // With `mayStandStill`, a graph without edges is acceptable for pure code, whose runs have no
+  // `phases`.
+  if (settings.mayStandStill === true && run.phases === undefined) return undefined;
+  if (coverage.ignoredEdges === coverage.taken.length) return onlyIgnoredEdgesMessage;
+  // One shard of several may have only states without edges.
+  if (shard.count > 1) return undefined;
+  return mode === 'edges' ? onlyIgnoredEdgesMessage : 'the code took no step of the model';
+}

@@ -1,0 +1,404 @@
+/**
+ * Runs `replay` for a binding file, on behalf of the command and the library. It obtains the state
+ * graph or the traces, caches a passing result, and builds the report. A pure binding consists of
+ * functions from state to state, and a running binding drives stateful code.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import { Cache } from '../../base/cache/cache.ts';
+import { type BoundModel, isUnchanged } from '../../project/config/bindingFiles.ts';
+import { projectRoot } from '../../project/config/specFiles.ts';
+import type { ReplayReport } from '../../report/schemas/replayReport.ts';
+import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { hasLockfile, environmentHash } from '../../project/config/environmentHash.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
+import { shadowedSourceGaps } from '../../project/config/shadowedSources.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import type { ExitCode } from '../../base/verdict/exitCodes.ts';
+import type { Findings } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { mergeResults, replay, type ReplayTarget } from './replay.ts';
+import { relativeToCwd, buildReplayReport } from './replayReport.ts';
+import { capabilitiesOf, rejectSimulationIfRefining } from './driver.ts';
+import { type GraphSettings, type ModelGraph, modelGraph } from '../modelCheck/modelGraph.ts';
+import { fileTraces, simulatedTraces } from './modelTraces.ts';
+import { withModelFindings } from './findings.ts';
+import { prepareGoals } from './goals.ts';
+import { loadGuidedModel } from './guided/guidedModel.ts';
+import { walkLimits } from './guided/walkLimits.ts';
+import { readSchedule, scheduleExtension } from './schedules/savedSchedule.ts';
+import type { ReplayMode, Shard, ShardResult, ReplaySettings } from './shards/shard.ts';
+import { replaySettings, singleShard } from './shards/shard.ts';
+import { withUncheckedProperties } from './uncheckedProperties.ts';
+
+/** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
+export interface ReplayBindingOptions {
+  /**
+   * Default for a pure binding: `edges`, which checks every edge of the graph. Default for a
+   * running binding: tours (paths that together cover the graph), random walks and overlapping
+   * calls.
+   */
+  readonly mode?: ReplayMode | 'simulate';
+  /** What the tours must cover. */
+  readonly coverage?: ReplaySettings['coverage'];
+  /**
+   * With `path` coverage, the number of consecutive edges in each sequence to cover. Default: 2.
+   */
+  readonly inRow?: number;
+  /** Trace files to replay instead of the state graph, or saved schedules. */
+  readonly traces?: readonly string[];
+  /**
+   * Goals: the names of state predicates and actions of the spec. The verdict is `unknown` unless
+   * the code reaches all of them.
+   */
+  readonly reach?: readonly string[];
+  /** Number of behaviours to simulate. Default: 1000. */
+  readonly num?: number;
+  /** Maximum steps per simulated behaviour (default: 100) or walk (default: 200). */
+  readonly depth?: number;
+  /** Total steps across all walks. Default: 10,000; unlimited in guided mode. */
+  readonly steps?: number;
+  /** The time budget of guided mode. Default: 10,000, unless `steps` is given. */
+  readonly budgetMs?: number;
+  readonly seed?: number;
+  readonly shard?: Shard;
+  readonly parallel?: number;
+  /**
+   * Also calls the actions that the model disables, to check that running code refuses them.
+   * Default: true.
+   */
+  readonly offers?: boolean;
+  /** Set to false to run every step, even if the binding's network has `memoizeSteps`. */
+  readonly memoizeSteps?: boolean;
+  readonly maxFailures?: number;
+  /** Which gaps make the verdict `unknown`. Default: the setting `gaps` of the binding's project. */
+  readonly gaps?: GapPolicy;
+  /** The directory in which to save failing traces. */
+  readonly save?: string;
+  /** Which model checkers check the model and build its graph. Default: `both`. */
+  readonly checker?: GraphSettings['checker'];
+  readonly timeoutMs?: number;
+  readonly memoryMb?: number;
+  readonly jar?: string;
+  /** Set to false to neither read nor write cached results. */
+  readonly cache?: boolean;
+  /** Runs in the current thread instead of a worker, for code that is already loaded. */
+  readonly here?: boolean;
+  readonly signal?: AbortSignal;
+  /** The base directory for relative paths. */
+  readonly from?: string;
+  readonly onDetail?: (text: string) => void;
+  readonly onWarning?: (text: string) => void;
+}
+
+/** The result of {@link replayBinding}. */
+export interface ReplayOutcome {
+  readonly report: ReplayReport;
+  /** The exit code of `bisim replay` for this report. */
+  readonly exitCode: ExitCode;
+  /** Indexed by edge of `graph`: 1 if the code took it. */
+  readonly taken?: Uint8Array;
+  readonly graph?: ModelGraph;
+  /** For each failure of the report, the text that `save` writes for it, if it has one. */
+  readonly traces?: readonly (string | undefined)[];
+}
+
+const timeoutMsDefault = 600_000;
+const memoryMbDefault = 2_048;
+const behaviourCountDefault = 1_000;
+const simulationDepthDefault = 100;
+const cacheFormat = 'replay-4';
+
+/** Runs model-based tests of a pure or running binding, like `bisim replay`. */
+export async function replayBinding(
+  bound: BoundModel,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayOutcome> {
+  const temporaryFolder =
+    options.cache === false ? mkdtempSync(join(tmpdir(), 'bisim-replay-')) : undefined;
+  try {
+    return await replayWithCache(bound, options, temporaryFolder ?? cacheFolder('results'));
+  } finally {
+    if (temporaryFolder !== undefined)
+      rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
+async function replayWithCache(
+  bound: BoundModel,
+  options: ReplayBindingOptions,
+  folder: string,
+): Promise<ReplayOutcome> {
+  const startedMs = performance.now();
+  const { binding, files } = bound;
+  const { shard = singleShard, jar, onDetail, onWarning, from = process.cwd() } = options;
+  const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
+  const folders = [dirname(bound.path), options.from ?? []].flat();
+  const policy = options.gaps ?? (await readGapPolicy(...folders));
+  const goals = await prepareGoals(files, options.reach, jar);
+  const settings = { ...settingsOf(bound, options), ...(goals && { goals }) };
+  const { target, key, model, modelFindings } = await loadTarget(files, settings.mode, options, {
+    jar,
+    checker: options.checker,
+    timeoutMs,
+    signal,
+    seed: settings.seed,
+    cache: folder,
+    memoryMb: options.memoryMb ?? memoryMbDefault,
+    ...(onDetail && { onDetail }),
+    ...(onWarning && { onWarning }),
+  });
+  const cache = new Cache({ folder, warn: onWarning });
+  const codeIdentity = [
+    bound.hash,
+    basename(bound.path),
+    binding.name,
+    environmentHash(files.root),
+  ];
+  // A result is cached only if the hashes cover all that the code depends on. `opaque` is set if
+  // they may not.
+  const cacheKey =
+    key !== undefined && bound.closure.opaque === undefined && hasLockfile(files.root)
+      ? hashParts([
+          cacheFormat,
+          key,
+          ...codeIdentity,
+          JSON.stringify([settings, shard, target.facts]),
+        ])
+      : undefined;
+  const cachedShards =
+    cacheKey === undefined ? undefined : deserializeResults(await cache.get(cacheKey));
+  const spec = { files, cache: folder, ...(jar !== undefined && { jar }) };
+  const cachedRun =
+    cachedShards && mergeResults(cachedShards, target, { settings, shard, binding, spec });
+  const run = cachedRun
+    ? await withUncheckedProperties(cachedRun, { spec, settings })
+    : await replay(target, {
+        binding,
+        settings,
+        shard,
+        signal,
+        onDetail,
+        onSlowStart: onWarning,
+        ...planThreads(binding, settings, options),
+        path: options.here === true ? undefined : bound.path,
+        timeoutMs,
+        spentMs: performance.now() - startedMs,
+        spec,
+      });
+  const isNewPass = cacheKey !== undefined && cachedShards === undefined && run.verdict === 'ok';
+  if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
+    await cache.put(cacheKey, serializeResults(run.shards));
+  const found = withModelFindings(run.findings, modelFindings);
+  const sourceGaps = [
+    ...shadowedSourceGaps(bound.closure),
+    ...repeatedBindingKeyGaps(bound.closure),
+  ];
+  const findings = { ...found, gaps: [...found.gaps, ...sourceGaps] };
+  const { exitCode } = conclude({ ...findings, isInterrupted: signal.aborted }, policy);
+  const report = buildReplayReport(run, {
+    conclusion: conclude(findings, policy),
+    bound,
+    settings,
+    shard,
+    source: model?.source ?? null,
+    cached: cachedShards !== undefined,
+    traceFlags: traceFlags(settings.mode, options),
+    save: options.save === undefined ? undefined : resolve(from, options.save),
+    seconds: (performance.now() - startedMs) / 1000,
+  });
+  const { graph, facts } = run.target;
+  const traces = run.failures.map(({ trace }) => trace);
+  if (model === undefined) return { report, exitCode, traces };
+  const { taken } = run.coverage!;
+  return { report, exitCode, traces, taken, graph: { ...model, graph: graph!, facts } };
+}
+
+function settingsOf(bound: BoundModel, options: ReplayBindingOptions): ReplaySettings {
+  const { coverage, inRow, seed, steps, depth, offers, maxFailures, budgetMs } = options;
+  const mode = modeOf(bound, options);
+  const seconds = budgetMs === undefined ? undefined : budgetMs / 1000;
+  const limits = mode === 'guided' ? walkLimits({ steps, seconds, depth }) : { steps, depth };
+  const schedules = scheduleFilesOf(options).map((file) =>
+    readSchedule(file, options.from ?? process.cwd()),
+  );
+  return replaySettings({
+    ...(schedules.length > 0 && { schedules }),
+    mode,
+    coverage,
+    inRow,
+    seed,
+    offers,
+    ...(options.memoizeSteps === false && { memoizeSteps: false }),
+    maxFailures,
+    ...limits,
+  });
+}
+
+/**
+ * Loads what the code is checked against. `key` identifies it in the cache. Guided walks have no
+ * key, since they depend on the clock.
+ */
+async function loadTarget(
+  files: BoundModel['files'],
+  mode: ReplayMode,
+  options: ReplayBindingOptions,
+  graphSettings: GraphSettings,
+): Promise<{
+  target: ReplayTarget;
+  key?: string;
+  model?: ModelGraph;
+  modelFindings?: Findings | undefined;
+}> {
+  if (mode === 'guided') {
+    const guided = await loadGuidedModel(files, graphSettings);
+    return { target: { facts: guided.facts, guided } };
+  }
+  if (mode === 'trace' || mode === 'simulation') {
+    const {
+      num = behaviourCountDefault,
+      depth = simulationDepthDefault,
+      from = process.cwd(),
+    } = options;
+    const traces = await (mode === 'trace'
+      ? fileTraces(files, options.traces ?? [], { ...graphSettings, from })
+      : simulatedTraces(files, { ...graphSettings, num, depth }));
+    // The engine finds the actions that are disabled along simulated behaviours.
+    const guided = mode === 'simulation' && { guided: await loadGuidedModel(files, graphSettings) };
+    const target = { facts: traces.facts, traces, ...guided };
+    return { target, key: traces.key, modelFindings: traces.findings };
+  }
+  const model = await modelGraph(files, graphSettings);
+  const { facts, graph, key, findings } = model;
+  return { target: { facts, graph }, key, model, modelFindings: findings };
+}
+
+/** Returns what `replay` needs in order to check one saved schedule. */
+export async function scheduleReplay(
+  files: BoundModel['files'],
+  schedule: SavedSchedule,
+  graphSettings: Omit<GraphSettings, 'seed'>,
+): Promise<{ target: ReplayTarget; settings: ReplaySettings }> {
+  const settings = replaySettings({ mode: 'overlap', schedules: [schedule] });
+  const { target } = await loadTarget(
+    files,
+    settings.mode,
+    {},
+    { ...graphSettings, seed: settings.seed },
+  );
+  return { target, settings };
+}
+
+export function requireOverlaps(binding: BoundModel['binding']): void {
+  if (capabilitiesOf(binding).overlaps) return;
+  throw new UsageError(
+    'overlap-mode',
+    `the calls of ${binding.name} cannot overlap`,
+    'Schedules and --mode overlap need a running binding without `overlap: false`, and do not work with --exec.',
+  );
+}
+
+function planThreads(
+  binding: BoundModel['binding'],
+  { mode }: ReplaySettings,
+  options: ReplayBindingOptions,
+): { parallel: number; subjects?: number } {
+  const requestedThreads = Math.max(1, options.parallel ?? 1);
+  const { decodes, instancesMax } = capabilitiesOf(binding);
+  // Pure code has no limit on instances. Without `decode`, though, its states are explored from the
+  // initial ones, and that search cannot be split.
+  if (instancesMax === undefined)
+    return { parallel: mode === 'edges' && !decodes ? 1 : requestedThreads };
+  // The threads share the instances that a running binding allows at once.
+  const parallel = Math.min(requestedThreads, instancesMax);
+  if (parallel < requestedThreads) {
+    options.onWarning?.(
+      `--parallel ${requestedThreads} is reduced to ${parallel}: raise \`subjects\` in binding ${binding.name} if its instances are independent`,
+    );
+  }
+  return { parallel, subjects: Math.floor(instancesMax / parallel) };
+}
+
+/**
+ * Validates and returns the replay mode. Undefined selects all default strategies of a running
+ * binding.
+ */
+function modeOf({ binding }: BoundModel, options: ReplayBindingOptions): ReplayMode | undefined {
+  const { mode: requestedMode, traces, budgetMs } = options;
+  const hasSchedules = scheduleFilesOf(options).length > 0;
+  // The flag's value is `simulate`, but settings and reports use the older name `simulation`.
+  const mode = requestedMode === 'simulate' ? 'simulation' : requestedMode;
+  if (budgetMs !== undefined && mode !== 'guided')
+    throw new UsageError(
+      'budget-mode',
+      '--budget applies only to guided walks',
+      'Add --mode guided.',
+    );
+  if (mode === 'overlap' || hasSchedules) requireOverlaps(binding);
+  if (mode === 'simulation') rejectSimulationIfRefining(binding);
+  if (mode === 'trace' && (traces ?? []).length === 0) {
+    throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
+  }
+  if (traces !== undefined && traces.length > 0) {
+    if (hasSchedules && (mode === undefined || mode === 'trace' || mode === 'overlap'))
+      return 'overlap';
+    if (mode === undefined || mode === 'trace') return 'trace';
+    throw new UsageError(
+      'trace-mode',
+      `--trace cannot be combined with --mode ${requestedMode}`,
+      'Remove one of the two flags.',
+    );
+  }
+  return mode ?? (capabilitiesOf(binding).hasImmutableStates ? 'edges' : undefined);
+}
+
+/** Schedules need the state graph and traces do not, so one run cannot have both. */
+function scheduleFilesOf({ traces = [] }: ReplayBindingOptions): string[] {
+  const schedules = traces.filter((file) => file.endsWith(scheduleExtension));
+  if (schedules.length === 0 || schedules.length === traces.length) return schedules;
+  throw new UsageError(
+    'trace-mode',
+    '--trace names both schedules and traces',
+    `Replay the ${scheduleExtension} files in a run of their own.`,
+  );
+}
+
+function traceFlags(
+  mode: ReplayMode,
+  { traces = [], num, depth, from = process.cwd() }: ReplayBindingOptions,
+): string[] {
+  if (mode !== 'simulation')
+    return traces.flatMap((file) => ['--trace', relativeToCwd(resolve(from, file))]);
+  return Object.entries({ num, depth }).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, String(value)],
+  );
+}
+
+/** Serializes results as JSON, with their coverage in base64. */
+function serializeResults(results: readonly ShardResult[]): Buffer {
+  const plain = results.map(({ taken, ...rest }) => ({
+    ...rest,
+    ...(taken && { taken: Buffer.from(taken).toString('base64') }),
+  }));
+  return Buffer.from(JSON.stringify(plain));
+}
+
+function deserializeResults(bytes: Buffer | undefined): ShardResult[] | undefined {
+  if (bytes === undefined) return undefined;
+  try {
+    const plain = JSON.parse(bytes.toString('utf8')) as (Omit<ShardResult, 'taken'> & {
+      taken?: string;
+    })[];
+    return plain.map(({ taken, ...rest }) => ({
+      ...rest,
+      ...(taken !== undefined && { taken: new Uint8Array(Buffer.from(taken, 'base64')) }),
+    }));
+  } catch {
+    return undefined;
+  }
+}

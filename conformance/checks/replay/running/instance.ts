@@ -1,0 +1,353 @@
+/**
+ * Manages instances of running (stateful) code under test, from the binding's `start` to its
+ * `stop`. An instance's "subject" is the object that `start` returned. A "choice" is one of the
+ * values that the binding lists for an action's nondeterminism.
+ *
+ * Invariants:
+ * - Every call has a time limit.
+ * - An instance that was started is stopped exactly once, even if its `start` timed out.
+ */
+import { BindingError } from '../../../project/binding/binding.ts';
+import type { ActionArguments, CodeView, ModelState } from '../../../project/binding/binding.ts';
+import { isRunning } from '../../../project/binding/loadBinding.ts';
+import { outcomeOf } from '../../../project/binding/outcome.ts';
+import type {
+  RunningAction,
+  RunningBinding,
+  RunningChoices,
+} from '../../../project/binding/runningBinding.ts';
+import type { EdgeLabel } from '../../../tla/graph/graph.ts';
+import { Random } from '../../../base/runtime/random.ts';
+import { realTimers } from '../../../base/runtime/realTimers.ts';
+import type { Runtime } from '../../../base/runtime/runtime.ts';
+import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import type { ValueTable } from '../../../tla/value/table.ts';
+import type { TlaValue } from '../../../tla/value/value.ts';
+import { type BindingPhase, namedArguments, getOwn, BindingCallError } from '../actionInvoker.ts';
+import type { CodeBinding, DriverOptions } from '../driver.ts';
+import { errorOf } from '../failure.ts';
+import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
+import { endings, noteEnding } from './conduct.ts';
+
+/** An action with its arguments. */
+export interface Call<S> {
+  readonly label: EdgeLabel;
+  readonly args: ActionArguments;
+  /** Absent if the binding ignores the action. */
+  readonly action?: RunningAction<S>;
+  readonly choices?: RunningChoices<S>;
+}
+
+/** A call that was begun without waiting for it. */
+export interface OpenCall {
+  /** Absent until the call ends. A string is the name of an outcome. */
+  result?: { readonly answer: boolean | string } | { readonly error: unknown } | undefined;
+  /** The result was decided before the action awaited anything. */
+  immediate: boolean;
+  /** The action returned `undefined`. */
+  isVoid?: boolean;
+}
+
+/** Identifies a choice across instances: by its value, or by position if it is not a TLA+ value. */
+export function choiceKey(values: ValueTable, choice: unknown, position: number): string {
+  if (choice === undefined) return '';
+  try {
+    return String(values.intern(choice as TlaValue));
+  } catch {
+    return `#${position}`;
+  }
+}
+
+/** Like `choiceKey`, but independent of the value table, so that it can be saved. */
+export function choiceText(values: ValueTable, choice: unknown, position: number): string {
+  const key = choiceKey(values, choice, position);
+  return key === '' || key.startsWith('#') ? key : values.format(Number(key));
+}
+
+function throwNotDeterministic(): never {
+  throw new Error('the runtime needs `deterministic: true` in the binding');
+}
+
+/** The runtime that `start` receives if the binding is not deterministic. */
+const noRuntime: Runtime = {
+  advance: throwNotDeterministic,
+  nextTimer: throwNotDeterministic,
+  pause: throwNotDeterministic,
+  interleave: throwNotDeterministic,
+  network: throwNotDeterministic,
+};
+
+/** Loaded on first use, since most bindings do not need it. */
+let runtimeModule: Promise<{ SubjectRuntime: typeof SubjectRuntime }> | undefined;
+
+/** Starts the instances of one run, which share its time limit and its cache of calls. */
+export class InstanceFactory<S> {
+  readonly limit: CallTimeLimit;
+  readonly #calls = new Map<EdgeLabel, Call<S>>();
+
+  constructor(
+    readonly binding: RunningBinding<S>,
+    readonly options: DriverOptions,
+  ) {
+    this.limit = new CallTimeLimit(binding.stepMs, options.signal);
+  }
+
+  async start(initial: ModelState, seed = this.options.seed ?? 1): Promise<Instance<S>> {
+    const { binding, limit } = this;
+    const { constants } = this.options;
+    const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
+    let startResult: Awaitable<S> | undefined;
+    const recordEnd = this.options.startTimes?.begin();
+    try {
+      startResult =
+        runtime === undefined
+          ? binding.start(constants, initial, noRuntime)
+          : runtime.run(() => binding.start(constants, initial, runtime.api));
+      return new Instance(this, await limit.enforce('start', startResult), runtime);
+    } catch (error) {
+      runtime?.close();
+      const isAbandoned = error instanceof NoAnswer || error instanceof RunEnded;
+      // The instance may still come up later, and must then be stopped.
+      if (isAbandoned && isPromise(startResult))
+        startResult.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
+      throw toCallError('start', error);
+    } finally {
+      recordEnd?.();
+    }
+  }
+
+  /** Returns the call for a label. Calls are cached, so a label always yields the same object. */
+  call(label: EdgeLabel): Call<S> {
+    let call = this.#calls.get(label);
+    if (call === undefined) this.#calls.set(label, (call = this.#bind(label)));
+    return call;
+  }
+
+  #bind(label: EdgeLabel): Call<S> {
+    const { binding, options } = this;
+    const args = namedArguments(label, options.parameterNames[label.action]);
+    if (binding.ignored?.includes(label.action) === true) return { label, args };
+    const action = getOwn(binding.actions, label.action);
+    if (action === undefined) {
+      const message = `binding ${binding.name} lacks ${label.action}`;
+      throw new BindingError('missing-action', message, 'add it, or list it in `ignored`');
+    }
+    const choices = getOwn(binding.choices ?? {}, label.action);
+    return { label, args, action, ...(choices !== undefined && { choices }) };
+  }
+
+  async #createRuntime(seed: number): Promise<SubjectRuntime> {
+    const { deterministic } = this.binding;
+    runtimeModule ??= import('../../../base/runtime/subjectRuntime.ts');
+    const options = typeof deterministic === 'object' ? deterministic : {};
+    return new (await runtimeModule).SubjectRuntime(
+      new Random(seed, -3),
+      options,
+      this.options.storeUse,
+    );
+  }
+}
+
+const noChoice: readonly unknown[] = [undefined];
+
+export class Instance<S> {
+  /** If set, `stop` is abandoned without an error after this much real time. */
+  stopPatienceMs: number | undefined;
+
+  constructor(
+    private readonly factory: InstanceFactory<S>,
+    readonly subject: S,
+    /** Present if the binding is deterministic. */
+    readonly runtime: SubjectRuntime | undefined,
+  ) {}
+
+  observe(): Awaitable<CodeView> {
+    const observe = (): Awaitable<CodeView> =>
+      this.invoke('observe', () => this.factory.binding.observe(this.subject));
+    const { runtime } = this;
+    // Let background work finish first, and attribute any error or timeout to the last action.
+    return runtime === undefined ? observe() : this.settle().then(observe);
+  }
+
+  /** The candidates for the action's choice, in the binding's order. */
+  choices({ choices, args }: Call<S>): Awaitable<readonly unknown[]> {
+    if (choices === undefined) return noChoice;
+    const { constants } = this.factory.options;
+    const candidates = this.invoke('choices', () => choices(this.subject, args, constants));
+    return isPromise(candidates) ? candidates.then((each) => [...each]) : [...candidates];
+  }
+
+  /**
+   * Calls the action. Returns whether the code took the step or, if the call has several possible
+   * outcomes, the name of the action that the code reports.
+   */
+  perform({ action, args, label }: Call<S>, choice: unknown): Awaitable<boolean | string> {
+    if (action === undefined) return false;
+    const { constants } = this.factory.options;
+    const call = (): unknown => action(this.subject, args, choice, constants);
+    const result = this.invoke('action', call, choice);
+    if (!isPromise(result)) {
+      if (result === false) this.noteEnding(label, endings.refusedAtOnce);
+      return toStepResult(result);
+    }
+    return result.then((value) => {
+      this.noteEnding(label, value === false ? endings.refusedLater : endings.takenLater);
+      return toStepResult(value);
+    });
+  }
+
+  private noteEnding({ action }: EdgeLabel, ending: number): void {
+    const { conduct } = this.factory.options;
+    if (conduct !== undefined && this.runtime?.hasStore === true)
+      noteEnding(conduct, action, ending);
+  }
+
+  private noteTimers(): void {
+    const { conduct } = this.factory.options;
+    if (conduct === undefined || this.runtime === undefined) return;
+    const { nextDelayMs, longestFiredMs } = this.runtime.clock;
+    conduct.pendingTimerMs = Math.max(conduct.pendingTimerMs, nextDelayMs);
+    conduct.firedTimerMs = Math.max(conduct.firedTimerMs, longestFiredMs);
+  }
+
+  /**
+   * Like `perform`, but returns at once, and sets no time limit because the caller may keep the
+   * call paused. `onEnded` is called when the result is set.
+   */
+  begin({ action, args }: Call<S>, choice: unknown, onEnded: () => void): OpenCall {
+    const { constants } = this.factory.options;
+    const open: OpenCall = { immediate: true };
+    // If the action's promise is already settled, its callback runs before this marker.
+    let hasMarkerRun = false;
+    const end = (result: NonNullable<OpenCall['result']>): void => {
+      Object.assign(open, { result, immediate: !hasMarkerRun });
+      onEnded();
+    };
+    const answer = (value: unknown): void => {
+      open.isVoid = value === undefined;
+      end({ answer: toStepResult(value) });
+    };
+    const fail = (error: unknown): void => end({ error: toCallError('action', error, choice) });
+    const call = (): void => {
+      const result = action!(this.subject, args, choice, constants);
+      if (!isPromise(result)) return answer(result);
+      open.immediate = false;
+      result.then(answer, fail);
+      queueMicrotask(() => (hasMarkerRun = true));
+    };
+    try {
+      if (this.runtime === undefined) call();
+      else this.runtime.enter(call, true);
+    } catch (error) {
+      fail(error);
+    }
+    return open;
+  }
+
+  /** Resolves when the runtime, if there is one, has nothing left to run. */
+  async settle(): Promise<void> {
+    await this.withTimeLimit('action', () => this.runtime?.settle());
+  }
+
+  async stop(): Promise<void> {
+    const { binding } = this.factory;
+    this.noteTimers();
+    let timer: NodeJS.Timeout | undefined;
+    const stop = (): unknown => {
+      const stopped = binding.stop?.(this.subject);
+      if (this.stopPatienceMs === undefined) return stopped;
+      const abandoned = new Promise(
+        (done) => (timer = realTimers.setTimeout(done, this.stopPatienceMs)),
+      );
+      return Promise.race([stopped, abandoned]);
+    };
+    try {
+      if (binding.stop !== undefined) await this.invoke('stop', stop);
+    } finally {
+      realTimers.clearTimeout(timer);
+      this.runtime?.close();
+    }
+  }
+
+  private invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+    const { runtime } = this;
+    return this.withTimeLimit(
+      phase,
+      runtime === undefined ? call : () => runtime.run(call, phase === 'action'),
+      choice,
+    );
+  }
+
+  private withTimeLimit<T>(
+    phase: BindingPhase,
+    call: () => Awaitable<T>,
+    choice?: unknown,
+  ): Awaitable<T> {
+    let result: Awaitable<T>;
+    try {
+      result = this.factory.limit.enforce(phase, call());
+    } catch (error) {
+      throw toCallError(phase, error, choice);
+    }
+    if (!isPromise(result)) return result;
+    return result.then(undefined, (error: unknown) => {
+      throw toCallError(phase, error, choice);
+    });
+  }
+}
+
+const toStepResult = (result: unknown): boolean | string => outcomeOf(result) ?? result !== false;
+
+function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Error {
+  if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof BindingCallError)
+    return error;
+  return new BindingCallError(phase, error, choice);
+}
+
+/** Closes the binding, and returns what went wrong, if anything. */
+async function tryClose(binding: CodeBinding): Promise<string | undefined> {
+  if (!isRunning(binding) || binding.close === undefined) return undefined;
+  const limit = new CallTimeLimit(binding.stepMs);
+  try {
+    await limit.enforce('stop', binding.close());
+    return undefined;
+  } catch (error) {
+    const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
+    return `close of binding ${binding.name} ${problem}`;
+  } finally {
+    limit.end();
+  }
+}
+
+export function closeError(problem: string): UsageError {
+  const next = 'close must release shared resources and return within stepMs.';
+  return new UsageError('close', problem, next);
+}
+
+export async function closeBinding(binding: CodeBinding): Promise<void> {
+  const problem = await tryClose(binding);
+  if (problem !== undefined) throw closeError(problem);
+}
+
+/** Like `runThenClose`, but returns a failure of `close`, which must not displace a violation. */
+export async function runThenTryClose<T>(
+  binding: CodeBinding,
+  work: () => Promise<T>,
+): Promise<{ result: T; closeProblem: string | undefined }> {
+  let result: T;
+  try {
+    result = await work();
+  } catch (error) {
+    await tryClose(binding);
+    throw error;
+  }
+  return { result, closeProblem: await tryClose(binding) };
+}
+
+/** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */
+export async function runThenClose<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
+  const { result, closeProblem } = await runThenTryClose(binding, work);
+  if (closeProblem !== undefined) throw closeError(closeProblem);
+  return result;
+}

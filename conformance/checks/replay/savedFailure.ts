@@ -1,0 +1,69 @@
+/**
+ * The metadata that a saved trace carries about its failure, so that it can be replayed without the
+ * graph. If the code did something that the model forbids, the trace ends before that call, and
+ * `probe` describes the call.
+ */
+import { z } from 'zod';
+import { stateText } from '../../tla/graph/graph.ts';
+import { writeItf } from '../../tla/graph/traces/itf.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
+import { argumentTexts } from './coverage.ts';
+import type { Probe } from './driver.ts';
+import type { Failure } from './failure.ts';
+
+const metadataKey = 'bisim';
+
+const savedFailureSchema = z.object({
+  binding: z.string(),
+  kind: z.string(),
+  action: z.string().optional(),
+  /** For each step, and then for the probe, the choice that running code was given. */
+  choices: z.array(z.string().nullable()).optional(),
+  probe: z
+    .object({
+      label: z.object({ action: z.string(), args: z.array(z.string()) }),
+      allowed: z.array(z.record(z.string(), z.string())),
+    })
+    .optional(),
+});
+
+export type SavedFailureInfo = z.output<typeof savedFailureSchema>;
+
+/** Serializes the trace and its failure as ITF text. */
+export function serializeFailureTrace(
+  trace: Trace,
+  parameterNames: ParameterNames,
+  binding: string,
+  { kind, action, summary }: Failure,
+  probe?: Probe,
+): string {
+  const saved: SavedFailureInfo = {
+    binding,
+    kind,
+    action,
+    choices: trace.choices?.some(Boolean) ? [...trace.choices] : undefined,
+    probe: probe && {
+      label: { action: probe.label.action, args: argumentTexts(trace, probe.label) },
+      allowed: probe.allowed.map((row) => stateText(trace, row)),
+    },
+  };
+  const facts = { description: `${kind}: ${summary}`, [metadataKey]: JSON.stringify(saved) };
+  return writeItf(trace, { parameterNames, facts });
+}
+
+/**
+ * Reads the failure from a trace's metadata. Returns undefined if the trace is not a saved failure.
+ */
+export function parseSavedFailure(
+  metadata: Readonly<Record<string, string>>,
+): SavedFailureInfo | undefined {
+  const text = metadata[metadataKey];
+  if (text === undefined) return undefined;
+  try {
+    const parsed = savedFailureSchema.safeParse(JSON.parse(text));
+    return parsed.success ? parsed.data : undefined;
+  } catch {
+    return undefined;
+  }
+}

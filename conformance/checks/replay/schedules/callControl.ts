@@ -1,0 +1,284 @@
+/**
+ * Keeps the open calls of one instance, and holds each of them at its pauses until the schedule
+ * resumes it. It knows nothing about the model.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { inspect } from 'node:util';
+import type { Controller, Pause, StoreCall } from '../../../base/runtime/controller.ts';
+import { realTimers } from '../../../base/runtime/realTimers.ts';
+import type { OpenCall } from '../running/instance.ts';
+
+/** One call of an action in a schedule. */
+export class ScheduledCall {
+  /** Undefined only while the synchronous part of the action runs. */
+  open: OpenCall | undefined;
+  /** Its pauses that have not been resumed, oldest first. */
+  readonly held: HeldPause[] = [];
+  /** The step after which the call can have no further effect. */
+  closedAt = Infinity;
+  lastRanAt: number;
+  /** The virtual time at which it began. */
+  beganAtMs = 0;
+  storeCalls = 0;
+  hasPaused = false;
+  awaitedRealIo = false;
+  /** A method of a store's handle whose result could not be paused. */
+  unpausedMethod: string | undefined;
+  /** A store method that had not finished when the call returned. */
+  unawaitedMethod: string | undefined;
+  /** Store calls that have been resumed and have not returned yet. */
+  runningStoreCalls = 0;
+  /** How often it has made its latest store call. Polling makes this grow. */
+  repeats = 0;
+  /** How many of its `repeats`, after the first few, had equal arguments. A bulk write has none. */
+  equalRepeats = 0;
+  /** The choices among which its own was picked. */
+  availableChoices: readonly unknown[] = [];
+  /** The virtual time that has passed while it slept. */
+  sleptMs = 0;
+  hasStoreError = false;
+  /** Time was advanced while it was open, by itself or by another call. */
+  sawAdvance = false;
+  advancesTime = false;
+  /** It has outlasted its grace period of real time. */
+  isBlocked = false;
+  fault: 'failure' | 'timeout' | 'crash' | undefined;
+  private readonly counts = new Map<string, number>();
+
+  /** `name` is the label, with a number if another open call has the same. */
+  constructor(
+    readonly name: string,
+    readonly label: number,
+    readonly choice: unknown,
+    readonly beganAt: number,
+  ) {
+    this.lastRanAt = beganAt;
+  }
+
+  get result(): OpenCall['result'] {
+    return this.open?.result;
+  }
+
+  get isRunning(): boolean {
+    return this.result === undefined && this.fault !== 'crash';
+  }
+
+  get isWaiting(): boolean {
+    return this.isRunning && this.held.length === 0;
+  }
+
+  get isTaken(): boolean {
+    const { result } = this;
+    return result !== undefined && 'answer' in result && result.answer !== false;
+  }
+
+  /** Counts an event of this call, and returns how often it has occurred. */
+  count(event: string): number {
+    this.counts.set(event, this.countOf(event) + 1);
+    return this.countOf(event);
+  }
+
+  countOf(event: string): number {
+    return this.counts.get(event) ?? 0;
+  }
+}
+
+export interface HeldPause {
+  readonly pause: Pause;
+  /** Identifies the pause within its call, as in `before update#1`. */
+  readonly place: string;
+  /** The start of the SQL statement, if any, which tells branches of the code apart. */
+  readonly statement: string;
+  /** The number of store calls that the call has made up to here. */
+  readonly ordinal: number;
+  /** The call and its result as text, made before the store or the code can change them. */
+  readonly details: { readonly text: string; result?: string };
+  /** Lets the code continue, or with an error makes its store call fail. */
+  readonly resume: (error?: Error) => void;
+}
+
+/** Marks the code of `observe` and `choices`, whose store calls are not scheduled. */
+const unscheduled = Symbol('unscheduled');
+const currentCall = new AsyncLocalStorage<ScheduledCall | typeof unscheduled>();
+
+/** Formatting arguments is slow, so the first store calls are only counted. */
+const uncomparedRepeats = 3;
+const statementLength = 60;
+const valueLengthMax = 400;
+
+export class CallControl implements Controller {
+  /** The calls that have begun since the instance was last idle. */
+  calls: ScheduledCall[] = [];
+  /** The call that the latest step advanced. */
+  current: ScheduledCall | undefined;
+  /** The call that has asked to advance time since the event loop last ran to its end. */
+  advancing: ScheduledCall | undefined;
+  private onProgress: (() => void) | undefined;
+  timeLimitMs = -Infinity;
+  private readonly storeCalls = new Map<StoreCall, Omit<HeldPause, 'pause' | 'resume'>>();
+
+  /**
+   * `wantsCallSites` also makes it record arguments. `onReturn` is called as each call returns,
+   * and `onUnpaused` for each store call that begins without a pause.
+   */
+  constructor(
+    readonly wantsCallSites: boolean,
+    private readonly onReturn: (call: ScheduledCall) => void,
+    private readonly onUnpaused: (call: ScheduledCall, held: HeldPause) => void,
+  ) {}
+
+  get isCallWaiting(): boolean {
+    return this.calls.some(({ isWaiting }) => isWaiting);
+  }
+
+  get hasOverlap(): boolean {
+    return this.calls.filter(({ isRunning }) => isRunning).length > 1;
+  }
+
+  get mayAdvance(): boolean {
+    return !this.calls.some(({ advancesTime, held }) => advancesTime && held.length > 0);
+  }
+
+  begin(call: ScheduledCall, start: (onEnded: () => void) => OpenCall): void {
+    this.current = call;
+    call.open = currentCall.run(call, start, () => {
+      const [storeCall] = call.held.flatMap(({ pause }) =>
+        'storeCall' in pause ? pause.storeCall : [],
+      );
+      call.unawaitedMethod = storeCall?.method;
+      this.onReturn(call);
+      this.reportProgress();
+    });
+  }
+
+  /** Runs a function of the binding whose store calls must not be held. */
+  runUnscheduled<T>(work: () => T): T {
+    return currentCall.run(unscheduled, work);
+  }
+
+  /**
+   * Work belongs to the call that started it. Once that call has ended, its timers and callbacks
+   * belong to the call that triggers them, such as a tick of the clock.
+   */
+  runningCall(): ScheduledCall | undefined {
+    const origin = currentCall.getStore();
+    if (origin === unscheduled) return undefined;
+    const isAlive =
+      origin !== undefined && (origin.closedAt === Infinity || origin.fault === 'crash');
+    return isAlive ? origin : (this.advancing ?? this.current);
+  }
+
+  onAdvance(): void {
+    const call = this.runningCall();
+    if (call !== undefined) [this.advancing, call.advancesTime] = [call, true];
+    for (const each of this.calls) each.sawAdvance ||= each.closedAt === Infinity;
+  }
+
+  hold(pause: Pause): Promise<void> {
+    const call = this.runningCall();
+    if (call === undefined) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const resume = (error?: Error): void => {
+        call.held.splice(call.held.indexOf(held), 1);
+        if (pause.kind === 'before' && error === undefined) call.runningStoreCalls += 1;
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      const held = { pause, resume, ...this.describe(call, pause) };
+      call.held.push(held);
+      call.hasPaused = true;
+      this.reportProgress();
+    });
+  }
+
+  noteUnpaused(storeCall: StoreCall, isLazy: boolean): void {
+    const call = this.runningCall();
+    if (call === undefined) return;
+    if (isLazy) return void (call.unpausedMethod = storeCall.method);
+    const pause = { kind: 'before', storeCall } as const;
+    call.runningStoreCalls += 1;
+    this.onUnpaused(call, { pause, resume: () => undefined, ...this.describe(call, pause) });
+  }
+
+  /** Resolves to true when a call returns or pauses, or to false after `ms` of real time. */
+  awaitProgress(ms: number, signal: AbortSignal | undefined): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (hasProgressed: boolean): void => {
+        realTimers.clearTimeout(timer);
+        signal?.removeEventListener('abort', giveUp);
+        this.onProgress = undefined;
+        resolve(hasProgressed);
+      };
+      const giveUp = (): void => end(false);
+      const timer = realTimers.setTimeout(giveUp, ms);
+      signal?.addEventListener('abort', giveUp);
+      this.onProgress = () => end(true);
+    });
+  }
+
+  private reportProgress(): void {
+    // Time passes for a sleeping call only until something happens.
+    this.timeLimitMs = -Infinity;
+    this.onProgress?.();
+  }
+
+  private describe(call: ScheduledCall, pause: Pause): Omit<HeldPause, 'pause' | 'resume'> {
+    if (!('storeCall' in pause)) {
+      const text = pause.kind === 'message' ? `message ${pause.route}` : 'pause';
+      return { place: `${text}#${call.count(text)}`, statement: '', ordinal: 0, details: { text } };
+    }
+    const { storeCall } = pause;
+    const { method, args, result } = storeCall;
+    const before = this.storeCalls.get(storeCall);
+    if (pause.kind === 'after' && before !== undefined) {
+      call.runningStoreCalls -= 1;
+      call.hasStoreError ||= 'error' in result!;
+      if (this.wantsCallSites) before.details.result = formatStoreResult(result!);
+      return { ...before, place: before.place.replace('before', 'after') };
+    }
+    const [first] = unpackQuery(args);
+    const isStatement = typeof first === 'string' && first.includes(' ');
+    const statement = isStatement ? first.slice(0, statementLength) : '';
+    call.repeats = call.count(`${method} ${statement}`);
+    call.equalRepeats =
+      call.repeats > uncomparedRepeats
+        ? call.count(`${method}(${inspect(args, { depth: 4 })})`)
+        : 0;
+    const description = {
+      place: `before ${method}#${call.count(method)}`,
+      statement,
+      ordinal: (call.storeCalls += 1),
+      details: {
+        text: `${method}(${this.wantsCallSites ? unpackQuery(args).map(formatValue).join(', ') : '…'})`,
+      },
+    };
+    this.storeCalls.set(storeCall, description);
+    return description;
+  }
+}
+
+/** `pg` accepts `query({ text, values })` as another way to write `query(text, values)`. */
+function unpackQuery(args: readonly unknown[]): readonly unknown[] {
+  const { text, values } = Object(args[0]) as Record<string, unknown>;
+  return typeof text === 'string' && Array.isArray(values)
+    ? [text, values, ...args.slice(1)]
+    : args;
+}
+
+function formatStoreResult(result: NonNullable<StoreCall['result']>): string {
+  if ('error' in result)
+    return `throws ${result.error instanceof Error ? result.error.message : formatValue(result.error)}`;
+  return formatValue(result.value);
+}
+
+function formatValue(value: unknown): string {
+  // The results of SQL drivers and the commands of the AWS SDK have much else besides their data.
+  const { rows, input, constructor } = Object(value) as Record<string, unknown>;
+  if (Array.isArray(rows)) return `rows ${formatValue(rows)}`;
+  if (typeof constructor === 'function' && constructor.name.endsWith('Command'))
+    return `${constructor.name} ${formatValue(input)}`;
+  if (typeof value === 'function') return '[function]';
+  const compact = typeof value === 'string' ? value.trim().replaceAll(/\s+/g, ' ') : value;
+  const text = inspect(compact, { depth: 4, breakLength: Infinity, compact: true });
+  return text.length <= valueLengthMax ? text : `${text.slice(0, valueLengthMax - 1)}…`;
+}

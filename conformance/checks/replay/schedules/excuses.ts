@@ -1,0 +1,42 @@
+/** Counts the results that a search of schedules accepted only by a concession (see `Episode`). */
+import { shorten } from '../../../base/text/shorten.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { ScheduledCall } from './callControl.ts';
+
+/** Messages may contain IDs, so the others of an action are counted with its last one. */
+const messagesPerActionMax = 3;
+const messageLengthMax = 200;
+
+export class Excuses {
+  readonly #gaps: Gap[] = [];
+
+  get gaps(): readonly Gap[] {
+    return this.#gaps;
+  }
+
+  add(action: string, call: ScheduledCall): void {
+    const added = gapOf(action, call);
+    const similar = this.#gaps.filter(({ id, name }) => id === added.id && name === action);
+    const known =
+      similar.find(({ text }) => text === added.text) ?? similar[messagesPerActionMax - 1];
+    if (known === undefined) this.#gaps.push(added);
+    else this.#gaps[this.#gaps.indexOf(known)] = { ...known, count: known.count + 1 };
+  }
+}
+
+function gapOf(name: string, { result, fault }: ScheduledCall): Gap {
+  if ('error' in result!) {
+    const message = shorten((result.error as Error).message.split('\n')[0]!, messageLengthMax);
+    return gap('excused-error', `${name} threw because of another call: ${message}`, { name });
+  }
+  const isRefusal = result!.answer === false;
+  if (fault !== undefined) {
+    const problem = isRefusal ? 'returned false although it took effect' : 'had no effect';
+    return gap('excused-result', `${name} swallowed a failure of its store, and ${problem}`, {
+      name,
+    });
+  }
+  return isRefusal
+    ? gap('excused-refusal', `${name} was refused because of another call`, { name })
+    : gap('excused-result', `${name} reported success, but another call had disabled it`, { name });
+}

@@ -1,0 +1,286 @@
+/**
+ * Decides which calls may overlap.
+ *
+ * Most bindings are written for one call at a time: they test whether a call is legal and then make
+ * it. Such a guard can race although the code is correct, and so can two calls that one caller would
+ * never make at once. The binding can declare its callers. Otherwise the policy infers them, from
+ * the spec and from how each action behaves when it runs alone.
+ */
+import { BindingError } from '../../../project/binding/binding.ts';
+import type { OverlapOptions } from '../../../project/binding/runningBinding.ts';
+import { ModelValue, type TlaValue } from '../../../tla/value/value.ts';
+import type { RunningDriver } from '../running/runningDriver.ts';
+
+/** Words that mark an action as passing time. Two overlapping sleeps last only as long as one. */
+const timeWord = /^(tick|wait|sleep|time|elaps|expir|advanc|clock|delay)/;
+/** Actions with these words in their names replace the instance that the other call is using. */
+const lifecycleWord = /^(crash|kill|stop|shut|close|re(start|boot|open|load|set|cover|connect))/;
+/** Names of parameters and constants whose values make one call at a time. */
+const callerWord =
+  /^(self|worker|client|caller|proc|thread|node|consumer|producer|server|replica|actor|peer)/;
+
+const hasWord = (name: string, pattern: RegExp): boolean =>
+  name.split(/_|(?=[A-Z][a-z])/).some((word) => pattern.test(word.toLowerCase()));
+
+/** How an action has behaved in calls that ran alone. */
+export interface Traits {
+  /** It has awaited something. */
+  awaits: boolean;
+  /** It has refused after awaiting something, so the code, not a guard in the binding, decided. */
+  checksItself: boolean;
+  usesStore: boolean;
+  /** It has paused at least once. */
+  pauses: boolean;
+  /** It has awaited something other than a pause or a virtual timer. */
+  awaitsUnpaused: boolean;
+  awaitsRealIo: boolean;
+  /** A method of a store or a handle that it calls, and whose result is not paused. */
+  unpausedMethod?: string | undefined;
+  /** A store method that it has called without waiting for the result. */
+  unawaitedMethod?: string | undefined;
+  /** The longest virtual time for which it has slept. */
+  sleepsMs: number;
+}
+
+const scannedStatesMax = 2_000;
+const faultsLimit = 3;
+
+export class SchedulePolicy<S> {
+  /** Every result comes from the code itself, and must match the model. */
+  readonly strict: boolean;
+  readonly faultsMax: number;
+  /** The binding has asked for faults, so its own bookkeeping is assumed to survive them. */
+  readonly expectsFaults: boolean;
+  readonly firesTimers: boolean;
+  /** One label for each distinct call. Actions that share a function are outcomes of one call. */
+  readonly labels: readonly number[];
+  /** The actions that are excluded only because of their names. */
+  readonly excludedByName: readonly string[];
+  /** Pairs of actions that were kept apart because their first argument may be their caller. */
+  readonly keptApart = new Set<string>();
+  /** Pairs of actions that were kept from having the same choice at once. */
+  readonly keptApartByChoice = new Set<string>();
+  /** The variables that a call changes outside its store calls. A fault may leave them behind. */
+  readonly memoryColumns = new Set<number>();
+  /** Whether two calls were ever paused at once, and whether one had to wait for a paused one. */
+  hasInterleaved = false;
+  hasQueued = false;
+  /** The shortest virtual time by which an action has advanced the clock. */
+  tickMs = Infinity;
+  /** Calls wait for something that the runtime does not control, such as a socket or a thread. */
+  usesRealIo: boolean;
+  readonly traitsByAction = new Map<string, Traits>();
+  private readonly outcomesByLabel = new Map<number, number[]>();
+  readonly excluded: ReadonlySet<string>;
+  readonly callerParameters: readonly string[] | undefined;
+  /** The actions that have an edge to another state. */
+  private writingActions: ReadonlySet<string> | undefined;
+  private identities: ReadonlySet<number> | undefined;
+
+  constructor(private readonly driver: RunningDriver<S>) {
+    const { overlap, deterministic = false, ignored = [] } = driver.binding;
+    const options = typeof overlap === 'object' ? overlap : {};
+    const { strict = false, except, caller, faults, timers = false } = options;
+    const actions = Object.keys(driver.options.parameterNames);
+    this.callerParameters = caller === undefined ? undefined : [caller].flat();
+    this.checkOptions(options);
+    const isExcludedByName = (action: string): boolean =>
+      hasWord(action, lifecycleWord) || (deterministic === false && hasWord(action, timeWord));
+    this.strict = strict;
+    this.faultsMax = faults ?? 1;
+    this.expectsFaults = faults !== undefined;
+    this.firesTimers = timers;
+    this.usesRealIo =
+      typeof deterministic === 'object' ? deterministic.autoAdvance === false : !deterministic;
+    this.excludedByName =
+      except === undefined
+        ? actions.filter((action) => isExcludedByName(action) && !ignored.includes(action))
+        : [];
+    this.excluded = new Set(except ?? this.excludedByName);
+    this.labels = this.groupOutcomes();
+  }
+
+  actionOf(label: number): string {
+    return this.driver.graph.labels[label]!.action;
+  }
+
+  traitsOf(label: number): Traits {
+    const action = this.actionOf(label);
+    if (!this.traitsByAction.has(action)) {
+      this.traitsByAction.set(action, {
+        awaits: false,
+        checksItself: false,
+        usesStore: false,
+        pauses: false,
+        awaitsUnpaused: false,
+        awaitsRealIo: false,
+        sleepsMs: 0,
+      });
+    }
+    return this.traitsByAction.get(action)!;
+  }
+
+  get usesStore(): boolean {
+    return [...this.traitsByAction.values()].some(({ usesStore }) => usesStore);
+  }
+
+  /** The labels that a call of `label` may perform. */
+  outcomesOf(label: number): readonly number[] {
+    return this.outcomesByLabel.get(label)!;
+  }
+
+  /** Whether no outcome of a call ever changes the model's state, so that it only answers. */
+  isReadOnly(label: number): boolean {
+    const writing = (this.writingActions ??= this.findWritingActions());
+    return this.outcomesOf(label).every((each) => !writing.has(this.actionOf(each)));
+  }
+
+  private findWritingActions(): Set<string> {
+    const { nodeCount, edgeOffset, edgeTarget, edgeLabel } = this.driver.graph;
+    const actions = new Set<string>();
+    for (let node = 0; node < nodeCount; node += 1) {
+      for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1)
+        if (edgeTarget[edge] !== node) actions.add(this.actionOf(edgeLabel[edge]!));
+    }
+    return actions;
+  }
+
+  mayOverlap(label: number): boolean {
+    return !this.excluded.has(this.actionOf(label));
+  }
+
+  /** Whether these calls may be open at once. `isContested`: the model may disable one of them. */
+  allows(labels: readonly number[], isContested: () => boolean): boolean {
+    const { driver, strict } = this;
+    if (!labels.every((label) => this.mayOverlap(label))) return false;
+    if (!strict && labels.filter((label) => this.passesTime(label)).length > 1) return false;
+    // Without `offers`, the code must never get a call that the model may disable.
+    if (!driver.offers && isContested()) return false;
+    const pairs = labels.flatMap((a, i) => labels.slice(i + 1).map((b) => [a, b] as const));
+    if (this.callerParameters !== undefined)
+      return !pairs.some(([a, b]) => this.shareDeclaredCaller(a, b));
+    const suspect = strict ? undefined : pairs.find(([a, b]) => this.mayShareCaller(a, b));
+    if (suspect === undefined || !isContested()) return true;
+    this.keptApart.add(pairName(this.actionOf(suspect[0]), this.actionOf(suspect[1])));
+    return false;
+  }
+
+  /**
+   * Whether two open calls may have the same choice. A binding may assume that a choice is used
+   * once, as when it removes a message after handling it, unless it has declared its callers.
+   */
+  sharesChoice(a: number, b: number): boolean {
+    if (this.callerParameters !== undefined || (this.strict && a !== b)) return true;
+    this.keptApartByChoice.add(pairName(this.actionOf(a), this.actionOf(b)));
+    return false;
+  }
+
+  passesTime(label: number): boolean {
+    return hasWord(this.actionOf(label), timeWord);
+  }
+
+  private shareDeclaredCaller(a: number, b: number): boolean {
+    const { graph, options } = this.driver;
+    const callerOf = (label: number): number | undefined => {
+      const { action, args } = graph.labels[label]!;
+      const at = options.parameterNames[action]!.findIndex((name) =>
+        this.callerParameters!.includes(name),
+      );
+      return at < 0 ? undefined : graph.values.intern(args[at]!);
+    };
+    return callerOf(a) !== undefined && callerOf(a) === callerOf(b);
+  }
+
+  /** Whether two calls may come from one caller, or pass one guard of the binding together. */
+  private mayShareCaller(a: number, b: number): boolean {
+    const { driver } = this;
+    const [first, other] = [a, b].map((label) => this.firstArgumentOf(label));
+    if (first !== other || [a, b].some((label) => driver.call(label).choices)) return false;
+    const traits = [this.traitsOf(a), this.traitsOf(b)];
+    const isOtherAction = this.actionOf(a) !== this.actionOf(b);
+    if (first === undefined && isOtherAction && traits.some((each) => each.usesStore)) return false;
+    if (first !== undefined && [a, b].some((label) => this.isIdentity(label, first))) return true;
+    const mayHaveGuard = traits.some(({ awaits, checksItself }) => awaits && !checksItself);
+    return mayHaveGuard || !traits.some(({ checksItself }) => checksItself);
+  }
+
+  private firstArgumentOf(label: number): number | undefined {
+    const { labels, values } = this.driver.graph;
+    const [first] = labels[label]!.args;
+    return first === undefined ? undefined : values.intern(first);
+  }
+
+  /** Whether the first argument of a label, `value`, seems to be a caller rather than a resource. */
+  private isIdentity(label: number, value: number): boolean {
+    const [name = ''] = this.driver.options.parameterNames[this.actionOf(label)] ?? [];
+    return hasWord(name, callerWord) || (this.identities ??= this.findIdentities()).has(value);
+  }
+
+  /**
+   * The members of constants such as `Workers`, and the values that the state stores, as it does an
+   * owner. A resource occurs only as a key or as a member of a set.
+   */
+  private findIdentities(): Set<number> {
+    const { graph, options, width } = this.driver;
+    const identities = new Set<number>();
+    const visit = (value: TlaValue, isStored: boolean): void => {
+      if (typeof value !== 'object' || value instanceof ModelValue) {
+        if (isStored) identities.add(graph.values.intern(value));
+      } else if (value instanceof Set) {
+        for (const member of value as ReadonlySet<TlaValue>) visit(member, false);
+      } else {
+        const parts = value instanceof Map ? value.values() : Object.values(value);
+        for (const part of parts as Iterable<TlaValue>) visit(part, true);
+      }
+    };
+    const scanned = graph.states.subarray(0, Math.min(graph.nodeCount, scannedStatesMax) * width);
+    for (const id of new Set(scanned)) visit(graph.values.value(id), true);
+    for (const [name, value] of Object.entries(options.constants)) {
+      if (value instanceof Set && hasWord(name, callerWord))
+        for (const member of value as ReadonlySet<TlaValue>) visit(member, true);
+    }
+    return identities;
+  }
+
+  private groupOutcomes(): number[] {
+    const { driver } = this;
+    const { labels, values } = driver.graph;
+    const groups = new Map<unknown, Map<number, number[]>>();
+    for (const [label, { args }] of labels.entries()) {
+      const { action } = driver.call(label);
+      if (action === undefined) continue;
+      const byArguments = groups.get(action) ?? new Map<number, number[]>();
+      const outcomes = byArguments.get(values.intern(args)) ?? [];
+      groups.set(action, byArguments.set(values.intern(args), outcomes));
+      outcomes.push(label);
+      this.outcomesByLabel.set(label, outcomes);
+    }
+    return [...this.outcomesByLabel].flatMap(([label, [first]]) => (label === first ? label : []));
+  }
+
+  private checkOptions({ except = [], faults = 0 }: OverlapOptions): void {
+    const { binding, options } = this.driver;
+    const check = (field: string, used: readonly string[], noun: string, all: string[]): void => {
+      const unknown = used.find((name) => !all.includes(name));
+      if (unknown === undefined) return;
+      throw new BindingError(
+        'unknown-action',
+        `overlap.${field} of binding ${binding.name} names ${unknown}, which is not ${noun} of the spec`,
+        `use one of ${[...new Set(all)].join(', ')}`,
+      );
+    };
+    const { parameterNames } = options;
+    check('except', except, 'an action', Object.keys(parameterNames));
+    const parameters = Object.values(parameterNames).flat();
+    check('caller', this.callerParameters ?? [], 'a parameter of an action', parameters);
+    if (Number.isInteger(faults) && faults >= 0 && faults <= faultsLimit) return;
+    throw new BindingError(
+      'parameters',
+      `overlap.faults of binding ${binding.name} is ${String(faults)}`,
+      `give the number of faults per schedule, from 0 to ${faultsLimit}`,
+    );
+  }
+}
+
+/** Names an unordered pair of actions. */
+export const pairName = (a: string, b: string): string => [a, b].sort().join(' || ');

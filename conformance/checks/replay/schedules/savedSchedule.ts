@@ -1,0 +1,53 @@
+/** The file format of a saved schedule. */
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { z } from 'zod';
+import { requireFile } from '../../../project/config/specFiles.ts';
+import { savedScheduleSchema, type SavedSchedule } from '../../../report/schemas/schedule.ts';
+import { decodeText } from '../../../base/io/textEncoding.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+
+export const scheduleExtension = '.schedule.json';
+
+const schema = 'bisim.schedule.1';
+const fileSchema = savedScheduleSchema.extend({ schema: z.literal(schema) });
+const bytesMax = 16 << 20;
+const hint = 'Pass a file that bisim replay --save or bisim fuzz --save wrote.';
+
+export function serializeSchedule(
+  binding: string,
+  {
+    kind,
+    summary,
+    schedule,
+  }: { readonly kind: string; readonly summary: string; readonly schedule?: SavedSchedule },
+): string {
+  const { seed, decisions } = schedule!;
+  const file = { schema, binding, description: `${kind}: ${summary}`, seed, decisions };
+  return `${JSON.stringify(file, undefined, 2)}\n`;
+}
+
+function reject(name: string, problem: string): never {
+  throw new UsageError('schedule', `${name} is not a saved schedule: ${problem}`, hint);
+}
+
+export function readSchedule(file: string, from: string): SavedSchedule {
+  const path = requireFile(resolve(from, file), 'schedule', hint);
+  const { size } = statSync(path);
+  if (size === 0) reject(file, 'it is empty');
+  if (size > bytesMax) reject(file, `it is larger than ${bytesMax >> 20} MiB`);
+  let json: unknown;
+  try {
+    json = JSON.parse(decodeText(readFileSync(path)));
+  } catch (error) {
+    reject(file, (error as Error).message);
+  }
+  return parseSchedule(json, file);
+}
+
+export function parseSchedule(json: unknown, name: string): SavedSchedule {
+  const { data, error } = fileSchema.safeParse(json);
+  if (data !== undefined) return { seed: data.seed, decisions: data.decisions };
+  const { path, message } = error.issues[0]!;
+  return reject(name, `${path.join('.') || 'the file'}: ${message}`);
+}

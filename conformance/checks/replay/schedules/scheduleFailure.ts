@@ -1,0 +1,263 @@
+/** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { SavedSchedule, ScheduleReport } from '../../../report/schemas/schedule.ts';
+import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '../compare.ts';
+import { callText } from '../coverage.ts';
+import type { Failure, FailureReport, OverlapReport } from '../failure.ts';
+import { withText } from '../failureText.ts';
+import type { ScheduledCall } from './callControl.ts';
+import type { RunEvent } from './callRunner.ts';
+import type { Episode } from './episode.ts';
+import { pathOf } from './linearize.ts';
+import type { Mismatch, ScheduledRun, SearchContext } from './scheduledRun.ts';
+
+const ordersMax = 6;
+
+export function scheduleFailure<S>(
+  context: SearchContext<S>,
+  run: ScheduledRun<S>,
+  mismatch: Mismatch,
+  saved: SavedSchedule,
+): Failure {
+  return new FailureDescriber(context, run).describe(mismatch, saved);
+}
+
+class FailureDescriber<S> {
+  private readonly episode: Episode<S>;
+
+  constructor(
+    private readonly context: SearchContext<S>,
+    private readonly run: ScheduledRun<S>,
+  ) {
+    // An uncaught error may arrive after the last episode has passed.
+    this.episode = run.episodes.findLast(({ calls }) => calls.length > 0) ?? run.episode;
+  }
+
+  describe(mismatch: Mismatch, saved: SavedSchedule): Failure {
+    const { episode, run } = this;
+    const { locator } = this.context.driver;
+    const [start] = episode.starts;
+    const path = pathOf(start!);
+    const { failing, enabled, ...place } = locator.describeNode(start!.node, path);
+    const location = { ...place, step: path.length + 1 };
+    const disturbed = run.episodes.filter(
+      ({ calls, isPlain, hasPreemption }) => calls.length > 0 && (!isPlain || hasPreemption),
+    );
+    const cause = disturbed.findLast((each) => each.calls.length > 1) ?? disturbed.at(-1);
+    const isPlain = episode.calls.length <= 1 && episode.calls[0]?.fault === undefined;
+    const report = isPlain
+      ? this.plainReport(mismatch, {
+          ...location,
+          ...(enabled && { enabled }),
+          ...(failing && disturbed.length === 0 && { failing }),
+        })
+      : { ...this.episodeReport(mismatch), ...locator.label(episode.calls[0]!.label), ...location };
+    const prefix = isPlain && cause && cause !== episode ? `after ${this.eventOf(cause)}, ` : '';
+    const first = disturbed[0] ?? episode;
+    const overlap = isPlain ? cause : episode;
+    return withText({
+      ...report,
+      summary: prefix + report.summary,
+      ...(overlap && { overlap: this.overlapReport(overlap, !isPlain) }),
+      schedule: { ...saved, ...this.lanesFrom(first) },
+    });
+  }
+
+  /** A single undisturbed call fails in the same words as in a tour. */
+  private plainReport(mismatch: Mismatch, location: Partial<FailureReport>): FailureReport {
+    const { driver } = this.context;
+    const [call] = this.episode.calls;
+    const nodes = this.episode.starts.map(({ node }) => node);
+    const request = call && { label: driver.graph.labels[call.label], choice: call.choice };
+    const rejection =
+      'rejection' in mismatch
+        ? { ...mismatch.rejection, ...request }
+        : this.plainRejection(call!, mismatch.row!);
+    return reportOf(driver.locator, { location, nodes, row: this.run.rowBefore }, rejection);
+  }
+
+  private plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): Rejection {
+    const { driver } = this.context;
+    const { graph } = driver;
+    const { answer } = result as { answer: boolean | string };
+    const bound = driver.call(label);
+    const performed =
+      typeof answer === 'string' ? driver.outcome(bound, answer).label : bound.label;
+    const nodes = this.episode.starts.map(({ node }) => node);
+    const isStateUnchanged = driver.reader.equal(row, this.run.rowBefore, 0);
+    if (answer === false && isStateUnchanged) {
+      const labels = this.context.policy.outcomesOf(label);
+      const [edge] = labels.flatMap((each) => edgesOf(driver, nodes.slice(0, 1), each));
+      return { ...missingEdge(graph, edge!), refused: [callText(graph, performed)] };
+    }
+    const isEnabled = edgesOf(driver, nodes, graph.labels.indexOf(performed)).length > 0;
+    const forbidden = forbiddenStep(graph, performed, { choice, row, isEnabled, isStateUnchanged });
+    const summary = `the code refused ${callText(graph, performed)} here, but its state changed`;
+    return answer === false ? { ...forbidden, kind: 'mutated', summary } : forbidden;
+  }
+
+  private episodeReport(mismatch: Mismatch): FailureReport {
+    const { episode } = this;
+    const event = this.eventOf(episode);
+    if ('rejection' in mismatch) {
+      const { kind, summary, error } = mismatch.rejection;
+      return {
+        kind,
+        summary: `when ${event}, ${summary}`,
+        differences: [],
+        ...(error && { error }),
+      };
+    }
+    const { locator } = this.context.driver;
+    const { row } = mismatch;
+    const { ends } = episode.linearize();
+    const candidates = ends.length > 0 ? ends : episode.linearizeFreely().ends;
+    const nearest =
+      row &&
+      locator.nearest(
+        row,
+        candidates.map(({ node }) => locator.row(node)),
+      );
+    const isAlone = episode.calls.length === 1;
+    const { isTaken, open } = episode.calls[0]!;
+    const aloneProblem =
+      isTaken && open!.isVoid !== true
+        ? 'it reported a step that the model does not have'
+        : 'it took effect only in part';
+    const orderProblem = ends.length > 0 ? 'reaches this state' : 'gives these results';
+    const problem = isAlone ? aloneProblem : `no order of them in the model ${orderProblem}`;
+    return {
+      kind: 'forbidden',
+      summary: `${event}, and ${problem}`,
+      ...(row && { after: locator.formatView(row) }),
+      differences: row && nearest ? locator.differences(row, nearest) : [],
+      comparedWith: isAlone ? 'the closest legal state' : 'the closest order',
+    };
+  }
+
+  /** What disturbed an episode, as in `A and B overlapped`. */
+  private eventOf({ calls, hasPreemption }: Episode<S>): string {
+    const names = calls.map(({ label }) => this.context.lister.textOf(label));
+    if (calls.length > 1) return `${new Intl.ListFormat('en-GB').format(names)} overlapped`;
+    const [name = 'a call'] = names;
+    const { fault } = calls[0]!;
+    if (fault === 'crash') return `${name} crashed`;
+    if (fault === 'timeout') return `a timer of ${name} fired during its store call`;
+    if (fault === 'failure') return `a store call of ${name} failed`;
+    return hasPreemption ? `the events of ${name} were reordered` : `${name} followed a fault`;
+  }
+
+  private overlapReport(episode: Episode<S>, hasFailed: boolean): OverlapReport {
+    const { driver, lister } = this.context;
+    const { calls } = episode;
+    const gap = this.run.events.find(({ type, call }) => type === 'delay' && calls.includes(call));
+    return {
+      step: pathOf(episode.starts[0]!).length + 1,
+      calls: calls.map((call) => {
+        const after = calls.flatMap(({ closedAt }, i) => (closedAt < call.beganAt ? [i + 1] : []));
+        return {
+          label: lister.textOf(call.label),
+          ...(call.choice !== undefined && { choice: driver.locator.choice(call.choice) }),
+          result: resultText(call),
+          ...(after.length > 0 && { after }),
+        };
+      }),
+      ...(gap && { gap: gap.text! }),
+      ...(hasFailed && { orders: this.modelOrders(episode) }),
+    };
+  }
+
+  /** Some orders that the model allows. In each, a call is refused exactly where it is disabled. */
+  private modelOrders({ calls, starts }: Episode<S>): string[] {
+    const { driver, policy } = this.context;
+    const orders = new Set<string>();
+    const extend = (node: number, left: readonly ScheduledCall[], texts: string[]): void => {
+      if (left.length === 0) orders.add(texts.join(', then '));
+      for (const call of left) {
+        if (orders.size >= ordersMax || left.some(({ closedAt }) => closedAt < call.beganAt))
+          continue;
+        const rest = left.filter((each) => each !== call);
+        const labels = policy.outcomesOf(call.label);
+        const [edge] = labels.flatMap((label) => edgesOf(driver, [node], label));
+        const name = this.laneLabel(call);
+        if (edge === undefined) extend(node, rest, [...texts, `${name} refused`]);
+        else extend(driver.graph.edgeTarget[edge]!, rest, [...texts, name]);
+      }
+    };
+    if (calls.length > 1) extend(starts[0]!.node, calls, []);
+    return [...orders];
+  }
+
+  private laneLabel({ label, choice }: ScheduledCall): string {
+    const { driver, lister } = this.context;
+    return (
+      lister.textOf(label) + (choice === undefined ? '' : ` with ${driver.locator.choice(choice)}`)
+    );
+  }
+
+  /** The lanes of `first` and all later episodes. Their steps are numbered after the path to it. */
+  private lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events'> {
+    const { episodes, events: all } = this.run;
+    const calls = episodes.slice(episodes.indexOf(first)).flatMap((episode) => episode.calls);
+    const events: ScheduleReport['events'] = [];
+    let step = pathOf(first.starts[0]!).length;
+    let running: ScheduledCall | undefined;
+    for (const event of all.filter(({ call }) => calls.includes(call))) {
+      const { call, type, held } = event;
+      // A reply is shown only if the call waited for it while another ran.
+      const isPromptReply = type === 'resume' && held!.pause.kind === 'after' && call === running;
+      if (type !== 'return' && call !== running) [step, running] = [step + 1, call];
+      if (isPromptReply) continue;
+      const crashed = type === 'crash' ? calls.filter(({ fault }) => fault === 'crash') : [call];
+      for (const each of crashed)
+        events.push({ step, lane: calls.indexOf(each), ...describeEvent(event) });
+    }
+    const lanes = calls.map((call) => ({ label: this.laneLabel(call), result: resultText(call) }));
+    return { lanes, events };
+  }
+}
+
+type EventDetails = Omit<ScheduleReport['events'][number], 'step' | 'lane'>;
+
+function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
+  if (type === 'begin') return { kind: type, text: 'begins' };
+  if (type === 'return') return { kind: type, text: resultText(call, true) };
+  if (type === 'crash') return { kind: type, text: 'crashes' };
+  if (type === 'delay') return { kind: type, text: `runs for ${text}` };
+  if (type === 'sleep') return { kind: 'time', text: `sleeps for ${text}` };
+  if (held === undefined) return { kind: 'time', text: `stalls for ${text}, and a timer fires` };
+  const { pause, details } = held;
+  if (!('storeCall' in pause))
+    return {
+      kind: pause.kind,
+      text: pause.kind === 'pause' ? 'resumes' : `${details.text} arrives`,
+    };
+  const { method, site } = pause.storeCall;
+  const source = sourceOf(site.stack);
+  if (pause.kind === 'after') {
+    return type === 'fail'
+      ? { kind: 'fault', text: `the reply to ${method} is lost, and it throws`, ...source }
+      : { kind: 'store', text: `receives the reply to ${method}` };
+  }
+  if (type === 'fail')
+    return { kind: 'fault', text: details.text, result: 'throws, without effect', ...source };
+  return { kind: 'store', ...details, ...source };
+}
+
+function resultText({ result, fault }: ScheduledCall, withMessage = false): string {
+  if (result === undefined) return fault === 'crash' ? 'crashed' : 'blocked';
+  if ('error' in result)
+    return withMessage ? `threw: ${(result.error as Error).message.split('\n')[0]!}` : 'threw';
+  if (typeof result.answer === 'string') return `taken as ${result.answer}`;
+  return result.answer ? 'taken' : 'refused';
+}
+
+function sourceOf(stack = ''): { source?: string } {
+  // Node's own frames, such as that of `callbackify`, only forward the call.
+  const [, location, line] =
+    /^\s+at (?!(?:.*\()?node:)(?:.*\()?(.+):(\d+):\d+\)?$/m.exec(stack) ?? [];
+  if (location === undefined) return {};
+  const file = location.startsWith('file:') ? fileURLToPath(location) : location;
+  return { source: `${relative(process.cwd(), file)}:${line!}` };
+}

@@ -1,0 +1,138 @@
+/** Lists what a search of schedules left out or excused. */
+import type { ScheduleCoverage } from '../../../report/schemas/schedule.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { AnyRunningBinding } from '../../../project/binding/loadBinding.ts';
+import { pairName, type SchedulePolicy } from './policy.ts';
+import type { ScheduleRunner } from './scheduleRunner.ts';
+
+const uncheckedReasons: Readonly<Record<string, string>> = {
+  blocked:
+    'a call or `observe` never returned, as when it waits for a lock, or for the result of a store call that failed',
+  time: 'a call slept for longer than the model allows for',
+  bound: 'the calls passed through a state on the bound of the model',
+};
+
+/** The gap of a binding that has turned the search off. */
+export function overlapOffGap({ name }: Pick<AnyRunningBinding, 'name'>): Gap {
+  return gap('calls-not-overlapped', `the calls of ${name} were not overlapped`, {
+    accepted: 'the binding has `overlap: false`',
+  });
+}
+
+export const socketGap: Gap = gap(
+  'calls-not-overlapped',
+  'calls were not overlapped, because failures over real sockets may not repeat',
+  { next: 'Set `overlap` in the binding to true or false.' },
+);
+
+export function excludedActionGaps<S>(policy: SchedulePolicy<S>): Gap[] {
+  const omitted = `not overlapped${policy.usesStore ? ' or given faults' : ''}`;
+  return [...policy.excluded].map((name) =>
+    policy.excludedByName.includes(name)
+      ? gap(
+          'calls-not-overlapped',
+          `${name}: ${omitted}, because the name suggests a restart or a wait`,
+          { name, next: 'Set `overlap.except` in the binding to choose.' },
+        )
+      : gap('calls-not-overlapped', `${name}: ${omitted}`, {
+          name,
+          accepted: 'listed in `overlap.except`',
+        }),
+  );
+}
+
+/** The gaps of the runs so far, whether they searched or repeated a saved schedule. */
+export function runGaps<S>({ context, unchecked }: ScheduleRunner<S>): Gap[] {
+  const { driver, policy, excuses } = context;
+  return [
+    ...excuses.gaps,
+    ...[...unchecked].map(([reason, count]) => {
+      const text = `the final state of a schedule was not checked: ${uncheckedReasons[reason]!}`;
+      return gap('unchecked-final-state', text, { count });
+    }),
+    ...[...policy.memoryColumns].map((column) => {
+      const name = driver.graph.variables[column]!;
+      const text = `not compared after a fault, because the code changes it outside its store calls: ${name}`;
+      return gap('variable-unchecked-after-fault', text, { name });
+    }),
+  ];
+}
+
+/** The places at which a race could hide, because the search could not switch to another call. */
+export function uncontrolledGaps<S>({ context, driver }: ScheduleRunner<S>): Gap[] {
+  const { policy } = context;
+  const cause = driver.binding.deterministic
+    ? 'something that is not wrapped in `runtime.interleave`'
+    : 'in real time, because the binding is not `deterministic`';
+  return [...policy.traitsByAction].flatMap(([name, traits]) => {
+    const { awaitsUnpaused, pauses, awaitsRealIo, unpausedMethod } = traits;
+    if (policy.excluded.has(name)) return [];
+    if (unpausedMethod !== undefined) {
+      const text = `${name} calls ${unpausedMethod}, which is neither paused nor made to fail`;
+      const next =
+        'List the method in `methods`. If it returns a lazy query, run that inside an async method of the store.';
+      return gap('uncontrolled-await', text, { name, next });
+    }
+    const isUncontrolled = awaitsRealIo || (awaitsUnpaused && !pauses);
+    return isUncontrolled ? gap('uncontrolled-await', `${name} awaits ${cause}`, { name }) : [];
+  });
+}
+
+/** The gaps of a search that ran to the end of its budget. */
+export function searchGaps<S>(runner: ScheduleRunner<S>, coverage: ScheduleCoverage): Gap[] {
+  const { policy } = runner.context;
+  const gaps = [...uncontrolledGaps(runner), ...pairGaps(policy, coverage), ...serialGaps(runner)];
+  for (const [name, { unawaitedMethod }] of policy.traitsByAction) {
+    if (unawaitedMethod === undefined) continue;
+    const text = `${name} returns before its store call ${unawaitedMethod} has finished`;
+    gaps.push(gap('unawaited-store-call', text, { name }));
+  }
+  if (policy.usesStore && !runner.hasInjectedFault) {
+    const accepted = policy.faultsMax === 0 && { accepted: 'the binding has `overlap.faults: 0`' };
+    gaps.push(gap('faults-not-injected', 'no store call was made to fail', { ...accepted }));
+  }
+  return gaps;
+}
+
+/** The calls that only ever ran one after another, because of a declared caller or of a queue. */
+function serialGaps<S>({ context: { policy } }: ScheduleRunner<S>): Gap[] {
+  const mayRace = [...policy.traitsByAction.values()].some(({ awaits }) => awaits);
+  const gaps = (mayRace ? (policy.callerParameters ?? []) : []).map((name) =>
+    gap('calls-not-overlapped', `calls with the same ${name} were never overlapped`, {
+      name,
+      accepted: '`overlap.caller` says that calls with the same value never overlap',
+    }),
+  );
+  if (policy.hasInterleaved || !policy.hasQueued) return gaps;
+  const text = 'each call waited for the one before it, so their store calls never interleaved';
+  const next =
+    'Remove any queue from the binding. If the code has a lock in memory, give each caller its own instance.';
+  return [...gaps, gap('calls-not-overlapped', text, { next })];
+}
+
+/** Calls that await nothing cannot race, and two waits at once are only one wait. */
+function pairGaps<S>(policy: SchedulePolicy<S>, coverage: ScheduleCoverage): Gap[] {
+  const { neverOverlapped, keptApart, keptApartByChoice = [] } = coverage;
+  const labelByAction = new Map(policy.labels.map((label) => [policy.actionOf(label), label]));
+  const labels = [...labelByAction.values()].filter((label) => policy.mayOverlap(label));
+  const next = 'Set `overlap.caller` in the binding, to `[]` if no parameter names a caller.';
+  return labels.flatMap((a, i) =>
+    labels.slice(i).flatMap((b) => {
+      const pair = [a, b];
+      const mayRace = pair.some((each) => policy.traitsOf(each).awaits && !policy.passesTime(each));
+      const name = pairName(policy.actionOf(a), policy.actionOf(b));
+      if (!mayRace) return [];
+      if (keptApart.includes(name)) {
+        const text = `${name}: never overlapped in conflict with the same first argument, which may be their caller`;
+        return gap('pair-not-overlapped', text, { name, next });
+      }
+      if (keptApartByChoice.includes(name)) {
+        const text = `${name}: never overlapped with the same choice`;
+        return gap('pair-not-overlapped', text, { name, next });
+      }
+      return neverOverlapped.includes(name)
+        ? gap('pair-not-overlapped', `${name}: never overlapped`, { name })
+        : [];
+    }),
+  );
+}

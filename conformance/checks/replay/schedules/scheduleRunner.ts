@@ -1,0 +1,244 @@
+/** Runs schedules on new instances of the code, one at a time, and shrinks those that fail. */
+import { createHook, type AsyncHook } from 'node:async_hooks';
+import { pathTree } from '../../../tla/graph/tour.ts';
+import type { SavedSchedule } from '../../../report/schemas/schedule.ts';
+import { noCost, RecordingScheduler, ReplayScheduler } from '../../../base/runtime/scheduler.ts';
+import type { Choice, Decision, Scheduler } from '../../../base/runtime/scheduler.ts';
+import { SystematicSearch } from './systematic.ts';
+import type { Failure } from '../failure.ts';
+import { runAsOrigin, setUncaughtErrorDescriber } from '../running/origins.ts';
+import type { RunningDriver } from '../running/runningDriver.ts';
+import type { Session } from '../running/session.ts';
+import { Shrinker, withNotReproducedHint } from '../shrink.ts';
+import { Excuses } from './excuses.ts';
+import { SchedulePolicy } from './policy.ts';
+import { ScheduledRun, type RunOptions, type SearchContext } from './scheduledRun.ts';
+import { scheduleFailure } from './scheduleFailure.ts';
+import { StepLister } from './steps.ts';
+
+export interface RunResult<S> {
+  readonly schedule: SavedSchedule;
+  /** Absent if the instance did not reach its first step. */
+  readonly run: ScheduledRun<S> | undefined;
+  readonly failure: Failure | undefined;
+}
+
+export interface ShrunkFailure<S> extends RunResult<S> {
+  readonly failure: Failure;
+  /** The number of steps before shrinking. Absent if the failure did not reproduce. */
+  readonly foundSteps?: number;
+}
+
+const shrinkRunsMax = 400;
+/** The limit on the interleavings that are tried for each call that shrinking leaves out. */
+const interleavingsMax = 20;
+/** Code that waits for nothing real is certainly stuck once its event loop is idle. */
+const shrinkPatienceMs = 10;
+/** Once `stop` has hung after a fault, waiting `stepMs` after every fault would take minutes. */
+const stopPatienceMs = 50;
+const socketResource = /^(TCP|UDP|HTTPCLIENT|HTTP2)/;
+
+export const stepCountOf = ({ schedule, path = [] }: Failure): number =>
+  schedule?.events.at(-1)?.step ?? path.length;
+
+/** Otherwise a call has blocked, thrown or crashed, and the instance may well fail to stop. */
+const isOrderly = <S>({ episode }: ScheduledRun<S>): boolean =>
+  episode.calls.every(({ result }) => result && 'answer' in result);
+
+export class ScheduleRunner<S> {
+  readonly context: SearchContext<S>;
+  runs = 0;
+  /** The runs in which calls overlapped, or a pause was reordered or a fault injected. */
+  disturbedRuns = 0;
+  /** The budget counts calls, which depend on nothing but the schedules. */
+  calls = 0;
+  hasPauses = false;
+  hasSeenSocket = false;
+  hasInjectedFault = false;
+  /** How many runs ended in a state that could not be compared with the model, by reason. */
+  readonly unchecked = new Map<string, number>();
+  private hasStopHung = false;
+  private readonly startChoices: readonly (Choice & { readonly node: number })[];
+  private readonly socketHook: AsyncHook = createHook({
+    init: (_id, type) => void (this.hasSeenSocket ||= socketResource.test(type)),
+  });
+
+  constructor(readonly driver: RunningDriver<S>) {
+    const policy = new SchedulePolicy(driver);
+    const lister = new StepLister(driver, policy);
+    this.context = { driver, policy, lister, overlapped: new Set(), excuses: new Excuses() };
+    this.startChoices = Array.from(driver.graph.initial, (node) => {
+      const state = Object.entries(driver.locator.state(node));
+      const id = `start with ${state.map(([name, value]) => `${name} = ${value}`).join(', ')}`;
+      return { id, actor: '', kind: 'start', cost: noCost, rank: 0, node };
+    });
+  }
+
+  /** Sets `hasSeenSocket` if the code opens a socket during `work`. */
+  async watchingSockets<T>(work: () => Promise<T>): Promise<T> {
+    this.socketHook.enable();
+    return work().finally(() => this.socketHook.disable());
+  }
+
+  async run(scheduler: Scheduler, seed: number, options: RunOptions = {}): Promise<RunResult<S>> {
+    const result = await this.runOnce(scheduler, seed, options);
+    const { run, failure, schedule } = result;
+    const { policy } = this.context;
+    const faulty = run?.episode.calls.find(({ fault }) => fault !== undefined);
+    if (failure?.kind !== 'forbidden' || faulty === undefined || policy.expectsFaults)
+      return result;
+    // A fault rightly leaves a variable behind if the call updates it in memory, after the store.
+    const known = policy.memoryColumns.size;
+    const watchedAction = policy.actionOf(faulty.label);
+    const faultless = schedule.decisions.filter(
+      ({ take }) => !/: (fail|crash|timeout)$/.test(take),
+    );
+    for (const decisions of [faultless, schedule.decisions])
+      await this.runOnce(new ReplayScheduler(decisions), seed, { watchedAction });
+    if (policy.memoryColumns.size === known) return result;
+    return this.runOnce(new ReplayScheduler(schedule.decisions), seed, options);
+  }
+
+  private async runOnce(
+    chooser: Scheduler,
+    seed: number,
+    options: RunOptions,
+  ): Promise<RunResult<S>> {
+    const { context, driver } = this;
+    const scheduler = new RecordingScheduler(chooser);
+    const schedule = { seed, decisions: scheduler.decisions };
+    const [fallback, ...others] = this.startChoices;
+    const { node } = scheduler.pick({ fallback, alternatives: () => others }) ?? fallback!;
+    let run: ScheduledRun<S> | undefined;
+    const steer = async (session: Session<S>): Promise<void> => {
+      await session.checkInitial();
+      const started = (run = new ScheduledRun(context, session, scheduler, options));
+      setUncaughtErrorDescriber((rejection) =>
+        scheduleFailure(context, started, { rejection }, schedule),
+      );
+      await started.run();
+      if (this.hasStopHung && !isOrderly(started)) session.instance.stopPatienceMs = stopPatienceMs;
+    };
+    const executed = await runAsOrigin(() => driver.execute(node, steer, seed));
+    this.runs += 1;
+    if (run?.isSequential === false) this.disturbedRuns += 1;
+    this.calls += Math.max(1, run?.callCount ?? 0);
+    this.hasInjectedFault ||= (run?.faults ?? 0) > 0;
+    this.hasPauses ||= run?.events.some(({ held }) => held !== undefined) === true;
+    if (run?.mismatch !== undefined)
+      return { schedule, run, failure: scheduleFailure(context, run, run.mismatch, schedule) };
+    if (run?.unchecked !== undefined)
+      this.unchecked.set(run.unchecked, (this.unchecked.get(run.unchecked) ?? 0) + 1);
+    const { failure } = executed;
+    if (failure === undefined) return { schedule, run, failure };
+    if (run !== undefined && !isOrderly(run)) {
+      this.hasStopHung ||= failure.kind === 'no-answer' && !context.policy.usesRealIo;
+      return { schedule, run, failure: undefined };
+    }
+    const { failing: _, ...outsideSchedule } = failure;
+    return { schedule, run, failure: outsideSchedule };
+  }
+
+  /** Looks for fewer calls, a shorter way to the failing calls, and fewer preemptions. */
+  async shrink(found: RunResult<S>, failure: Failure): Promise<ShrunkFailure<S>> {
+    const { driver, policy } = this.context;
+    const { seed } = found.schedule;
+    const isHang = failure.kind === 'no-answer';
+    if (failure.schedule === undefined || (isHang && policy.usesRealIo))
+      return { ...found, failure };
+    const patienceMs = isHang ? shrinkPatienceMs : undefined;
+    const follow = (decisions: readonly Decision[], isDetailed = false): Promise<RunResult<S>> =>
+      this.run(new ReplayScheduler(decisions), seed, { patienceMs, isDetailed });
+    const sizeOf = ({ run, schedule }: RunResult<S>): number =>
+      run!.callCount * 100 + schedule.decisions.filter(({ insteadOf }) => insteadOf).length;
+    let best = found;
+    const limits = { runsMax: shrinkRunsMax, signal: driver.options.signal };
+    const shrinker = new Shrinker<readonly Decision[]>(
+      found.schedule.decisions,
+      limits,
+      async (decisions) => {
+        const result = await follow(decisions);
+        const isSame =
+          result.failure?.kind === failure.kind && result.failure.schedule !== undefined;
+        const isSmaller =
+          isSame && (decisions === found.schedule.decisions || sizeOf(result) < sizeOf(best));
+        if (!isSmaller) return undefined;
+        best = result;
+        return result.schedule.decisions;
+      },
+    );
+    if (!(await shrinker.adoptIfFailing(shrinker.best)))
+      return { ...found, failure: driver.isStopped ? failure : withNotReproducedHint(failure) };
+    for (let size = Infinity; sizeOf(best) < size;) {
+      size = sizeOf(best);
+      await shrinker.adoptFirstFailing(this.onShortestPaths(best));
+      await shrinker.dropSteps(
+        (decisions) => decisions.length,
+        (decisions, from, count) => decisions.toSpliced(from, count),
+      );
+      const { best: decisions } = shrinker;
+      await shrinker.adoptFirstFailing(
+        decisions.flatMap(({ take, insteadOf }, i) =>
+          insteadOf ? [decisions.with(i, { take })] : [],
+        ),
+      );
+      if (sizeOf(best) < size) continue;
+      for await (const result of this.withoutOneCall(best, patienceMs))
+        if (result.failure && (await shrinker.adoptIfFailing(result.schedule.decisions))) break;
+    }
+    const detailed = await follow(shrinker.best, true);
+    const final = detailed.failure?.kind === failure.kind ? detailed : isHang ? found : best;
+    return { ...final, failure: final.failure!, foundSteps: stepCountOf(failure) };
+  }
+
+  /**
+   * Runs the last episode without each of its calls in turn, with one preemption at any point.
+   * Fewer calls may fail only if they stall elsewhere, which dropping decisions cannot bring about.
+   */
+  private async *withoutOneCall(
+    { run, schedule }: RunResult<S>,
+    patienceMs: number | undefined,
+  ): AsyncGenerator<RunResult<S>> {
+    const { lister } = this.context;
+    const labels = run!.episodes.flatMap(({ calls }) => calls.map((c) => lister.textOf(c.label)));
+    const earlierCalls = labels.length - run!.episode.calls.length;
+    if (run!.episode.calls.length < 3) return;
+    for (let dropped = earlierCalls; dropped < labels.length; dropped += 1) {
+      const options = { patienceMs, script: labels.toSpliced(dropped, 1) };
+      const search = new SystematicSearch({ bounds: [{ ...noCost, preemptions: 1 }] });
+      for (let i = 0; i < interleavingsMax && !this.driver.isStopped; i += 1) {
+        const scheduler = search.next('bound');
+        if (scheduler === undefined) break;
+        yield await this.run(afterSequentialCalls(earlierCalls, scheduler), schedule.seed, options);
+        search.endRun(true);
+      }
+    }
+  }
+
+  /** For each episode, the schedule with the model's shortest path in place of all earlier calls. */
+  private *onShortestPaths({ run, schedule }: RunResult<S>): Generator<Decision[]> {
+    const { driver, lister } = this.context;
+    const beginnings = schedule.decisions.flatMap(({ insteadOf }, i) => (insteadOf ? [] : [i]));
+    const episodes = run!.episodes.filter(({ calls }) => calls.length > 0);
+    for (let back = 1; back < episodes.length; back += 1) {
+      const { edges } = pathTree(driver.graph).pathTo(episodes.at(-back)!.starts[0]!.node);
+      const path = Array.from(edges, (edge) => ({
+        take: lister.textOf(driver.graph.edgeLabel[edge]!),
+      }));
+      yield [...path, ...schedule.decisions.slice(beginnings.at(-back))];
+    }
+  }
+}
+
+/** Runs the first `count` calls of a script one after another, and leaves the rest to `scheduler`. */
+function afterSequentialCalls(count: number, scheduler: Scheduler): Scheduler {
+  let idlePoints = 0;
+  return {
+    pick(point) {
+      if (point.fallback === undefined) idlePoints += 1;
+      return idlePoints > count
+        ? scheduler.pick(point)
+        : (point.fallback ?? point.alternatives()[0]);
+    },
+  };
+}

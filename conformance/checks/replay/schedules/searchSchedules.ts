@@ -1,0 +1,305 @@
+/**
+ * The replay strategy that searches the schedules of concurrent calls, with the spec as their
+ * sequential model. It stops at the first failure, and has three stages:
+ *
+ * 1. Sequential runs show how each action behaves alone, which the policy needs.
+ * 2. The systematic search tries each kind of race, and then completes as high a bound as it can.
+ * 3. PCT samples longer schedules with the rest of the budget.
+ */
+import { performance } from 'node:perf_hooks';
+import type { AnyRunningBinding } from '../../../project/binding/loadBinding.ts';
+import type { SavedSchedule, ScheduleCoverage } from '../../../report/schemas/schedule.ts';
+import { Random } from '../../../base/runtime/random.ts';
+import { PctScheduler } from './pct.ts';
+import { ReplayScheduler, type Cost, type Scheduler } from '../../../base/runtime/scheduler.ts';
+import { SystematicSearch } from './systematic.ts';
+import { hashParts } from '../../../base/cache/contentHash.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import { createCaseRunner } from '../failingCase.ts';
+import { RunningDriver } from '../running/runningDriver.ts';
+import type { ShardFailure, ShardResult } from '../shards/shard.ts';
+import type { ReplayContext } from '../strategies.ts';
+import { timeBudgetMs } from '../timeBudget.ts';
+import { pairName } from './policy.ts';
+import { serializeSchedule } from './savedSchedule.ts';
+import type { RunOptions } from './scheduledRun.ts';
+import {
+  excludedActionGaps,
+  runGaps,
+  searchGaps,
+  socketGap,
+  uncontrolledGaps,
+} from './scheduleGaps.ts';
+import { ScheduleRunner, stepCountOf, type RunResult } from './scheduleRunner.ts';
+
+/** The fractions of the budget at which the two orders of the systematic search end. */
+const noveltyShare = 0.55;
+const boundShare = 0.8;
+const calibration = { runs: 8, callsPerRun: 20, budgetShare: 0.2 };
+const sampledCalls = [6, 12, 24];
+const callsMax = 5;
+const preemptionsMax = 3;
+/** The budget for other interleavings of the calls of a saved schedule. */
+const regressionCalls = 2_000;
+/** In real time each blocked call costs a grace period, so after this many the search ends. */
+const blockedRunsMax = 8;
+
+export async function searchSchedules(context: ReplayContext): Promise<ShardResult> {
+  const { graph, binding, options } = context;
+  const driver = new RunningDriver(graph, binding as AnyRunningBinding, options);
+  try {
+    return await new Search(new ScheduleRunner(driver), context).run();
+  } finally {
+    driver.release();
+  }
+}
+
+class Search<S> {
+  private readonly bounds: readonly Cost[];
+  private readonly budget: number;
+  private readonly deadline: number;
+  private found: RunResult<S> | undefined;
+  private calibrationRuns = 0;
+  private sampledRuns = 0;
+
+  constructor(
+    private readonly runner: ScheduleRunner<S>,
+    private readonly context: ReplayContext,
+  ) {
+    const { settings, shard } = context;
+    this.bounds = boundsUpTo(runner.context.policy.faultsMax);
+    this.budget = Math.ceil(settings.steps / shard.count);
+    this.deadline = performance.now() + timeBudgetMs(context.binding, settings);
+  }
+
+  async run(): Promise<ShardResult> {
+    const { runner, context } = this;
+    const { mode, schedules } = context.settings;
+    const { overlap } = runner.driver.binding;
+    const { policy } = runner.context;
+    if (schedules === undefined && !policy.labels.some((label) => policy.mayOverlap(label)))
+      return this.result();
+    const avoidsSockets = overlap === undefined && mode !== 'overlap';
+    await (avoidsSockets ? runner.watchingSockets(() => this.calibrate()) : this.calibrate());
+    if (runner.hasSeenSocket && !runner.hasPauses)
+      return { verdict: 'ok', paths: 0, steps: 0, failures: [], gaps: [socketGap], skipped: true };
+    if (schedules !== undefined) {
+      // A saved schedule is the subject here, so a failure elsewhere must not take its place.
+      this.found = undefined;
+      for (const schedule of schedules) await this.checkSaved(schedule);
+      return this.result();
+    }
+    const systematic = await this.searchSystematically();
+    await this.sample();
+    return this.result(systematic);
+  }
+
+  /** Runs one schedule, unless the search is over or has used `share` of its budget. */
+  private async tryRun(
+    next: () => Scheduler | undefined,
+    share: number,
+    { seed = this.context.settings.seed, ...options }: RunOptions & { seed?: number } = {},
+  ): Promise<RunResult<S> | undefined> {
+    const { runner } = this;
+    const isOver = this.found !== undefined || runner.driver.isStopped || this.isOutOfTime;
+    const scheduler = isOver || runner.calls >= this.budget * share ? undefined : next();
+    if (scheduler === undefined) return undefined;
+    const result = await runner.run(scheduler, seed, options);
+    if (result.failure !== undefined) this.found = result;
+    this.context.options.onProgress?.(runner.runs);
+    return result;
+  }
+
+  private get isOutOfTime(): boolean {
+    const { driver, unchecked } = this.runner;
+    const isRealTime = !driver.binding.deterministic;
+    if (isRealTime && (unchecked.get('blocked') ?? 0) >= blockedRunsMax) return true;
+    return performance.now() >= this.deadline;
+  }
+
+  /** Uses a seed of its own, so that the systematic search does not depend on `--seed` through it. */
+  private async calibrate(): Promise<void> {
+    const random = new Random(0);
+    const uses = new Map<string, number>();
+    // In real time, these runs alone could take all the time that the search has.
+    const { binding, settings } = this.context;
+    const budgetMs = this.runner.driver.binding.deterministic
+      ? Infinity
+      : timeBudgetMs(binding, settings);
+    const deadline = performance.now() + calibration.budgetShare * budgetMs;
+    const sequential = (): Scheduler => {
+      let callsLeft = calibration.callsPerRun;
+      return {
+        pick(point) {
+          if (point.fallback !== undefined || (callsLeft -= 1) < 0) return point.fallback;
+          if (performance.now() >= deadline) return undefined;
+          const choices = point.alternatives();
+          if (choices.length === 0) return undefined;
+          const choice = random.weighted(
+            choices,
+            ({ kind, rank }) => 2 ** -rank / (1 + (uses.get(kind) ?? 0)) ** 2,
+          );
+          uses.set(choice.kind, (uses.get(choice.kind) ?? 0) + 1);
+          return choice;
+        },
+      };
+    };
+    const share = settings.schedules ? Infinity : calibration.budgetShare;
+    for (let i = 0; i < calibration.runs && performance.now() < deadline; i += 1)
+      await this.tryRun(sequential, share, { learnsTraits: true });
+    this.calibrationRuns = this.runner.runs;
+  }
+
+  private async searchSystematically(): Promise<SystematicSearch> {
+    const { index, count } = this.context.shard;
+    const owns = (start: string): boolean =>
+      count === 1 || Number.parseInt(hashParts([start]).slice(0, 8), 16) % count === index;
+    const search = new SystematicSearch({ bounds: this.bounds, owns });
+    for (const [order, share] of [
+      ['novelty', noveltyShare],
+      ['bound', boundShare],
+    ] as const)
+      await this.runSearch(search, order, share);
+    return search;
+  }
+
+  private async runSearch(
+    search: SystematicSearch,
+    order: 'novelty' | 'bound',
+    share: number,
+    options?: RunOptions & { seed?: number },
+  ): Promise<void> {
+    for (let result; (result = await this.tryRun(() => search.next(order), share, options));)
+      search.endRun(result.failure === undefined && !this.runner.driver.isStopped);
+  }
+
+  private async sample(): Promise<void> {
+    const { settings, shard } = this.context;
+    const random = new Random(settings.seed, -2 - 2 * shard.index);
+    const next = (): Scheduler => new PctScheduler(random, random.pick(sampledCalls));
+    while (await this.tryRun(next, 1, { seed: random.below(2 ** 31) })) this.sampledRuns += 1;
+  }
+
+  /**
+   * A fix changes the store calls that a saved schedule names, and following it may then prove
+   * little. So if it passes, the other interleavings of its calls are searched too.
+   */
+  private async checkSaved({ seed, decisions }: SavedSchedule): Promise<void> {
+    const { driver, lister } = this.runner.context;
+    const labels = new Set(driver.graph.labels.map((_, label) => lister.textOf(label)));
+    const script = decisions.map(({ take }) => take).filter((take) => labels.has(take));
+    const unknown = decisions.find(({ take, insteadOf }) => !insteadOf && !labels.has(take));
+    if (unknown !== undefined || script.length === 0) {
+      throw new UsageError(
+        'schedule',
+        `the schedule ${unknown ? `calls ${unknown.take}, which this model does not have` : 'has no calls'}`,
+        'Use the binding and the --config with which it was saved.',
+      );
+    }
+    await this.tryRun(() => new ReplayScheduler(decisions), Infinity, { seed, isDetailed: true });
+    const search = new SystematicSearch({ bounds: this.bounds });
+    const share = (this.runner.calls + regressionCalls) / this.budget;
+    await this.runSearch(search, 'bound', share, { seed, script });
+  }
+
+  private async result(systematic?: SystematicSearch): Promise<ShardResult> {
+    const { runner, found } = this;
+    const { driver, calls: steps } = runner;
+    const paths = systematic === undefined ? runner.runs : runner.disturbedRuns;
+    const counts = { paths, steps, taken: driver.coverage.taken };
+    if (found !== undefined)
+      return { ...counts, verdict: 'violation', failures: [await this.shrunk(found)] };
+    const schedules = systematic && this.coverage(systematic);
+    const result = { ...counts, failures: [], schedules, gaps: this.gaps(schedules) };
+    if (driver.isStopped)
+      return {
+        ...result,
+        verdict: 'unknown',
+        reason: `the run was stopped after ${paths} schedules`,
+      };
+    // With real I/O, or without pauses, the search never had control of the order.
+    const isControlled = runner.hasPauses && !runner.context.policy.usesRealIo;
+    const reason = systematic && nondeterminismText(systematic);
+    return isControlled && reason
+      ? { ...result, verdict: 'unknown', reason, isUndecidable: true }
+      : { ...result, verdict: 'ok' };
+  }
+
+  private async shrunk(found: RunResult<S>): Promise<ShardFailure> {
+    const { runner, context } = this;
+    if (context.settings.firstFailureOnly === true) return { failure: found.failure! };
+    const { failure: shrunk, foundSteps } = await runner.shrink(found, found.failure!);
+    const { failing, ...failure } = shrunk;
+    // A failure that needs no schedule is reported and saved as a path, like one from a walk.
+    // For a hang, the schedule says more: it names the call that waits.
+    const mayBePath = failure.kind !== 'no-answer' && context.settings.schedules === undefined;
+    if (failing !== undefined && mayBePath) {
+      const onPath = await createCaseRunner(context)(failing);
+      if (onPath?.kind === failure.kind) return { failure: onPath };
+    }
+    if (foundSteps === undefined) return { failure };
+    const trace = serializeSchedule(runner.driver.binding.name, failure);
+    return { failure, trace, steps: stepCountOf(failure), foundSteps };
+  }
+
+  private coverage(search: SystematicSearch): ScheduleCoverage {
+    const { runner, sampledRuns } = this;
+    const { driver, policy, overlapped } = runner.context;
+    const notExhaustive =
+      nondeterminismText(search) ??
+      (driver.binding.deterministic ? undefined : 'the binding is not `deterministic`') ??
+      uncontrolledGaps(runner)[0]?.text;
+    // Without a store there is nothing that could fail.
+    const completed = this.bounds
+      .slice(0, notExhaustive === undefined ? search.completedCount : 0)
+      .filter(({ calls, faults }) => (faults > 0 ? policy.usesStore : calls > 1));
+    const actions = [...new Set(policy.labels.map((label) => policy.actionOf(label)))];
+    const pairs = actions.flatMap((a, i) => actions.slice(i).map((b) => pairName(a, b)));
+    return {
+      completed,
+      ...(notExhaustive !== undefined && { notExhaustive }),
+      states: search.checkpoints.size,
+      systematic: runner.runs - sampledRuns - this.calibrationRuns,
+      sampled: sampledRuns + this.calibrationRuns,
+      hasPauses: runner.hasPauses,
+      neverOverlapped: pairs.filter((pair) => !overlapped.has(pair)),
+      keptApart: [...policy.keptApart].sort(),
+      keptApartByChoice: [...policy.keptApartByChoice].sort(),
+    };
+  }
+
+  private gaps(coverage: ScheduleCoverage | undefined): Gap[] {
+    const { runner, budget } = this;
+    const gaps = [...runGaps(runner), ...excludedActionGaps(runner.context.policy)];
+    if (this.isOutOfTime && runner.calls < budget) {
+      const text = `the search of schedules ended after ${runner.calls} of ${budget} calls, because the code is slow`;
+      gaps.push(gap('replay-time-budget', text));
+    }
+    return coverage === undefined ? gaps : [...gaps, ...searchGaps(runner, coverage)];
+  }
+}
+
+/** All bounds, roughly in order of their number of schedules. */
+function boundsUpTo(faultsMax: number): Cost[] {
+  const bounds: Cost[] = [];
+  for (let calls = 1; calls <= callsMax; calls += 1) {
+    for (
+      let preemptions = calls > 1 ? 1 : 0;
+      preemptions <= Math.min(calls, preemptionsMax);
+      preemptions += 1
+    )
+      for (let faults = 0; faults <= faultsMax; faults += 1)
+        bounds.push({ calls, preemptions, faults });
+  }
+  const size = ({ calls, preemptions, faults }: Cost): number =>
+    calls + 0.9 * preemptions + 0.95 * faults;
+  return bounds.sort((a, b) => size(a) - size(b));
+}
+
+function nondeterminismText({ nondeterminism }: SystematicSearch): string | undefined {
+  if (nondeterminism === undefined) return undefined;
+  const { after, expected, found } = nondeterminism;
+  const context = after.slice(1).slice(-3).join(', ');
+  return `the code is nondeterministic: under the same schedule, step ${after.length} was "${expected}" in one run and "${found}" in another${context && `, after ${context}`}; check that \`start\` resets all state, and that the code has no time or randomness that the runtime does not control`;
+}

@@ -1,0 +1,258 @@
+/**
+ * Runs the shards (parallel parts) of a replay in such a way that they can always be stopped. They
+ * normally run in worker threads, which are terminated if the code under test blocks them. A
+ * binding that no worker can load runs in this thread, under a watchdog.
+ */
+import { setMaxListeners } from 'node:events';
+import { loadAnyBinding } from '../../../project/binding/loadBinding.ts';
+import { findBuiltWorker, WorkerPool } from '../../../project/tasks/workerPool.ts';
+import { realTimers } from '../../../base/runtime/realTimers.ts';
+import { TimeLimitError, timerMsMax } from '../../../base/userCode/watchdog.ts';
+import type { CodeBinding } from '../driver.ts';
+import { errorOf } from '../failure.ts';
+import { adapterOf } from '../exec/adapterDriver.ts';
+import { closeError, runThenTryClose } from '../running/instance.ts';
+import { activityCells, blockedReason, graceMs, ThreadGuard } from '../timeLimit.ts';
+import type { ReplayPart } from './runShard.ts';
+import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
+import { packGraph, type PackedGraph } from './packedTraces.ts';
+
+export interface WorkerShard {
+  readonly job: ShardJob;
+  readonly graph: PackedGraph | undefined;
+  readonly path: string;
+  /**
+   * Two shared integers that the worker updates: its current activity (which function of the
+   * binding it entered last), and its number of calls.
+   */
+  readonly activityCounters: Int32Array;
+}
+
+export type ShardMessage =
+  | { readonly done: number; readonly total: number | undefined; readonly note: string | undefined }
+  | { readonly activities: readonly string[] }
+  | { readonly violation: ShardResult };
+
+export interface PoolOptions {
+  /** The file that exports the binding. Without it, the code runs in this thread. */
+  readonly path?: string | undefined;
+  /** The binding, if it is already loaded. */
+  readonly binding?: CodeBinding | undefined;
+  readonly signal: AbortSignal;
+  /** After this time the shards are asked to stop, and are terminated after a grace period. */
+  readonly timeoutMs: number;
+  /** The part of `timeoutMs` that has already been used. */
+  readonly spentMs?: number;
+  /** In a worker, applies `timeoutMs` to each call of the code instead of the whole run. */
+  readonly limitsEachCall?: boolean;
+  /** Keeps the worker for later runs. Only safe for pure code, which leaves nothing running. */
+  readonly reusesThread?: boolean;
+  /** The caller's thread is itself terminated at the time limit, so it needs no watchdog. */
+  readonly isSupervised?: boolean;
+  /** Leaves it to the caller to close `binding`. */
+  readonly keepsOpen?: boolean;
+  /** Runs only one strategy of the replay. */
+  readonly part?: ReplayPart;
+  readonly onProgress?: (
+    shard: number,
+    done: number,
+    total: number | undefined,
+    note?: string,
+  ) => void;
+}
+
+const ticksPerTimeout = 10;
+
+/** A violation that a shard has found is returned, whatever fails in any shard afterwards. */
+export async function runShards(
+  jobs: readonly ShardJob[],
+  options: PoolOptions,
+): Promise<ShardResult[]> {
+  // An adapter (an external program under test) cannot block this thread, and has no file that a
+  // worker could load.
+  const isLoadable = options.path !== undefined && adapterOf(options.binding) === undefined;
+  const worker = isLoadable ? findBuiltWorker('./shardWorker.js', import.meta.url) : undefined;
+  const run = new ShardRun(jobs, options, worker !== undefined && options.limitsEachCall === true);
+  try {
+    const results = await (worker === undefined ? run.runInThisThread() : run.runInWorkers(worker));
+    const { closeProblem } = results.find((each) => each.closeProblem !== undefined) ?? {};
+    const hasViolation = results.some(({ verdict }) => verdict === 'violation');
+    if (closeProblem !== undefined && !hasViolation) throw closeError(closeProblem);
+    return results.map((result) =>
+      result.verdict === 'unknown' && run.isTimedOut ? { ...result, timedOut: true } : result,
+    );
+  } catch (error) {
+    const violations = run.violationsDespite(errorOf(error).message);
+    if (violations === undefined) throw error;
+    return violations;
+  } finally {
+    run.release();
+  }
+}
+
+type ShardWorkers = WorkerPool<WorkerShard, ShardResult, ShardMessage>;
+
+/** The pool for runs with `reusesThread`. Its idle threads do not keep the process alive. */
+let reusedWorkers: ShardWorkers | undefined;
+
+class ShardRun {
+  isTimedOut = false;
+  readonly #stopRequest = new AbortController();
+  readonly #requestStop = (): void => this.#stopRequest.abort();
+  readonly #activityCounters: readonly Int32Array[];
+  /**
+   * For each unfinished shard, the descriptions of what its code can be doing. The shard's first
+   * shared integer is an index into this list.
+   */
+  readonly #activitiesByUnfinishedShard: Map<number, readonly string[]>;
+  /** By shard, the latest report of its violation. */
+  readonly #violations = new Map<number, ShardResult>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly jobs: readonly ShardJob[],
+    private readonly options: PoolOptions,
+    limitsEachCall: boolean,
+  ) {
+    this.#activityCounters = jobs.map(activityCells);
+    this.#activitiesByUnfinishedShard = new Map(
+      jobs.map((_, i) => [i, ['while the binding was loaded']]),
+    );
+    if (options.signal.aborted) this.#requestStop();
+    options.signal.addEventListener('abort', this.#requestStop, { once: true });
+    // With a limit per call, the timer ticks several times per timeout, and any new call resets the
+    // count. Otherwise its first tick is the timeout.
+    const ticksMax = limitsEachCall ? ticksPerTimeout : 1;
+    const tickMs = Math.min(this.#remainingMs / ticksMax, timerMsMax);
+    let [calls, idleTicks] = [0, 0];
+    const tick = (): void => {
+      const previousCalls = calls;
+      if (limitsEachCall)
+        calls = this.#activityCounters.reduce(
+          (sum, activityCounters) => sum + activityCounters[1]!,
+          0,
+        );
+      idleTicks = calls === previousCalls ? idleTicks + 1 : 0;
+      this.isTimedOut = idleTicks >= ticksMax;
+      if (this.isTimedOut) this.#requestStop();
+      else this.#timer = realTimers.setTimeout(tick, tickMs);
+    };
+    this.#timer = realTimers.setTimeout(tick, tickMs);
+  }
+
+  get #remainingMs(): number {
+    return Math.max(1, this.options.timeoutMs - (this.options.spentMs ?? 0));
+  }
+
+  release(): void {
+    realTimers.clearTimeout(this.#timer);
+    this.options.signal.removeEventListener('abort', this.#requestStop);
+  }
+
+  /** The results of a run that has ended with `problem`, if a shard had found a violation. */
+  violationsDespite(problem: string): ShardResult[] | undefined {
+    if (this.#violations.size === 0) return undefined;
+    const warning = `after the violation was found: ${problem}`;
+    return this.jobs.map((_, i) => ({ ...(this.#violations.get(i) ?? emptyResult), warning }));
+  }
+
+  async runInThisThread(): Promise<ShardResult[]> {
+    const { path, isSupervised, keepsOpen, binding: preloaded } = this.options;
+    const loaded = preloaded ?? (await loadAnyBinding(path!, this.jobs[0]!.transpiled));
+    const run = async (binding: CodeBinding): Promise<ShardResult[]> => {
+      if (keepsOpen === true && preloaded !== undefined) return this.#runSequentially(binding);
+      const { result, closeProblem } = await runThenTryClose(binding, () =>
+        this.#runSequentially(binding),
+      );
+      return result.map((each) => ({ ...each, closeProblem }));
+    };
+    if (isSupervised === true || adapterOf(loaded) !== undefined) return run(loaded);
+    const guard = new ThreadGuard(loaded, Math.min(this.options.timeoutMs, timerMsMax));
+    try {
+      return await guard.run(() => run(guard.binding), this.#remainingMs);
+    } catch (error) {
+      if (error instanceof TimeLimitError) return this.#stoppedResults(error.message);
+      throw error;
+    }
+  }
+
+  async #runSequentially(binding: CodeBinding): Promise<ShardResult[]> {
+    const { runShard } = await import('./runShard.ts');
+    const { onProgress, part } = this.options;
+    const results: ShardResult[] = [];
+    for (const [i, job] of this.jobs.entries()) {
+      const result = await runShard(job, binding, {
+        signal: this.#stopRequest.signal,
+        onProgress: (done, total, note) => onProgress?.(i, done, total, note),
+        onViolation: (violation) => this.#violations.set(i, violation),
+        part,
+      });
+      // Stops the adapter's processes and checks how they exit, because race detectors and leak
+      // checkers report through the exit code.
+      const failure = await adapterOf(binding)?.restart();
+      const exitResults: ShardResult[] =
+        failure && result.verdict === 'ok'
+          ? [{ ...emptyResult, verdict: 'violation', failures: [{ failure }] }]
+          : [];
+      results.push(sumResults([result, ...exitResults]));
+    }
+    return results;
+  }
+
+  async runInWorkers(worker: string): Promise<ShardResult[]> {
+    const { path, onProgress, reusesThread } = this.options;
+    const { signal: stopRequested } = this.#stopRequest;
+    const newPool = (): ShardWorkers => new WorkerPool({ path: worker, threads: 256 });
+    const pool = reusesThread === true ? (reusedWorkers ??= newPool()) : newPool();
+    const terminate = new AbortController();
+    setMaxListeners(0, stopRequested, terminate.signal);
+    const terminateAfterGrace = (): void => {
+      realTimers.clearTimeout(this.#timer);
+      this.#timer = realTimers.setTimeout(() => terminate.abort(), graceMs);
+    };
+    if (stopRequested.aborted) terminateAfterGrace();
+    stopRequested.addEventListener('abort', terminateAfterGrace, { once: true });
+    const { graph } = this.jobs[0]!;
+    const packed = graph && packGraph(graph);
+    const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
+      const onMessage = (message: ShardMessage): void => {
+        if ('activities' in message) this.#activitiesByUnfinishedShard.set(i, message.activities);
+        else if ('violation' in message) this.#violations.set(i, message.violation);
+        else onProgress?.(i, message.done, message.total, message.note);
+      };
+      const shard = {
+        job: { ...job, graph: undefined },
+        graph: packed,
+        path: path!,
+        activityCounters: this.#activityCounters[i]!,
+      };
+      const result = await pool.run(shard, {
+        cancel: stopRequested,
+        stop: terminate.signal,
+        onMessage,
+      });
+      this.#activitiesByUnfinishedShard.delete(i);
+      if (result.verdict === 'violation') this.#violations.set(i, result);
+      return result;
+    };
+    try {
+      return await Promise.all(this.jobs.map(runOne));
+    } catch (error) {
+      if (!terminate.signal.aborted) throw error;
+      const activities = new Set(
+        [...this.#activitiesByUnfinishedShard].map(
+          ([i, texts]) => texts[this.#activityCounters[i]![0]!] ?? texts[0],
+        ),
+      );
+      const activity = [...activities].join('; ');
+      return this.#stoppedResults(blockedReason(this.options.timeoutMs, activity));
+    } finally {
+      if (pool !== reusedWorkers) await pool.close();
+    }
+  }
+
+  #stoppedResults(blockedMessage: string): ShardResult[] {
+    const reason = this.options.signal.aborted ? 'interrupted' : blockedMessage;
+    return this.violationsDespite(reason) ?? [{ ...emptyResult, verdict: 'unknown', reason }];
+  }
+}

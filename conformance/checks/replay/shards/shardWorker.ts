@@ -1,0 +1,50 @@
+/**
+ * The worker thread that runs one shard (parallel part) of a replay. An uncaught exception is
+ * reported as a failure of the code under test, and does not end the run.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { loadAnyBinding } from '../../../project/binding/loadBinding.ts';
+import { createJobHandler } from '../../../project/tasks/workerJob.ts';
+import { runThenTryClose } from '../running/instance.ts';
+import { activitiesOf, withActivity } from '../timeLimit.ts';
+import { runShard, UncaughtErrors, withFailures } from './runShard.ts';
+import type { ShardResult } from './shard.ts';
+import type { ShardMessage, WorkerShard } from './shardPool.ts';
+import { unpackGraph } from './packedTraces.ts';
+
+const reportEveryMs = 100;
+
+// A real exit would end the thread without revealing which step caused it.
+process.exit = (code): never => {
+  throw new Error(`process.exit(${code ?? ''}) was called`);
+};
+
+export const run = createJobHandler<WorkerShard, ShardResult, ShardMessage>(
+  'replay',
+  async ({ job, graph, path, activityCounters }, { signal, report: send }) => {
+    const uncaught = new UncaughtErrors();
+    process.on('uncaughtException', uncaught.add).on('unhandledRejection', uncaught.add);
+    let reportedAt = 0;
+    const onProgress = (done: number, total?: number, note?: string): void => {
+      const now = performance.now();
+      if (now - reportedAt < reportEveryMs) return;
+      reportedAt = now;
+      send({ done, total, note });
+    };
+    try {
+      const binding = withActivity(await loadAnyBinding(path, job.transpiled), activityCounters);
+      send({ activities: activitiesOf(binding) });
+      const unpackedJob = { ...job, graph: graph && unpackGraph(graph) };
+      const onViolation = (violation: ShardResult): void => send({ violation });
+      const shardOptions = { signal, onProgress, onViolation, uncaught };
+      const { result, closeProblem } = await runThenTryClose(binding, () =>
+        runShard(unpackedJob, binding, shardOptions),
+      );
+      // Node reports unhandled rejections once the microtask queue is empty.
+      await setImmediate();
+      return withFailures({ ...result, closeProblem }, uncaught.unlocatedFailures());
+    } finally {
+      process.off('uncaughtException', uncaught.add).off('unhandledRejection', uncaught.add);
+    }
+  },
+);

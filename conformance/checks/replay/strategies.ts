@@ -1,0 +1,356 @@
+/**
+ * The replay strategies, in the order in which they run. A strategy chooses steps and passes them
+ * to a `Driver`, which compares code and model. Every entry point reads `strategies`, so a strategy
+ * that is added there runs everywhere.
+ *
+ * Terms:
+ * - Pure code consists of functions from state to state, and running code is stateful.
+ * - Tours are planned paths that together cover the state graph, and walks are random paths.
+ * - A probe is one extra call after the last step of a trace.
+ * - A shard is the part of the work that one thread does.
+ * - A negative control (`knownBad` in results) is a corrupted model that replay must reject.
+ */
+import type { ModelSource } from '../../tla/engine/loadProgram.ts';
+import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import type { Path } from '../../tla/graph/tour.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { Goals } from '../../tla/transitions/goals.ts';
+import { gap } from '../../base/verdict/findings.ts';
+import { auditBinding } from './audit/auditBinding.ts';
+import { type EdgeCoverage, sumByAction, unnamedAction } from './coverage.ts';
+import { capabilitiesOf, driverFor, rejectSimulationIfRefining } from './driver.ts';
+import type { CodeBinding, Driver, Probe } from './driver.ts';
+import { adapterOf } from './exec/adapterDriver.ts';
+import { recordTrace } from './goals.ts';
+import type { GuidedModel } from './guided/guidedModel.ts';
+import { guidedWalks } from './guided/guidedWalks.ts';
+import { checkRefusals } from './guided/traceRefusals.ts';
+import { checkHistories } from './histories.ts';
+import { runNegativeControls } from './negativeControls.ts';
+import { tracePrefix } from './pure/behaviours.ts';
+import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
+import { serializeFailureTrace } from './savedFailure.ts';
+import { overlapOffGap } from './schedules/scheduleGaps.ts';
+import { searchSchedules } from './schedules/searchSchedules.ts';
+import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
+import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
+import { runAdaptiveTours, toursOf } from './tours.ts';
+import { timeBudgetMs } from './timeBudget.ts';
+import { runWalks } from './walks.ts';
+
+export interface ReplayContext {
+  /**
+   * The model's state graph. It has no nodes if there are `traces`, or a `guided` model, which is
+   * evaluated on demand.
+   */
+  readonly graph: StateGraph;
+  /** The traces of this shard. */
+  readonly traces?: readonly { readonly trace: Trace; readonly probe?: Probe | undefined }[];
+  readonly guided?: GuidedModel;
+  /** The spec and cfg, if the cfg has properties that the engine may need to evaluate. */
+  readonly source?: ModelSource | undefined;
+  /** If set, these paths are run instead of the planned tours. */
+  readonly paths?: readonly Path[];
+  readonly binding: CodeBinding;
+  readonly options: RunnerOptions & { readonly boundedLeaves: BoundedLeaves };
+  readonly settings: ReplaySettings;
+  readonly shard: Shard;
+  /** The edges that earlier strategies took. */
+  readonly coverage: EdgeCoverage;
+  /** A strategy must report here the compared steps that are not in its result's `taken`. */
+  readonly goals?: Goals;
+  readonly onProgress?: (done: number, total?: number) => void;
+}
+
+export interface Strategy {
+  /** A singular noun for one of its paths, as in "12 walks". */
+  readonly name: string;
+  /** The values of `--mode` that run it alone. */
+  readonly modes: readonly ReplayMode[];
+  /** The name of its test in Vitest. */
+  readonly title: string;
+  /** The kind of code on which it runs when no mode is given. */
+  readonly defaultFor?: 'pure' | 'running';
+  /** Whether the strategy can run on this binding. Default: true. */
+  appliesTo?(binding: CodeBinding): boolean;
+  run(context: ReplayContext): ShardResult | Promise<ShardResult>;
+}
+
+const edgeStrategy: Strategy = {
+  name: 'state',
+  modes: ['edges'],
+  title: 'every edge conforms',
+  defaultFor: 'pure',
+  async run(context) {
+    const { graph, binding, options, settings, shard, onProgress } = context;
+    const driver = driverFor(graph, binding, options);
+    if (driver.replayEdges === undefined) {
+      throw new UsageError(
+        'running-edges',
+        `${binding.name} is a running binding: it cannot start from an arbitrary state`,
+        'Use --mode tours, which also covers every edge, or --mode walk.',
+      );
+    }
+    if (shard.count > 1 && !capabilitiesOf(binding).decodes) {
+      throw new UsageError(
+        'no-shards',
+        `${binding.name} has no decode: its edges are explored from the initial states and cannot be sharded`,
+        'Remove --shard, or use --mode tours or --mode walk.',
+      );
+    }
+    const { pairsMax, mayStandStill = false, memoizeSteps = true, maxFailures } = settings;
+    const result = driver.replayEdges({
+      maxFailures,
+      mayStandStill,
+      memoizeSteps,
+      ...(onProgress && { onProgress }),
+      ...(pairsMax !== undefined && { pairsMax }),
+      ...(settings.firstFailureOnly === true && { stopAfter: 1 }),
+      ...(shard.count > 1 && { shard }),
+    });
+    const { verdict, reason, warning, pairs: paths, calls: steps, failureCounts: counts } = result;
+    const failures = result.failures.map((failure) => ({ failure }));
+    const [{ failureCount, reusedSteps = 0 }, { taken }] = [result, driver.coverage];
+    const totals = { paths, steps, reusedSteps, failureCount, counts };
+    const gaps = warning === undefined ? [] : [gap('indistinct-states', warning)];
+    const edges = { verdict, reason, gaps, taken, failures, ...totals };
+    const carried = verdict === 'ok' ? await failuresOnCarriedStates(context) : [];
+    if (carried.length === 0) return edges;
+    const { counts: _, ...uncounted } = edges;
+    return { ...uncounted, verdict: 'violation', failures: carried, failureCount: carried.length };
+  },
+};
+
+const carriedWalks = { steps: 128, depth: 64, maxFailures: 1 };
+
+/**
+ * `decode` assumes that the model's state determines the code's, and `key` that it distinguishes
+ * all states that behave differently. A few walks test that, with the states that the code's own
+ * steps produce. With hidden variables, such a state may match a node to which it does not belong.
+ */
+async function failuresOnCarriedStates(context: ReplayContext): Promise<ShardResult['failures']> {
+  const { graph, binding, options, settings, shard } = context;
+  const takesShortcut = capabilitiesOf(binding).decodes === true || 'key' in binding;
+  if (!takesShortcut || (binding.hidden ?? []).length > 0 || shard.index > 0) return [];
+  const { onProgress: _, ...quiet } = { ...options, ...carriedWalks, seed: settings.seed };
+  return resultOf(await runWalks(driverFor(graph, binding, quiet), quiet)).failures;
+}
+
+export const tourStrategy: Strategy = {
+  name: 'tour',
+  modes: ['tours'],
+  title: 'tours of the state graph conform',
+  defaultFor: 'running',
+  async run(context) {
+    const { graph, binding, options, settings, shard, paths } = context;
+    const driver = driverFor(graph, binding, options);
+    // Code that refines its spec may refuse steps, so its tours adapt to the states that it
+    // reaches. Each shard runs all of these tours, because a shard cannot know which states the
+    // others reach.
+    if (capabilitiesOf(binding).refines) return runRefiningTours(driver, context);
+    const tours = paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard);
+    return resultOf(await runPaths(driver, options, tours, (path) => driver.follow(path)));
+  },
+};
+
+/** Also decides liveness, which does not carry over from the model to code that refuses steps. */
+async function runRefiningTours(driver: Driver, context: ReplayContext): Promise<ShardResult> {
+  const { graph, binding, options, source } = context;
+  const requested = new Uint8Array(graph.edgeCount);
+  const tours = resultOf(await runAdaptiveTours(driver, options, requested));
+  if (tours.verdict !== 'ok' || source === undefined) return tours;
+  const { checkLiveness } = await import('./liveness.ts');
+  // The tours have released their driver.
+  const newDriver = driverFor(graph, binding, options);
+  newDriver.coverage.merge(driver.coverage.taken);
+  const liveness = await checkLiveness(source, newDriver, options, requested);
+  return { ...tours, ...liveness, paths: tours.paths, steps: tours.steps };
+}
+
+const walkStrategy: Strategy = {
+  name: 'walk',
+  modes: ['walk'],
+  title: 'random walks conform',
+  defaultFor: 'running',
+  async run({ graph, binding, options, settings, shard, coverage }) {
+    const { seed, depth } = settings;
+    const budgetMs = timeBudgetMs(binding, settings);
+    const steps = Math.ceil(settings.steps / shard.count);
+    let liveness: ShardResult['liveness'];
+    const onDeclined = (edge: number): void => {
+      if (coverage.has(edge))
+        liveness = { gap: 'the code both takes and refuses a step in one state' };
+    };
+    const walkOptions = { ...options, budgetMs, seed, depth, steps, shard, onDeclined };
+    const run = await runWalks(driverFor(graph, binding, walkOptions), walkOptions);
+    const ranOutOfTime =
+      run.verdict === 'ok' && run.steps < steps && run.seconds * 1000 >= budgetMs;
+    const text = `the walks stopped at their time budget of ${budgetMs / 1000} s`;
+    return {
+      ...resultOf(run),
+      liveness,
+      gaps: ranOutOfTime ? [gap('replay-time-budget', text)] : [],
+    };
+  },
+};
+
+/** Tours and walks await each call, so they cannot find a race across an `await`. */
+const overlapStrategy: Strategy = {
+  name: 'overlap',
+  modes: ['overlap'],
+  title: 'overlapping calls match an order that the model allows',
+  defaultFor: 'running',
+  appliesTo: (binding) => capabilitiesOf(binding).overlaps === true,
+  run: searchSchedules,
+};
+
+/** Replays simulated behaviours, counterexamples and saved failures. */
+const traceStrategy: Strategy = {
+  name: 'trace',
+  modes: ['trace', 'simulation'],
+  title: 'the traces conform',
+  async run({ graph, binding, options, traces = [], goals }) {
+    const driver = driverFor(graph, binding, options);
+    // A step of an ignored action is not run, and neither are the steps after it.
+    const runnableTraces = traces.map(({ trace, probe }) => {
+      const prefix = tracePrefix(trace, Infinity, binding.ignored);
+      return { trace: prefix, probe: prefix.length === trace.length ? probe : undefined };
+    });
+    const takenSteps: number[] = [];
+    const run = await runPaths(
+      driver,
+      options,
+      runnableTraces.entries(),
+      async ([i, { trace, probe }]) => {
+        const result = await driver.followTrace(trace, probe);
+        takenSteps[i] = result.steps;
+        return recordTrace(goals, trace, result);
+      },
+    );
+    const steps = traces.flatMap(({ trace }, i) =>
+      trace.labels.map((label, step) => ({
+        action: label?.action ?? unnamedAction,
+        edges: 1,
+        replayed: Number(step < (takenSteps[i] ?? 0)),
+      })),
+    );
+    const traceActions = sumByAction([], steps, new Set());
+    const failures = (run.paths === 0 ? [] : run.failed).map(({ number, failure }) => {
+      const { trace, probe } = runnableTraces[number]!;
+      if (trace.length === 0 || probe !== undefined) return { failure };
+      const failingPrefix = tracePrefix(trace, failure.step ?? Infinity);
+      const saved = serializeFailureTrace(
+        failingPrefix,
+        options.parameterNames,
+        binding.name,
+        failure,
+      );
+      return {
+        failure,
+        trace: saved,
+        steps: failingPrefix.length - 1,
+        foundSteps: trace.length - 1,
+      };
+    });
+    const droppedSteps = traces.reduce(
+      (n, { trace }, i) => n + trace.length - runnableTraces[i]!.trace.length,
+      0,
+    );
+    const text = 'the code left a trace, which hidden variables allow';
+    const gaps = run.diverged > 0 ? [gap('truncated-trace', text, { count: run.diverged })] : [];
+    return { ...resultOf(run), failures, gaps, traceActions, dropped: droppedSteps, diverged: 0 };
+  },
+};
+
+const refusalStrategy: Strategy = {
+  name: 'walk',
+  modes: ['simulation'],
+  title: 'the code refuses the disabled actions along the traces',
+  run: checkRefusals,
+};
+
+const guidedStrategy: Strategy = {
+  name: 'walk',
+  modes: ['guided'],
+  title: 'guided walks find no mismatch (not exhaustive)',
+  run: guidedWalks,
+};
+
+export const strategies: readonly Strategy[] = [
+  edgeStrategy,
+  tourStrategy,
+  overlapStrategy,
+  walkStrategy,
+  traceStrategy,
+  refusalStrategy,
+  guidedStrategy,
+];
+
+/** Runs the negative controls, after the other strategies have passed. */
+export const negativeControlStrategy: Strategy = {
+  name: 'control',
+  modes: [],
+  title: 'rejects corrupted models',
+  run: async (context) => ({ ...emptyResult, knownBad: await runNegativeControls(context) }),
+};
+
+export function strategiesFor(binding: CodeBinding, settings: ReplaySettings): Strategy[] {
+  const kind = capabilitiesOf(binding).hasImmutableStates ? 'pure' : 'running';
+  return strategies.filter(({ modes, defaultFor }) =>
+    settings.allPhases === true ? defaultFor === kind : modes.includes(settings.mode),
+  );
+}
+
+/** The number of paths that are known before the run: its traces or its planned tours. */
+export function countPlannedPaths(context: ReplayContext): number {
+  const { graph, binding, settings, shard, paths, traces } = context;
+  if (traces !== undefined) return traces.length;
+  const hasTours = strategiesFor(binding, settings).includes(tourStrategy);
+  if (!hasTours || capabilitiesOf(binding).refines) return 0;
+  return [...(paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard))].length;
+}
+
+/**
+ * Converts a run to a shard's result. A shard without any path is not a failure here;
+ * `mergeResults` rejects a replay in which no shard had one.
+ */
+function resultOf({ verdict, reason, paths, steps, diverged, ...run }: GraphRun): ShardResult {
+  if (paths === 0 && verdict === 'violation') return emptyResult;
+  const failures = run.failed.map(({ failure }) => ({ failure }));
+  return { verdict, reason, paths, steps, diverged, failures, taken: run.coverage.taken };
+}
+
+/**
+ * Runs the strategies that the settings select, up to the first that fails, and then the negative
+ * controls and the audit of the binding.
+ */
+export async function runStrategies(context: ReplayContext): Promise<ShardResult> {
+  const { binding, options, settings, coverage } = context;
+  if (settings.mode === 'simulation') rejectSimulationIfRefining(binding);
+  if (settings.histories !== undefined) return checkHistories(context);
+  const hasPhases = !capabilitiesOf(binding).hasImmutableStates && context.graph.nodeCount > 0;
+  const results: ShardResult[] = [];
+  for (const strategy of strategiesFor(binding, settings)) {
+    const applies = strategy.appliesTo?.(binding) !== false;
+    const result = applies ? await strategy.run(context) : skippedResult(binding);
+    const { verdict, paths, steps, taken } = result;
+    // Each strategy is listed as a phase of the run, even if it was skipped, so that the summary
+    // shows what was not tried.
+    results.push(
+      hasPhases ? { ...result, phases: [{ name: strategy.name, paths, steps }] } : result,
+    );
+    if (taken !== undefined) coverage.merge(taken);
+    if (verdict === 'violation' || options.signal?.aborted === true) break;
+  }
+  if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
+    return sumResults(results);
+  results.push(await negativeControlStrategy.run(context));
+  return sumResults([...results, { ...emptyResult, gaps: await auditBinding(context) }]);
+}
+
+/** The result of the search of schedules if it is turned off. An adapter never has one. */
+export function skippedResult(binding: CodeBinding): ShardResult {
+  return { ...emptyResult, gaps: adapterOf(binding) ? [] : [overlapOffGap(binding)] };
+}

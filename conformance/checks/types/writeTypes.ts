@@ -1,0 +1,221 @@
+/**
+ * Implements the `types` command, which writes the generated file next to the spec or, with
+ * --check, reports whether that file is current.
+ *
+ * Invariants:
+ * - A file that the user wrote is never overwritten.
+ * - No file is left half written.
+ */
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
+import { newTranslationOf } from '../../tla/modules/readModule.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { Outcome } from '../../report/outcomes/outcome.ts';
+import type { TypesReport } from '../../report/schemas/typesReport.ts';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';
+import { renderDoc } from './layout.ts';
+import { typeDoc } from './typeText.ts';
+import { type SpecTypes, typesOf } from './typesOf.ts';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+
+export interface WriteTypesOptions {
+  readonly spec: string;
+  readonly cfg?: string;
+  readonly libraries?: readonly string[];
+  readonly community?: boolean;
+  readonly out?: string;
+  readonly from?: string;
+  readonly check: boolean;
+  readonly jar?: string;
+  readonly cwd: string;
+  readonly signal: AbortSignal;
+}
+
+export async function writeTypes(request: WriteTypesOptions): Promise<Outcome> {
+  const files = await specFiles({
+    spec: request.spec,
+    community: request.community,
+    from: request.cwd,
+    ...(request.cfg && { cfg: request.cfg }),
+    ...(request.libraries && { libraries: request.libraries }),
+  });
+  const out =
+    request.out === undefined
+      ? join(dirname(files.module), `${basename(files.module, '.tla')}.types.ts`)
+      : resolve(request.cwd, request.out);
+  return request.check ? checkTypesFile(request, out, files) : writeTypesFile(request, out, files);
+}
+
+/**
+ * Checks the file by its hashes, which needs no Java. The hashes of the first release also changed
+ * with comments, so such a file is compared with regenerated text before it is reported as stale.
+ */
+async function checkTypesFile(
+  request: WriteTypesOptions,
+  out: string,
+  files: SpecFiles,
+): Promise<Outcome> {
+  const file = relative(request.cwd, out);
+  const text = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
+  const hashMismatch = text === undefined ? 'it does not exist' : stalenessReason(out, text);
+  const isCurrentLegacyFile =
+    hashMismatch !== undefined &&
+    text !== undefined &&
+    hasLegacyHeader(text) &&
+    (await matchesRegeneratedText(text, request, out, files));
+  const reason =
+    (isCurrentLegacyFile ? undefined : hashMismatch) ??
+    ((await hasEditedAlgorithm(request, files)) &&
+    !(await matchesRegeneratedText(text!, request, out, files))
+      ? 'the PlusCal algorithm changed since it was generated'
+      : undefined);
+  const report: TypesReport = {
+    schema: 'bisim.types.1',
+    verdict: reason === undefined ? 'ok' : 'violation',
+    file,
+    state: reason === undefined ? 'current' : 'stale',
+    ...(reason !== undefined && { reason }),
+  };
+  const next = `next: bisim types ${shellWord(relative(request.cwd, files.module))}\n`;
+  const output =
+    reason === undefined ? `${file} is current\n` : `${file} is stale: ${reason}\n${next}`;
+  const exitCode = reason === undefined ? exitCodes.ok : exitCodes.violation;
+  const verdict = reason === undefined ? 'passed' : 'failed';
+  const message = reason ?? 'current';
+  return {
+    exitCode,
+    report,
+    text: output,
+    cases: [{ group: 'types', name: file, verdict, message, file }],
+  };
+}
+
+/** The hashes ignore comments, and thus an algorithm. Without Java, they alone decide. */
+async function hasEditedAlgorithm(
+  { jar, signal }: WriteTypesOptions,
+  files: SpecFiles,
+): Promise<boolean> {
+  try {
+    await refreshTranslations({ ...files, signal, ...(jar !== undefined && { jar: { jar } }) });
+  } catch (error) {
+    if (!(error instanceof EnvironmentError)) throw error;
+  }
+  const closure = specClosure(files.module, files.libraryPaths).files;
+  return closure.some((path) => newTranslationOf(path) !== undefined);
+}
+
+/**
+ * Normalizes a generated file for comparison, by dropping the first line (the hashes) and the
+ * layout. `export` and `?` are dropped too, because older versions exported more names and did not
+ * make the termination action of a PlusCal algorithm optional.
+ */
+const normalizeBody = (text: string): string =>
+  text.slice(text.indexOf('\n')).replace(/\bexport\b|[\s,;|()"'?]/g, '');
+
+async function matchesRegeneratedText(
+  text: string,
+  { from, jar, signal }: WriteTypesOptions,
+  out: string,
+  files: SpecFiles,
+): Promise<boolean> {
+  const options = {
+    out,
+    signal,
+    ...(from !== undefined && { from }),
+    ...(jar !== undefined && { jar }),
+  };
+  try {
+    return normalizeBody((await typesOf(files, options)).text) === normalizeBody(text);
+  } catch {
+    return false;
+  }
+}
+
+async function writeTypesFile(
+  request: WriteTypesOptions,
+  out: string,
+  files: SpecFiles,
+): Promise<Outcome> {
+  const existingText = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
+  if (existingText !== undefined && readHeader(existingText) === undefined) {
+    const next = 'Choose another file with --out, or remove this one first.';
+    throw new UsageError('not-ours', `${out} was not generated by bisim types`, next);
+  }
+  const { from, jar, signal } = request;
+  const options = {
+    out,
+    signal,
+    ...(from !== undefined && { from }),
+    ...(jar !== undefined && { jar }),
+  };
+  const { text, types } = await typesOf(files, options);
+  if (existingText !== text) writeAtomically(out, text);
+  const file = relative(request.cwd, out);
+  const report: TypesReport = {
+    schema: 'bisim.types.1',
+    verdict: 'ok',
+    file,
+    state: existingText === text ? 'current' : 'written',
+    types: toReportTypes(types),
+  };
+  const lines = [
+    `${file}: ${types.constants.length} constants, ${types.variables.length} variables, ${types.actions.length} actions`,
+    ...collectWarnings(types),
+  ];
+  const cases = [{ group: 'types', name: file, verdict: 'passed', message: lines[0]! } as const];
+  return { exitCode: exitCodes.ok, report, text: `${lines.join('\n')}\n`, cases };
+}
+
+function collectWarnings({ variables, unknown, noActions: noActionsReason }: SpecTypes): string[] {
+  const inferredVariables = variables.filter(
+    ({ from: typeSource, type }) =>
+      isInferredFromAssignments(typeSource) && type.kind !== 'unknown',
+  );
+  const warnings = unknown.map((each) => `warning: type not inferred, using TlaValue: ${each}`);
+  if (noActionsReason !== undefined) warnings.unshift(`warning: no actions: ${noActionsReason}`);
+  if (inferredVariables.length === 0) return warnings;
+  const names = inferredVariables.map(({ name }) => name).join(', ');
+  return [
+    `warning: no TypeOK constrains ${names}; inferred from Init and the actions`,
+    ...warnings,
+  ];
+}
+
+const isInferredFromAssignments = (typeSource: string): boolean => typeSource.startsWith('Init');
+
+function toReportTypes(types: SpecTypes): TypesReport['types'] {
+  const text = (type: SpecTypes['variables'][number]['type']): string =>
+    renderDoc(typeDoc(type), 0, -Infinity);
+  return {
+    module: types.module,
+    constants: types.constants.map(({ name, type }) => ({ name, type: text(type) })),
+    variables: types.variables.map(({ name, type, from: typeSource }) => ({
+      name,
+      type: text(type),
+      from: typeSource,
+    })),
+    actions: types.actions.map(({ name, args }) => ({
+      name,
+      args: Object.entries(args).map(([arg, type]) => ({ name: arg, type: text(type) })),
+    })),
+    unknown: [...types.unknown],
+  };
+}
+
+/** Writes the file atomically, by renaming a temporary file. */
+export function writeAtomically(path: string, text: string): void {
+  makeFolder(dirname(path));
+  const temporaryPath = `${path}.${process.pid}.tmp`;
+  try {
+    writeFileSync(temporaryPath, text);
+    renameSync(temporaryPath, path);
+  } finally {
+    rmSync(temporaryPath, { force: true });
+  }
+}

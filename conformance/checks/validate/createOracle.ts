@@ -1,0 +1,205 @@
+// Checks code against its spec step by step while it runs, in a test or a simulation. A step that the
+// spec does not allow is reported at once, with the position of the false conjunct.
+
+import { readFile } from 'node:fs/promises';
+import type { CodeView } from '../../project/binding/binding.ts';
+import { fromTla } from '../../tla/engine/fromTla.ts';
+import { loadProgram } from '../../tla/engine/loadProgram.ts';
+import { Oracle, type Refusal } from '../../tla/engine/oracle.ts';
+import { falseAssumption, type Program } from '../../tla/engine/program.ts';
+import { UnsupportedError } from '../../tla/engine/errors.ts';
+import { textOf, toTla } from '../../tla/engine/tlaValues.ts';
+import { runYielding } from '../../tla/engine/runYielding.ts';
+import { withinLazyBudget } from '../../tla/engine/value/budget.ts';
+import { equal, type Value } from '../../tla/engine/value/value.ts';
+import { modelFiles } from '../../project/config/bindingFiles.ts';
+import { projectRoot } from '../../project/config/specFiles.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { shareClass } from '../../base/errors/sharedClass.ts';
+import type { TlaValue } from '../../tla/value/value.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+
+/**
+ * The parts of a binding (the map from a spec to code) that are needed to check individual steps.
+ */
+export interface Judged<S> {
+  readonly spec: string;
+  readonly model?: string;
+  readonly libraries?: readonly string[];
+  readonly hidden?: readonly string[];
+  view(state: S): CodeView;
+}
+
+/** The spec action and arguments that match a step. */
+export interface JudgedStep {
+  /** The name of the spec action. */
+  readonly action: string;
+  readonly args: readonly TlaValue[];
+}
+
+/** Checks individual state transitions against a spec. Created by {@link createOracle}. */
+export interface StepOracle<S> {
+  /**
+   * Returns an action that leads from `before` to `after`, preferring `expected` if several do.
+   * @throws {@link StepRefused} if there is none.
+   */
+  step(before: S, after: S, expected?: string): JudgedStep;
+}
+
+/** Thrown when no action of the spec allows a step. */
+export class StepRefused extends Error {
+  override readonly name = 'StepRefused';
+  /** The action that came closest to matching. */
+  readonly action: string;
+  readonly location: { readonly file: string; readonly line: number; readonly column: number };
+
+  constructor({ action, args, at: span }: Refusal, changes: readonly string[]) {
+    const location = { file: `${span.module}.tla`, line: span.line, column: span.column };
+    const callText = args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
+    const { file, line, column } = location;
+    const changed = changes.length === 0 ? 'It changes nothing.' : changes.join('\n');
+    super(
+      `no action allows this step. The nearest is ${callText}: ${file}:${line}:${column} is false.\n${changed}`,
+    );
+    this.action = action;
+    this.location = location;
+  }
+}
+shareClass(StepRefused, 'StepRefused');
+
+/** Options for {@link createOracle}. */
+export interface OracleOptions {
+  /**
+   * A directory inside the project. Paths are resolved against the project's root. Default: the
+   * current directory.
+   */
+  readonly from?: string;
+  /** Time limit per step, in milliseconds. Default: 60,000. */
+  readonly timeoutMs?: number;
+}
+
+const defaultLimits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
+
+/** The time limit for finding the nearest action of a refused step. */
+const explainTimeoutMs = 5_000;
+
+/**
+ * Throws if the cfg's constants violate an ASSUME, so that no step is checked under constants that
+ * the spec excludes.
+ */
+async function checkAssumptions(program: Program, { name }: { readonly name: string }) {
+  const span = await runYielding(falseAssumption(program), defaultLimits);
+  if (span === undefined) return;
+  const message = `an ASSUME of the spec is false: ${span.module}.tla:${span.line}`;
+  throw new UsageError(
+    'assumption',
+    message,
+    `Correct the constants that the cfg of ${name} gives.`,
+  );
+}
+
+function requireKnownAction(action: string, { judgeableActions: actionNames }: Program): void {
+  if (actionNames.has(action)) return;
+  const next = `Its actions are: ${[...actionNames].join(', ')}.`;
+  throw new UsageError('unknown-action', `the spec has no action ${action}`, next);
+}
+
+/** Creates a test oracle that checks individual steps against a spec, without a state graph. */
+export async function createOracle<S>(
+  binding: Judged<S>,
+  { from = process.cwd(), timeoutMs = defaultLimits.timeoutMs }: OracleOptions = {},
+): Promise<StepOracle<S>> {
+  if (binding.hidden !== undefined && binding.hidden.length > 0) {
+    const message = `the binding hides ${binding.hidden.join(', ')}, but checking a step requires all variables`;
+    throw new UsageError(
+      'hidden',
+      message,
+      'Include them in its view, or record runs and validate those.',
+    );
+  }
+  const files = await modelFiles(binding, { from }, projectRoot(from));
+  const { module, libraryPaths, cfg } = files;
+  const cfgText = await readFile(cfg, 'utf8');
+  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true });
+  const { restriction } = program.behaviour;
+  if (restriction !== undefined)
+    throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
+  await checkAssumptions(program, files);
+  const oracle = new Oracle(program);
+  const views = new StepViews(program.variables, files.name);
+  const findMatchingAction = (expected: string | undefined): JudgedStep | undefined => {
+    const { current, next } = views;
+    const expectedMatch =
+      expected === undefined ? undefined : program.judge(current, next, expected);
+    const match = expectedMatch ?? oracle.findAllowingAction(current, next);
+    return match && { action: match.action, args: match.args.map(toTla) };
+  };
+  const stepLimits = { ...defaultLimits, timeoutMs };
+  const throwRefusal = (): never => {
+    const explainLimits = { ...defaultLimits, timeoutMs: Math.min(timeoutMs, explainTimeoutMs) };
+    const refusal = withinLazyBudget(explainLimits, () =>
+      oracle.explainRefusal(views.current, views.next),
+    );
+    throw new StepRefused(refusal, views.changes());
+  };
+  const step = (before: S, after: S, expected?: string): JudgedStep => {
+    if (expected !== undefined) requireKnownAction(expected, program);
+    views.read(binding.view(before), binding.view(after));
+    return withinLazyBudget(stepLimits, () => findMatchingAction(expected)) ?? throwRefusal();
+  };
+  return { step };
+}
+
+type View = Readonly<Record<string, TlaValue | undefined>>;
+
+/**
+ * Converts the views before and after a step to engine states. Both views are read again for every
+ * step, because the code may mutate them.
+ */
+class StepViews {
+  /** The states before and after the last step, with values in the order of the variables. */
+  readonly current: Value[] = [];
+  readonly next: Value[] = [];
+
+  constructor(
+    private readonly variables: readonly string[],
+    private readonly model: string,
+  ) {}
+
+  read(before: CodeView, after: CodeView): void {
+    const { variables, current, next } = this;
+    let i = 0;
+    try {
+      for (; i < variables.length; i++) {
+        const name = variables[i]!;
+        const old = (before as View)[name];
+        const value = (after as View)[name];
+        if (old === undefined || value === undefined) throw this.#missingVariableError(name);
+        // Most steps start in the state where the previous step ended, so its converted values are
+        // reused.
+        const converted = (current[i] = fromTla(old, next[i]));
+        next[i] = value === old ? converted : fromTla(value, converted, old);
+      }
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+      throw new ValueError(error.code, `${variables[i]}: ${error.message}`, error.next);
+    }
+  }
+
+  /** Returns one line for each variable that the step changes. */
+  changes(): string[] {
+    return this.variables.flatMap((name, i) => {
+      const [old, newValue] = [this.current[i]!, this.next[i]!];
+      return equal(old, newValue) ? [] : [`${name}: ${textOf(old)} -> ${textOf(newValue)}`];
+    });
+  }
+
+  #missingVariableError(name: string): UsageError {
+    const message = `the view has no ${name}, which ${this.model} has`;
+    return new UsageError(
+      'missing-variable',
+      message,
+      'Include all variables of the spec in the view.',
+    );
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Loads the spec and cfg that recordings are checked against, and caches the parsed spec by
+ * content.
+ *
+ * Invariant: The cache key covers every input on the spec's side that can affect a verdict: all
+ * modules, the cfg and the TLC jar.
+ */
+import type { Values } from '../../project/recording/recording.ts';
+import { cacheKey, type Cache } from '../../base/cache/cache.ts';
+import { isHashUnchangedAsync } from '../../base/cache/contentHash.ts';
+import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { collectModelValues } from '../../tla/spec/instances.ts';
+import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { readBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
+import { contentKey } from '../../tla/spec/contentKey.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import {
+  requirementsOf,
+  type Requirement,
+  type UnsupportedConjunct,
+} from '../../tla/spec/requirements.ts';
+import { RecordableActions } from '../../tla/spec/recordableActions.ts';
+import { readSources, type TextAt } from '../../tla/spec/sourceText.ts';
+import { spanOf, type SpecSyntax } from '../../tla/spec/syntax.ts';
+import { type JarOptions, getJar } from '../../tla/tlc/jar.ts';
+import { cfgText } from '../../tla/tlc/cfgText.ts';
+import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
+import { specOrder } from '../../tla/tlc/stringOrder/specOrder.ts';
+import { canonicalText, ValueTable } from '../../tla/value/table.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+
+interface ModelSource {
+  readonly module: string;
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+  /** The action names that the binding (the map from the spec to code) uses. */
+  readonly bound?: readonly string[] | undefined;
+  readonly jar?: JarOptions;
+  readonly signal?: AbortSignal;
+  readonly cache?: Cache;
+  /** Invariants and properties of the cfg that runs need not satisfy; true for all of them. */
+  readonly skipProperties?: boolean | readonly string[] | undefined;
+}
+
+export interface CheckedFormula extends Requirement {
+  /** The formula as TLA+ text for the generated module. */
+  readonly text: string;
+  readonly preamble: readonly string[];
+}
+
+export interface LoadedModel {
+  readonly spec: SpecBehaviour;
+  readonly cfg: Cfg;
+  /** The names of all model values in the cfg. */
+  readonly modelValues: ReadonlySet<string>;
+  readonly syntax: SpecSyntax;
+  readonly text: TextAt;
+  readonly actions: RecordableActions;
+  readonly key: string;
+  readonly required: readonly CheckedFormula[];
+  readonly unsupported: readonly UnsupportedConjunct[];
+  /**
+   * The order of strings under which the model is checked, which determines the result of CHOOSE.
+   */
+  readonly stringOrder: readonly string[];
+  /** The mistakes that the files of the spec show without a search. */
+  readonly sourceGaps: readonly Gap[];
+}
+
+const modelCacheKey = async (source: ModelSource, cfg: Cfg): Promise<string> =>
+  cacheKey([
+    await contentKey(source),
+    'validate-1',
+    JSON.stringify([cfg, source.bound, source.skipProperties]),
+  ]);
+
+/**
+ * Whether a verdict on this model may be cached. It may not if the spec makes random choices, or
+ * was edited after it was loaded.
+ */
+export async function isModelCacheable(
+  source: ModelSource,
+  { key }: LoadedModel,
+): Promise<boolean> {
+  try {
+    const text = cfgText(source.cfg);
+    const { files } = specClosure(source.module, source.libraryPaths);
+    if (findUnrepeatableName(files, text) !== undefined) return false;
+    return (await modelCacheKey(source, parseCfg(text, source.cfg))) === key;
+  } catch {
+    return false;
+  }
+}
+
+export async function loadModel(source: ModelSource): Promise<LoadedModel> {
+  const cfg = parseCfg(cfgText(source.cfg), source.cfg);
+  const key = await modelCacheKey(source, cfg);
+  const cached = (await source.cache?.getJson(key)) as SpecBehaviour | undefined;
+  const spec = cached ?? (await readBehaviour({ ...source, cfg }));
+  if (
+    source.cache &&
+    cached === undefined &&
+    (await isHashUnchangedAsync(key, () => modelCacheKey(source, cfg)))
+  )
+    await source.cache.putJson(key, spec);
+  const syntax = await loadSyntax(source);
+  const text = await readSources({ ...source, names: syntax.modules });
+  const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, source));
+  return {
+    spec,
+    cfg,
+    modelValues: modelValuesIn(cfg),
+    syntax,
+    text,
+    actions: new RecordableActions(syntax, spec, { ...source, cfg }),
+    key,
+    required: required.map((each) => ({
+      ...each,
+      text: text(spanOf(each.expression)),
+      preamble: (each.definitions ?? []).map(text),
+    })),
+    unsupported,
+    stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
+    sourceGaps: await findSourceGaps(source),
+  };
+}
+
+/** Overrides the cfg's constants with those of a run. */
+export function cfgWithConstants(cfg: Cfg, constants: Values): Cfg {
+  const overrides = [...constants].map(([name, value]) => ({
+    name,
+    kind: '=' as const,
+    value: canonicalText(value),
+  }));
+  const others = cfg.constants.filter(({ name }) => !constants.has(name));
+  return { ...cfg, constants: [...others, ...overrides] };
+}
+
+function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelSource): Cfg {
+  if (typeof skipProperties === 'boolean')
+    return skipProperties ? { ...cfg, invariants: [], properties: [] } : cfg;
+  const checkedNames = [...cfg.invariants, ...cfg.properties];
+  const unknownName = skipProperties.find((name) => !checkedNames.includes(name));
+  if (unknownName !== undefined) {
+    const message = `cannot skip ${unknownName}: the cfg has no such invariant or property`;
+    throw new UsageError('no-property', message, `It has: ${checkedNames.join(', ') || 'none'}.`);
+  }
+  const isChecked = (name: string): boolean => !skipProperties.includes(name);
+  return {
+    ...cfg,
+    invariants: cfg.invariants.filter(isChecked),
+    properties: cfg.properties.filter(isChecked),
+  };
+}
+
+/**
+ * Collects the model values in the cfg's constants. Like TLC, this treats every bare name as one.
+ */
+export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
+  const names = new Set<string>();
+  const table = new ValueTable();
+  for (const { kind, value } of cfg.constants) {
+    if (kind !== '=') continue;
+    try {
+      collectModelValues(table.value(table.parse(value)), names);
+    } catch (error) {
+      // A malformed value is ignored here, because TLC reports it later.
+      if (!(error instanceof ValueError)) throw error;
+    }
+  }
+  return names;
+}

@@ -1,0 +1,199 @@
+/**
+ * What accepted traces establish about the spec. Its properties and actions are claims, and whatever
+ * the recordings leave for the spec to choose is a gap.
+ */
+import { gapsOfLints } from '../modelCheck/lint/formulaLints.ts';
+import { staticLints } from '../modelCheck/lint/staticLints.ts';
+import { boundsOf } from '../modelCheck/modelFindings.ts';
+import type { Values } from '../../project/recording/recording.ts';
+import { canonicalText, ValueTable } from '../../tla/value/table.ts';
+import type { TlaValue } from '../../tla/value/value.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+import { gap, type Claim, type Findings, type Gap } from '../../base/verdict/findings.ts';
+import { cfgWithConstants } from './loadModel.ts';
+import type { CoverageCounter } from './traceCoverage.ts';
+import type { TracePlan } from './tracePlan.ts';
+import type { ValidateOptions, ValidationTarget } from './validateTraces.ts';
+
+interface SpecFindingsInput {
+  readonly target: ValidationTarget;
+  readonly plan: TracePlan;
+  readonly counter: CoverageCounter;
+  readonly options: ValidateOptions;
+  /** The constants that each run's header gives. */
+  readonly constants: readonly Values[];
+}
+
+/** The constants under which the runs were checked, if they are the same for all. */
+export function commonBounds({ plan, constants }: SpecFindingsInput): string | undefined {
+  const cfg = { ...plan.model.cfg, constraints: [], actionConstraints: [] };
+  const [first, ...others] = constants.map((each) => boundsOf(cfgWithConstants(cfg, each)));
+  return first && others.every((each) => each === first) ? first : undefined;
+}
+
+export function specFindings(input: SpecFindingsInput): Findings {
+  const subject = input.target.files.name;
+  const parts: Part[] = [textFindings(input), propertyFindings(input), actionFindings(input)];
+  return {
+    claims: parts.flatMap(({ claims }) =>
+      claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),
+    ),
+    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input), ...constantGaps(input)].map(
+      (each) => ({
+        ...each,
+        subject,
+      }),
+    ),
+  };
+}
+
+interface Part {
+  readonly claims: readonly Pick<Claim, 'kind' | 'name' | 'evidence'>[];
+  readonly gaps: readonly Gap[];
+}
+
+/** An omitted action or an assumed property can only make the spec reject more traces. */
+const harmlessLints: readonly (string | undefined)[] = ['omitted-action', 'assumed-property'];
+
+function textFindings({ target, plan: { model } }: SpecFindingsInput): Part {
+  const isChecked = (name: string): boolean => model.required.some((each) => each.name === name);
+  const cfg = {
+    ...model.cfg,
+    invariants: model.cfg.invariants.filter(isChecked),
+    properties: model.cfg.properties.filter(isChecked),
+  };
+  const lints = staticLints({ source: target.files, syntax: model.syntax, cfg });
+  const gaps = gapsOfLints(lints.filter((each) => !harmlessLints.includes(each.gap)));
+  return { claims: [], gaps: [...model.sourceGaps, ...gaps] };
+}
+
+function propertyFindings({ target, plan, counter, options }: SpecFindingsInput): Part {
+  const { required, unsupported, cfg } = plan.model;
+  const unchecked = new Set(unsupported.map(({ name }) => name));
+  const checked = new Set(required.map(({ name }) => name).filter((name) => !unchecked.has(name)));
+  const skip = options.skipProperties ?? target.binding?.skipProperties ?? false;
+  const all = [...cfg.invariants, ...cfg.properties];
+  const skipped = typeof skip === 'boolean' ? (skip ? all : []) : skip;
+  const flag = skip === true ? '--no-properties' : '--skip-property';
+  const accepted =
+    options.skipProperties === undefined ? 'skipped by the binding' : `requested with ${flag}`;
+  const next = 'Write it as a conjunction of []P and [][A]_v, or skip it with --skip-property.';
+  return {
+    claims: [...checked].map((name) => ({ kind: 'property', name, evidence: counter.events })),
+    gaps: [
+      ...[...unchecked].map((name) =>
+        gap('unchecked-property', `the temporal property ${name} is not checked`, { name, next }),
+      ),
+      ...skipped.map((name) => gap('skipped-property', `${name} is skipped`, { name, accepted })),
+    ],
+  };
+}
+
+function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInput): Part {
+  const { silent } = plan.rules;
+  const { actions } = counter.coverage();
+  const ignored = ignoredActionsOf(binding);
+  // An event without a name may have been a step of any action.
+  const claimed = actions.filter(
+    ({ action, matched }) =>
+      matched > 0 || (counter.unnamedEvents === 0 && !silent.includes(action)),
+  );
+  const isAllSilent = actions.every(({ action }) => silent.includes(action));
+  const silentGaps = silent.map((name) => {
+    const isRecorded = actions.some(({ action, matched }) => action === name && matched > 0);
+    if (isRecorded || isAllSilent) {
+      const reason = isRecorded ? 'although events name it' : 'like every other action';
+      return gap('silent-action', `${name} may occur unrecorded, ${reason}`, { name });
+    }
+    const accepted = binding ? 'silent in the binding' : 'requested with --silent';
+    return gap('silent-action', `${name} may occur unrecorded`, { name, accepted });
+  });
+  const unmatchedGaps = claimed
+    .filter(({ matched }) => matched === 0)
+    .map(({ action: name }) =>
+      gap('unchecked-action', `no event is a step of ${name}`, {
+        name,
+        next: 'Record a run in which the action is taken.',
+        ...(ignored.includes(name) && { accepted: 'ignored by the binding' }),
+      }),
+    );
+  return {
+    claims: claimed.map(({ action, matched }) => ({
+      kind: 'action',
+      name: action,
+      evidence: matched,
+    })),
+    gaps: [...unmatchedGaps, ...silentGaps],
+  };
+}
+
+/** Sets of model values or numbers only bound a model, but strings name particular things. */
+function widensStrings(value: TlaValue, inCfg: TlaValue): boolean {
+  if (!(inCfg instanceof Set) || !(value instanceof Set || Array.isArray(value))) return false;
+  const elements = new Set<unknown>(value);
+  const isKept = (each: unknown): boolean => typeof each === 'string' && elements.has(each);
+  return inCfg.size > 0 && elements.size > inCfg.size && [...inCfg].every(isKept);
+}
+
+/** A header is expected to name a run's participants, but a limit there replaces the one under test. */
+function constantGaps({ target, plan, constants }: SpecFindingsInput): Gap[] {
+  const table = new ValueTable();
+  const gaps = new Map<string, Gap>();
+  // Such a binding describes a program whose runs have their own constants.
+  const isExpected = target.binding !== undefined && !('actions' in target.binding);
+  for (const [name, value] of constants.flatMap((each) => [...each])) {
+    const inCfg = plan.model.cfg.constants.findLast((each) => each.name === name);
+    if (inCfg?.kind !== '=' || gaps.has(name)) continue;
+    const isScalar = typeof value !== 'object';
+    if (!isScalar && isExpected) continue;
+    try {
+      const id = table.parse(inCfg.value);
+      if (isScalar ? id === table.intern(value) : !widensStrings(value, table.value(id))) continue;
+    } catch (error) {
+      if (!(error instanceof ValueError)) throw error;
+      if (!isScalar) continue;
+    }
+    const text = `a header sets ${name} to ${canonicalText(value)}, but the cfg to ${inCfg.value}`;
+    const accepted = 'the binding leaves the constants to its recordings';
+    gaps.set(name, gap('overridden-constant', text, { name, ...(isExpected && { accepted }) }));
+  }
+  return [...gaps.values()];
+}
+
+export function ignoredActionsOf(binding: ValidationTarget['binding']): readonly string[] {
+  return (binding && 'ignored' in binding && binding.ignored) || [];
+}
+
+function valueGaps({ target: { binding }, counter }: SpecFindingsInput): Gap[] {
+  const gaps = counter
+    .coverage()
+    .variables.filter(({ whole, partly }) => whole + partly === 0)
+    .map(({ variable: name }) =>
+      gap('unrecorded-variable', `no event gives the value of ${name}`, {
+        name,
+        ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
+      }),
+    );
+  for (const name of counter.variablesKnownByElements()) {
+    const text = `events give only some elements of ${name}, so a lost or extra one may go unnoticed`;
+    const next = 'Record its whole value or its #size in some events.';
+    gaps.push(gap('unrecorded-variable', text, { name, next }));
+  }
+  for (const [name, params] of counter.unrecordedArguments())
+    gaps.push(
+      gap('unrecorded-argument', `no event of ${name} gives ${params.join(', ')}`, { name }),
+    );
+  for (const { action: name, part, count, first } of counter.omissions()) {
+    const { file, line } = first;
+    const text = `an event of ${name} lacks ${part}, which others give, first at ${file}:${line}`;
+    gaps.push(gap('incomplete-event', text, { name, count, location: { file, line } }));
+  }
+  const { unconstrainedEvents: count, firstUnconstrained: first } = counter;
+  if (first !== undefined) {
+    const text = `an event matches any step, first at ${first.file}:${first.line}`;
+    gaps.push(gap('unconstrained-event', text, { count }));
+  }
+  if (counter.isConstant)
+    gaps.push(gap('constant-state', 'no event names an action or changes a recorded value'));
+  return gaps;
+}

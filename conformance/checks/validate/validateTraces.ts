@@ -1,0 +1,500 @@
+/**
+ * Trace validation: checks that recorded runs are behaviours of a spec. The engine, the toolkit's
+ * own TLA+ evaluator, goes first, and TLC checks the runs that it cannot decide.
+ *
+ * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
+ * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
+ */
+import { resolve } from 'node:path';
+import { HeapLimit } from '../../base/limits/heapLimit.ts';
+import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
+import { cacheKey, type Cache } from '../../base/cache/cache.ts';
+import type { RecordedSpec } from '../../project/binding/recordedSpec.ts';
+import type { Allowance } from '../../tla/engine/value/budget.ts';
+import type { BoundModel } from '../../project/config/bindingFiles.ts';
+import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
+import { reorderedLines } from '../../project/recording/lanes.ts';
+import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
+import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
+import { checkBinding } from '../../project/binding/binding.ts';
+import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { UnsupportedConjunct } from '../../tla/spec/requirements.ts';
+import type { JarOptions } from '../../tla/tlc/jar.ts';
+import type { ExitCode } from '../../base/verdict/exitCodes.ts';
+import { gap, mergeFindings, type Claim, type Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import type { TlcLimits } from './batch.ts';
+import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
+import { decodeRun } from './decodeRun.ts';
+import { EngineValidator } from './engineValidator.ts';
+import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
+import { readTraces } from './readTraces.ts';
+import { withSilentMax, type Rejection } from './rejection.ts';
+import { stepsMaxDefault } from './matchTrace.ts';
+import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
+import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
+import { argumentTexts, TracePlan, unrecordedVariables, type TraceRules } from './tracePlan.ts';
+import {
+  concludeValidation,
+  doubtGaps,
+  specUsageError,
+  traceFindings,
+  vacuityOf,
+  type TraceResult,
+  type ValidationFindings,
+} from './verdict.ts';
+import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
+
+/** Options for {@link validateTraces}. */
+export interface ValidateOptions {
+  readonly timeoutMs?: number;
+  readonly memoryMb?: number;
+  readonly jar?: JarOptions;
+  readonly signal?: AbortSignal;
+  readonly cache?: Cache;
+  /** Treats all files as one run. Default: false. */
+  readonly merge?: boolean;
+  /** The path of a module whose default export is a `LogMapping`, for logs in other formats. */
+  readonly map?: string;
+  /**
+   * Step limit for each search of a run's silent steps, hidden values and orders. Reaching it makes
+   * the run inconclusive. Default: 1,000,000, or 100,000 states per event in a followed log.
+   */
+  readonly stepsMax?: number;
+  /** Another name for `stepsMax`. */
+  readonly orderStepsMax?: number;
+  /** Set to false to skip the diagnosis of a rejected trace. */
+  readonly explain?: boolean;
+  /** Adds `run` to each rejected trace. Default: false. */
+  readonly keepRuns?: boolean;
+  /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
+  readonly skipProperties?: boolean | readonly string[];
+  /** Which gaps make the verdict `unknown`. Default: only the fatal ones. */
+  readonly gaps?: GapPolicy;
+  /** The base directory for relative paths in reports. */
+  readonly from?: string;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** A recorded event that the spec allowed, used to measure coverage. */
+export interface MatchedStep {
+  readonly trace: string;
+  readonly file: string;
+  readonly line: number;
+  readonly actions: readonly string[];
+  /** The recorded arguments as TLA+ text, by parameter name. */
+  readonly args: Readonly<Record<string, string>>;
+}
+
+/** The result of validating one trace. */
+export interface ValidatedTrace {
+  readonly name: string;
+  readonly verdict: 'accepted' | 'rejected' | 'unknown';
+  readonly events: number;
+  /** Length of the longest prefix of events that the spec allows. */
+  readonly matched: number;
+  readonly notes: readonly string[];
+  readonly rejection?: Rejection;
+  /** With `keepRuns`: the constants and steps that led to the rejection. */
+  readonly run?: RejectedRun;
+  /** The evaluator that produced the verdict; absent if the trace was not checked. */
+  readonly judgedBy?: 'engine' | 'tlc';
+}
+
+/** The result of {@link validateTraces}. */
+export interface ValidateOutcome {
+  readonly verdict: 'ok' | 'violation' | 'unknown' | 'error';
+  readonly exitCode: ExitCode;
+  /** The traces, and the properties and actions of the spec. */
+  readonly claims: readonly Claim[];
+  readonly gaps: readonly Gap[];
+  /** Whether every gap that is not accepted makes the verdict `unknown`. */
+  readonly strict: boolean;
+  readonly spec: string;
+  readonly cfg: string;
+  readonly traces: readonly ValidatedTrace[];
+  readonly matchedSteps: readonly MatchedStep[];
+  /** How much of the spec the matched events constrained. */
+  readonly coverage?: TraceCoverage;
+  /** The invariants and properties whose safety conjuncts were checked on each run. */
+  readonly properties?: readonly string[];
+  /** Temporal properties that a finite run might violate, and that were not checked. */
+  readonly uncheckedProperties?: readonly string[];
+  /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
+  readonly hidden: readonly string[];
+  /**
+   * The negative controls: deliberately corrupted traces, each of which must be rejected at the
+   * corruption.
+   */
+  readonly knownBad: { readonly rejected: number; readonly total: number };
+  readonly problems: readonly string[];
+  readonly cached: boolean;
+  readonly seconds: number;
+  readonly tlc: string;
+}
+
+/** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
+const cacheFormatVersion = 'validate-outcome-10';
+const timeoutMsDefault = 600_000;
+/** Keeps this process and TLC together within 1 GB for 10,000 events. */
+const memoryMbDefault = 768;
+
+/**
+ * What recordings are checked against: a binding's model, or a spec without a binding. In the
+ * latter case, recordings must use the spec's own names.
+ */
+export type ValidationTarget =
+  Pick<BoundModel | BoundModel<RecordedSpec>, 'binding' | 'files'> | UnboundModel;
+
+export interface UnboundModel {
+  readonly binding?: undefined;
+  readonly files: SpecFiles;
+  /** Actions that happen without being recorded. */
+  readonly silent?: readonly string[];
+  /** A claim that no event needs more silent steps than this. Default: any number. */
+  readonly silentMax?: number;
+}
+
+/**
+ * Returns the rules for a spec without a binding, where each run hides the variables that it never
+ * names.
+ */
+function unboundRules(
+  { silent = [], silentMax }: UnboundModel,
+  traces: readonly MergedTrace[],
+  variables: readonly string[],
+): TraceRules {
+  const hidden = unrecordedVariables(variables, traces);
+  return {
+    ...bindingRules({ hidden, silent, ...(silentMax !== undefined && { silentMax }) }),
+    hidesUnrecorded: true,
+  };
+}
+
+export function bindingRules(binding: Partial<TraceRules>): TraceRules {
+  const { hidden = [], silent = [], silentMax = Infinity, composed = {}, optional = [] } = binding;
+  if (silentMax !== Infinity && !(Number.isSafeInteger(silentMax) && silentMax >= 1)) {
+    const advice = 'Give a whole number from 1, or omit it to allow any number of silent steps.';
+    throw new UsageError('binding', `silentMax is ${silentMax}`, advice);
+  }
+  return { hidden, silent, silentMax, composed, optional };
+}
+
+export const targetRules = (
+  target: ValidationTarget,
+  { spec }: LoadedModel,
+  traces: readonly MergedTrace[],
+): TraceRules =>
+  target.binding === undefined
+    ? unboundRules(target, traces, spec.declarations.variables)
+    : bindingRules(target.binding);
+
+const modelSourceOf = (
+  target: ValidationTarget,
+  options: ValidateOptions,
+): Parameters<typeof loadModel>[0] => ({
+  ...target.files,
+  skipProperties: target.binding?.skipProperties,
+  ...options,
+});
+
+export async function loadTargetModel(
+  target: ValidationTarget,
+  options: ValidateOptions,
+): Promise<LoadedModel> {
+  const model = await loadModel(modelSourceOf(target, options));
+  const actions = new Set(model.spec.actions.map(({ name }) => name));
+  const { variables } = model.spec.declarations;
+  if (target.binding !== undefined && 'actions' in target.binding)
+    checkBinding(target.binding, { actions, variables });
+  return model;
+}
+
+export const limitsOf = (
+  target: ValidationTarget,
+  options: ValidateOptions,
+): TlcLimits & Allowance => ({
+  ...target.files,
+  ...(options.jar && { jar: options.jar }),
+  ...(options.signal && { signal: options.signal }),
+  timeoutMs: options.timeoutMs ?? timeoutMsDefault,
+  memoryMb: options.memoryMb ?? memoryMbDefault,
+});
+
+/** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
+export async function validateTraces(
+  target: ValidationTarget,
+  paths: readonly string[],
+  options: ValidateOptions = {},
+): Promise<ValidateOutcome> {
+  try {
+    return await readAndValidate(target, paths, options);
+  } catch (error) {
+    if (!(error instanceof HeapLimit)) throw error;
+    throw new ModelUndecided(
+      'memory limit reached: the recordings do not fit in the heap',
+      'Validate fewer at once, use --follow, or set NODE_OPTIONS=--max-old-space-size=MEGABYTES.',
+    );
+  }
+}
+
+async function readAndValidate(
+  target: ValidationTarget,
+  paths: readonly string[],
+  options: ValidateOptions,
+): Promise<ValidateOutcome> {
+  const model = await loadTargetModel(target, options);
+  // A binding's `lower` converts the program's own log files into recordings.
+  const files =
+    (await target.binding?.lower?.(resolveRecordingPaths(paths, options.from))) ?? paths;
+  const { constants } = model.spec.declarations;
+  const loadedTraces = await readTraces(files, {
+    ...options,
+    constants,
+    modelValues: model.modelValues,
+  });
+  const rules = targetRules(target, model, loadedTraces.traces);
+  const key = cacheKey([
+    cacheFormatVersion,
+    hashToolkitSources(
+      ...specReaders,
+      'checks/validate',
+      'project/recording',
+      'tla/transitions',
+      'tla/engine',
+      'checks/types',
+      'base/verdict',
+    ),
+    model.key,
+    JSON.stringify([rules, ignoredActionsOf(target.binding), options.skipProperties]),
+    `${target.files.name} ${target.binding === undefined}`,
+    `${options.explain} ${options.keepRuns}`,
+    loadedTraces.key,
+  ]);
+  const cached = (await options.cache?.getJson(key)) as ValidationFindings | undefined;
+  if (cached !== undefined) return concludeValidation({ ...cached, cached: true }, options.gaps);
+  const found = await runValidators(
+    target,
+    new TracePlan(model, rules),
+    loadedTraces.traces.map((trace) => decodeRun(model, rules.composed, trace)),
+    options,
+  );
+  const isInterrupted = options.signal?.aborted === true;
+  const isFinished =
+    !isInterrupted &&
+    !found.errors?.length &&
+    found.traces.every(({ verdict }) => verdict !== 'unknown');
+  if (
+    options.cache &&
+    isFinished &&
+    (await isModelCacheable(modelSourceOf(target, options), model))
+  )
+    await options.cache.putJson(key, found);
+  return concludeValidation(found, options.gaps);
+}
+
+/**
+ * Validates runs that another check has already rejected, so that every entry point gives the same
+ * diagnosis. This never changes a verdict: the result is empty if the spec cannot be evaluated.
+ */
+export async function diagnoseRuns(
+  target: ValidationTarget,
+  runs: readonly Pick<MergedTrace, 'starts' | 'events'>[],
+  options: ValidateOptions = {},
+): Promise<readonly ValidatedTrace[]> {
+  const settings = { timeoutMs: 60_000, memoryMb: 512, skipProperties: true, ...options };
+  const traces = runs.map((run) => ({ ...run, name: 'a run', constants: new Map(), notes: [] }));
+  try {
+    const model = await loadTargetModel(target, settings);
+    const plan = new TracePlan(model, targetRules(target, model, traces));
+    return (await runValidators(target, plan, traces, settings)).traces;
+  } catch {
+    return [];
+  }
+}
+
+const resolveRecordingPaths = (paths: readonly string[], from = process.cwd()): string[] =>
+  paths.map((path) => {
+    const file = resolve(from, path);
+    return requireFile(file, 'recording', 'Give a file that the program recorded.');
+  });
+
+async function runValidators(
+  target: ValidationTarget,
+  plan: TracePlan,
+  recorded: readonly MergedTrace[],
+  options: ValidateOptions,
+): Promise<ValidationFindings> {
+  const { model } = plan;
+  const plannedTraces = plan.plan(recorded);
+  const validatorOptions = {
+    ...options,
+    plan,
+    model,
+    limits: limitsOf(target, options),
+    stepsMax: options.stepsMax ?? options.orderStepsMax ?? stepsMaxDefault,
+  };
+  const engine = await new EngineValidator(validatorOptions).judge(plannedTraces);
+  const undecidedTraces = plannedTraces.filter((trace) => !engine.decided.has(trace));
+  const tlc = new TlcValidator({
+    ...validatorOptions,
+    errors: engine.errors,
+    engineControlCount: engine.knownBad.total,
+  });
+  const tlcResults = await tlc.judge(undecidedTraces);
+  const results = plannedTraces.map(
+    (trace) => engine.decided.get(trace) ?? tlcResults[undecidedTraces.indexOf(trace)]!,
+  );
+  const specErrors = results.flatMap(({ specError }) => specError ?? []);
+  // If another trace was rejected, report that rejection instead of throwing.
+  if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))
+    throw specUsageError(specErrors);
+  const remarksByTrace = results.map((each) => remarksOn(plan, each));
+  const traces = results.map((each, i) => ({
+    ...toValidatedTrace(each, plan.rules, remarksByTrace[i]!),
+    ...(options.keepRuns &&
+      each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
+  }));
+  const { rejected, total } = countNegativeControls(tlc.runs);
+  const negativeControls = {
+    rejected: rejected + engine.knownBad.rejected,
+    total: total + engine.knownBad.total,
+  };
+  const counter = new CoverageCounter(plan);
+  const matchedSteps = listMatches(results, counter);
+  const gaps = remarksByTrace.flatMap((each) => each.gaps);
+  return {
+    ...describeFindings(
+      { target, plan, counter, options, constants: recorded.map((each) => each.constants) },
+      { traces, knownBad: negativeControls, gaps },
+    ),
+    traces,
+    matchedSteps,
+    knownBad: negativeControls,
+    cached: false,
+    seconds: tlc.runs.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
+    tlc: tlc.runs.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',
+  };
+}
+
+/** A fatal gap among the result keeps the trace from being accepted even if all events match. */
+function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
+  const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
+  const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
+  const { notes, gaps } = joinRemarks([
+    planned.trace,
+    ...(rejection ? rejectionNotes : []),
+    ...snapshotGaps(starts),
+    ...(note === undefined ? [] : [note]),
+    ...(controlNote === undefined ? [] : [gap('bounded-control', controlNote)]),
+  ]);
+  const isMatched = matched === events.length;
+  const isConstraining = planned.events.some((event) => constrainsSpec(plan, event));
+  const doubtful = doubtGaps(name, {
+    unfinished: [undecidedReason],
+    undecided: [...modelInconclusiveReasons(plan.model), result.specError?.message, ...doubts],
+    vacuous: vacuityOf(name, events.length, isConstraining),
+  });
+  // No trace passes by default, whatever kept a validator from explaining its result.
+  if (!isMatched && rejection === undefined && doubtful.length === 0)
+    doubtful.push(...doubtGaps(name, { unfinished: [`${name}: the search was stopped`] }));
+  const reordered = isMatched ? reorderedLines(planned.events.map(({ event }) => event)) : [];
+  return {
+    notes,
+    gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered, ...(result.gaps ?? [])])],
+  };
+}
+
+export const namedAfter = (name: string, gaps: readonly Gap[]): Gap[] =>
+  gaps.map((each) => ({ ...each, name }));
+
+export const modelInconclusiveReasons = ({ unsupported }: LoadedModel): string[] =>
+  unsupported.filter(({ isEssential }) => isEssential).map(unsupportedText);
+
+function unsupportedText({ source, name, span }: UnsupportedConjunct): string {
+  const skipHint =
+    source === 'specification' ? '' : `, or leave it out with --skip-property ${name}`;
+  return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skipHint}.`;
+}
+
+function toValidatedTrace(
+  { trace: { trace }, matched, rejection, judgedBy }: TraceResult,
+  rules: TraceRules,
+  { notes, gaps }: Required<Remarks>,
+): ValidatedTrace {
+  return {
+    name: trace.name,
+    verdict: traceVerdict(rejection, gaps),
+    events: trace.events.length,
+    matched: Math.max(0, matched),
+    notes,
+    ...(rejection && { rejection: withSilentMax(rejection, rules) }),
+    ...(judgedBy && { judgedBy }),
+  };
+}
+
+export function traceVerdict(
+  rejection: Rejection | undefined,
+  gaps: readonly Gap[],
+): ValidatedTrace['verdict'] {
+  if (rejection !== undefined) return 'rejected';
+  return gaps.some(({ isFatal }) => isFatal) ? 'unknown' : 'accepted';
+}
+
+export function snapshotGaps(starts: MergedTrace['starts']): Gap[] {
+  if (!starts.some(({ isSnapshot }) => isSnapshot)) return [];
+  const text = 'it starts from a snapshot, which is not checked against the initial predicate';
+  return [gap('snapshot-start', text, { accepted: 'declared with "snapshot" in its header' })];
+}
+
+/** The part of an outcome that does not depend on how its traces were matched. */
+export function describeFindings(
+  input: Parameters<typeof specFindings>[0],
+  matched: Omit<Parameters<typeof traceFindings>[0], 'subject'>,
+): Omit<ValidationFindings, 'traces' | 'matchedSteps' | 'knownBad' | 'cached' | 'seconds' | 'tlc'> {
+  const { target, plan, counter } = input;
+  const { problems, ...ofTraces } = traceFindings({ ...matched, subject: target.files.name });
+  // Runs that were cut short leave most of the spec uncovered, which needs no second explanation.
+  const isComplete = problems.length === 0 && !matched.traces.some(({ rejection }) => rejection);
+  const findings = mergeFindings(isComplete ? [ofTraces, specFindings(input)] : [ofTraces]);
+  const bounds = commonBounds(input);
+  return {
+    ...findings,
+    ...(bounds && { claims: findings.claims.map((claim) => ({ ...claim, bounds })) }),
+    problems,
+    ...describeModel(target, plan),
+    coverage: counter.coverage(),
+  };
+}
+
+function describeModel(
+  target: ValidationTarget,
+  { model, hidden }: TracePlan,
+): Pick<ValidateOutcome, 'spec' | 'cfg' | 'properties' | 'uncheckedProperties' | 'hidden'> {
+  return {
+    spec: model.spec.declarations.module,
+    cfg: target.files.name,
+    properties: [...new Set(model.required.map(({ name }) => name))],
+    uncheckedProperties: [...new Set(model.unsupported.map(({ name }) => name))],
+    hidden,
+  };
+}
+
+function listMatches(results: readonly TraceResult[], counter: CoverageCounter): MatchedStep[] {
+  const matchedSteps: MatchedStep[] = [];
+  for (const { trace, matched } of results) {
+    for (const each of trace.events.slice(0, Math.max(0, matched))) {
+      const { file, line, actions } = each.event;
+      matchedSteps.push({
+        trace: trace.trace.name,
+        file,
+        line,
+        actions,
+        args: argumentTexts(each.event),
+      });
+      counter.add(each);
+    }
+  }
+  return matchedSteps;
+}

@@ -1,0 +1,125 @@
+/**
+ * Validates the fields of a binding at run time, because bindings are loaded without type checking.
+ * A pure binding maps a spec to pure functions, and a running binding maps it to stateful or
+ * asynchronous code.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { Binding } from './binding.ts';
+import type { RuntimeOptions } from '../../base/runtime/runtime.ts';
+import type { OverlapOptions, RunningBinding } from './runningBinding.ts';
+
+/**
+ * Returns the list of field names unchanged. A call compiles only if it lists every field of
+ * `Fields`.
+ */
+export const exhaustiveFieldList =
+  <Fields>() =>
+  <const Name extends string>(
+    names: readonly Name[] & ([Exclude<keyof Fields, Name>] extends [never] ? unknown : never),
+  ): readonly string[] =>
+    names;
+
+const commonFields = [
+  'name',
+  'spec',
+  'model',
+  'ignored',
+  'hidden',
+  'libraries',
+  'actions',
+  'choices',
+  'history',
+  'lower',
+  'silent',
+  'silentMax',
+  'skipProperties',
+  'composed',
+  'optional',
+] as const;
+const pureFields = exhaustiveFieldList<Binding<unknown>>()([
+  ...commonFields,
+  'init',
+  'decode',
+  'view',
+  'key',
+]);
+const runningFields = exhaustiveFieldList<RunningBinding<unknown>>()([
+  ...commonFields,
+  'start',
+  'observe',
+  'stop',
+  'close',
+  'stepMs',
+  'subjects',
+  'refines',
+  'deterministic',
+  'overlap',
+]);
+
+const nestedFields = {
+  overlap: exhaustiveFieldList<OverlapOptions>()([
+    'except',
+    'strict',
+    'caller',
+    'faults',
+    'timers',
+  ]),
+  deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
+};
+
+export interface UnknownSetting {
+  readonly field: string;
+  readonly text: string;
+}
+
+/**
+ * Lists the fields that have no effect. These are not errors, because a binding may store its own
+ * helpers in extra fields.
+ */
+export function unknownSettings(binding: { readonly name: string }): UnknownSetting[] {
+  const isRunning = 'observe' in binding && 'start' in binding;
+  const [validFields, otherKindFields] = isRunning
+    ? [runningFields, pureFields]
+    : [pureFields, runningFields];
+  const owner = `binding ${binding.name}`;
+  const outer = unknownFields(owner, binding, validFields, (field) =>
+    otherKindFields.includes(field)
+      ? `it applies only to ${isRunning ? 'pure' : 'running'} bindings`
+      : undefined,
+  );
+  const nested = Object.entries(isRunning ? nestedFields : {}).flatMap(([key, fields]) => {
+    const value: unknown = Reflect.get(binding, key);
+    const isObject = typeof value === 'object' && value !== null;
+    return isObject ? unknownFields(`\`${key}\` of ${owner}`, value, fields) : [];
+  });
+  return [...outer, ...nested];
+}
+
+export function unknownFields(
+  owner: string,
+  settings: object,
+  validFields: readonly string[],
+  hintFor: (field: string) => string | undefined = () => undefined,
+): UnknownSetting[] {
+  return Object.keys(settings)
+    .filter((field) => !validFields.includes(field))
+    .map((field) => {
+      const similarField = validFields.find((known) => isSimilar(known, field));
+      const hint = hintFor(field) ?? (similarField && `did you mean \`${similarField}\`?`);
+      const text = `${owner} has an unknown field \`${field}\`, which is ignored`;
+      return { field, text: hint === undefined ? text : `${text}; ${hint}` };
+    });
+}
+
+const isSimilar = (a: string, b: string): boolean =>
+  a.slice(0, 4).toLowerCase() === b.slice(0, 4).toLowerCase();
+
+/** Throws unless `subjects`, the number of instances that may exist at once, is in range. */
+export function checkSubjects({ name, subjects = 1 }: RunningBinding<unknown>): void {
+  if (Number.isInteger(subjects) && subjects >= 1 && subjects <= 1024) return;
+  throw new UsageError(
+    'subjects',
+    `\`subjects\` of binding ${name} is ${String(subjects)}, not a whole number from 1 to 1024`,
+    'Give the number of instances that may exist at once, or remove the field.',
+  );
+}

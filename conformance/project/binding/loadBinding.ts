@@ -1,0 +1,91 @@
+/**
+ * Loads a binding from a module, which must export exactly one. The module is loaded afresh from
+ * the given path, which may be a patched copy, as in mutation testing.
+ */
+import { loadModule } from '../../base/userCode/loadModule.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { Binding } from './binding.ts';
+import { checkSubjects } from './fields.ts';
+import { isRecordedSpec, type RecordedSpec } from './recordedSpec.ts';
+import type { RunningBinding } from './runningBinding.ts';
+
+export type AnyBinding = Binding<unknown>;
+export type AnyRunningBinding = RunningBinding<unknown>;
+
+function isPure(value: unknown): value is AnyBinding {
+  if (typeof value !== 'object' || value === null) return false;
+  const { spec, init, actions, view } = value as Record<string, unknown>;
+  return (
+    typeof spec === 'string' &&
+    typeof init === 'function' &&
+    typeof actions === 'object' &&
+    typeof view === 'function'
+  );
+}
+
+export function isRunning(value: unknown): value is AnyRunningBinding {
+  if (typeof value !== 'object' || value === null) return false;
+  const { spec, start, actions, observe } = value as Record<string, unknown>;
+  return (
+    typeof spec === 'string' &&
+    typeof start === 'function' &&
+    typeof actions === 'object' &&
+    typeof observe === 'function'
+  );
+}
+
+/**
+ * Loads the module's only binding, which may be pure (for pure functions) or running (for stateful
+ * or asynchronous code).
+ */
+export async function loadAnyBinding(
+  path: string,
+  cacheFolder?: string,
+  timeoutMs?: number,
+): Promise<AnyBinding | AnyRunningBinding> {
+  return (await loadExportedBinding(path, cacheFolder, timeoutMs)).binding;
+}
+
+/** Like `loadAnyBinding`, but also returns the name under which the binding is exported. */
+export async function loadExportedBinding(
+  path: string,
+  cacheFolder?: string,
+  timeoutMs?: number,
+): Promise<{ readonly name: string; readonly binding: AnyBinding | AnyRunningBinding }> {
+  const module = await loadModule(path, {
+    timeoutMs,
+    ...(cacheFolder !== undefined && { cacheFolder }),
+  });
+  const exportedBindings = Object.values(module).filter(
+    (value) => isPure(value) || isRunning(value),
+  );
+  const [binding] = exportedBindings;
+  if (binding !== undefined && exportedBindings.every((other) => other === binding)) {
+    if (isRunning(binding)) checkSubjects(binding);
+    return { name: Object.keys(module).find((name) => module[name] === binding)!, binding };
+  }
+  throw new UsageError(
+    'no-binding',
+    `${path} exports ${exportedBindings.length} bindings, not one`,
+    'Export exactly one result of defineBinding or defineRunningBinding per file.',
+  );
+}
+
+/** Loads the module's `RecordedSpec`, or returns undefined if it exports none. */
+export async function loadRecordedSpec(
+  path: string,
+  cacheFolder: string,
+): Promise<RecordedSpec | undefined> {
+  return Object.values(await loadModule(path, { cacheFolder })).find(isRecordedSpec);
+}
+
+/** Loads the module's only binding, which must be pure. */
+export async function loadBinding(path: string, cacheFolder?: string): Promise<AnyBinding> {
+  const binding = await loadAnyBinding(path, cacheFolder);
+  if (!isRunning(binding)) return binding;
+  throw new UsageError(
+    'running-binding',
+    `${path} exports a running binding, but a pure binding is needed`,
+    'Bind pure functions with defineBinding, or use bisim replay.',
+  );
+}

@@ -1,0 +1,133 @@
+/**
+ * Defines a running binding, which maps a spec to stateful or asynchronous code, such as a service
+ * or a process. Each path through the model is replayed from the initial state. After every step
+ * the system under test (the subject) is observed, and must match the model's state. The same
+ * binding is used for replay, random walks and trace validation.
+ */
+import type { HistoryEvent } from './operation.ts';
+import type { Runtime, RuntimeOptions } from '../../base/runtime/runtime.ts';
+import type {
+  ActionArguments,
+  Binding,
+  CodeView,
+  Constants,
+  ModelState,
+  Narrowable,
+  SpecSetting,
+} from './binding.ts';
+
+type Awaitable<T> = T | Promise<T>;
+
+/**
+ * Performs one step, and returns:
+ * - `false` if the action is disabled and nothing changed;
+ * - `outcome('Refuse')` if the call performed that action, which is bound to the same function;
+ * - any other value if the step was taken.
+ */
+export type RunningAction<S> = Narrowable<
+  (subject: S, args: ActionArguments, choice: unknown, constants: Constants) => Awaitable<unknown>
+>;
+
+export type RunningChoices<S> = Narrowable<
+  (subject: S, args: ActionArguments, constants: Constants) => Awaitable<Iterable<unknown>>
+>;
+
+/** Settings for the `overlap` field of a running binding. */
+export interface OverlapOptions {
+  /**
+   * Actions that never run concurrently with another action. Default: those whose names suggest a
+   * restart. Unless the binding is deterministic, also those whose names suggest the passing of
+   * time.
+   */
+  readonly except?: readonly string[];
+  /**
+   * Declares that the binding's actions call the code unconditionally, without first testing
+   * whether the call is allowed. Conflicting calls by the same caller then overlap too, every
+   * result must match the model, and any exception is a failure. Default: false.
+   */
+  readonly strict?: boolean;
+  /**
+   * The names of the action parameters that identify a caller, such as `'w'` in `Claim(w, job)`.
+   * One caller's calls never overlap, and all others may. Use `[]` if there are no such callers.
+   * Default: inferred from the spec and from how each action behaves.
+   */
+  readonly caller?: string | readonly string[];
+  /**
+   * How many store calls may fail or crash in one schedule, from 0 to 3. By default one may, the
+   * schedule then ends, and variables that the code changes outside the store are not compared.
+   * With an explicit number, every variable is compared and further calls follow.
+   */
+  readonly faults?: number;
+  /**
+   * Lets any timer fire while a call is paused. Set this if no action of the spec passes time, and
+   * timers do only background work that must leave the observed state as it is. Default: false.
+   */
+  readonly timers?: boolean;
+}
+
+/**
+ * Maps a TLA+ spec to stateful or asynchronous code. Each path runs on a new instance `S` of the
+ * system under test, whose observed state must match the model after every step.
+ */
+export interface RunningBinding<S> extends Pick<Binding<never>, SpecSetting | 'ignored'> {
+  /**
+   * Runs each instance with virtual time and seeded randomness, and finishes all of its pending
+   * work before `observe`. Default: false, so timers are real.
+   */
+  readonly deterministic?: boolean | RuntimeOptions;
+  /**
+   * Whether enabled actions are also started concurrently. Their results and the final state must
+   * then match some sequential order of those actions in the model. Default: true, unless the
+   * subject opens sockets.
+   */
+  readonly overlap?: boolean | OverlapOptions;
+  /**
+   * Creates a new instance. If the model has several initial states, it must start in `initial`.
+   * `runtime` can be used only if the binding is `deterministic`.
+   */
+  start(constants: Constants, initial: ModelState, runtime: Runtime): Awaitable<S>;
+  /**
+   * One function per spec action. A disabled action must return `false` and change nothing; any
+   * other result, including `undefined`, means that the step was taken.
+   */
+  readonly actions: Readonly<Record<string, RunningAction<S>>>;
+  /** The candidates for each action's `choice` parameter, keyed by the action's name. */
+  readonly choices?: Readonly<Record<string, RunningChoices<S>>>;
+  /**
+   * Returns the current values of the spec's variables, once the last step has taken full effect.
+   */
+  observe(subject: S): Awaitable<CodeView>;
+  /** Releases an instance. Called once for each one started, even after a failure. */
+  stop?(subject: S): Awaitable<unknown>;
+  /**
+   * Releases what all instances share, such as a child process. Called once at the end of a run, in
+   * each process or worker thread that used the binding.
+   */
+  close?(): Awaitable<unknown>;
+  /**
+   * How many instances may exist at once, across all threads. Default: 1. Raise it only if they
+   * share nothing: no module state, global clock, port or directory.
+   */
+  readonly subjects?: number;
+  /**
+   * The code refines the spec: it may refuse a step that the model allows, or always choose the same
+   * of several results. It must still do nothing that the model forbids. Default: false.
+   */
+  readonly refines?: boolean;
+  /** Timeout in milliseconds for each start, action, observation and stop. Default: 5000. */
+  readonly stepMs?: number;
+  /** Returns the client calls and responses of this step, if any, for linearizability checking. */
+  history?(
+    action: string,
+    args: ActionArguments,
+    choice: unknown,
+  ): HistoryEvent | readonly HistoryEvent[] | undefined;
+}
+
+/** Defines a running binding. Returns its argument unchanged and exists for type checking. */
+export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S>;
+/** Defines a binding with types from `bisim types`, so that a missing action is a compile error. */
+export function defineRunningBinding<S, B extends RunningBinding<S>>(binding: B): RunningBinding<S>;
+export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S> {
+  return binding;
+}

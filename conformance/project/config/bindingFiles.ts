@@ -1,0 +1,174 @@
+/**
+ * Loads a binding (the module that maps a spec to code) from its path, together with its model's
+ * files and its closure, which is the set of source files that it imports transitively. The hash of
+ * those sources is part of the cache key for its results.
+ */
+import { statSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, isAbsolute, resolve } from 'node:path';
+import {
+  isRunning,
+  loadAnyBinding,
+  loadRecordedSpec,
+  type AnyBinding,
+  type AnyRunningBinding,
+} from '../binding/loadBinding.ts';
+import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
+import { codeClosure, hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
+
+type CodeBinding = AnyBinding | AnyRunningBinding;
+
+/** A loaded binding and its files. By default, `B` is a binding that runs code. */
+export interface BoundModel<B = CodeBinding> {
+  readonly binding: B;
+  /** Absolute path of the binding's file. */
+  readonly path: string;
+  readonly files: SpecFiles;
+  readonly closure: CodeClosure;
+  /** The hash of all files and packages in `closure`. */
+  readonly hash: string;
+}
+
+interface BindingRequest {
+  readonly path: string;
+  /** A cfg to use instead of the binding's own `model`. */
+  readonly cfg?: string;
+  /** The folder against which relative paths are resolved. */
+  readonly from: string;
+  /** The time limit for loading the file, in seconds. */
+  readonly timeout?: number | undefined;
+}
+
+export async function bindingFiles({
+  path: bindingPath,
+  cfg,
+  from,
+  timeout,
+}: BindingRequest): Promise<BoundModel> {
+  const path = requireFile(
+    resolve(from, bindingPath),
+    'binding',
+    'Give the file that exports the result of defineBinding.',
+  );
+  // Transpiling dominates the loading time, so its output is cached by the hash of the source.
+  const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
+  return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
+}
+
+/**
+ * Like `bindingFiles`, but also accepts a binding that only describes recordings, for `bisim
+ * validate`.
+ */
+export async function recordedBindingFiles(
+  request: BindingRequest,
+): Promise<BoundModel<CodeBinding | RecordedSpec>> {
+  const path = resolve(request.from, request.path);
+  const recordedSpec = statSync(path, { throwIfNoEntry: false })?.isFile()
+    ? await loadRecordedSpec(path, cacheFolder('transpiled'))
+    : undefined;
+  return recordedSpec === undefined
+    ? bindingFiles(request)
+    : boundModel(recordedSpec, { ...request, path });
+}
+
+/** Resolves the files of a binding that has already been loaded from `path`. */
+export async function boundModel<B extends CodeBinding | RecordedSpec>(
+  binding: B,
+  request: BindingRequest,
+): Promise<BoundModel<B>> {
+  const { path } = request;
+  const root = projectRoot(dirname(path));
+  const resolvedFiles = await modelFiles(binding, request, root);
+  // `bound` lists the action names that the binding uses.
+  const files = isRecordedSpec(binding)
+    ? resolvedFiles
+    : { ...resolvedFiles, bound: actionNamesOf(binding) };
+  const closure = closureOf(binding, path);
+  return { binding, path, files, closure, hash: hashClosure(root, closure) };
+}
+
+/** Resolves the spec, cfg and libraries that a binding names, relative to its project root. */
+export function modelFiles(
+  binding: Pick<CodeBinding, 'spec' | 'model' | 'libraries'>,
+  request: Omit<BindingRequest, 'path'>,
+  root: string,
+): Promise<SpecFiles> {
+  const cfg = resolveCfgPath(binding, request, root);
+  const spec = resolve(root, binding.spec);
+  const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));
+  return specFiles({
+    spec: rootModule(spec, cfg),
+    libraries,
+    from: request.from,
+    ...(cfg !== undefined && { cfg }),
+  });
+}
+
+/** The action names that a binding uses. Next is decomposed into these actions. */
+export const actionNamesOf = ({
+  actions,
+  ignored = [],
+}: AnyBinding | AnyRunningBinding): string[] => [...Object.keys(actions), ...ignored].sort();
+
+/**
+ * Whether the binding's sources still match their hash. A result must not be cached under that hash
+ * if they were edited during the run.
+ */
+export function isUnchanged(
+  root: string,
+  { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
+): boolean {
+  return isHashUnchanged(hash, () => hashClosure(root, closure));
+}
+
+/**
+ * Returns the source files that a binding imports, transitively. If its results may depend on more
+ * than those files, the closure's `opaque` field gives the reason, and the results are not cached.
+ */
+export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
+  const closure = codeClosure(path, filesLoadedFor(binding));
+  return isRunning(binding) ? markOpaqueIfExternal(closure) : closure;
+}
+
+/**
+ * Marks the closure of a running binding (one that drives a live system) as opaque if it imports a
+ * third-party package, through which it may reach a server whose code is not in the closure.
+ */
+function markOpaqueIfExternal(closure: CodeClosure): CodeClosure {
+  const externalPackage = closure.packages.find(
+    (name) => !/^bisim(\/|$)/.test(name) && !isBuiltin(name),
+  );
+  if (closure.opaque !== undefined || externalPackage === undefined) return closure;
+  return { ...closure, opaque: `the running binding imports ${externalPackage}` };
+}
+
+function resolveCfgPath(
+  binding: Pick<CodeBinding, 'model'>,
+  { cfg, from }: Omit<BindingRequest, 'path'>,
+  root: string,
+): string | undefined {
+  if (cfg !== undefined) return isAbsolute(cfg) ? cfg : resolve(from, cfg);
+  return binding.model === undefined ? undefined : resolve(root, binding.model);
+}
+
+/**
+ * The root module of MCName-bounds.cfg is MCName-bounds.tla or MCName.tla in the same folder. If
+ * neither exists, it is the spec itself.
+ */
+function rootModule(spec: string, cfg: string | undefined): string {
+  if (cfg === undefined) return spec;
+  const stem = cfg.replace(/\.cfg$/, '');
+  for (const candidate of [`${stem}.tla`, `${stem.replace(/-[^/\\-]*$/, '')}.tla`]) {
+    try {
+      return requireFile(candidate, 'module', '');
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+    }
+  }
+  return spec;
+}

@@ -1,0 +1,218 @@
+/**
+ * Reads the manifests in a spec directory: models.json, which lists the models and their expected
+ * results, and mutants.json, which lists seeded bugs and the models that kill (detect) them. A row
+ * is one entry of such a list, and its `tier` says which runs of `verify` check it. Parsing is
+ * strict, so a misspelt key is an error instead of falling back to a default.
+ */
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { tiers } from '../../base/limits/tiers.ts';
+
+const expectation = z.strictObject({
+  verdict: z.enum(['ok', 'violation']).default('ok'),
+  /** The property that the model must violate, if a violation is expected. */
+  property: z.string().optional(),
+  /** TLC's expected counts of distinct and generated states, and its expected search depth. */
+  distinct: z.number().int().nonnegative().optional(),
+  generated: z.number().int().nonnegative().optional(),
+  depth: z.number().int().nonnegative().optional(),
+});
+
+const modelRowFields = z.strictObject({
+  model: z.string().min(1),
+  /** The root module's name, if it differs from the model's. */
+  module: z.string().min(1).optional(),
+  cfg: z.string().endsWith('.cfg'),
+  mode: z.preprocess(
+    (mode) => (mode === 'simulation' ? 'simulate' : mode),
+    z.enum(['check', 'simulate', 'liveness', 'guided']),
+  ),
+  replay: z.boolean().default(false),
+  /**
+   * Whether to run the code along tours (paths that cover the state graph) and check the resulting
+   * histories for linearizability.
+   */
+  tours: z.boolean().default(false),
+  /**
+   * For a binding that drives a live system: how many steps its random walks and its concurrent
+   * calls take. If set, it replaces the time budget.
+   */
+  steps: z.number().int().positive().optional(),
+  /** Goals: state predicates and actions that the model, and the code if it runs, must reach. */
+  reach: z.array(z.string().min(1)).optional(),
+  tier: z.enum(tiers).default('fast'),
+  expect: expectation.default({ verdict: 'ok' }),
+  about: z.string().default(''),
+  /** The measured duration of the model's check, which is used to schedule the work. */
+  seconds: z.number().nonnegative().optional(),
+  simulate: z
+    .strictObject({
+      num: z.number().int().positive(),
+      depth: z.number().int().positive(),
+      seed: z.number().int(),
+    })
+    .optional(),
+  /**
+   * The budget of guided mode, which replays random walks through the spec without building a state
+   * graph.
+   */
+  guided: z
+    .strictObject({
+      steps: z.number().int().positive().optional(),
+      seconds: z.number().positive().optional(),
+      depth: z.number().int().positive().optional(),
+    })
+    .optional(),
+});
+
+export const modelRow = modelRowFields
+  .refine(({ reach, expect }) => reach === undefined || expect.verdict === 'ok', {
+    path: ['reach'],
+    error: 'goals require a model that is expected to pass',
+  })
+  .refine(({ mode, guided }) => guided === undefined || mode === 'guided', {
+    path: ['guided'],
+    error: 'this budget requires "mode": "guided"',
+  })
+  .refine(
+    ({ mode, tours, expect: { verdict, ...counts } }) =>
+      mode !== 'guided' || (!tours && verdict === 'ok' && Object.keys(counts).length === 0),
+    {
+      error: '`tours` and `expect` need a whole state graph, which is not available in guided mode',
+    },
+  );
+
+const proofRow = z.strictObject({
+  name: z.string().min(1),
+  module: z.string().min(1),
+  cfg: z.string().endsWith('.cfg'),
+  invariant: z.string().min(1),
+  /** The default is the cfg's invariants. */
+  properties: z.array(z.string()).optional(),
+  /**
+   * The constants that the proof treats as arbitrary. The list is required, so that an edit of the
+   * spec cannot narrow the proof unnoticed.
+   */
+  any: z.array(z.string()),
+  /** TLA+ formulas about the constants, which the proof assumes and its result states. */
+  assume: z.array(z.string()).optional(),
+  /** For each proof goal, the lemmas to try first as hypotheses. */
+  uses: z.record(z.string(), z.array(z.string())).optional(),
+  /** The SMT solver's resource limit. */
+  rlimit: z.int32().positive().optional(),
+  tier: z.enum(tiers).default('fast'),
+  about: z.string().default(''),
+});
+
+/**
+ * The setting of one constant in a generated cfg: a value, `<- Definition`, or null for no
+ * assignment.
+ */
+const setting = z.union([z.int(), z.boolean(), z.string().trim().min(1), z.null()], {
+  error: 'expected an integer, a boolean, null, or a string such as "{1, 2}" or "<- Definition"',
+});
+const tooFewAlternatives = 'list at least two alternatives, the narrowest first';
+
+/** An entry that generates many models by varying the constants of one cfg. */
+const combinationsRow = z.strictObject({
+  name: z.string().min(1),
+  module: z.string().min(1),
+  /** Supplies the properties, and the constants that do not vary. */
+  cfg: z.string().endsWith('.cfg'),
+  /** The settings of one constant, or named settings of constants that change together. */
+  vary: z
+    .record(
+      z.string(),
+      z.union(
+        [
+          z.array(setting).min(2, tooFewAlternatives),
+          z
+            .record(z.string(), z.record(z.string(), setting))
+            .refine((group) => Object.keys(group).length >= 2, tooFewAlternatives)
+            // JavaScript would reorder names that are integers.
+            .refine((group) => Object.keys(group).every((name) => !/^\d+$/.test(name)), {
+              error: 'the name of an alternative must not be a number',
+            }),
+        ],
+        {
+          error:
+            'expected a list such as [1, true, null, "{1, 2}", "<- Definition"], or a group such as { "off": {}, "on": { "N": 1 } }',
+        },
+      ),
+    )
+    .refine((vary) => Object.keys(vary).length > 0, 'list at least one constant'),
+  exclude: z.array(z.record(z.string(), z.union([setting, z.array(setting).min(1)]))).default([]),
+  /** How many states the searches of all generated models may find together, by tier. */
+  states: z
+    .strictObject({
+      fast: z.int().nonnegative().default(20_000),
+      long: z.int().nonnegative().default(5_000_000),
+    })
+    .prefault({}),
+  about: z.string().default(''),
+});
+
+const modelsSchema = z
+  .strictObject({
+    models: z.array(modelRow).default([]),
+    proofs: z.array(proofRow).default([]),
+    combinations: z.array(combinationsRow).default([]),
+    mutants: z.string().optional(),
+  })
+  .refine(
+    ({ models, proofs, combinations }) => models.length + proofs.length + combinations.length > 0,
+    {
+      path: ['models'],
+      error: 'list at least one model or proof',
+    },
+  );
+
+const mutantsSchema = z.array(
+  z.strictObject({
+    id: z.string().min(1),
+    title: z.string().min(1),
+    file: z.string().min(1),
+    find: z.string().min(1),
+    replace: z.string(),
+    killedBy: z.string().min(1),
+    property: z.string().min(1),
+    /** The model or proof that must pass without the mutation. */
+    control: z.string().min(1),
+    /**
+     * A mutant runs in the tier of the model or proof that kills it. Only the mutant of a proof may
+     * set this, and `long` then defers it to the long tier.
+     */
+    tier: z.enum(['fast', 'long']).optional(),
+  }),
+);
+
+export type ModelRow = z.output<typeof modelRow>;
+export type ProofRow = z.output<typeof proofRow>;
+export type CombinationsRow = z.output<typeof combinationsRow>;
+export type MutantRow = z.output<typeof mutantsSchema>[number];
+
+export function readModels(path: string): z.output<typeof modelsSchema> {
+  return readManifest(path, modelsSchema);
+}
+
+export function readMutants(path: string): MutantRow[] {
+  return readManifest(path, mutantsSchema);
+}
+
+function readManifest<T>(path: string, schema: z.ZodType<T>): T {
+  let json: unknown;
+  try {
+    json = JSON.parse(readFileSync(path, 'utf8'));
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new UsageError('bad-table', `${path} cannot be read: ${reason}`, 'Correct it.', cause);
+  }
+  const result = schema.safeParse(json);
+  if (result.success) return result.data;
+  throw new UsageError(
+    'bad-table',
+    `${path} is not as expected:\n${z.prettifyError(result.error)}`,
+    'Correct the entries listed above.',
+  );
+}

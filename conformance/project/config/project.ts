@@ -1,0 +1,433 @@
+/**
+ * Loads a project from its config. It links each model to its modules and to the binding (the
+ * module that maps a spec to code) that replays it, and each mutant (a seeded bug) to the model
+ * that must kill it, that is, detect it. A closure is a file together with all files that it
+ * imports or extends, transitively.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
+import type { Config, LoadedConfig } from '../../config.ts';
+import { hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
+import type { SpecClosure } from '../../tla/modules/specClosure.ts';
+import { withoutComments } from '../../tla/modules/specText.ts';
+import { includesModule, moduleFile, specClosure } from '../../tla/modules/specClosure.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
+import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
+import { readProof, type DeclaredProof } from './declaredProof.ts';
+import { nestedCfgs } from './nestedCfgs.ts';
+import { findSiblingBindings } from './siblingBindings.ts';
+import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
+import { closureOf, actionNamesOf } from './bindingFiles.ts';
+import { resolveLibraries, requireFile } from './specFiles.ts';
+import { readModels, readMutants } from './manifests.ts';
+
+interface BindingFile {
+  readonly path: string;
+  /** The absolute path of the spec that it binds. */
+  readonly spec: string;
+  /** The absolute path of the cfg that it names as its `model`. */
+  readonly cfg?: string;
+  readonly closure: CodeClosure;
+  /** The hash of all files and packages in `closure`. */
+  readonly hash: string;
+  /** The action names that the binding uses. */
+  readonly names: readonly string[];
+  /** Whether it drives a running system, in which case only one task may use it at a time. */
+  readonly isRunning?: boolean;
+}
+
+export interface Model {
+  /** The name of its cfg file without the extension, which is unique in the project. */
+  readonly name: string;
+  /** Its entry in models.json. */
+  readonly row: ModelRow;
+  /** The spec directory, relative to the root. The config lists these directories under `rooms`. */
+  readonly room: string;
+  readonly module: string;
+  readonly cfg: string;
+  readonly closure: SpecClosure;
+  /** The hash of its modules and cfg. A recorded graph is valid only if it has the same hash. */
+  readonly hash: string;
+  readonly binding?: BindingFile;
+  /** The action names that its binding uses, if it has one. */
+  readonly bound?: readonly string[];
+  /**
+   * The command that starts an external adapter, if that replays the model instead of a binding.
+   */
+  readonly exec?: string;
+}
+
+export interface Mutant {
+  /** Its entry in mutants.json. */
+  readonly row: MutantRow;
+  readonly kind: 'spec' | 'code';
+  /** The model that must kill the mutant. */
+  readonly model: Model;
+  /** The model that must pass without the mutation. */
+  readonly control: Model;
+}
+
+/** A harness is user code that drives a whole system. */
+export interface DeclaredHarness {
+  /** The name of its file, without the extension. */
+  readonly name: string;
+  /** The spec directory, relative to the root. */
+  readonly room: string;
+  readonly path: string;
+}
+
+export type DeclaredCluster = Config['clusters'][number];
+
+/** What an entry of the config's `rooms` asks for, and the files in it that no check uses. */
+export interface SpecDirectory {
+  /** Relative to the root. */
+  readonly room: string;
+  /** The absolute paths of the bindings that the config names. */
+  readonly bindings: readonly string[];
+  readonly exec: string | undefined;
+  readonly hasUnboundCode: boolean;
+  readonly unlistedCfgs: readonly string[];
+  readonly unlistedMutants: boolean;
+}
+
+export interface Project {
+  readonly root: string;
+  readonly directories: readonly SpecDirectory[];
+  /** The absolute paths of the config and of the manifests. */
+  readonly settingsFiles?: readonly string[];
+  readonly gaps?: Config['gaps'];
+  readonly libraries: readonly string[];
+  readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
+  readonly seed: number;
+  readonly parallel: number;
+  readonly models: readonly Model[];
+  /** The mutants that models must kill. Each proof lists its own mutants. */
+  readonly mutants: readonly Mutant[];
+  readonly proofs: readonly DeclaredProof[];
+  readonly combinations: readonly DeclaredCombinations[];
+  readonly harnesses: readonly DeclaredHarness[];
+  readonly clusters: readonly DeclaredCluster[];
+  readonly tierCommands?: Config['tierCommands'];
+}
+
+/**
+ * Loads the whole project, regardless of tiers. Throws if a manifest refers to a missing file or
+ * model.
+ */
+export async function loadProject(
+  loadedConfig: LoadedConfig,
+  cacheFolder?: string,
+): Promise<Project> {
+  const { root, config } = loadedConfig;
+  const libraries = await resolveLibraries(root, config);
+  const models: Model[] = [];
+  const proofRows: { row: ProofRow; folder: string }[] = [];
+  const combinations: DeclaredCombinations[] = [];
+  const mutantManifests: { path: string; declaredIn: string }[] = [];
+  for (const specDirectory of config.rooms) {
+    const folder = resolve(root, specDirectory.specs);
+    const bindings: BindingFile[] = [];
+    for (const path of [specDirectory.binding ?? []].flat()) {
+      bindings.push(await readBinding(root, path, cacheFolder, config.timeoutMs));
+    }
+    const path = join(folder, 'models.json');
+    const manifest = readModels(path);
+    if (manifest.mutants !== undefined)
+      mutantManifests.push({ path: join(folder, manifest.mutants), declaredIn: path });
+    proofRows.push(...manifest.proofs.map((row) => ({ row, folder })));
+    combinations.push(...manifest.combinations.map((row) => readCombinations(row, root, folder)));
+    for (const row of manifest.models) {
+      const context = { root, folder, libraries, bindings, exec: specDirectory.exec };
+      await addSiblingBindings(context, row, cacheFolder, config.timeoutMs);
+      models.push(readModel(context, row));
+    }
+  }
+  checkUniqueNames(
+    models,
+    proofRows.map(({ row }) => row),
+    combinations,
+  );
+  const mutantEntries = mutantManifests.flatMap(({ path }) =>
+    readMutants(path).map((row) => ({ path, row })),
+  );
+  const proofs = proofRows.map(({ row, folder }) =>
+    readProof(row, { root, folder, libraries, mutants: mutantEntries.map((each) => each.row) }),
+  );
+  const mutants = mutantEntries
+    .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
+    .map(({ path, row }) => resolveMutant(root, path, row, models));
+  const { timeoutMs, memoryMb, seed, parallel } = config;
+  const usedFiles = new Set([
+    ...[...models, ...proofs, ...combinations].map(({ cfg }) => resolve(cfg)),
+    ...config.clusters.flatMap(clusterCfgs).map((path) => resolve(root, path)),
+    ...mutantManifests.map(({ path }) => path),
+  ]);
+  const folders = config.rooms.map(({ specs }) => resolve(root, specs));
+  return {
+    root,
+    directories: config.rooms.map((entry) => describeDirectory(root, entry, usedFiles, folders)),
+    settingsFiles: [
+      loadedConfig.path,
+      ...folders.map((folder) => join(folder, 'models.json')),
+      ...mutantManifests.map(({ path }) => path),
+    ],
+    gaps: config.gaps,
+    libraries,
+    limits: { timeoutMs, memoryMb },
+    seed,
+    parallel,
+    models,
+    mutants,
+    proofs,
+    combinations,
+    harnesses: harnessesOf(loadedConfig),
+    clusters: config.clusters,
+    tierCommands: config.tierCommands,
+  };
+}
+
+function clusterCfgs({ config, rules }: DeclaredCluster): string[] {
+  return [config ?? rules?.replace(/(\.tla)?$/, '.cfg') ?? []].flat();
+}
+
+function describeDirectory(
+  root: string,
+  { specs, binding = [], exec, harness, code = [] }: Config['rooms'][number],
+  usedFiles: ReadonlySet<string>,
+  specFolders: readonly string[],
+): SpecDirectory {
+  const folder = resolve(root, specs);
+  const bindings = [binding].flat().map((path) => resolve(root, path));
+  const unused = readdirSync(folder).filter((name) => !usedFiles.has(join(folder, name)));
+  const nested = nestedCfgs(folder, specFolders)
+    .filter((path) => !usedFiles.has(path))
+    .map((path) => relative(folder, path));
+  return {
+    room: relative(root, folder),
+    bindings,
+    exec,
+    hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
+    unlistedCfgs: [...unused.filter((name) => name.endsWith('.cfg')), ...nested].sort(),
+    unlistedMutants: unused.includes('mutants.json'),
+  };
+}
+
+function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
+  const names = new Set<string>();
+  return config.rooms.flatMap(({ specs, harness }) => {
+    if (harness === undefined) return [];
+    const path = requireFile(resolve(root, harness), 'harness', 'Correct the config.');
+    const { name } = parse(path);
+    if (names.has(name)) {
+      const hint = 'Give each spec directory a harness file with a name of its own.';
+      throw new UsageError('twin-model', `two harnesses are called ${name}`, hint);
+    }
+    names.add(name);
+    return { name, room: relative(root, resolve(root, specs)), path };
+  });
+}
+
+async function readBinding(
+  root: string,
+  configuredPath: string,
+  cache?: string,
+  timeoutMs?: number,
+): Promise<BindingFile> {
+  const path = resolve(root, configuredPath);
+  if (!existsSync(path)) {
+    throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
+  }
+  const binding = await loadAnyBinding(path, cache, timeoutMs);
+  const { spec } = binding;
+  const closure = closureOf(binding, path);
+  const absoluteSpec = isAbsolute(spec) ? spec : resolve(root, spec);
+  if (!existsSync(absoluteSpec)) {
+    throw new UsageError(
+      'no-spec',
+      `${configuredPath} binds ${spec}, which does not exist`,
+      'Correct spec.',
+    );
+  }
+  const hash = hashClosure(root, closure);
+  return {
+    path,
+    spec: absoluteSpec,
+    ...(binding.model !== undefined && { cfg: resolve(root, binding.model) }),
+    closure,
+    hash,
+    names: actionNamesOf(binding),
+    isRunning: isRunning(binding),
+  };
+}
+
+interface SpecDirectoryContext {
+  readonly root: string;
+  readonly folder: string;
+  readonly libraries: readonly string[];
+  readonly bindings: readonly BindingFile[];
+  readonly exec: string | undefined;
+}
+
+const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
+  replay || tours || mode === 'simulate' || mode === 'guided';
+
+/**
+ * If no configured binding fits a replayed model, looks for one in the folders of the configured
+ * bindings.
+ */
+async function addSiblingBindings(
+  {
+    root,
+    folder,
+    libraries,
+    bindings,
+  }: SpecDirectoryContext & { readonly bindings: BindingFile[] },
+  row: ModelRow,
+  cache?: string,
+  timeoutMs?: number,
+): Promise<void> {
+  const module = rootModule(folder, row);
+  if (!isReplayed(row) || !existsSync(module)) return;
+  const closure = specClosure(module, libraries, withoutComments);
+  if (bindings.some(({ spec }) => includesModule(closure, spec))) return;
+  const configuredPaths = bindings.map(({ path }) => path);
+  for (const file of closure.files) {
+    for (const path of findSiblingBindings(configuredPaths, basename(file)))
+      bindings.push(await readBinding(root, path, cache, timeoutMs));
+  }
+}
+
+function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
+  const { root, folder, libraries, bindings, exec } = context;
+  const name = basename(row.cfg, '.cfg');
+  const cfg = join(folder, row.cfg);
+  if (!existsSync(cfg)) {
+    throw new UsageError('no-cfg', `${name}: there is no ${cfg}`, 'Correct models.json.');
+  }
+  const module = rootModule(folder, row);
+  const closure = specClosure(module, libraries);
+  const hash = modelHash(root, closure, cfg);
+  const specDirectory = relative(root, folder);
+  const model = { name, row, room: specDirectory, module, cfg, closure, hash };
+  if (!isReplayed(row)) return model;
+  const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
+  // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
+  // directory.
+  const closureWithoutComments =
+    candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
+  const includedBindings = candidates.filter(({ spec }) =>
+    includesModule(closureWithoutComments, spec),
+  );
+  // If one spec extends another, the binding of the extending spec takes precedence.
+  const matchingBindings = includedBindings.filter(
+    ({ spec }) =>
+      !includedBindings.some(
+        (other) =>
+          other.spec !== spec &&
+          includesModule(specClosure(other.spec, libraries, withoutComments), spec),
+      ),
+  );
+  const [binding] = matchingBindings;
+  if (binding === undefined && exec !== undefined) return withExec(model, exec);
+  if (binding === undefined || matchingBindings.length > 1) {
+    throw new UsageError(
+      'no-binding',
+      `${name} needs exactly one binding for replay, but ${matchingBindings.length} in its spec directory match`,
+      binding !== undefined
+        ? 'A spec directory has one binding per spec. Give each further binding a spec directory of its own, or run it with bisim replay.'
+        : 'Name the binding of its spec in bisim.config.ts (docs/bisim/reference/config.md), or set replay to false in models.json.',
+    );
+  }
+  return { ...model, binding, bound: binding.names };
+}
+
+function withExec(model: Model, exec: string): Model {
+  const { tours, mode } = model.row;
+  if (!tours && mode !== 'simulate') return { ...model, exec };
+  throw new UsageError(
+    'exec-mode',
+    `${model.name} asks for ${tours ? 'tours' : `the mode ${mode}`}, which needs a TypeScript binding`,
+    'With exec, leave out tours in models.json. Set mode to check and replay to true or, for a large model, set mode to guided.',
+  );
+}
+
+/** Hashes the current contents of a model's modules and cfg. Recorded graphs store this hash. */
+export function modelHash(root: string, { files }: SpecClosure, cfg: string): string {
+  return hashParts([hashFiles(root, files), hashFiles(root, [cfg])]);
+}
+
+/**
+ * The root module is the row's `module`, or else is named after the model. If that file does not
+ * exist, the part of the model's name before the first dash is tried.
+ */
+export function rootModule(folder: string, { module, model }: ModelRow): string {
+  const exactNameFile = moduleFile(folder, module ?? model);
+  const prefixNameFile = moduleFile(folder, model.split('-')[0] ?? model);
+  return module === undefined && !existsSync(exactNameFile) && existsSync(prefixNameFile)
+    ? prefixNameFile
+    : exactNameFile;
+}
+
+function checkUniqueNames(
+  models: readonly Model[],
+  proofs: readonly ProofRow[],
+  combinations: readonly DeclaredCombinations[],
+): void {
+  const seen = new Set<string>();
+  for (const { name } of models) {
+    if (seen.has(name)) {
+      throw new UsageError('twin-model', `two models are called ${name}`, 'Rename one cfg.');
+    }
+    seen.add(name);
+  }
+  for (const { name } of proofs) {
+    if (seen.has(name)) {
+      const message = `another model or proof is called ${name}`;
+      throw new UsageError('twin-model', message, 'Rename the proof.');
+    }
+    seen.add(name);
+  }
+  for (const { name } of combinations) {
+    if (seen.has(name)) {
+      const message = `another entry of models.json is called ${name}`;
+      throw new UsageError('twin-model', message, 'Rename the combinations.');
+    }
+    seen.add(name);
+  }
+}
+
+function resolveMutant(
+  root: string,
+  manifestPath: string,
+  row: MutantRow,
+  models: readonly Model[],
+): Mutant {
+  const findModel = (name: string): Model => {
+    const found = models.filter((model) => model.name === name || model.row.model === name);
+    const [model] = found;
+    if (model !== undefined && found.length === 1) return model;
+    throw new UsageError(
+      'no-model',
+      `${relative(root, manifestPath)}: ${row.id} names ${name}, but ${found.length} models have that name`,
+      'Name a cfg listed in models.json, without its extension.',
+    );
+  };
+  const kind = row.file.endsWith('.tla') ? 'spec' : 'code';
+  const model = findModel(row.killedBy);
+  if (row.tier !== undefined) {
+    const message = `${relative(root, manifestPath)}: ${row.id} runs in the tier of its model ${model.name}`;
+    throw new UsageError('bad-table', message, 'Remove tier, which is for the mutants of proofs.');
+  }
+  if (model.row.mode === 'guided') {
+    const message = `${relative(root, manifestPath)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
+    throw new UsageError('guided-mutant', message, 'Set killedBy to a model that TLC can finish.');
+  }
+  if (kind === 'code' && model.row.mode === 'simulate') {
+    const message = `${relative(root, manifestPath)}: the code mutant ${row.id} cannot be killed by ${model.name}, which is only simulated and has no state graph`;
+    const hint = 'Set killedBy to a model with mode check, and replay or tours.';
+    throw new UsageError('simulated-mutant', message, hint);
+  }
+  return { row, kind, model, control: findModel(row.control) };
+}

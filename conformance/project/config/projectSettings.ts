@@ -1,0 +1,51 @@
+/** Reads the parts of a project's config that apply to every command, and not only to `verify`. */
+import { readFileSync } from 'node:fs';
+import type { Config } from '../../config.ts';
+import { Cache, cacheKey } from '../../base/cache/cache.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { hashToolkitFile } from '../../base/installation/toolkitHash.ts';
+import { gapKinds } from '../../base/verdict/gapKinds.ts';
+
+export type ProjectSettings = Pick<Config, 'libraries' | 'community' | 'gaps'>;
+
+/**
+ * Loading a config loads the whole toolkit, which takes a
+ * third of a quick command's time, so the result is cached for configs that are plain data.
+ */
+export async function readProjectSettings(path: string): Promise<ProjectSettings> {
+  const text = readFileSync(path, 'utf8');
+  if (!isPlainData(text)) return loadProjectSettings(path);
+  const cache = new Cache();
+  const key = cacheKey(['settings', hashToolkitFile('config'), ...Object.keys(gapKinds), text]);
+  const cached = (await cache.getJson(key)) as ProjectSettings | undefined;
+  if (cached !== undefined) return cached;
+  const settings = await loadProjectSettings(path);
+  if (isHashUnchanged(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, settings);
+  return settings;
+}
+
+async function loadProjectSettings(path: string): Promise<ProjectSettings> {
+  const { loadConfig } = await import('../../config.ts');
+  const { libraries, community, gaps } = (await loadConfig(path, cacheFolder('transpiled'))).config;
+  return { libraries, community, gaps };
+}
+
+const commentOrString =
+  /\/\/.*|\/\*[^]*?\*\/|'(?:[^'\\\n]|\\[^])*'|"(?:[^"\\\n]|\\[^])*"|`(?:[^`\\$]|\\[^])*`/g;
+const defineConfigFile =
+  /^\s*import\s*\{\s*defineConfig\s*\}\s*from\s*"bisim"\s*;?\s*export\s+default\s+defineConfig\(([^]*)\)\s*;?\s*$/;
+const literalToken = /""|\b\w+\s*:|\b(?:true|false|\d+)\b|[[\]{},:\s]/g;
+
+/**
+ * Whether a config is only a `defineConfig` call with literals, so that it always evaluates to the
+ * same value.
+ */
+export function isPlainData(text: string): boolean {
+  const textWithoutStrings = text.replace(commentOrString, (token) => {
+    if (token.startsWith('/')) return ' ';
+    return token.slice(1, -1) === 'bisim' ? '"bisim"' : '""';
+  });
+  const data = defineConfigFile.exec(textWithoutStrings)?.[1];
+  return data !== undefined && data.replaceAll('"bisim"', '""').replace(literalToken, '') === '';
+}

@@ -1,0 +1,14 @@
+import { nearestConfig } from '../../base/io/configNames.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+
+/**
+ * Returns the policy of the project that the first of these folders belongs to, or else the second,
+ * and so on. Call it before a run, so that a mistake in the config is reported at once.
+ */
+export async function readGapPolicy(...folders: readonly string[]): Promise<GapPolicy> {
+  const path = folders.map((folder) => nearestConfig(folder)).find((each) => each !== undefined);
+  if (path === undefined) return {};
+  // Loaded late, because `bisim linearize` outside a project needs none of it.
+  const { readProjectSettings } = await import('./projectSettings.ts');
+  return (await readProjectSettings(path)).gaps ?? {};
+}

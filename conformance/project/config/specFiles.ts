@@ -1,0 +1,205 @@
+/**
+ * Resolves the files of a model: the root module, its cfg, and the folders whose modules it may
+ * extend. An unsuitable path is rejected here, before any JVM starts.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, extname, join, resolve } from 'node:path';
+import type { Config } from '../../config.ts';
+import { configIn, configNames } from '../../base/io/configNames.ts';
+import { readHead } from '../../base/io/readHead.ts';
+import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { communityModules } from '../../tla/tlc/communityModules.ts';
+import { specBytesMax } from '../../tla/tlc/stage.ts';
+import { readProjectSettings } from './projectSettings.ts';
+
+export interface SpecFiles {
+  /** Absolute path of the root .tla. */
+  readonly module: string;
+  /** Absolute path of the .cfg. */
+  readonly cfg: string;
+  /** The name of the cfg file, without its extension. */
+  readonly name: string;
+  readonly libraryPaths: readonly string[];
+  /**
+   * The project root: the nearest enclosing folder with a bisim.config.ts or package.json, or else
+   * the module's folder.
+   */
+  readonly root: string;
+  /** The action names that the binding uses, if the files belong to a binding. */
+  readonly bound?: readonly string[];
+  /**
+   * For each action, the names of the values that it picks with `\E`. An adapter receives them
+   * after the arguments that range over constant sets.
+   */
+  readonly picked?: Readonly<Record<string, readonly string[]>>;
+}
+
+interface SpecFilesRequest {
+  /** The path of a .tla file, with or without the extension. */
+  readonly spec: string;
+  /**
+   * The path of a .cfg file, relative to `from` or to the spec's folder. Default: the cfg named
+   * after the spec.
+   */
+  readonly cfg?: string;
+  /** Additional module folders, which are searched before those of the config. */
+  readonly libraries?: readonly string[];
+  /** Whether to include the CommunityModules, which may have to be downloaded. */
+  readonly community?: boolean | undefined;
+  /** The folder against which relative paths are resolved. */
+  readonly from: string;
+}
+
+/**
+ * Returns `path` if it is a regular file, and otherwise throws a UsageError. `kind` says what the
+ * file should be, and `hint` what the user should do.
+ */
+export function requireFile(path: string, kind: string, hint: string): string {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile()) return path;
+  const problem = stats === undefined ? 'there is no' : 'a folder or device is not a';
+  throw new UsageError('no-file', `${problem} ${kind}: ${path}`, hint);
+}
+
+function requireFolder(path: string): string {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return path;
+  throw new UsageError('no-library', `there is no module folder ${path}`, 'Correct its path.');
+}
+
+/**
+ * Returns the nearest folder at or above `from` that has a config or a package.json, or else `from`
+ * itself.
+ */
+export function projectRoot(from: string): string {
+  for (let folder = resolve(from); ; folder = dirname(folder)) {
+    const markers = [...configNames, 'package.json'];
+    if (markers.some((name) => existsSync(join(folder, name)))) return folder;
+    if (folder === dirname(folder)) return resolve(from);
+  }
+}
+
+export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
+  const { spec, cfg, libraries, community, from } = request;
+  const specPath = resolve(from, spec);
+  const module = requireFile(
+    extname(specPath) === '.tla' || existsSync(specPath) ? specPath : `${specPath}.tla`,
+    'TLA+ module',
+    'Give the path of the root .tla file.',
+  );
+  if (extname(module) !== '.tla') {
+    throw new UsageError('no-module', `${module} is not a .tla file`, 'Give the root .tla file.');
+  }
+  const root = projectRoot(dirname(module));
+  const extraLibraries = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
+  checkModuleFile(module);
+  const path = cfgPath(module, cfg, from);
+  checkCfgFile(path);
+  const libraryPaths = [...extraLibraries, ...(await librariesOf(root, community))];
+  return { module, cfg: path, name: basename(path, '.cfg'), libraryPaths, root };
+}
+
+async function librariesOf(root: string, community = false): Promise<string[]> {
+  const path = configIn(root);
+  const settings =
+    path === undefined ? { libraries: [], community: false } : await readProjectSettings(path);
+  return resolveLibraries(root, { ...settings, community: community || settings.community });
+}
+
+/**
+ * Returns the library folders of a config that exist, and downloads the CommunityModules if it asks
+ * for them.
+ */
+export async function resolveLibraries(
+  root: string,
+  { libraries, community }: Pick<Config, 'libraries' | 'community'>,
+): Promise<string[]> {
+  const folders = libraries.map((path) => resolve(root, path)).filter((path) => existsSync(path));
+  return community ? [...folders, await communityModules()] : folders;
+}
+
+function cfgPath(module: string, cfg: string | undefined, from: string): string {
+  const folder = dirname(module);
+  const hint = 'Specify the .cfg with --config, or put one with the module’s name beside it.';
+  if (cfg === undefined) return requireFile(findDefaultCfg(module, folder), 'cfg', hint);
+  const stem = cfg.endsWith('.cfg') ? cfg : `${cfg}.cfg`;
+  const existing = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));
+  return requireFile(existing ?? resolve(from, stem), 'cfg', hint);
+}
+
+/**
+ * Returns the cfg with the module's name, or else the only one whose name starts with it,
+ * optionally after `MC`.
+ */
+function findDefaultCfg(module: string, folder: string): string {
+  const stem = basename(module, '.tla');
+  const sameName = join(folder, `${stem}.cfg`);
+  if (existsSync(sameName)) return sameName;
+  const matches = readdirSync(folder).filter(
+    (name) => name.endsWith('.cfg') && new RegExp(`^(MC)?${stem}(\\b|[-_])`).test(name),
+  );
+  const [first] = matches;
+  if (first !== undefined && matches.length === 1) return join(folder, first);
+  if (matches.length < 2) return sameName;
+  throw new UsageError(
+    'which-cfg',
+    `${stem} has ${matches.length} cfgs: ${matches.sort().join(', ')}`,
+    'Choose one with --config.',
+  );
+}
+
+// Files are validated by name, size and first bytes only, so a huge invalid file is rejected
+// quickly.
+const cfgBytesMax = 1024 * 1024;
+const headBytes = 64 * 1024;
+
+function checkModuleFile(path: string): void {
+  const name = basename(path, '.tla');
+  const hint = 'Give the path of the root .tla file.';
+  if (!/^\w*[A-Za-z]\w*$/.test(name)) {
+    const message = `${path} cannot be a module: names may contain only letters, digits and _`;
+    throw new UsageError('no-module', message, `Rename the module and its file. ${hint}`);
+  }
+  const { size } = statSync(path);
+  if (size === 0) throw new UsageError('no-module', `${path} is empty`, hint);
+  const head = readHead(path, headBytes);
+  checkEncoding(path, head, { allowsUtf16: false });
+  const lacksModuleHeader = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
+  if (size > specBytesMax || lacksModuleHeader) {
+    const reason = lacksModuleHeader
+      ? 'has no MODULE line'
+      : `has ${size} bytes, more than any module`;
+    throw new UsageError('no-module', `${path} is not a TLA+ module: it ${reason}`, hint);
+  }
+}
+
+function checkCfgFile(path: string): void {
+  const { size } = statSync(path);
+  const hint = 'Specify a TLC .cfg file with --config.';
+  // An empty cfg is valid for a module without variables. For other modules, TLC reports what is
+  // missing.
+  const head = readHead(path, headBytes);
+  checkEncoding(path, head, { allowsUtf16: true });
+  // Zero bytes indicate a binary file, except in UTF-16 text.
+  if (size > cfgBytesMax || (head.includes(0) && !isUtf16(head))) {
+    throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, hint);
+  }
+}
+
+/** Some editors and PowerShell save text as UTF-16. */
+const isUtf16 = (head: Buffer): boolean => detectSpecialEncoding(head) === 'utf-16';
+
+/** Rejects a file that may be valid, but is compressed or encoded in a way that TLC cannot read. */
+function checkEncoding(
+  path: string,
+  head: Buffer,
+  options: { readonly allowsUtf16: boolean },
+): void {
+  if (detectSpecialEncoding(head) === 'gzip') {
+    throw new UsageError('packed', `${path} is compressed with gzip`, 'Unpack it first: gunzip.');
+  }
+  if (isUtf16(head) && !options.allowsUtf16) {
+    const hint = 'Save it as UTF-8 in your editor.';
+    throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, hint);
+  }
+}

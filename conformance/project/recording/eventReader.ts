@@ -1,0 +1,559 @@
+/**
+ * Parses a recording line by line. A recording is the NDJSON log of one process: a header, then one
+ * event per step, and another header whenever the process restarts. Validation is hand-written,
+ * because the format is small and a schema library would report less precisely where a value is
+ * wrong.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { repeatedKeys, repeatedKeyText, withExactValues } from '../../base/text/exactJson.ts';
+import { isObject } from '../../base/collections/isObject.ts';
+import { ValueTable } from '../../tla/value/table.ts';
+import type { TlaValue } from '../../tla/value/value.ts';
+import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { ChangeKind, PartChange } from './change.ts';
+import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
+import { assignLanes } from './lanes.ts';
+import type {
+  RecordedChange,
+  RecordedEvent,
+  RecordedStart,
+  Recording,
+  Values,
+} from './recording.ts';
+import { joinRemarks, type Remarks } from './remarks.ts';
+import { parseSpan } from './times.ts';
+import { UnreadFields } from './unreadFields.ts';
+
+type Json = Record<string, unknown>;
+
+const changeKinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
+const supportedVersion = 1;
+const formatHint =
+  'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action; for other formats use --map. See docs/bisim/recordings.md.';
+export const eventFields: readonly string[] = [
+  'action',
+  'args',
+  'changed',
+  'partial',
+  'process',
+  'clock',
+  'heard',
+  'heardFrom',
+  'begin',
+  'end',
+];
+export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants'];
+const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
+const partFields = ['at', ...changeKinds];
+/** The maximum number of events that are held in memory at once. */
+export const eventsMax = 200_000;
+/**
+ * The limit on notes (remarks for the user). A log that is followed live can restart any number of
+ * times, and each restart adds a note.
+ */
+const notesMax = 1000;
+/**
+ * The reason that a recorder gives on reaching `maxBytes`, which is the only intentional early
+ * stop.
+ */
+const sizeLimitReason = /^the recording reached its limit of \d+ bytes$/;
+
+function parseExactly(text: string): unknown {
+  try {
+    return JSON.parse(withExactValues(text));
+  } catch (error) {
+    // This throws the same error, with its position in the text as it was written.
+    JSON.parse(text);
+    throw error;
+  }
+}
+
+/** Formats JSON from `parseExactly` as it was written. */
+const jsonText = (json: unknown): string | undefined =>
+  JSON.stringify(json)?.replace(/\{"#(?:bigint|decimal)":"([^"]*)"\}/g, '$1');
+
+export function isCompleteJsonObject(text: string): boolean {
+  try {
+    return isObject(JSON.parse(text));
+  } catch {
+    return false;
+  }
+}
+
+export interface ReaderOptions extends DecodeOptions {
+  /** The file's name in errors and reports. */
+  readonly name: string;
+}
+
+export class EventReader {
+  readonly #options: ReaderOptions;
+  #events: RecordedEvent[] = [];
+  #previousEvent: RecordedEvent | undefined;
+  #count = 0;
+  readonly #unreadFields = new UnreadFields();
+  readonly #notes: (string | Gap)[] = [];
+  readonly #gapIds = new Set<GapId>();
+  readonly #notedTopics = new Set<string>();
+  readonly #inconclusiveReasons: string[] = [];
+  #line = 0;
+  #header: { process: string; run: string | undefined } | undefined;
+  #start: RecordedStart | undefined;
+  #constants: Values = new Map();
+  /** The clock value at which the process started recording, if the header gives it. */
+  #startClock: number | undefined;
+  /**
+   * A line that is not valid JSON. It is tolerated only if the next line is the header of a
+   * restart.
+   */
+  #malformedLine: { line: number; reason: string } | undefined;
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  get remarks(): Required<Remarks> {
+    const { name } = this.#options;
+    const malformedLineNotes = this.#malformedLine
+      ? [`${name}:${this.#malformedLine.line}: ${this.#malformedLine.reason}`]
+      : [];
+    return joinRemarks([...this.#notes, ...malformedLineNotes, ...this.#unreadFields.gaps(name)]);
+  }
+
+  lines(texts: Iterable<string>): void {
+    for (const text of texts) this.line(text);
+  }
+
+  /** Reads one line. */
+  line(text: string): void {
+    this.#line += 1;
+    if (text.trim() === '') return;
+    const json = this.#parse(text);
+    if (json !== undefined) this.addParsedLine(json, this.#line);
+  }
+
+  /** Adds a parsed header or event. */
+  protected addParsedLine(json: Json, line: number): void {
+    this.#line = line;
+    // Some languages write null for an absent field.
+    for (const [name, value] of Object.entries(json)) if (value === null) delete json[name];
+    if (this.#malformedLine && !('bisim' in json)) this.#failOnMalformedLine();
+    if (this.#malformedLine) this.noteTruncated(this.#malformedLine.line);
+    this.#malformedLine = undefined;
+    if ('bisim' in json) this.#readHeader(json);
+    else this.#readEvent(json);
+  }
+
+  /**
+   * Reads a final line that has no newline. A truncated JSON object never parses, so a line that
+   * parses is complete.
+   */
+  readLastLine(text: string): void {
+    if (isCompleteJsonObject(text) || text.trim() === '') return this.line(text);
+    this.#line += 1;
+    if (this.#header === undefined) this.#failWithoutHeader();
+    if (this.#malformedLine) this.#failOnMalformedLine();
+    this.noteTruncated(this.#line);
+  }
+
+  /** Removes and returns the events read so far, so that a followed log needs bounded memory. */
+  drain(): RecordedEvent[] {
+    const events = this.#events;
+    this.#events = [];
+    return events;
+  }
+
+  /** Gives the next line the number `first`. */
+  restartLineNumbers(first: number): void {
+    this.#line = first - 1;
+  }
+
+  /** Call once, after the last line. */
+  end(): void {
+    if (this.#header === undefined) this.#failWithoutHeader();
+    if (this.#malformedLine) this.#failOnMalformedLine();
+  }
+
+  recording(): Recording {
+    if (this.#header === undefined) this.#failWithoutHeader();
+    const { process, run } = this.#header;
+    return {
+      file: this.#options.name,
+      process,
+      run,
+      constants: this.#constants,
+      start: this.#start,
+      ...(this.#startClock !== undefined && { hasStartClock: true }),
+      events: assignLanes(this.#events),
+      ...this.remarks,
+      // The reasons why validation is inconclusive even if every event conforms.
+      doubts: this.#inconclusiveReasons,
+    };
+  }
+
+  fail(message: string, line = this.#line): never {
+    throw new UsageError('bad-trace', `${this.#options.name}:${line}: ${message}`, formatHint);
+  }
+
+  #failWithoutHeader(): never {
+    const what = this.#line === 0 ? 'the file is empty' : 'there is no header line';
+    this.fail(`${what}: not a recording`, 1);
+  }
+
+  addNote(text: string): void {
+    if (this.#notes.length < notesMax) this.#notes.push(text);
+  }
+
+  /** The first gap of each kind is kept even beyond the limit on notes. */
+  #addGap(id: GapId, line: number, text: string, details: GapDetails = {}): void {
+    if (this.#notes.length >= notesMax && this.#gapIds.has(id)) return;
+    this.#gapIds.add(id);
+    const file = this.#options.name;
+    this.#notes.push(gap(id, `${file}:${line}: ${text}`, { ...details, location: { file, line } }));
+  }
+
+  /** Adds a gap for only the first line with this topic. */
+  protected addGapOnce(id: GapId, topic: string, line: number, text: string): void {
+    if (this.#notedTopics.has(topic)) return;
+    this.#notedTopics.add(topic);
+    this.#addGap(id, line, text);
+  }
+
+  protected noteTruncated(line: number): void {
+    this.#addGap('truncated-recording', line, 'skipped a truncated line, probably left by a crash');
+  }
+
+  #failOnMalformedLine(): never {
+    const { line, reason } = this.#malformedLine!;
+    this.fail(reason, line);
+  }
+
+  #parse(text: string): Json | undefined {
+    let json: unknown;
+    try {
+      json = parseExactly(text);
+    } catch (error) {
+      const reason = `not one JSON value: ${(error as Error).message.slice(0, 200)}`;
+      if (this.#header === undefined || this.#malformedLine) this.fail(reason);
+      this.#malformedLine = { line: this.#line, reason };
+      return undefined;
+    }
+    if (!isObject(json)) this.fail('not a JSON object');
+    for (const repeated of repeatedKeys(text)) {
+      const readFields = 'bisim' in json ? headerLineFields : eventFields;
+      if (!readFields.includes(repeated.field!))
+        this.addGapOnce(
+          'ignored-field',
+          'repeated',
+          this.#line,
+          `${repeatedKeyText(repeated)}, which is not read`,
+        );
+      else
+        throw new UsageError(
+          'bad-trace',
+          `${this.#options.name}:${this.#line}: ${repeatedKeyText(repeated)}`,
+          'Give each key one value.',
+        );
+    }
+    return json;
+  }
+
+  #readHeader(json: Json): void {
+    if (json['bisim'] === 'stopped') {
+      const reason = String(json['reason']).slice(0, 300);
+      this.#addGap('truncated-recording', this.#line, `the recorder stopped here: ${reason}`);
+      if (!sizeLimitReason.test(reason) && this.#inconclusiveReasons.length < notesMax)
+        this.#inconclusiveReasons.push(
+          `${this.#options.name}:${this.#line}: later events were not recorded`,
+        );
+      return;
+    }
+    if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
+    if (json['version'] !== supportedVersion) {
+      this.fail(
+        `unsupported recording version ${JSON.stringify(json['version'])}; expected version 1`,
+      );
+    }
+    const { process, run, state, constants, clock } = json;
+    this.#unreadFields.add(json, headerLineFields, ' (header)');
+    if (typeof clock === 'number') this.#startClock = clock;
+    if (typeof process !== 'string') this.fail('the header names no process');
+    if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
+    if (this.#header === undefined) {
+      this.#header = { process, run };
+      if (state !== undefined) this.#readStartState(state, json['snapshot'] === true);
+      if (constants !== undefined) this.#constants = this.#parseValues(constants, 'constants');
+      return;
+    }
+    const { process: firstProcess, run: firstRun } = this.#header;
+    if (process !== firstProcess || run !== firstRun)
+      this.fail(`the header belongs to another process or run`);
+    if (constants !== undefined) this.#mergeRestartConstants(constants);
+    // A crash changes variables, and the event that records it may come after this header, so the
+    // header's state cannot be checked.
+    const text = 'the process restarted its recording here';
+    if (state === undefined) this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
+    else
+      this.#addGap(
+        'ignored-field',
+        this.#line,
+        `${text}; the state in this header is not checked`,
+        {
+          next: 'Record the restart as an event, with the variables that it changed.',
+        },
+      );
+  }
+
+  #mergeRestartConstants(constants: unknown): void {
+    const table = new ValueTable();
+    const restartConstants = this.#parseValues(constants, 'constants');
+    for (const [name, value] of restartConstants) {
+      if (table.intern(this.#constants.get(name) ?? value) !== table.intern(value))
+        this.#addGap(
+          'ignored-field',
+          this.#line,
+          `the constant ${name} differs; using the value from the first header`,
+          { next: 'Start a new recording when the constants change.' },
+        );
+    }
+    this.#constants = new Map([...restartConstants, ...this.#constants]);
+  }
+
+  #readStartState(state: unknown, isSnapshot: boolean): void {
+    const values = this.#parseValues(state, 'state');
+    this.#start = {
+      file: this.#options.name,
+      line: this.#line,
+      values,
+      ...(isSnapshot && { isSnapshot }),
+    };
+  }
+
+  #checkSpelling(json: Json): void {
+    if (Object.keys(json).every((name) => eventFields.includes(name))) return;
+    const { name, intendedField } = findMisspeltField(json) ?? {};
+    this.#unreadFields.add(json, name === undefined ? eventFields : [...eventFields, name]);
+    if (name === undefined) return;
+    if (!ambiguousAliases.includes(name.toLowerCase()))
+      this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
+    const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${intendedField}\`?`;
+    if (this.#notedTopics.has(message)) return;
+    this.#notedTopics.add(message);
+    this.#notes.push(gap('ignored-field', message));
+  }
+
+  #readEvent(json: Json): void {
+    if (this.#header === undefined) this.#failWithoutHeader();
+    const { clock = this.#count + 1, process = this.#header.process } = json;
+    const lastClock = this.#previousEvent?.clock;
+    const clockLowerBound = lastClock ?? -1;
+    if (typeof clock !== 'number' || !Number.isSafeInteger(clock) || clock < 0) {
+      this.fail(`the clock is ${jsonText(clock)}, not an integer from 0 to 2^53`);
+    }
+    if (clock <= clockLowerBound)
+      this.fail(`the clock goes from ${clockLowerBound} to ${clock}: it must increase`);
+    if (typeof process !== 'string') this.fail('the process is not a string');
+    const actions = this.#parseActions(json);
+    this.#checkSpelling(json);
+    const span = this.#parseSpan(json);
+    const receivedClocks = this.#parseReceivedClocks(json, clock);
+    // Bisim's recorders increment the clock by one, starting from the header's value. In files
+    // without that value, a jump of the clock means nothing.
+    const clockBeforeJump =
+      this.#startClock === undefined ? Infinity : Math.max(lastClock ?? 0, this.#startClock);
+    this.#previousEvent = {
+      file: this.#options.name,
+      line: this.#line,
+      clock,
+      ...receivedClocks,
+      ...(Object.keys(receivedClocks).length === 0 &&
+        clock > clockBeforeJump + 1 && { jumped: true }),
+      ...(span && { span }),
+      process,
+      actions,
+      args: this.#parseArgs(json['args'], actions),
+      changed: this.#parseChanged(json['changed']),
+      partial: json['partial'] === true,
+    };
+    this.#events.push(this.#previousEvent);
+    this.#count += 1;
+  }
+
+  /**
+   * Parses the clock values of received messages: `heard` for unknown senders and `heardFrom` by
+   * sender. They must be lower than the event's own clock.
+   */
+  #parseReceivedClocks(json: Json, clock: number): Pick<RecordedEvent, 'heard' | 'heardFrom'> {
+    const { heard = [], heardFrom = {} } = json;
+    const isEarlier = (each: unknown): boolean =>
+      Number.isSafeInteger(each) && (each as number) < clock;
+    if (!Array.isArray(heard) || !heard.every(isEarlier)) {
+      this.fail(`heard is ${JSON.stringify(heard)}; expected a list of clocks before ${clock}`);
+    }
+    if (!isObject(heardFrom) || !Object.values(heardFrom).every(isEarlier)) {
+      this.fail(
+        `heardFrom is ${JSON.stringify(heardFrom)}; expected clocks before ${clock}, keyed by process`,
+      );
+    }
+    return {
+      ...('heard' in json && { heard: heard as number[] }),
+      ...('heardFrom' in json && { heardFrom: heardFrom as Record<string, number> }),
+    };
+  }
+
+  /** Parses `begin` and `end`, which either all events of a file or none of them must have. */
+  #parseSpan(json: Json): RecordedEvent['span'] {
+    const { begin, end } = json;
+    const isTimed = begin !== undefined || end !== undefined;
+    const earlierAreTimed = this.#previousEvent?.span !== undefined;
+    if (this.#count > 0 && earlierAreTimed !== isTimed) {
+      const description = isTimed
+        ? 'has times and those before it have'
+        : 'has no times and those before it have';
+      this.fail(
+        `this event ${description} ${isTimed ? 'none' : 'some'}: give \`begin\` and \`end\` to all or none`,
+      );
+    }
+    if (!isTimed) return undefined;
+    return (
+      parseSpan(begin, end) ??
+      this.fail(
+        `begin is ${jsonText(begin)} and end ${jsonText(end)}; expected numbers with begin <= end`,
+      )
+    );
+  }
+
+  #parseActions(json: Json): string[] {
+    const { action } = json;
+    if (action === undefined) {
+      const unknownField = Object.keys(json).find((name) => !eventFields.includes(name));
+      // An event without an action matches any step, so a line in another format would pass
+      // unchecked.
+      if (unknownField !== undefined)
+        this.fail(`the event name belongs in \`action\`, not in \`${unknownField}\``);
+      return [];
+    }
+    const entries = Array.isArray(action) ? (action as unknown[]) : [action];
+    const names = entries.filter((each): each is string => typeof each === 'string' && each !== '');
+    if (names.length !== entries.length || entries.length === 0) {
+      this.fail(`the action is ${JSON.stringify(action)}, not a name or a list of names`);
+    }
+    return names;
+  }
+
+  #parseArgs(args: unknown, actions: readonly string[]): ReadonlyMap<string, TlaValue>[] {
+    if (args === undefined) return [];
+    if (!Array.isArray(args)) return [this.#parseValues(args, 'args')];
+    if (args.length !== actions.length) this.fail('expected one set of arguments per action');
+    return args.map((each) => this.#parseValues(each, 'args'));
+  }
+
+  #parseChanged(changed: unknown): ReadonlyMap<string, RecordedChange> | undefined {
+    if (changed === undefined) return undefined;
+    if (!isObject(changed)) this.fail('changed must be an object keyed by variable');
+    const changes = new Map<string, RecordedChange>();
+    for (const [name, json] of Object.entries(changed))
+      changes.set(name, this.#parseChange(json, name));
+    return changes;
+  }
+
+  #parseChange(json: unknown, name: string): RecordedChange {
+    if (!isObject(json) || !('#change' in json)) {
+      return { kind: 'is', value: this.#parseValue(json, name) };
+    }
+    const parts = json['#change'];
+    if (Object.keys(json).length > 1) this.fail(`${name}: #change must be the only key`);
+    if (!Array.isArray(parts)) this.fail(`${name}: #change must be a list`);
+    return { kind: 'parts', parts: parts.map((part) => this.#parsePart(part, name)) };
+  }
+
+  #parsePart(json: unknown, name: string): PartChange {
+    const presentKinds = isObject(json) ? changeKinds.filter((each) => each in json) : [];
+    const path = isObject(json) ? (json['at'] ?? []) : undefined;
+    if (!isObject(json) || presentKinds.length !== 1 || !Array.isArray(path)) {
+      this.fail(
+        `${name}: a partial change needs a path \`at\` and one of ${changeKinds.join(', ')}`,
+      );
+    }
+    this.#unreadFields.add(json, partFields, ' (#change)');
+    const [changeKind] = presentKinds as [ChangeKind];
+    const takesSet = changeKind === 'add' || changeKind === 'remove';
+    const operand = json[changeKind];
+    const value = this.#parseValue(
+      takesSet && Array.isArray(operand) ? { '#set': operand } : operand,
+      name,
+    );
+    if (takesSet && !(value instanceof Set)) {
+      this.fail(`${name}: add and remove take a set`);
+    }
+    if (changeKind === 'append' && !Array.isArray(value)) {
+      this.fail(`${name}: append takes a list`);
+    }
+    if (changeKind === 'drop' && !(typeof value === 'number' && value >= 0)) {
+      this.fail(`${name}: drop takes a count`);
+    }
+    return {
+      kind: changeKind,
+      path: path.map((key) => this.#parseValue(key, `a key of ${name}`)),
+      value,
+    };
+  }
+
+  #parseValues(json: unknown, what: string): ReadonlyMap<string, TlaValue> {
+    if (!isObject(json)) this.fail(`${what} must be an object keyed by name`);
+    const values = new Map<string, TlaValue>();
+    for (const [name, each] of Object.entries(json)) values.set(name, this.#parseValue(each, name));
+    return values;
+  }
+
+  #parseValue(json: unknown, at: string): TlaValue {
+    try {
+      return decodeValue(json, at, this.#options);
+    } catch (error) {
+      if (error instanceof BadValueError) this.fail(error.message);
+      throw error;
+    }
+  }
+}
+
+const fieldAliases = {
+  args: ['args', 'arg', 'argument', 'arguments', 'params', 'parameters'],
+  changed: ['changed', 'change', 'changes', 'state'],
+  heardFrom: ['heardFrom'],
+};
+
+/** Programs also use these names for their own fields. */
+const ambiguousAliases: readonly string[] = ['params', 'parameters', 'state'];
+
+/**
+ * Normalizes a field name for fuzzy matching, by ignoring case, separators and the order of
+ * letters.
+ */
+const lettersOf = (name: string): string =>
+  [...name.toLowerCase().replace(/[-_ ]/g, '')].sort().join('');
+
+const fieldByLetters = new Map(
+  Object.entries(fieldAliases).flatMap(([intendedField, names]) =>
+    names.map((name) => [lettersOf(name), intendedField] as const),
+  ),
+);
+
+/**
+ * Finds a field that is probably a misspelling of one of the format's fields. Programs may add
+ * their own fields, so a field is suspect only if its name and shape match one that the event
+ * lacks.
+ */
+function findMisspeltField(
+  event: Readonly<Record<string, unknown>>,
+): { readonly name: string; readonly intendedField: string } | undefined {
+  for (const [name, value] of Object.entries(event)) {
+    if (name in fieldAliases || ![value].flat().some(isObject)) continue;
+    const intendedField = fieldByLetters.get(lettersOf(name));
+    if (intendedField !== undefined && !(intendedField in event)) return { name, intendedField };
+  }
+  return undefined;
+}

@@ -1,0 +1,146 @@
+/**
+ * Orders recorded events that have begin and end times (`span`). Such an event precedes another
+ * only if it ended before the other began. A lane is a sequence of events of one process that do
+ * not overlap.
+ *
+ * Invariant: two events are ordered exactly if their times, a message, or the program order of a
+ * sequential process orders them.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { causesOf, type Cause } from './causes.ts';
+import type { RecordedEvent } from './recording.ts';
+import { compareTimes, endsBefore, type Span } from './times.ts';
+
+const hasTimes = ({ span }: RecordedEvent): boolean => span !== undefined;
+
+/** Assigns each event of one file to a lane of its process, so that no events in a lane overlap. */
+export function assignLanes(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
+  if (!events.some(hasTimes)) return events;
+  const lanes: { readonly process: string; last: Span }[] = [];
+  return events.map((event) => {
+    const [process, span] = [event.process, event.span!];
+    let lane = lanes.findIndex(
+      (each) => each.process === process && compareTimes(each.last, 'end', span, 'begin') <= 0,
+    );
+    if (lane < 0) lane = lanes.push({ process, last: span }) - 1;
+    lanes[lane]!.last = span;
+    return { ...event, lane };
+  });
+}
+
+/** Groups events into totally ordered sequences: one per file, or per lane of a file. */
+export function groupLanes<T>(
+  items: readonly T[],
+  eventOf: (item: T) => RecordedEvent,
+): readonly (readonly T[])[] {
+  const lanes = new Map<string, T[]>();
+  for (const item of items) {
+    const { file, lane = 0 } = eventOf(item);
+    const key = `${lane} ${file}`;
+    const members = lanes.get(key);
+    if (members === undefined) lanes.set(key, [item]);
+    else members.push(item);
+  }
+  return [...lanes.values()];
+}
+
+/** An event without times is placed as early as its messages allow. */
+const endsSooner = (a: Span | undefined, b: Span | undefined): boolean =>
+  b !== undefined && (a === undefined || compareTimes(a, 'end', b, 'end') < 0);
+
+/** Sorts events by end time, as far as their happens-before constraints (`causes`) permit. */
+export function sortByTime(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
+  const lanes = groupLanes(events, (event) => event);
+  const causes = causesOf(lanes.map((each) => ({ events: each })));
+  const cursors = lanes.map(() => 0);
+  const isMet = (cause: Cause): boolean =>
+    cause.some(({ recording, count }) => cursors[recording]! >= count);
+  const ordered: RecordedEvent[] = [];
+  while (ordered.length < events.length) {
+    let nextLane: number | undefined;
+    let earliest: Span | undefined;
+    for (const [i, lane] of lanes.entries()) {
+      const event = lane[cursors[i]!];
+      if (event === undefined || (nextLane !== undefined && !endsSooner(event.span, earliest)))
+        continue;
+      if (causes[i]![cursors[i]!]!.every(isMet)) [nextLane, earliest] = [i, event.span];
+    }
+    if (nextLane === undefined)
+      throwCycleError(lanes.flatMap((lane, i) => lane[cursors[i]!] ?? []));
+    ordered.push(lanes[nextLane]![cursors[nextLane]!]!);
+    cursors[nextLane]! += 1;
+  }
+  return ordered;
+}
+
+/**
+ * Finds the events that `order` puts after a later line of their process, although their times do
+ * not require it. That is right for concurrent calls, but not for a sequential process whose times
+ * overlap only because they have a margin for clock skew.
+ */
+export function reorderedLines(order: readonly RecordedEvent[]): Gap[] {
+  const lastLines = new Map<string, RecordedEvent>();
+  let first: readonly [RecordedEvent, RecordedEvent] | undefined;
+  let count = 0;
+  for (const event of order) {
+    if (event.span === undefined) continue;
+    const key = `${event.file}\n${event.process}`;
+    const later = lastLines.get(key);
+    if (later === undefined || later.clock < event.clock) lastLines.set(key, event);
+    else if (!endsBefore(later.span!, event.span)) {
+      first ??= [event, later];
+      count += 1;
+    }
+  }
+  if (first === undefined) return delayedLine(order);
+  const [{ file, line, process }, later] = first;
+  const text = `${file}:${line}: this event of ${process} was matched after line ${later.line}, as their times overlap`;
+  return [gap('reordered-process', text, { count, location: { file, line } })];
+}
+
+/**
+ * Finds an event that `order` lets take effect after the next line of its process has begun, in a
+ * process that seems sequential because its events begin and end in the order of their lines.
+ */
+function delayedLine(order: readonly RecordedEvent[]): Gap[] {
+  if (!order.some(({ lane = 0 }) => lane > 0)) return [];
+  const timed = order.filter(hasTimes);
+  const nextLines = new Map<RecordedEvent, RecordedEvent>();
+  const inOneLane = (event: RecordedEvent): RecordedEvent => ({
+    ...event,
+    file: `${event.file}\n${event.process}`,
+    lane: 0,
+  });
+  for (const events of groupLanes(timed, inOneLane)) {
+    const lines = events.toSorted((a, b) => a.clock - b.clock);
+    const pairs = lines.slice(1).map((next, i) => [lines[i]!, next] as const);
+    const isSequential = pairs.every(
+      ([a, b]) => beginsBefore(a, b) && compareTimes(a.span!, 'end', b.span!, 'end') <= 0,
+    );
+    if (isSequential) for (const [event, next] of pairs) nextLines.set(event, next);
+  }
+  let lastToBegin = timed[0];
+  for (const event of timed) {
+    const next = nextLines.get(event);
+    if (next !== undefined && beginsBefore(next, lastToBegin!)) {
+      const { file, line, process } = event;
+      const text = `${file}:${line}: this event of ${process} was matched after ${lastToBegin!.file}:${lastToBegin!.line}, by when its line ${next.line} had begun`;
+      return [gap('reordered-process', text, { location: { file, line } })];
+    }
+    if (beginsBefore(lastToBegin!, event)) lastToBegin = event;
+  }
+  return [];
+}
+
+const beginsBefore = (a: RecordedEvent, b: RecordedEvent): boolean =>
+  compareTimes(a.span!, 'begin', b.span!, 'begin') < 0;
+
+function throwCycleError(waiting: readonly RecordedEvent[]): never {
+  const locations = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
+  throw new UsageError(
+    'circular',
+    `timestamps and messages order these events in a cycle: ${locations.join(', ')}`,
+    'Timestamps need a shared clock. Across machines, omit `begin` and `end` and use `heardFrom`.',
+  );
+}

@@ -1,0 +1,82 @@
+/** The contract between `bisim validate --map FILE` and the user's mapping module. */
+import { loadModule } from '../../base/userCode/loadModule.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { TlaValue } from '../../tla/value/value.ts';
+import type { Change } from './change.ts';
+
+type NamedValues = Readonly<Record<string, TlaValue>>;
+
+/** An event with the fields of the recording format. Values may also use `Set` and `Map`. */
+export interface MappedEvent {
+  readonly action?: string | readonly string[];
+  readonly args?: NamedValues | readonly NamedValues[];
+  readonly changed?: Readonly<Record<string, TlaValue | Change>>;
+  readonly partial?: boolean;
+  readonly process?: string;
+  readonly begin?: number | bigint;
+  readonly end?: number | bigint;
+  readonly clock?: number;
+  readonly heardFrom?: Readonly<Record<string, number>>;
+  /**
+   * The log line to cite in reports, for an event that the mapping buffered and returns later.
+   * Default: the current line.
+   */
+  readonly line?: number;
+}
+
+/** The header fields of the recording format. `process` defaults to the log's file name. */
+export interface MappedHeader {
+  readonly process?: string;
+  readonly run?: string;
+  readonly state?: NamedValues;
+  readonly snapshot?: boolean;
+  readonly constants?: NamedValues;
+}
+
+type MappedItem = MappedEvent | { readonly header: MappedHeader } | undefined | null;
+
+/**
+ * An event, header fields, or an iterable of these. Null or an empty array skips a line on purpose.
+ * Undefined skips it too, but is reported as a gap.
+ */
+export type MappedLine = MappedItem | Iterable<MappedItem>;
+
+/**
+ * The default export of a `--map` file, called with each non-blank line of a log. The file is
+ * evaluated afresh for each log, so its variables can hold state. It may also export a constant `header`,
+ * and a function `end` that returns the events still buffered when the log ends.
+ */
+export type LogMapping = (
+  text: string,
+  position: { readonly file: string; readonly line: number },
+) => MappedLine;
+
+export interface MappingModule {
+  readonly path: string;
+  readonly map: LogMapping;
+  readonly header?: unknown;
+  readonly end?: (() => MappedLine) | undefined;
+  /** The names of its other exports, one of which may be a misnamed `header` or `end`. */
+  readonly unreadExports?: readonly string[];
+}
+
+const interopExports = ['__esModule', 'module.exports'];
+
+/** Loads a new instance of the mapping, which shares no variables with earlier ones. */
+export async function loadMapping(path: string): Promise<MappingModule> {
+  const exported: unknown = await loadModule(path, { alwaysTranspile: true });
+  // CommonJS modules export the function itself.
+  const {
+    default: map = exported,
+    header,
+    end,
+    ...others
+  } = (exported ?? {}) as Record<string, unknown>;
+  const next = 'Write `export default (text) => ({ action: … })`. See docs/bisim/logs.md.';
+  if (typeof map !== 'function')
+    throw new UsageError('mapping', `the default export of ${path} is not a function`, next);
+  if (end !== undefined && typeof end !== 'function')
+    throw new UsageError('mapping', `the export \`end\` of ${path} is not a function`, next);
+  const unreadExports = Object.keys(others).filter((name) => !interopExports.includes(name));
+  return { path, map: map as LogMapping, header, end: end as MappingModule['end'], unreadExports };
+}

@@ -1,0 +1,49 @@
+/** Finds the files of a run that lie beside those given, as after a glob that is too narrow. */
+import { readdirSync } from 'node:fs';
+import { dirname, extname, join, resolve } from 'node:path';
+import { readHead } from '../../base/io/readHead.ts';
+import { isObject } from '../../base/collections/isObject.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { Recording } from './recording.ts';
+
+/** Bounds the time spent in each folder. */
+const filesMax = 1_000;
+const headerBytesMax = 4_096;
+
+/** The files were not asked for, so one that cannot be read is no error. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+function headerOf(path: string): Record<string, unknown> {
+  const [line = ''] = new TextDecoder().decode(readHead(path, headerBytesMax)).split('\n');
+  const json: unknown = JSON.parse(line);
+  return isObject(json) && json['bisim'] === 'trace' ? json : {};
+}
+
+/** The files of the recordings are relative to `from`. */
+export function omittedFileGaps(recordings: readonly Recording[], from: string): Gap[] {
+  const named = recordings.filter(({ run }) => run !== undefined);
+  const given = new Set(recordings.map(({ file }) => resolve(from, file)));
+  const extensions = new Set(named.map(({ file }) => extname(file)));
+  const others = [...new Set(named.map(({ file }) => dirname(file)))].flatMap((folder) =>
+    (ifReadable(() => readdirSync(resolve(from, folder), { withFileTypes: true })) ?? [])
+      .filter((entry) => entry.isFile() && extensions.has(extname(entry.name)))
+      .map(({ name }) => join(folder, name))
+      .filter((file) => !given.has(resolve(from, file)))
+      .slice(0, filesMax),
+  );
+  return others.flatMap((file) => {
+    const { run, process } = ifReadable(() => headerOf(resolve(from, file))) ?? {};
+    const ofRun = named.filter((each) => each.run === run);
+    // Another file of a process that was given is a copy, or comes from an earlier run.
+    if (ofRun.length === 0 || ofRun.some((each) => each.process === process)) return [];
+    const text = `${file} records another process of the run ${ofRun[0]!.run}, but was not given`;
+    const next = 'Validate all files of a run together, or give each run its own name.';
+    return [gap('isolated-processes', text, { next, location: { file, line: 1 } })];
+  });
+}

@@ -1,0 +1,134 @@
+/**
+ * Reads the NDJSON file that a recorder wrote.
+ *
+ * Invariants:
+ * - Any file yields either a recording or a UsageError with file and line.
+ * - Memory use is bounded by the valid part of the file.
+ * - The only lines skipped are those that a crash truncated, and each gets a note.
+ */
+import type { Hash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { unpack } from '../../base/io/unpack.ts';
+import { noteRetained } from '../../base/limits/heapLimit.ts';
+import { HistoryError } from '../../base/errors/historyError.ts';
+import { LineBlockSplitter, linesOfBlock } from '../../base/io/lineRuns.ts';
+import { readHead } from '../../base/io/readHead.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { EventReader, eventsMax, type ReaderOptions } from './eventReader.ts';
+import { loadMapping } from './logMapping.ts';
+import { MappedReader } from './mappedReader.ts';
+import type { Recording } from './recording.ts';
+
+interface ReadRecordingOptions extends ReaderOptions {
+  /** The absolute path of a module that maps the file's lines to events. */
+  readonly map?: string | undefined;
+  /** Receives every byte that is read, to form the cache key of the verdict. */
+  readonly hash?: Hash;
+}
+
+/** Roughly how much the parsed events take, for each byte of their text. */
+const heapBytesPerByte = 16;
+
+/** Reads and parses a recording for trace validation. */
+export async function readRecording(
+  path: string,
+  options: ReadRecordingOptions,
+): Promise<Recording> {
+  const reader = await createReader(options);
+  const splitter = new LineSplitter(options.name);
+  for await (const bytes of readUtf8Chunks(path, options)) {
+    options.hash?.update(bytes);
+    reader.lines(splitter.lines(bytes));
+    noteRetained(heapBytesPerByte * bytes.length);
+    if (reader.count > eventsMax) {
+      throw new UsageError(
+        'too-long',
+        `${options.name} contains more than ${eventsMax} events`,
+        'Use --follow, or record shorter runs, each from a known state (the recorder’s `state`).',
+      );
+    }
+  }
+  const { rest } = splitter;
+  if (rest !== undefined) reader.readLastLine(rest);
+  reader.end();
+  return reader.recording();
+}
+
+export async function createReader(options: ReadRecordingOptions): Promise<EventReader> {
+  return options.map === undefined
+    ? new EventReader(options)
+    : new MappedReader(await loadMapping(options.map), options);
+}
+
+/** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */
+async function* readUtf8Chunks(
+  path: string,
+  { name }: ReadRecordingOptions,
+): AsyncIterable<Buffer> {
+  const source = createReadStream(path, { highWaterMark: 1 << 18 });
+  try {
+    yield* unpack(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error;
+    const [message = '', next = 'save it as plain text'] =
+      error.message.split(/(?:; |: (?=unpack))/);
+    throw new UsageError('packed', message, `To read it, ${next}.`, error);
+  } finally {
+    source.destroy();
+  }
+}
+
+/** The start of a file's text, decompressed and decoded. */
+export async function readOpeningText(
+  path: string,
+  options: ReadRecordingOptions,
+): Promise<string> {
+  for await (const bytes of readUtf8Chunks(path, options))
+    return new TextDecoder().decode(bytes.subarray(0, 4096));
+  return '';
+}
+
+const lineBytesMax = 16 << 20;
+const decoder = new TextDecoder('utf-8');
+
+/** Splits UTF-8 chunks into lines, holding an incomplete line until its newline arrives. */
+export class LineSplitter {
+  readonly #name: string;
+  readonly #lineRuns = new LineBlockSplitter();
+  #line = 1;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  /** The lines that `bytes` completes. */
+  *lines(bytes: Buffer): Generator<string> {
+    for (const run of this.#lineRuns.split(bytes)) {
+      for (const line of linesOfBlock(run)) {
+        this.#line += 1;
+        yield decodeLine(line);
+      }
+    }
+    if (this.#lineRuns.rest.length > lineBytesMax) {
+      const message = `${this.#name}:${this.#line}: the line is longer than ${lineBytesMax} bytes`;
+      throw new UsageError('bad-trace', message, 'Write one event per line.');
+    }
+  }
+
+  /** The text after the last newline, if there is any. */
+  get rest(): string | undefined {
+    if (this.#lineRuns.rest.length === 0) return undefined;
+    const text = decodeLine(this.#lineRuns.rest);
+    // A mapping would receive the whole log as one line, and might check only its first event.
+    if (this.#line === 1 && text.includes('\r')) {
+      const message = `${this.#name}: lines end with a carriage return alone`;
+      throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
+    }
+    return text;
+  }
+}
+
+function decodeLine(bytes: Uint8Array): string {
+  const text = decoder.decode(bytes);
+  return text.endsWith('\r') ? text.slice(0, -1) : text;
+}

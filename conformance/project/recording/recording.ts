@@ -1,0 +1,85 @@
+/**
+ * The types of a parsed recording: the events that a program reported, each with its file and line.
+ */
+import type { TlaValue } from '../../tla/value/value.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import type { PartChange } from './change.ts';
+import type { Remarks } from './remarks.ts';
+import type { Span } from './times.ts';
+
+/**
+ * The change that an event reports for one variable: its whole new value (`is`), or partial updates
+ * (`parts`).
+ */
+export type RecordedChange =
+  | { readonly kind: 'is'; readonly value: TlaValue }
+  | { readonly kind: 'parts'; readonly parts: readonly PartChange[] };
+
+export type Values = ReadonlyMap<string, TlaValue>;
+
+/** One parsed event of a recording. */
+export interface RecordedEvent {
+  readonly file: string;
+  /** The one-based line number, or the state number in an ITF trace. */
+  readonly line: number;
+  readonly clock: number;
+  /**
+   * The clock values of the messages that this process has received from unnamed senders since its
+   * previous event.
+   */
+  readonly heard?: readonly number[];
+  /** The latest clock value received from each named process. */
+  readonly heardFrom?: Readonly<Record<string, number>>;
+  /** The clock advanced by more than one without a recorded message. */
+  readonly jumped?: boolean;
+  /**
+   * The event's begin and end times, on a clock shared by all processes. If absent, the order of
+   * the lines applies.
+   */
+  readonly span?: Span;
+  /**
+   * Events with a `span` are divided into lanes: sequences of events that do not overlap in time.
+   * The order of the lines applies only within a lane.
+   */
+  readonly lane?: number;
+  readonly process: string;
+  /** The actions, in order. An empty list matches any action or a stuttering step. */
+  readonly actions: readonly string[];
+  /** One set of arguments shared by all actions, or one set per action. */
+  readonly args: readonly Values[];
+  /**
+   * If set, arguments that the action does not take are ignored. Quint's traces need this, because
+   * they report every nondeterministic choice of a step.
+   */
+  readonly hasSpareArgs?: boolean;
+  /** Undefined if the event does not constrain the variables. */
+  readonly changed: ReadonlyMap<string, RecordedChange> | undefined;
+  /** Whether variables that `changed` omits may have changed too. */
+  readonly partial: boolean;
+}
+
+/** The initial values of the variables, and the file and line that give them. */
+export interface RecordedStart {
+  readonly file: string;
+  readonly line: number;
+  readonly values: Values;
+  /** The values are trusted instead of being checked against the spec's initial predicate. */
+  readonly isSnapshot?: boolean;
+}
+
+export interface Recording extends Remarks {
+  /** Whether a header gives the clock, as those of Bisim's own recorder do. */
+  readonly hasStartClock?: boolean;
+  /** Looks for values that the log's mapping loses. This may evaluate the mapping's file again. */
+  readonly probeMapping?: () => Promise<Gap[]>;
+  readonly file: string;
+  readonly process: string;
+  /** The name that the recordings of all processes of one run share. */
+  readonly run: string | undefined;
+  /** The values of the spec's constants in this run, where they differ from the cfg. */
+  readonly constants: Values;
+  readonly start: RecordedStart | undefined;
+  readonly events: readonly RecordedEvent[];
+  /** Reasons why validation is inconclusive even if every event conforms. */
+  readonly doubts?: readonly string[];
+}

@@ -1,0 +1,86 @@
+/** Looks for signs that the files of a run were not all recorded, ordered or checked together. */
+import { areSimultaneous, ClockAudit, epochUnitOf, haveDistinctProcesses } from './clockAudit.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { RecordedEvent, Recording } from './recording.ts';
+
+/** A test may take this many steps at once. If more all overlap, the times are suspect. */
+const concurrentEventsMax = 8;
+
+function clockOf(recordings: readonly Recording[]): ClockAudit {
+  const clock = new ClockAudit();
+  for (const { events } of recordings)
+    for (const { process, span } of events) if (span) clock.note(process, span.begin, span.end);
+  return clock;
+}
+
+export function auditRun(name: string, recordings: readonly Recording[]): Gap[] {
+  const active = recordings.filter(({ events }) => events.length > 0);
+  if (active.length === 0) return [];
+  const empty = recordings.filter(({ events }) => events.length === 0);
+  const clockGaps = clockOf(active).gaps();
+  return [
+    ...empty.map(({ file }) => gap('empty-recording', `${file} has no events`)),
+    ...clockGaps.map((each) => ({ ...each, text: `${name}: ${each.text}` })),
+    ...missingOrder(name, active),
+    ...unknownClocks(active),
+  ];
+}
+
+/**
+ * Finds a `heardFrom` that cites a clock which no event has, so that the sender's last event may not
+ * be ordered before it. Bisim's own recorder also sends such values, but correctly.
+ */
+function unknownClocks(active: readonly Recording[]): Gap[] {
+  if (active.length < 2 || active.some(({ hasStartClock }) => hasStartClock)) return [];
+  const events = active.flatMap((each) => each.events);
+  const clocks = new Set(events.map(({ clock }) => clock));
+  const processes = new Set(events.map(({ process }) => process));
+  for (const { file, line, heardFrom = {} } of events)
+    for (const [sender, clock] of Object.entries(heardFrom)) {
+      if (clocks.has(clock) || !processes.has(sender)) continue;
+      const text = `${file}:${line}: heardFrom cites clock ${clock} of ${sender}, which no event has`;
+      const next = "Send the clock of the sender's last event, and flush every recording.";
+      return [gap('unordered-processes', text, { next, location: { file, line } })];
+    }
+  return [];
+}
+
+const hasMessages = ({ heard, heardFrom = {}, jumped }: RecordedEvent): boolean =>
+  jumped === true || Boolean(heard?.length) || Object.keys(heardFrom).length > 0;
+
+function missingOrder(name: string, active: readonly Recording[]): Gap[] {
+  if (active.length < 2 || active.some(({ events }) => events.some(hasMessages))) return [];
+  const untimed = active.filter(({ events }) => events[0]!.span === undefined);
+  const unordered = (text: string): Gap[] => [gap('unordered-processes', `${name}: ${text}`)];
+  if (untimed.length === active.length)
+    return unordered(`no time or message orders its ${active.length} files`);
+  if (untimed.length > 0) return unordered(`no time or message orders ${untimed[0]!.file}`);
+  const spans = active.flatMap(({ events }) => events.map(({ span }) => span!));
+  const lastBegin = spans.reduce((last, { begin }) => Math.max(last, begin), -Infinity);
+  // Times that a double has rounded may differ although they seem equal.
+  const doAllOverlap = spans.every(({ end, exact }) =>
+    exact ? end > lastBegin : end >= lastBegin,
+  );
+  return doAllOverlap && spans.length > concurrentEventsMax
+    ? unordered('no event ends before another begins')
+    : [];
+}
+
+/** Notices runs that seem to be the processes of one run, whose `run` names differ or are missing. */
+export function separateRunGaps(runs: readonly (readonly Recording[])[]): Gap[] {
+  if (runs.length < 2) return [];
+  const parts = runs.map((recordings) => ({
+    processes: [...new Set(recordings.flatMap(({ events }) => events.map((each) => each.process)))],
+    period: clockOf(recordings).period,
+  }));
+  if (!haveDistinctProcesses(parts) || parts.some(({ processes }) => processes.length === 0))
+    return [];
+  // A process that is named after its file differs from the others in any case.
+  const areNamed = runs.flat().every(({ process, file }) => process !== file);
+  const isOneRun = parts.some(({ period }) => period !== undefined)
+    ? areSimultaneous(parts) && (areNamed || epochUnitOf(parts[0]!.period!.from) >= 0)
+    : areNamed && parts.every(({ processes }) => processes.length === 1);
+  const text = `the ${runs.length} runs seem to be processes of one run, but are checked separately`;
+  const next = 'If they ran together, give them the same `run`, or pass --merge.';
+  return isOneRun ? [gap('isolated-processes', text, { next })] : [];
+}

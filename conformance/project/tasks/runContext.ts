@@ -1,0 +1,65 @@
+/**
+ * The context that the tasks of a Bisim run share, and the form in which a task reports an error.
+ */
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+
+/**
+ * The settings shared by all tasks of a run. It must be plain data, because it is sent to worker
+ * threads.
+ */
+export interface RunContext {
+  readonly root: string;
+  readonly libraries: readonly string[];
+  readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
+  readonly seed: number;
+  /** The folder of the result cache. With --no-cache, it is a new, empty folder. */
+  readonly cache: string;
+  /** The cache folder for the transpiled sources of bindings. */
+  readonly transpiled: string;
+  /** The run's temporary folder, which is removed when the run ends. */
+  readonly temporary: string;
+  /** Absent if Java is unavailable, in which case only recorded graphs can be used. */
+  readonly tlc?: { readonly jar: string; readonly sha256: string; readonly version: string };
+  /**
+   * A hash of the toolkit, the lockfile and Node. It is part of the cache key of every result that
+   * runs code.
+   */
+  readonly environmentHash: string;
+  /** Whether to write small graphs to specs/**\/recorded. */
+  readonly record: boolean;
+  /** Which model checkers run. Default: both. */
+  readonly checker?: 'engine' | 'tlc' | 'both' | undefined;
+  /** Whether the graphs of the engine and TLC are compared as a whole even if they are large. */
+  readonly comparesGraphs?: boolean;
+  /**
+   * Whether Bisim's built-in engine cross-checks models and spec mutants. If false, only TLC checks
+   * them.
+   */
+  readonly secondOpinion?: boolean | undefined;
+  /** Replaces the default time limit for the built-in engine's cross-check of TLC's verdict. */
+  readonly engineTimeoutMs?: number | undefined;
+  /** Whether a reporter draws state graphs, in which case small graphs must be retained in full. */
+  readonly pictures?: boolean;
+}
+
+/**
+ * Why a task failed. `exit` decides the exit code, `what` names the task, and `next` tells the user
+ * what to do.
+ */
+export interface TaskError {
+  readonly exit: 'violation' | 'usage' | 'environment' | 'inconclusive';
+  readonly what: string;
+  readonly message: string;
+  readonly next?: string;
+  readonly stack?: string;
+  /** Set for an error in a spec or a cfg. `message` and `next` say the same as text. */
+  readonly diagnostic?: Diagnostic;
+}
+
+export interface TaskTools {
+  readonly signal: AbortSignal;
+  /** Reports what the task is doing, for the progress line. */
+  readonly detail: (text: string) => void;
+  /** Reports a problem that does not stop the run, such as a damaged cache entry. */
+  readonly warn: (text: string) => void;
+}

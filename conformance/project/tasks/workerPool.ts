@@ -1,0 +1,94 @@
+/**
+ * A pool of worker threads, each of which runs one job at a time.
+ *
+ * Invariants:
+ * - A job can be asked to stop, or its thread can be terminated. In both cases its promise settles.
+ * - A closed pool leaves no thread running.
+ */
+import { createRequire } from 'node:module';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
+import type * as piscina from 'piscina';
+import { deserializeError, type Reply, type JobRequest } from './workerJob.ts';
+
+export { findBuiltWorker, resolveWorkerPath } from '../../base/installation/bundle.ts';
+
+export interface WorkerPoolOptions {
+  /**
+   * The path of the worker's built module, which must export a `run` created by `createJobHandler`.
+   */
+  readonly path: string;
+  readonly threads: number;
+  /** The value passed to each worker as `workerData`. */
+  readonly setup?: unknown;
+  readonly memoryMb?: number;
+}
+
+export interface JobOptions<Message> {
+  readonly onMessage?: (message: Message) => void;
+  /** Aborting this signal asks the job to stop cooperatively. */
+  readonly cancel?: AbortSignal;
+  /** Aborting this signal terminates the job's thread. */
+  readonly stop?: AbortSignal;
+}
+
+/**
+ * Thrown if the thread exited without a result, because it crashed or was terminated through
+ * `stop`.
+ */
+export class ThreadEnded extends Error {
+  override readonly name = 'ThreadEnded';
+}
+
+export class WorkerPool<Job, Result, Message = never> {
+  readonly #piscina: piscina.Piscina;
+
+  constructor({ path, threads, setup, memoryMb }: WorkerPoolOptions) {
+    // Loaded lazily: that takes tens of milliseconds, and many commands start no pool.
+    const { Piscina } = createRequire(import.meta.url)('piscina') as typeof piscina;
+    this.#piscina = new Piscina({
+      filename: path,
+      name: 'run',
+      atomics: 'disabled',
+      minThreads: 0,
+      maxThreads: threads,
+      idleTimeout: Infinity,
+      workerData: setup,
+      ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
+    });
+  }
+
+  async run(job: Job, { onMessage, cancel, stop }: JobOptions<Message> = {}): Promise<Result> {
+    const { port1, port2 } = new MessageChannel();
+    const deliver = (message: unknown): void => onMessage?.(message as Message);
+    const requestCancel = (): void => port1.postMessage('end');
+    port1.on('message', deliver);
+    if (cancel?.aborted === true) requestCancel();
+    cancel?.addEventListener('abort', requestCancel, { once: true });
+    try {
+      const reply = await this.#dispatch({ job, port: port2 }, stop);
+      // Deliver the messages that were sent before the result but are still queued.
+      for (let queued = receiveMessageOnPort(port1); queued; queued = receiveMessageOnPort(port1)) {
+        deliver(queued.message);
+      }
+      if ('result' in reply) return reply.result;
+      throw deserializeError(reply.error);
+    } finally {
+      cancel?.removeEventListener('abort', requestCancel);
+      port1.close();
+    }
+  }
+
+  async #dispatch(request: JobRequest<Job>, stop: AbortSignal | undefined): Promise<Reply<Result>> {
+    const transferList = [request.port];
+    try {
+      const options = { transferList, ...(stop !== undefined && { signal: stop }) };
+      return (await this.#piscina.run(request, options)) as Reply<Result>;
+    } catch (cause) {
+      throw new ThreadEnded(cause instanceof Error ? cause.message : String(cause), { cause });
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#piscina.destroy();
+  }
+}

@@ -1,0 +1,21 @@
+import type { SavedModel } from '../schemas/scenario.ts';
+
+/** The model and code in which a failure was found. Paths are absolute. */
+export interface FailureOrigin extends SavedModel {
+  /** The command of the adapter, if the code under test is an external program. */
+  readonly exec?: string | undefined;
+  /** The directory in which the adapter runs, if it is not the working directory. */
+  readonly execDirectory?: string | undefined;
+}
+
+interface ModelFiles {
+  readonly module: string;
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+}
+
+export const originOf = ({ module, cfg, libraryPaths }: ModelFiles): FailureOrigin => ({
+  spec: module,
+  cfg,
+  libraries: libraryPaths,
+});

@@ -1,0 +1,46 @@
+/**
+ * The result of a command, in the form that every reporter consumes: the JSON object, the text, the
+ * individual cases that JUnit and GitHub annotations list, and the sections of the HTML page.
+ */
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import type { Concluded } from '../text/conclusionText.ts';
+import type { ReportPage } from '../views/reportPage.ts';
+
+export type ReportVerdict = 'ok' | 'violation' | 'error' | 'unknown' | 'skipped' | 'interrupted';
+
+/** One item that was checked, such as a model, a tour, a trace, a history or a mutant. */
+export interface ReportCase {
+  /** The model, binding or file that the case belongs to. */
+  readonly group: string;
+  readonly name: string;
+  readonly verdict: 'passed' | 'failed' | 'error' | 'skipped';
+  readonly seconds?: number;
+  /** A one-line summary. */
+  readonly message?: string;
+  /** The full description, including the command that reproduces the case. */
+  readonly details?: string;
+  /** The location in the user's files, for annotations. Relative to the working directory. */
+  readonly file?: string;
+  readonly line?: number;
+  /** The warnings of TLC or SANY, regardless of the verdict. */
+  readonly warnings?: readonly string[];
+  /**
+   * Each becomes an annotation at its own place, so its `file` is relative to the working directory.
+   * The first error with a file locates the failure of the case, instead of `file` and `line`.
+   */
+  readonly diagnostics?: readonly Diagnostic[];
+}
+
+export interface Outcome {
+  readonly exitCode: number;
+  /**
+   * The object that --json prints. `schema` is "bisim.<command>.<version>". JUnit, GitHub and HTML
+   * reports list its claims and gaps, so no case or page repeats them.
+   */
+  readonly report: { readonly schema: string; readonly verdict: ReportVerdict } & Concluded;
+  /** The human-readable output, which ends with a newline. */
+  readonly text: string;
+  readonly cases: readonly ReportCase[];
+  /** The content of the HTML report. If it is absent, the report lists only the cases. */
+  readonly page?: ReportPage;
+}

@@ -1,0 +1,154 @@
+/** The claims and gaps of a proof. */
+import {
+  gap,
+  withSubject,
+  type Claim,
+  type Findings,
+  type Gap,
+} from '../../base/verdict/findings.ts';
+import type { ObligationReport, ProofReport } from '../schemas/proveReport.ts';
+
+export interface ProofContext {
+  readonly subject: string;
+  /** How the user chose the constants that stay fixed. */
+  readonly scopeReason: string;
+  /** Set if the user knowingly left out properties of the cfg. */
+  readonly propertiesReason?: string | undefined;
+  /** In `verify`, a proof passes only if the solver also showed that every action can be enabled. */
+  readonly needsEveryAction?: boolean;
+  /** The gaps that follow from the text of the spec and cfg. */
+  readonly sourceGaps?: readonly Gap[] | undefined;
+}
+
+type Constant = ProofReport['constants'][number];
+
+/** Removes the spaces that the cfg's parser puts after `{` and before `,` and `}`, except in strings. */
+export const fixedValue = ({ description }: Constant): string =>
+  description.replaceAll(/("(?:\\.|[^"\\])*")|(?<=\{) | (?=[,}])/g, '$1');
+
+function boundsOf({ constants, assumed = [] }: ProofReport): string {
+  const open = constants.filter(({ isOpen, isRestored }) => isOpen && isRestored !== true);
+  const fixed = constants.filter((each) => !each.isOpen && fixedValue(each) !== each.name);
+  return [
+    ...(open.length === 0
+      ? []
+      : [`any ${open.map(({ name }) => name).join(', ')} that ASSUME allows`]),
+    ...fixed.map((each) => `${each.name} = ${fixedValue(each)}`),
+    ...assumed.map((each) => `the assumption that ${each}`),
+  ].join('; ');
+}
+
+function violationOf({ counterexample, reason = '' }: ObligationReport): string {
+  if (counterexample?.reachability === 'reachable') return reason;
+  const state = counterexample?.reachability === 'unreachable' ? 'is' : 'may be';
+  return `${reason} (a counterexample to induction, whose first state ${state} unreachable)`;
+}
+
+function propertyClaims(proof: ProofReport): Pick<Claim, 'name' | 'evidence' | 'violation'>[] {
+  const { result, invariants, properties, obligations } = proof;
+  const names = [...new Set([...invariants, ...properties])];
+  const refuted = obligations.filter(({ status }) => status === 'refuted');
+  // A lemma, or the definedness of an action, is part of the claim that the invariant is inductive.
+  const ownerOf = ({ goal = '' }: ObligationReport): string | undefined =>
+    names.includes(goal) ? goal : invariants.at(-1);
+  return names.map((name) => {
+    const failure = refuted.find((each) => ownerOf(each) === name);
+    if (failure !== undefined) return { name, evidence: 1, violation: violationOf(failure) };
+    const needed = obligations.filter(({ kind, goal }) => kind !== 'implication' || goal === name);
+    return { name, evidence: result === 'proved' ? needed.length : 0 };
+  });
+}
+
+function undecidedGap({ problems, obligations }: ProofReport): Gap {
+  const has = (kind: string): boolean => problems.some((each) => each.kind === kind);
+  if (has('timeout')) return gap('unfinished', 'the proof did not end within its time limit');
+  if (has('vacuous'))
+    return gap('vacuous-proof', 'the hypotheses of the proof may be contradictory');
+  if (has('untranslatable')) return gap('undecided', 'the spec has no translation for the solver');
+  const count = obligations.filter(({ status }) => status !== 'proved').length;
+  const next = 'Raise --rlimit, name the needed lemmas with --uses, or keep constants --fixed.';
+  return gap('undecided', 'an obligation was neither proved nor refuted', { count, next });
+}
+
+/**
+ * An action that is never enabled preserves every invariant, so it may hide a mistake in the spec.
+ * So may an assumption that excludes the constants of the cfg.
+ */
+export function vacuityGaps({ satisfiability, instance, result }: ProofReport): Gap[] {
+  const gaps = satisfiability
+    .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
+    .map(({ name, location, answer }) => {
+      const action = `${location.file}:${location.line}:${location.column}: ${name}`;
+      return answer === 'unsat'
+        ? gap('action-never-taken', `${action} is never enabled`, { name, location })
+        : gap('action-not-shown-enabled', `${action} was not shown to be enabled`, {
+            name,
+            location,
+          });
+    });
+  const addOutside = (text: string): void => void gaps.push(gap('cfg-outside-proof', text));
+  if (instance === 'excluded')
+    addOutside('the cfg’s constants violate an ASSUME, so the result does not cover them');
+  if (instance === 'refuted' && result === 'proved')
+    addOutside('the proof holds for the original definitions, but not with the cfg’s overrides');
+  return gaps;
+}
+
+function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: string): Gap[] {
+  const fixed = constants.flatMap((constant) => {
+    const { name, reason, isGeneralizable } = constant;
+    const text = `the proof holds only for ${name} = ${fixedValue(constant)}`;
+    if (reason !== undefined) return gap('fixed-constant', `${text} (${reason})`, { name });
+    return isGeneralizable === true ? gap('fixed-constant', text, { name, accepted }) : [];
+  });
+  const others = otherInstances.flatMap(({ constants: values, result }) => {
+    const instance = Object.entries(values)
+      .map(([name, value]) => `${name} = ${value}`)
+      .join(', ');
+    if (result === 'proved') return [];
+    return result === 'undecided'
+      ? gap('undecided-instance', `the search for a counterexample is undecided for ${instance}`)
+      : gap('not-inductive-elsewhere', `there is a counterexample to induction for ${instance}`);
+  });
+  return [...fixed, ...others];
+}
+
+function propertyGaps({ unused, obligations }: ProofReport, accepted: string | undefined): Gap[] {
+  const unproved = unused.flatMap((entry) => {
+    const [keyword, name] = entry.split(' ');
+    if (keyword !== 'INVARIANT' && keyword !== 'PROPERTY') return [];
+    const text = `the cfg's ${entry} was not proved`;
+    return gap('unproved-property', text, { name, ...(accepted && { accepted }) });
+  });
+  const trivial = obligations
+    .filter(({ isTrivial }) => isTrivial === true)
+    .map(({ goal: name, location }) =>
+      gap('trivial-property', `${name} is true in every state`, { name, location }),
+    );
+  return [...unproved, ...trivial];
+}
+
+export function proofFindings(proof: ProofReport, context: ProofContext): Findings {
+  const { subject, scopeReason, propertiesReason, needsEveryAction = false } = context;
+  const common = { subject, scope: 'proved', bounds: boundsOf(proof) } as const;
+  const claims = propertyClaims(proof).map((each): Claim => ({
+    kind: 'property',
+    ...common,
+    ...each,
+  }));
+  const gaps = vacuityGaps(proof);
+  if (proof.result === 'undecided') gaps.unshift(undecidedGap(proof));
+  if (proof.result !== 'proved') return withSubject({ claims, gaps }, subject);
+
+  gaps.push(...(context.sourceGaps ?? []));
+  gaps.push(...scopeGaps(proof, scopeReason), ...propertyGaps(proof, propertiesReason));
+  for (const { kind, name, answer } of proof.satisfiability) {
+    if (kind !== 'action') continue;
+    const fails = needsEveryAction && answer === 'unsat';
+    const failure = fails && { violation: `${name} is never enabled` };
+    claims.push({ kind, name, ...common, evidence: Number(answer === 'sat'), ...failure });
+    if (needsEveryAction && answer === 'unknown')
+      gaps.push(gap('undecided', `verify requires that ${name} can be enabled`, { name }));
+  }
+  return withSubject({ claims, gaps }, subject);
+}

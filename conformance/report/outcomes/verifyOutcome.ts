@@ -1,0 +1,195 @@
+/**
+ * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
+ * case for each item that was checked, and the sections of the HTML page. The report's `knownBad`
+ * counts the negative controls: deliberately wrong cases that the checks must reject.
+ */
+import { combinationsSummary, combinationsWarnings } from '../text/combinationsText.ts';
+import type { CombinationsReport } from '../schemas/combinationsReport.ts';
+import { fuzzCase } from './fuzzOutcome.ts';
+import { countsSummary, runsSummary } from '../text/harnessText.ts';
+import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { Outcome, ReportCase } from './outcome.ts';
+import { formatVerifyReport, unusedAcceptanceText, type PageOptions } from '../text/verifyText.ts';
+import { failedObligations, proofCaseText, proofProblem } from '../text/proofText.ts';
+import { scheduleCaseText } from '../text/scheduleText.ts';
+import type { ReportAttachments } from '../views/reportPage.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedProof,
+  VerifyReport,
+} from '../schemas/verifyReport.ts';
+import { otherThanGaps } from '../text/tlcOutputText.ts';
+import { verifyOnlyCommand } from '../text/verifyOnly.ts';
+import { verifyPage } from '../views/verifyPage.ts';
+
+export function verifyOutcome(
+  report: VerifyReport,
+  attachments: ReportAttachments,
+  options: PageOptions = {},
+): Outcome {
+  return {
+    exitCode: report.exitCode,
+    report,
+    text: formatVerifyReport(report, options),
+    cases: casesOf(report),
+    page: verifyPage(report, attachments),
+  };
+}
+
+function casesOf(report: VerifyReport): ReportCase[] {
+  const {
+    models,
+    proofs = [],
+    combinations = [],
+    harnesses = [],
+    clusters = [],
+    mutants,
+    knownBad,
+    otherProblems = [],
+    skipped,
+    unusedAcceptances = [],
+  } = report;
+  const cases = [
+    ...models.map(modelCase),
+    ...proofs.map(proofCase),
+    ...combinations.map(combinationsCase),
+    ...harnesses.map(harnessCase),
+    ...clusters.map((cluster) => fuzzCase(cluster, cluster.name)),
+    ...mutants.list.map(mutantCase),
+  ];
+  return [
+    ...cases.map((each) => withoutGapWarnings(each, report)),
+    ...(knownBad.total === 0 ? [] : [negativeControlsCase(knownBad)]),
+    ...otherProblems.map(({ text, diagnostic }): ReportCase => {
+      const [message = ''] = text.split('\n');
+      const place = diagnostic && { diagnostics: [diagnostic] };
+      return { group: 'verify', name: message, verdict: 'error', message, details: text, ...place };
+    }),
+    // A check that could not run is a gap, and reporters list those themselves.
+    ...skipped
+      .filter(({ cause }) => cause !== undefined)
+      .map(({ what, reason }): ReportCase => {
+        return { group: 'skipped', name: what, verdict: 'skipped', message: reason };
+      }),
+    ...unusedAcceptances.map((key): ReportCase => {
+      const warnings = [unusedAcceptanceText(key)];
+      return { group: 'verify', name: `accepted gap ${key}`, verdict: 'passed', warnings };
+    }),
+  ];
+}
+
+function withoutGapWarnings(
+  { warnings = [], ...rest }: ReportCase,
+  report: VerifyReport,
+): ReportCase {
+  const remaining = otherThanGaps(warnings, report.gaps);
+  return remaining.length === 0 ? rest : { ...rest, warnings: remaining };
+}
+
+const modelVerdicts = {
+  ok: 'passed',
+  violation: 'failed',
+  error: 'error',
+  unknown: 'error',
+  skipped: 'skipped',
+} as const;
+
+function modelCase(model: ModelReport): ReportCase {
+  const { name, room: specDirectory, problems, seconds: time, replaySeconds } = model;
+  const verdict = modelVerdicts[model.verdict];
+  const [first = `the verdict is ${model.verdict}`] = problems.join('\n').split('\n');
+  const { warnings = [] } = model;
+  const base = {
+    group: specDirectory,
+    name,
+    verdict,
+    seconds: time + replaySeconds,
+    ...(warnings.length > 0 && { warnings }),
+  };
+  if (verdict === 'passed')
+    return { ...base, ...(model.schedules && scheduleCaseText(model.schedules)) };
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)}`].join('\n');
+  const { falseConjunct } = model;
+  const location = falseConjunct && { file: falseConjunct.file, line: falseConjunct.line };
+  return { ...base, message: first, details, ...location };
+}
+
+function proofCase(proof: VerifiedProof): ReportCase {
+  const { name, room: specDirectory, verdict, seconds: time } = proof;
+  const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
+  if (verdict === 'ok') return { ...base, ...proofCaseText(proof) };
+  const problem = proofProblem(proof);
+  const location = [...failedObligations(proof), ...proof.problems][0]?.location;
+  return {
+    ...base,
+    ...(location && { file: location.file, line: location.line }),
+    message: problem.split('\n')[0] ?? '',
+    details: `${problem}\nrepeat: ${verifyOnlyCommand(name)}`,
+  };
+}
+
+function harnessCase(report: HarnessReport): ReportCase {
+  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
+  const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
+  if (verdict === 'ok')
+    return { ...base, message: `${runsSummary(report)}: ${countsSummary(report.counts)}` };
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
+    '\n',
+  );
+  return { ...base, message: details.split('\n')[0] ?? '', details };
+}
+
+function combinationsCase(report: CombinationsReport): ReportCase {
+  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
+  const warnings = combinationsWarnings(report);
+  const base = {
+    group: specDirectory,
+    name,
+    verdict: modelVerdicts[verdict],
+    seconds: time,
+    warnings,
+  };
+  if (verdict === 'ok') return { ...base, message: combinationsSummary([report]) };
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
+    '\n',
+  );
+  return { ...base, message: details.split('\n')[0] ?? '', details };
+}
+
+const mutantVerdicts = {
+  killed: 'passed',
+  survived: 'failed',
+  error: 'error',
+  skipped: 'skipped',
+} as const;
+
+function mutantCase({
+  id,
+  title,
+  file,
+  model,
+  verdict,
+  reason,
+  seconds: time,
+}: MutantReport): ReportCase {
+  const base = {
+    group: `mutants of ${model}`,
+    name: `${id}: ${title} (${file})`,
+    verdict: mutantVerdicts[verdict],
+    seconds: time,
+  };
+  if (verdict === 'killed') return base;
+  return {
+    ...base,
+    message: `${verdict}: ${reason}`,
+    details: `repeat: ${verifyOnlyCommand(model)}`,
+    file,
+  };
+}
+
+function negativeControlsCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
+  const message = `${rejected} of ${total} known-bad cases rejected`;
+  const verdict = rejected === total ? 'passed' : 'failed';
+  return { group: 'verify', name: 'known-bad cases', verdict, message };
+}

@@ -1,0 +1,115 @@
+/**
+ * Formats the results of the `combinations` entries in models.json. An entry lists alternative
+ * values for constants. Its report says which pairs and triples of alternatives are covered by none
+ * of the models listed in models.json, and how far the models generated to cover them were
+ * searched. The "narrowest" model uses the first alternative of each constant.
+ */
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { formatColumns, formatInteger } from './columns.ts';
+import type {
+  CombinationsReport,
+  GeneratedModel,
+  TupleCoverage,
+} from '../schemas/combinationsReport.ts';
+import { symmetryText } from './symmetryText.ts';
+
+const tuplesShownMax = 20;
+
+function generatedSummary(generated: readonly GeneratedModel[]): string {
+  if (generated.length === 0) return 'no model to generate';
+  const withStatus = (...statuses: readonly GeneratedModel['status'][]): GeneratedModel[] =>
+    generated.filter(({ status }) => statuses.includes(status));
+  const depths = withStatus('partial').map(({ depth }) => depth);
+  const [minDepth, maxDepth] = [Math.min(...depths), Math.max(...depths)];
+  const parts = [
+    [withStatus('violation', 'error', 'unknown'), 'failed'],
+    [withStatus('complete'), 'complete'],
+    [
+      withStatus('partial'),
+      `to depth ${minDepth === maxDepth ? minDepth : `${minDepth}-${maxDepth}`}`,
+    ],
+    [withStatus('invalid'), 'against an ASSUME'],
+    [withStatus('not-searched'), 'not searched'],
+  ] as const;
+  const counts = parts
+    .filter(([models]) => models.length > 0)
+    .map(([models, description]) => `${formatInteger(models.length)} ${description}`);
+  return `${formatInteger(generated.length)} generated: ${counts.join(', ')}`;
+}
+
+/** A one-line summary of one entry, or of all entries of a project. */
+export function combinationsSummary(reports: readonly CombinationsReport[]): string {
+  const uncovered = (kind: 'pairs' | 'triples'): string =>
+    `${formatInteger(reports.reduce((sum, report) => sum + report[kind].uncovered, 0))} ${kind}`;
+  const models = generatedSummary(reports.flatMap(({ generated }) => generated));
+  return `${uncovered('pairs')} and ${uncovered('triples')} in no listed model; ${models}`;
+}
+
+export function tupleSummary({ total, uncovered, complete, partial }: TupleCoverage): string {
+  const missing = `${formatInteger(uncovered)} of ${formatInteger(total)} in no listed model`;
+  if (uncovered === 0) return missing;
+  return `${missing}; ${formatInteger(complete)} of them searched completely, ${formatInteger(partial)} partially`;
+}
+
+export const modelLabel = ({ alternatives }: GeneratedModel): string =>
+  alternatives.join('; ') || '(narrowest)';
+
+/** What the generated models leave unchecked, as gaps, and the other remarks on them. */
+export function combinationsCaveats({
+  unchecked,
+  generated,
+}: CombinationsReport): (Gap | string)[] {
+  const liveness = `generated models do not check the liveness of ${unchecked.join(', ')}`;
+  return [
+    ...(unchecked.length === 0 ? [] : [gap('combination-liveness', liveness)]),
+    ...symmetryCaveats(generated),
+  ];
+}
+
+export const combinationsWarnings = (report: CombinationsReport): string[] =>
+  combinationsCaveats(report).map((each) => (typeof each === 'string' ? each : each.text));
+
+/** One caveat for each result but `holds`, with the first model that has it. */
+function symmetryCaveats(generated: readonly GeneratedModel[]): (Gap | string)[] {
+  return (['false', 'untested', 'partial'] as const).flatMap((status): (Gap | string)[] => {
+    const models = generated.filter(({ symmetry }) => symmetry?.status === status);
+    const [first] = models;
+    if (first === undefined) return [];
+    const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
+    const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
+    return [status === 'false' ? text : gap('symmetry-assumed', text)];
+  });
+}
+
+/** Lists the uncovered pairs and triples, and each model that was searched. */
+export function combinationsDetails(report: CombinationsReport): string {
+  const tuples = (title: string, coverage: TupleCoverage): string[] => {
+    if (coverage.total === 0) return [];
+    const { list } = coverage;
+    const omitted = list.length - tuplesShownMax;
+    return [
+      `  ${title}: ${tupleSummary(coverage)}`,
+      ...list.slice(0, tuplesShownMax).map((tuple) => `    ${tuple.join('; ')}`),
+      ...(omitted > 0
+        ? [`    and ${formatInteger(omitted)} more: see --json or the HTML report`]
+        : []),
+    ];
+  };
+  const rows = report.generated
+    .filter(({ status }) => status !== 'not-searched')
+    .map((model) => [
+      model.status,
+      formatInteger(model.distinct),
+      String(model.depth),
+      modelLabel(model),
+    ]);
+  return [
+    `Combinations of ${report.name}`,
+    `  narrowest: ${report.narrowest.join('; ')}`,
+    ...tuples('pairs', report.pairs),
+    ...tuples('triples', report.triples),
+    ...(rows.length === 0
+      ? []
+      : formatColumns([['search', 'states', 'depth', 'model'], ...rows], { rightAligned: [1, 2] })),
+  ].join('\n');
+}

@@ -1,0 +1,179 @@
+/**
+ * Words the two lists that every reporter shows: what a run established, and what it did not. All
+ * reporters take their sentences from here, so that they agree.
+ */
+import { hasEvidence, preventsPass } from '../../base/verdict/conclude.ts';
+import {
+  claimKinds,
+  scopes,
+  type Claim,
+  type ClaimKind,
+  type Gap,
+} from '../../base/verdict/findings.ts';
+import { acceptanceKeys } from '../../base/verdict/gapPolicy.ts';
+import { formatInteger } from './columns.ts';
+
+/** The part of a report that `conclude` provides. Reports of commands that check nothing lack it. */
+export interface Concluded {
+  readonly claims?: readonly Claim[] | undefined;
+  readonly gaps?: readonly Gap[] | undefined;
+  readonly strict?: boolean | undefined;
+}
+
+/** The claims that hold for one subject within the same bounds. */
+export interface Established {
+  readonly subject: string;
+  readonly bounds: string | undefined;
+  /** One for each scope and kind of claim, such as "properties (exhaustive): Safe, Live". */
+  readonly lines: readonly string[];
+}
+
+const kindLabels: Readonly<Record<ClaimKind, string>> = {
+  property: 'properties',
+  action: 'actions',
+  binding: 'bindings',
+  rule: 'rules',
+  operation: 'operations',
+  history: 'histories',
+  trace: 'traces',
+  goal: 'goals reached',
+  mutant: 'mutants killed',
+  control: 'known-bad cases rejected',
+};
+
+/** For these kinds one witness is conclusive, so a scope would say nothing. */
+const witnessedKinds: readonly ClaimKind[] = ['goal', 'mutant', 'control'];
+
+export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): Item[][] {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const key = JSON.stringify(keyOf(item) ?? null);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return [...groups.values()];
+}
+
+/** A subject that has a violation or a fatal gap establishes nothing, since its check ended early. */
+export function establishedClaims({ claims = [], gaps = [] }: Concluded): Claim[] {
+  const failed = new Set([
+    ...claims.filter(({ violation }) => violation !== undefined).map(({ subject }) => subject),
+    ...gaps.filter(({ isFatal }) => isFatal).map(({ subject }) => subject),
+  ]);
+  return claims.filter((claim) => hasEvidence(claim) && !failed.has(claim.subject));
+}
+
+export function establishedOf(report: Concluded, namesMax = Infinity): Established[] {
+  return groupedBy(establishedClaims(report), ({ subject }) => subject).flatMap((ofSubject) => {
+    // A witness without bounds of its own, such as a model's mutant, needs no block of its own.
+    const modelBounds = ofSubject.find(({ bounds }) => bounds !== undefined)?.bounds;
+    const boundsOf = ({ kind, bounds }: Claim): string | undefined =>
+      bounds ?? (witnessedKinds.includes(kind) ? modelBounds : undefined);
+    return groupedBy(ofSubject, boundsOf).map((claims) => ({
+      subject: claims[0]!.subject,
+      bounds: boundsOf(claims[0]!),
+      lines: claimLines(claims, namesMax),
+    }));
+  });
+}
+
+export function claimLines(claims: readonly Claim[], namesMax = Infinity): string[] {
+  const rank = ({ kind, scope }: Claim): number =>
+    claimKinds.indexOf(kind) * scopes.length + scopes.indexOf(scope);
+  const labelOf = ({ kind, scope }: Claim): string =>
+    witnessedKinds.includes(kind) ? kindLabels[kind] : `${kindLabels[kind]} (${scope})`;
+  const sorted = claims.toSorted((a, b) => rank(a) - rank(b));
+  return groupedBy(sorted, labelOf).map((group) => {
+    const names = group.map(({ name }) => name);
+    return `${labelOf(group[0]!)}: ${listOf(names, namesMax)}`;
+  });
+}
+
+function listOf(names: readonly string[], max: number): string {
+  const distinct = [...new Set(names)];
+  const more = distinct.length > max ? ` and ${formatInteger(distinct.length - max)} more` : '';
+  return `${distinct.slice(0, max).join(', ')}${more}`;
+}
+
+export function establishedTitle({ subject, bounds }: Established): string {
+  return bounds === undefined || bounds === '' ? subject : `${subject} with ${bounds}`;
+}
+
+/** Says what happened, without the id and the next step. */
+export function gapSentence({ subject, text, count }: Gap, namesSubject = true): string {
+  const prefix = namesSubject && subject ? `${subject}: ` : '';
+  const [first = '', ...rest] = text.split('\n');
+  return [`${prefix}${first}${count > 1 ? ` (${formatInteger(count)} times)` : ''}`, ...rest].join(
+    '\n',
+  );
+}
+
+/** The next step or, for an accepted gap, the reason. */
+export function gapAdvice({ accepted, next }: Gap): string {
+  return accepted === undefined ? `next: ${next}` : `accepted: ${accepted}`;
+}
+
+export function gapText(gap: Gap, namesSubject = true): string {
+  return `[${gap.id}] ${gapSentence(gap, namesSubject)}\n${gapAdvice(gap)}`;
+}
+
+/** Explains a run that only its policy makes inconclusive. */
+export function strictNote({ gaps = [], strict = false }: Concluded): string | undefined {
+  const open = gaps.find((gap) => !gap.isFatal && preventsPass(gap, strict));
+  if (open === undefined) return undefined;
+  const example = `gaps: { accept: { ${JSON.stringify(acceptanceKeys(open)[0])}: "why that is safe" } }`;
+  return `This project is strict about gaps. Close each one, or accept it in bisim.config.ts:\n  ${example}`;
+}
+
+const namesInTextMax = 20;
+const gapsOfOneIdMax = 5;
+
+const indented = (text: string): string => text.replace(/^(?=.)/gm, '  ');
+
+export function establishedText(report: Concluded): string {
+  return establishedOf(report, namesInTextMax)
+    .map(
+      (each) => `Established for ${establishedTitle(each)}\n${indented(each.lines.join('\n'))}\n`,
+    )
+    .join('');
+}
+
+/** Lists open gaps in full, and accepted ones with a line for each reason. */
+export function gapsText(report: Concluded, listedMax = gapsOfOneIdMax): string {
+  const { claims = [], gaps = [] } = report;
+  const namesSubject =
+    new Set([...claims, ...gaps].flatMap(({ subject }) => subject ?? [])).size > 1;
+  const open = groupedBy(
+    gaps.filter(({ accepted }) => accepted === undefined),
+    ({ id, next }) => [id, next],
+  ).map((group) => openGapsText(group, listedMax, namesSubject));
+  const accepted = groupedBy(
+    gaps.filter(({ accepted: reason }) => reason !== undefined),
+    ({ id, accepted: reason }) => [id, reason],
+  ).map(acceptedGapsText);
+  const section = (title: string, items: readonly string[]): string =>
+    items.length === 0 ? '' : `${title}\n${indented(items.join('\n'))}\n`;
+  const note = strictNote(report);
+  return `${section('Gaps', open)}${section('Accepted gaps', accepted)}${note === undefined ? '' : `${note}\n`}`;
+}
+
+function openGapsText(group: readonly Gap[], listedMax: number, namesSubject: boolean): string {
+  const listed = group
+    .slice(0, listedMax)
+    .map((gap) => `[${gap.id}] ${gapSentence(gap, namesSubject).replaceAll('\n', '\n  ')}`);
+  const others = group.slice(listedMax).map(({ name, subject, text }) => name ?? subject ?? text);
+  const more = others.length === 0 ? [] : [`  likewise ${listOf(others, namesInTextMax)}`];
+  return [...listed, ...more, indented(gapAdvice(group[0]!))].join('\n');
+}
+
+function acceptedGapsText(group: readonly Gap[]): string {
+  const { id, accepted } = group[0]!;
+  const names = group.flatMap(({ name, subject }) => name ?? subject ?? []);
+  return `[${id}] ${names.length === 0 ? '' : `${listOf(names, gapsOfOneIdMax)}: `}${accepted}`;
+}
+
+/** Both lists, for a text report. The result is empty, or ends with a newline. */
+export function conclusionText(report: Concluded): string {
+  return `${establishedText(report)}${gapsText(report)}`;
+}

@@ -1,0 +1,115 @@
+/** Formats the report of `bisim fuzz` for the terminal. */
+import { shorten } from '../../base/text/shorten.ts';
+import { formatInteger, formatSeconds } from './columns.ts';
+import { conclusionText } from './conclusionText.ts';
+import { scheduleLines } from './scheduleText.ts';
+import type { FuzzFailure, FuzzReport } from '../schemas/fuzzReport.ts';
+
+const viewLengthMax = 600;
+
+/** After the network heals, most events are heartbeats that change nothing. */
+function eventLines({ schedule }: FuzzFailure): string[] {
+  const events = schedule.events.filter(
+    ({ step, kind, result }) =>
+      step <= schedule.decisions.length || result !== undefined || kind === 'fault',
+  );
+  const idleCount = schedule.events.length - events.length;
+  return [
+    ...scheduleLines({ ...schedule, events }),
+    ...(idleCount === 0
+      ? []
+      : [
+          `      (after healing, events that changed no view are omitted: ${formatInteger(idleCount)})`,
+        ]),
+  ];
+}
+
+function failureText(failure: FuzzFailure): string {
+  const { kind, summary, details, views, events, foundEvents, notes } = failure;
+  return [
+    `${kind}: ${summary}`,
+    `schedule (${events} events, shrunk from ${foundEvents}), with a lane per node:`,
+    ...eventLines(failure),
+    'last views:',
+    ...Object.entries(views).map(([node, view]) => `  ${node}: ${shorten(view, viewLengthMax)}`),
+    ...inFlightLines(failure),
+    ...(details === undefined ? [] : [details]),
+    ...notes,
+  ].join('\n');
+}
+
+const messagesShownMax = 5;
+const messageLengthMax = 110;
+
+/** A message that has not arrived is in no event of the schedule, but may be the failure's cause. */
+function inFlightLines({ inFlight = [] }: FuzzFailure): string[] {
+  if (inFlight.length === 0) return [];
+  const omittedCount = inFlight.length - messagesShownMax;
+  return [
+    'still in flight:',
+    ...inFlight.slice(0, messagesShownMax).map(({ from, to, step, text }) => {
+      const sent = step === 0 ? 'the start' : `event ${step}`;
+      return `  ${from} to ${to}, since ${sent}: ${shorten(text, messageLengthMax)}`;
+    }),
+    ...(omittedCount > 0 ? [`  … ${formatInteger(omittedCount)} more`] : []),
+  ];
+}
+
+/** How often each kind of event took place. */
+export function eventsText({ eventCounts }: FuzzReport): string {
+  return Object.entries(eventCounts)
+    .filter(([, count]) => count > 0)
+    .map(([kind, count]) => `${formatInteger(count)} ${kind}`)
+    .join(', ');
+}
+
+export function fuzzWork({ runs, events, states, seed, shard }: FuzzReport): string {
+  return [
+    `${formatInteger(runs)} ${runs === 1 ? 'run' : 'runs'}`,
+    `${formatInteger(events)} events`,
+    `${formatInteger(states)} abstract states`,
+    `seed ${seed}`,
+    ...(shard === null ? [] : [`shard ${shard}`]),
+  ].join(', ');
+}
+
+const verdictTexts = {
+  ok: 'no failure found (not exhaustive)',
+  violation: 'VIOLATION',
+  unknown: 'INCONCLUSIVE',
+};
+
+export function fuzzSummary(report: FuzzReport): string {
+  const { verdict, cluster, seconds, waivers } = report;
+  const waived = waivers.length === 0 ? '' : `, ${waivers.length} waived`;
+  return `${verdictTexts[verdict]}: ${cluster}: ${fuzzWork(report)}${waived}, ${formatSeconds(seconds)} s`;
+}
+
+/** The clusters in the report of `verify`. Their failures are listed among its problems. */
+export function clusterTable(reports: readonly (FuzzReport & { name: string })[]): string {
+  const lines = reports.map(
+    (report) => `  ${report.name}: ${verdictTexts[report.verdict]}: ${fuzzWork(report)}`,
+  );
+  return lines.length === 0 ? '' : ['Clusters', ...lines].join('\n');
+}
+
+/** Describes why the verdict is not ok. The list is empty if it is. */
+export function fuzzProblems({ failure, reason }: FuzzReport): string[] {
+  if (failure === undefined) return reason === null ? [] : [reason];
+  const { saved, repeat } = failure;
+  const lines = [
+    failureText(failure),
+    saved === undefined
+      ? 'use --save FOLDER with bisim fuzz to keep this schedule'
+      : `saved to ${saved}`,
+    ...(repeat === undefined ? [] : [`again: ${repeat}`]),
+    `to look past this failure, use --waive ${failure.name}, or list it in waivers`,
+  ];
+  return [lines.join('\n')];
+}
+
+export function fuzzText(report: FuzzReport): string {
+  const failure = report.failure ? `${fuzzProblems(report).join('\n')}\n\n` : '';
+  const events = eventsText(report);
+  return `${failure}${events && `events: ${events}\n`}${conclusionText(report)}${fuzzSummary(report)}\n`;
+}

@@ -1,0 +1,57 @@
+/**
+ * Formats the coverage of guided walks, which test code on sampled paths through a model too large
+ * to enumerate. The text always states that the walks are not exhaustive.
+ */
+import { formatColumns, formatInteger } from './columns.ts';
+import type { GuidedCoverage } from '../schemas/guidedCoverage.ts';
+
+const gapsShownMax = 10;
+
+/** For example, "not exhaustive: 9,412 states, 27 of 28 actions, 101 of 120 guards both true and false". */
+export function guidedSummary({ states, actions, guards, branches = [] }: GuidedCoverage): string {
+  const takenCount = actions.filter((each) => each.taken > 0).length;
+  const fullyCoveredCount = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
+  return (
+    `not exhaustive: ${formatInteger(states)} states, ${takenCount} of ${actions.length} actions, ` +
+    `${fullyCoveredCount} of ${guards.length} guards both true and false` +
+    (branches.length === 0
+      ? ''
+      : `, ${branches.filter(({ taken }) => taken).length} of ${branches.length} branches`)
+  );
+}
+
+function gapLines(title: string, gaps: readonly string[][]): string[] {
+  if (gaps.length === 0) return [];
+  const moreCount = gaps.length - gapsShownMax;
+  const more = moreCount > 0 ? [`  and ${moreCount} more; --json lists all`] : [];
+  return [title, ...formatColumns(gaps.slice(0, gapsShownMax), {}), ...more, ''];
+}
+
+export function guidedLines(coverage: GuidedCoverage): string[] {
+  const { actions, guards, branches = [], depth, checked, endedBy } = coverage;
+  // Walks stop at the first failure, so gaps in their coverage would be meaningless.
+  if (endedBy === 'failure') return [];
+  const rows = actions.map(({ action, taken, ignored }) => [
+    action,
+    formatInteger(taken),
+    ignored ? 'ignored: not implemented by the code' : taken === 0 ? 'never taken' : '',
+  ]);
+  const gaps = guards
+    .filter(({ wasTrue, wasFalse }) => !(wasTrue && wasFalse))
+    .map(({ file, line, column, wasTrue, wasFalse }) => [
+      `${file}:${line}:${column}`,
+      wasTrue ? 'never false' : wasFalse ? 'never true' : 'never evaluated',
+    ]);
+  const untakenBranches = branches
+    .filter(({ taken }) => !taken)
+    .map(({ file, line, column, kind }) => [`${file}:${line}:${column}`, kind]);
+  return [
+    'transitions checked, by action',
+    ...formatColumns(rows, { rightAligned: [1] }),
+    '',
+    ...gapLines('guards not fully covered', gaps),
+    ...gapLines('branches never taken', untakenBranches),
+    `checked at every step: ${checked.join(', ') || 'no invariant; the cfg names none'}`,
+    `${guidedSummary(coverage)}; longest path ${formatInteger(depth)} steps`,
+  ];
+}

@@ -1,0 +1,46 @@
+/**
+ * Formats the results of harnesses. A harness runs a whole system on the model's tours (paths that
+ * together cover its state graph), on the counterexamples of spec mutants, and on random seeds. A
+ * behaviour is "followed" if the system took all its steps; otherwise the first other step is its
+ * "deviation".
+ */
+import { formatColumns, formatInteger } from './columns.ts';
+import type { HarnessReport } from '../schemas/harnessReport.ts';
+
+export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
+  const parts = [
+    tours.run > 0 && `${tours.followed} of ${tours.run} tours followed`,
+    counterexamples.run > 0 &&
+      `${counterexamples.followed} of ${counterexamples.run} mutants' counterexamples followed`,
+    seeds > 0 && `${seeds} ${seeds === 1 ? 'seed' : 'seeds'}`,
+  ];
+  return parts.filter((part) => part !== false).join(', ') || 'no run';
+}
+
+export function countsSummary(counts: HarnessReport['counts']): string {
+  return Object.entries(counts)
+    .map(([name, count]) => `${formatInteger(count)} ${name}`)
+    .join(', ');
+}
+
+export function deviationText({
+  behaviour,
+  step,
+  action,
+  reason,
+}: HarnessReport['deviations'][number]): string {
+  // `step` counts actions, whereas reports number the initial state 1.
+  return `${behaviour}, step ${step + 1} (${action}): ${reason}`;
+}
+
+export function harnessTable(reports: readonly HarnessReport[], verbose: boolean): string {
+  if (reports.length === 0) return '';
+  const rows = formatColumns(
+    reports.map((report) => [report.name, report.verdict, runsSummary(report)]),
+  );
+  const lines = reports.flatMap(({ counts, deviations }, index) => {
+    const details = [countsSummary(counts), ...deviations.map(deviationText)];
+    return [rows[index]!, ...(verbose ? details.map((line) => `    ${line}`) : [])];
+  });
+  return ['Whole system', ...lines].join('\n');
+}

@@ -1,0 +1,38 @@
+import { missingConstantHint } from '../../tla/modules/pluscal.ts';
+import { javaFailureAdvice, limitAdvice, useNewerTlc } from '../../tla/tlc/limitAdvice.ts';
+import { missingModuleHint } from '../../tla/tlc/missingModule.ts';
+
+/** Returns advice for the user when TLC reached no verdict, given the error's kind and message. */
+export function nextStep(kind: string, message = ''): string {
+  if (/did not specify the (initial|next) state/.test(message)) {
+    return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
+  }
+  const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
+  if (constant !== undefined) return missingConstantHint([constant]);
+  if (message.includes('needs --allow-writes')) return 'If you trust the spec, add --allow-writes.';
+  if (message.startsWith('the environment variable')) return 'Set it, and run the command again.';
+  if (message.startsWith('The simulation stalled'))
+    return `Move the constraint into Next, or ${useNewerTlc}.`;
+  if (message.startsWith('cannot read ')) return 'Correct the file or its path.';
+  const adviceByKind: Record<string, string> = {
+    parse: 'Correct the spec at the reported location.',
+    config: 'Correct the cfg: its constants and properties must be those of the spec.',
+    disagreement:
+      'Either evaluator may be wrong. Check the expression by hand, or run TLC 1.8 with --jar; docs/bisim/verdicts.md lists the known TLC bugs.',
+    unsupported:
+      'Replace the operator in the cfg (Name <- YourDefinition), or put CommunityModules-deps.jar next to the spec and run bisim check with --allow-overrides and the --jar of TLC 1.8.',
+    timeout: 'Make the model smaller, or raise timeoutMs in bisim.config.ts.',
+    memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',
+    disk: 'Free space on the disk, or point TMPDIR elsewhere.',
+    doubtful: 'Search all states, without SYMMETRY and VIEW in the cfg.',
+    excluded: 'Move that conjunct into Init and, primed, into Next.',
+    goal: 'Raise the constants or relax the constraints of the cfg, and check the goal and the guards of the actions that should lead to it.',
+    crash: javaFailureAdvice,
+    interrupted: 'Run again.',
+  };
+  // These kinds of error also arise from valid TLA+ that this version of TLC cannot run.
+  const advice = ['parse', 'config', 'evaluation'].includes(kind)
+    ? (missingModuleHint(message) ?? limitAdvice(message))
+    : undefined;
+  return advice ?? adviceByKind[kind] ?? 'Correct the expression that could not be evaluated.';
+}

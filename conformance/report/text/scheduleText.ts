@@ -1,0 +1,96 @@
+/** Formats a failing schedule, with a lane per call, and the coverage of a search of schedules. */
+import { isWithin } from '../../base/runtime/scheduler.ts';
+import { shorten } from '../../base/text/shorten.ts';
+import { columnCount, laneSpans } from '../viewer/scheduleLayout.ts';
+import { counted, formatInteger } from './columns.ts';
+import type { ScheduleCoverage, ScheduleReport } from '../schemas/schedule.ts';
+
+type ScheduleEvent = ScheduleReport['events'][number];
+
+const textLengthMax = 110;
+const resultLengthMax = 70;
+const eventsShownMax = 120;
+const marks: Readonly<Record<string, string>> = { begin: '┌', return: '└', fault: '✗', crash: '✗' };
+
+/** Draws the lanes side by side, like branches in `git log --graph`. A free column is reused. */
+export function scheduleLines({ lanes, events }: ScheduleReport): string[] {
+  const spans = laneSpans(events);
+  const rows = events.map((event, i) => {
+    const cells = Array<string>(columnCount(spans)).fill(' ');
+    for (const [lane, { column, first, last }] of spans) {
+      if (i < first || last < i) continue;
+      if (event.shared === true) cells[column] = '┼';
+      else cells[column] = lane === event.lane ? (marks[event.kind] ?? '├') : '│';
+    }
+    return cells.join(' ');
+  });
+  const lines = events.map((event, i) => {
+    const number = event.step === events[i - 1]?.step ? '' : `${event.step}.`;
+    const text = eventText(event, lanes[event.lane]!.label);
+    return `  ${number.padStart(3)} ${rows[i]!}  ${text}`;
+  });
+  if (lines.length <= eventsShownMax) return lines;
+  const omitted = `      … ${formatInteger(lines.length - eventsShownMax)} more events`;
+  return lines.toSpliced(eventsShownMax / 2, lines.length - eventsShownMax, omitted);
+}
+
+function eventText({ kind, text, result, source, shared }: ScheduleEvent, label: string): string {
+  if (shared === true) return text;
+  if (kind === 'begin') return `${label} ${text}`;
+  const outcome = result === undefined ? '' : ` -> ${shorten(result, resultLengthMax)}`;
+  return `${label}: ${shorten(text, textLengthMax)}${outcome}${source === undefined ? '' : `  (${source})`}`;
+}
+
+function boundText({ calls, preemptions, faults }: ScheduleCoverage['completed'][number]): string {
+  const limits = [counted(preemptions, 'preemption'), counted(faults, 'fault')];
+  return `${counted(calls, 'call')} with ${limits.join(' and ')}`;
+}
+
+/** The highest bounds that were completed, such as "up to 2 calls with 1 preemption and 0 faults". */
+export function scheduleBoundsText({ completed }: ScheduleCoverage): string {
+  const highest = completed.filter((a) => !completed.some((b) => b !== a && isWithin(a, b)));
+  return highest.map((bound) => `up to ${boundText(bound)}`).join(', and ');
+}
+
+/** States which bound was completed. What the search left out is among the gaps of the report. */
+function scheduleSummary(coverage: ScheduleCoverage): string {
+  const { completed, notExhaustive, states, systematic, sampled } = coverage;
+  const claim =
+    completed.length > 0
+      ? `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`
+      : `not exhaustive: ${notExhaustive ?? 'the budget ended before the first bound was completed; raise --steps'}`;
+  return `${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
+}
+
+export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>
+  `schedules: ${scheduleSummary(coverage)}`;
+
+/** The coverage as a pair of a label and a value, for the summary of a report. */
+export function scheduleFacts(
+  coverage: ScheduleCoverage | undefined,
+  label: string,
+): [label: string, value: string][] {
+  return coverage === undefined ? [] : [[label, scheduleSummary(coverage)]];
+}
+
+/** The coverage as the message and details of a case that passed. */
+export function scheduleCaseText(coverage: ScheduleCoverage): { message: string; details: string } {
+  const line = scheduleCoverageLine(coverage);
+  return { message: line, details: line };
+}
+
+/** Combines the coverage of two shards. A bound is complete only if it is in both. */
+export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage): ScheduleCoverage {
+  return {
+    ...a,
+    ...b,
+    completed: a.completed.filter((bound) => b.completed.some((other) => isWithin(bound, other))),
+    states: Math.max(a.states, b.states),
+    systematic: a.systematic + b.systematic,
+    sampled: a.sampled + b.sampled,
+    hasPauses: a.hasPauses || b.hasPauses,
+    neverOverlapped: a.neverOverlapped.filter((pair) => b.neverOverlapped.includes(pair)),
+    keptApart: [...new Set([...a.keptApart, ...b.keptApart])],
+    keptApartByChoice: [...new Set([a, b].flatMap((each) => each.keptApartByChoice ?? []))],
+  };
+}

@@ -1,0 +1,34 @@
+// Describes whether a result comes from TLC alone, or is confirmed by a second opinion from the
+// engine, Bisim's own TLA+ evaluator.
+
+import { formatInteger } from './columns.ts';
+import type { SecondOpinion } from '../schemas/secondOpinion.ts';
+
+const comparisons = {
+  verdict: 'the same verdict',
+  counts: 'the same verdict and counts',
+  graph: 'the same verdict and graph',
+} as const;
+
+export function secondOpinionText({
+  status,
+  distinct,
+  reason,
+  compared,
+  liveness: confirmed = [],
+  tlcOnly = [],
+}: SecondOpinion): string {
+  const liveness =
+    tlcOnly.length === 0 ? '' : `; liveness checked by TLC only: ${tlcOnly.join(', ')}`;
+  switch (status) {
+    case 'agreed':
+      return `TLC and the engine agree on safety${confirmed.length > 0 ? ' and liveness' : ''}${compared ? ` (${comparisons[compared]})` : ''}${liveness}`;
+    case 'partial':
+      return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (${reason?.includes('memory') ? 'see --memory' : 'see --engine-timeout'})`;
+    case 'disagreed':
+      return 'TLC and the engine disagree';
+    case 'unavailable':
+    case 'off':
+      return `TLC only: ${reason ?? 'the engine was switched off'}`;
+  }
+}

@@ -1,0 +1,29 @@
+/** Formats the output of a TLC run other than its result, in the same way for every command. */
+import type { Gap } from '../../base/verdict/findings.ts';
+import { formatInteger } from './columns.ts';
+
+const linesMax = 40;
+
+/**
+ * The output of Print, PrintT and PlusCal's print. Only the last lines are shown, because they are
+ * closest to whatever ended the run.
+ */
+export function printedText(prints: readonly string[] = []): string {
+  if (prints.length === 0) return '';
+  const omitted = prints.length - linesMax;
+  const omissionNote =
+    omitted > 0 ? [`… ${formatInteger(omitted)} earlier lines omitted (see --json)`] : [];
+  const lines = [...omissionNote, ...prints.slice(-linesMax)];
+  return ['printed by the spec:', ...lines.map((line) => `  ${line}`), ''].join('\n');
+}
+
+/** Omits the warnings that are gaps too, which reports list as gaps. */
+export const otherThanGaps = (warnings: readonly string[], gaps: readonly Gap[] = []): string[] =>
+  warnings.filter((warning) => !gaps.some(({ text }) => text === warning));
+
+/** The warnings of TLC and SANY, other than these gaps. */
+export function warningText(warnings: readonly string[] = [], gaps?: readonly Gap[]): string {
+  return otherThanGaps(warnings, gaps)
+    .map((text) => `warning: ${text.replaceAll('\n', '\n  ')}\n`)
+    .join('');
+}

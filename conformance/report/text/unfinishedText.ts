@@ -1,0 +1,40 @@
+/** Describes how far an unfinished search came, and which variables make the model large. */
+import type { StateProfile, VariableGrowth } from '../../tla/tlc/result.ts';
+import { formatColumns, formatInteger } from './columns.ts';
+
+const rowsMax = 10;
+const namedVariablesMax = 5;
+
+function growthText({ measure, largest }: VariableGrowth): string {
+  const label = measure === 'size' ? 'size' : 'largest integer';
+  return `${label} ${largest.map(formatInteger).join(' → ')}`;
+}
+
+/** One sentence, which every report of the unfinished search includes. */
+export function profileSentence({ variables }: StateProfile): string {
+  const growing = variables.filter(({ growth }) => growth).map(({ name }) => name);
+  const [first] = variables;
+  if (growing.length === 0)
+    return first && first.values > 1 ? `The variable with the most values is ${first.name}.` : '';
+  const others = growing.length - namedVariablesMax;
+  const names = growing.slice(0, namedVariablesMax).join(', ');
+  return `Still growing with the depth: ${names}${others > 0 ? ` and ${others} more` : ''}.`;
+}
+
+export function profileLines({ variables, sampled }: StateProfile, distinct: number): string[] {
+  const shown = variables.filter(({ growth }, i) => i < rowsMax || growth);
+  const rows = shown.map(({ name, values, growth }) => [
+    name,
+    formatInteger(values),
+    growth ? growthText(growth) : '',
+  ]);
+  const isGrowing = shown.some(({ growth }) => growth);
+  const header = ['variable', 'values', isGrowing ? 'growth, by quarter of the depth' : ''];
+  const omitted = variables.length - shown.length;
+  return [
+    '',
+    ...formatColumns([header, ...rows], { rightAligned: [1] }),
+    ...(omitted > 0 ? [`  and ${omitted} with fewer values (--json has them)`] : []),
+    ...(sampled < distinct ? [`  in a sample of ${formatInteger(sampled)} states`] : []),
+  ];
+}

@@ -1,0 +1,168 @@
+/** Lists the steps of a trace beside its space-time diagram. Only the visible rows are rendered. */
+import type { VNode } from 'preact';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { truncateText } from './markup.ts';
+import type { BehaviourView } from '../views/reportPage.ts';
+import type { RowRange } from './diagram.tsx';
+import { Diagram, laneWidth, lassoWidth, rowHeight } from './diagram.tsx';
+import type { TraceStep } from './lanes.ts';
+import { laneLayout } from './lanes.ts';
+
+/**
+ * The range of rendered rows moves by whole blocks of this many rows, so that most scroll events
+ * render nothing.
+ */
+const blockRows = 8;
+
+export interface TraceColumn {
+  readonly title: string;
+  readonly cell: (step: number) => string | undefined;
+}
+
+interface TraceListProps {
+  readonly id: string;
+  readonly steps: readonly TraceStep[];
+  readonly lasso: BehaviourView['lasso'];
+  readonly current: number;
+  /** Without this callback, the list is static and renders all its rows. */
+  readonly onSelect?: (step: number) => void;
+  readonly columns?: readonly TraceColumn[];
+  readonly onRange?: (range: RowRange) => void;
+}
+
+export function argumentText(args: TraceStep['args']): string {
+  return args
+    .map(({ name, value }) => `${name && `${name} = `}${truncateText(value, 200)}`)
+    .join(', ');
+}
+
+export function StepTitle({
+  step,
+  index,
+}: {
+  readonly step: TraceStep;
+  readonly index: number;
+}): VNode {
+  return (
+    <>
+      <span class="number">{index + 1}</span>{' '}
+      <span class="action">
+        {step.action ?? step.label ?? (index === 0 ? 'Initial state' : 'Unknown action')}
+        {step.args.length > 0 && <span class="args">({argumentText(step.args)})</span>}
+      </span>
+    </>
+  );
+}
+
+function cell(column: TraceColumn, step: number): VNode {
+  const text = column.cell(step);
+  const truncated = truncateText(text ?? '', 500);
+  return (
+    <code class={text === column.cell(step - 1) ? 'cell muted' : 'cell'} title={truncated}>
+      {truncated}
+    </code>
+  );
+}
+
+export function TraceList(props: TraceListProps): VNode {
+  const { id, steps, lasso, current, onSelect, columns = [], onRange } = props;
+  const layout = useMemo(() => laneLayout(steps), [steps]);
+  const scroller = useRef<HTMLDivElement>(null);
+  const [block, setBlock] = useState(0);
+  const [visibleRowCount, setVisibleRowCount] = useState(
+    onSelect === undefined ? steps.length : blockRows,
+  );
+  const from = Math.min(steps.length, Math.max(0, block - 1) * blockRows);
+  const to = Math.min(steps.length, (block + 2) * blockRows + visibleRowCount);
+
+  const measure = (): void => {
+    if (scroller.current === null) return;
+    setBlock(Math.floor(scroller.current.scrollTop / rowHeight / blockRows));
+    setVisibleRowCount(Math.ceil(scroller.current.clientHeight / rowHeight));
+  };
+  useEffect(() => {
+    const observer = new ResizeObserver(measure);
+    observer.observe(scroller.current!);
+    return () => observer.disconnect();
+  }, []);
+  useLayoutEffect(() => {
+    const element = scroller.current!;
+    const minScrollTop = (current + 3) * rowHeight - element.clientHeight;
+    element.scrollTop = Math.min(
+      Math.max(element.scrollTop, minScrollTop),
+      (current - 1) * rowHeight,
+    );
+    measure();
+  }, [current, steps, visibleRowCount]);
+  useEffect(() => onRange?.({ from, to }), [from, to]);
+
+  const indent = layout.lanes.reduce((sum, name) => sum + laneWidth(name), lassoWidth);
+  // A step fails if it has a `problem`, or if code and model diverge there (`apart`).
+  const row = (step: TraceStep, index: number): VNode => (
+    <div
+      key={index}
+      id={`${id}-${index}`}
+      role="option"
+      aria-selected={index === current}
+      aria-posinset={index + 1}
+      aria-setsize={steps.length}
+    >
+      <StepTitle step={step} index={index} />
+      {(step.problem ?? step.apart) !== undefined && (
+        <span class="badge bad" title={step.problem}>
+          fails
+        </span>
+      )}
+      <span class="changed">{index > 0 && columns.length === 0 && step.changed.join(', ')}</span>
+      {columns.map((column) => cell(column, index))}
+    </div>
+  );
+  return (
+    <div
+      class="run"
+      id={id}
+      ref={scroller}
+      role="listbox"
+      aria-label="Steps"
+      tabIndex={0}
+      aria-activedescendant={current >= from && current < to ? `${id}-${current}` : undefined}
+      onScroll={measure}
+    >
+      <div
+        style={`--indent:${indent}px;--columns:${columns.length};height:${(steps.length + 1) * rowHeight}px`}
+      >
+        <div class="lanes" aria-hidden="true">
+          {layout.lanes.map((name) => (
+            <span style={`width:${laneWidth(name)}px`} title={truncateText(name, 500)}>
+              {truncateText(name, 40)}
+            </span>
+          ))}
+          <div />
+          {columns.map(({ title }) => (
+            <code class="cell" title={title}>
+              {title}
+            </code>
+          ))}
+        </div>
+        <div
+          class="rows"
+          style={`top:${from * rowHeight}px`}
+          onClick={({ clientY, currentTarget }) =>
+            onSelect?.(
+              from + Math.floor((clientY - currentTarget.getBoundingClientRect().top) / rowHeight),
+            )
+          }
+        >
+          {steps.slice(from, to).map((step, offset) => row(step, from + offset))}
+          <Diagram
+            layout={layout}
+
+            range={{ from, to }}
+            current={current}
+            lasso={lasso}
+          />
+        </div>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,148 @@
+/**
+ * Converts a TLC counterexample or a trace to the form that reports display, in which each step has
+ * its action, its named arguments and its changes.
+ */
+import { stateText } from '../../tla/graph/graph.ts';
+import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import { formatDiagnostic } from '../../base/errors/diagnostic.ts';
+import type { TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type { StepText } from '../../tla/value/stepText.ts';
+import type { BehaviourView } from './reportPage.ts';
+import { toStepViews } from './stepView.ts';
+
+interface BehaviourViewOptions {
+  /** The parameter names of each action. */
+  readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
+  readonly title?: string;
+  readonly reason?: string;
+  /** The command that reproduces the behaviour. */
+  readonly repeat?: string;
+}
+
+type TlcFinding = Pick<
+  TlcResult,
+  | 'verdict'
+  | 'kind'
+  | 'property'
+  | 'message'
+  | 'location'
+  | 'diagnostic'
+  | 'trace'
+  | 'lasso'
+  | 'back'
+  | 'falseConjunct'
+  | 'rejection'
+>;
+
+/**
+ * Converts TLC's counterexample. If TLC was not run with named arguments, call `labelCounterexample` first.
+ */
+export function toBehaviourView(
+  tlc: TlcFinding,
+  options: BehaviourViewOptions = {},
+): BehaviourView {
+  const steps = (tlc.trace ?? []).map(({ state, reads, ...call }) => ({
+    ...namedCall(call, options),
+    state,
+    ...(reads === undefined ? {} : { reads }),
+  }));
+  // A cfg's ALIAS replaces the printed state, but the explorer needs the model's own variables.
+  const unaliasedStates = (tlc.trace ?? []).map((step) => step.unaliased);
+  return {
+    title: options.title ?? titleOf(tlc),
+    reason: options.reason ?? reasonOf(tlc),
+    steps: toStepViews(steps),
+    ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
+    ...(tlc.rejection && { rejection: tlc.rejection }),
+    ...(unaliasedStates.some(Boolean) && {
+      modelSteps: steps.map((step, i) => ({ ...step, state: unaliasedStates[i] ?? step.state })),
+    }),
+    // For a liveness violation, `lasso` is where the behaviour loops back to, and `back` is the
+    // step that closes the loop.
+    ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
+    ...(tlc.back === undefined ? {} : { back: namedCall(tlc.back, options) }),
+    ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
+  };
+}
+
+function namedCall(
+  { action, args = [] }: Pick<TlcTraceStep, 'action' | 'args'>,
+  { parameterNames }: BehaviourViewOptions,
+): Omit<StepText, 'state'> {
+  const hasNames = action !== undefined && parameterNames !== undefined;
+  const names =
+    hasNames && Object.hasOwn(parameterNames, action) ? parameterNames[action] : undefined;
+  return {
+    ...(action === undefined ? {} : { action }),
+    args: args.map((value, index) => ({ name: names?.[index] ?? '', value })),
+  };
+}
+
+function titleOf({ kind, property, verdict, diagnostic }: TlcFinding): string {
+  if (diagnostic && verdict !== 'violation') return diagnostic.message.split('\n')[0]!;
+  switch (kind) {
+    case 'invariant':
+      return `${property ?? 'An invariant'} does not hold`;
+    case 'action-property':
+      return `${property ?? 'An action property'} does not hold`;
+    case 'liveness':
+      return `${property ?? 'A temporal property'} does not hold`;
+    // TLC reported a liveness counterexample that could not be confirmed.
+    case 'doubtful':
+      return `${property ?? 'A temporal property'} may well hold`;
+    case 'excluded':
+      return 'A conjunct of the specification was ignored';
+    case 'deadlock':
+      return 'A state has no successor';
+    case 'postcondition':
+      return `${property ?? 'A postcondition'} does not hold`;
+    case 'assume':
+      return 'An ASSUME is false';
+    case 'assert':
+      return 'An Assert failed';
+    default:
+      return property ?? kind ?? verdict;
+  }
+}
+
+function reasonOf(finding: TlcFinding): string {
+  const { message, location, property, kind, verdict, diagnostic } = finding;
+  const text = message ?? `TLC: ${property ?? kind ?? verdict}`;
+  // The fix is printed last, after the behaviour.
+  const explanation = diagnostic && formatDiagnostic({ ...diagnostic, fix: undefined });
+  if (explanation && verdict !== 'violation') return explanation;
+  if (diagnostic?.file !== undefined) return `${text}\n${explanation}`;
+  if (location === undefined || finding.falseConjunct || finding.rejection) return text;
+  const { file, line, column } = location;
+  const module = file.endsWith('.tla') ? file : `${file}.tla`;
+  return `${text}\nat ${module}, line ${line}, column ${column}`;
+}
+
+/** Converts a simulated behaviour, a trace file or a failing path. */
+export function traceToBehaviourView(
+  trace: Trace & Partial<Pick<NamedTrace, 'named' | 'loop'>>,
+  options: BehaviourViewOptions & { readonly title: string; readonly reason: string },
+): BehaviourView {
+  const { values, length } = trace;
+  const text = (value: Parameters<typeof values.intern>[0]) => values.format(values.intern(value));
+  const steps = Array.from({ length }, (_, k): StepText => {
+    const state = stateText(trace, k);
+    const [label, named] = [trace.labels[k - 1], trace.named?.[k - 1]];
+    const hasFullLabel = label !== undefined && (label.args.length > 0 || !named?.args.size);
+    if (hasFullLabel)
+      return { ...namedCall({ ...label, args: label.args.map(text) }, options), state };
+    if (named === undefined) return { args: [], state };
+    const args = [...named.args].map(([name, value]) => ({ name, value: text(value) }));
+    return { action: named.action, args, state };
+  });
+  const { loop } = trace;
+  const lasso = loop === undefined ? undefined : loop === length - 1 ? 'stuttering' : loop + 1;
+  return {
+    title: options.title,
+    reason: options.reason,
+    steps: toStepViews(steps),
+    ...(lasso === undefined ? {} : { lasso }),
+    ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
+  };
+}

@@ -1,0 +1,250 @@
+/**
+ * The content of the HTML report, as plain data. Each command fills in the sections that apply to
+ * it. Values are TLA+ text, and the renderer escapes everything.
+ */
+import type { Operation } from '../../project/binding/operation.ts';
+import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
+import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
+import type { ReportVerdict } from '../outcomes/outcome.ts';
+import type { CombinationsReport } from '../schemas/combinationsReport.ts';
+import type { FuzzReport } from '../schemas/fuzzReport.ts';
+import type { HarnessReport } from '../schemas/harnessReport.ts';
+import type { ProofReport } from '../schemas/proveReport.ts';
+import type { ScheduleReport } from '../schemas/schedule.ts';
+import type { FailureOrigin } from '../outcomes/failureOrigin.ts';
+
+export type Fact = readonly [label: string, value: string];
+
+export interface ReportPage extends PageSections {
+  readonly title: string;
+  readonly verdict: ReportVerdict;
+  /** Shown in the page's header. */
+  readonly facts: readonly Fact[];
+  /** If present, the page itself has only failures, and all other sections belong to a protocol. */
+  readonly overview?: Overview;
+}
+
+/** The first screen of the report of `bisim verify`. */
+export interface Overview {
+  /** Qualifies the verdict, as in "first tier only". */
+  readonly scope: readonly string[];
+  /** The result, in a sentence or two. */
+  readonly lead: string;
+  readonly protocols: readonly ProtocolView[];
+  readonly notChecked: readonly Omission[];
+  readonly sample?: HistorySample | undefined;
+}
+
+export interface Omission {
+  readonly text: string;
+  /** The command that runs the omitted checks. */
+  readonly command?: string;
+  readonly note?: string;
+}
+
+/** A row of the overview, and its collapsed details. */
+export interface ProtocolView {
+  readonly title: string;
+  readonly note?: string;
+  readonly verdict: string;
+  readonly cacheNote: string | undefined;
+  /** The cells of the row. A column that is empty in every row is omitted. */
+  readonly figures: Readonly<
+    Record<
+      | 'models'
+      | 'states'
+      | 'checkers'
+      | 'replayed'
+      | 'schedules'
+      | 'proofs'
+      | 'sampled'
+      | 'mutants',
+      readonly Figure[]
+    >
+  >;
+  readonly facts: readonly Fact[];
+  readonly sections: PageSections;
+}
+
+export interface Figure {
+  readonly value: string;
+  readonly note?: string;
+  /** Highlights a figure that falls short of its column's claim. */
+  readonly isShort?: boolean;
+}
+
+/** Content for the page of `bisim verify` that is too large to include in the JSON report. */
+export interface ReportAttachments {
+  readonly graphs: readonly GraphView[];
+  readonly counterexamples: readonly BehaviourView[];
+  readonly histories: readonly HistoryView[];
+  readonly sample?: HistorySample | undefined;
+}
+
+export interface PageSections {
+  readonly models?: readonly ModelRow[];
+  readonly proofs?: readonly ProofView[];
+  readonly combinations?: readonly CombinationsReport[];
+  readonly harnesses?: readonly HarnessReport[];
+  readonly graphs?: readonly GraphView[];
+  readonly coverage?: readonly CoverageRow[];
+  readonly counterexamples?: readonly BehaviourView[];
+  readonly histories?: readonly HistoryView[];
+  readonly mutants?: readonly MutantView[];
+  readonly problems?: readonly string[];
+}
+
+export interface ProofView extends ProofReport {
+  readonly name: string;
+}
+
+export interface ModelRow {
+  readonly name: string;
+  readonly verdict: string;
+  /** How the model was searched, and by which checkers. */
+  readonly search?: string;
+  /** The number of distinct states. */
+  readonly distinct: number;
+  readonly depth: number;
+  readonly edges: number;
+  readonly replayed: number;
+  readonly histories?: number;
+  readonly seconds: number;
+}
+
+/** A state graph. The page draws a small graph, and summarises a large one. */
+export interface GraphView {
+  readonly name: string;
+  readonly states: number;
+  readonly edges: number;
+  readonly actions: readonly { readonly action: string; readonly edges: number }[];
+  /** The number of states with each out-degree. */
+  readonly degrees?: readonly { readonly degree: number; readonly states: number }[];
+  /** Present only for graphs of at most 300 states and 1,200 edges. */
+  readonly nodes?: readonly GraphNode[];
+  readonly arrows?: readonly {
+    readonly from: number;
+    readonly to: number;
+    readonly label: string;
+  }[];
+}
+
+export interface GraphNode {
+  readonly id: number;
+  readonly initial: boolean;
+  readonly state: Readonly<Record<string, string>>;
+}
+
+export interface CoverageRow {
+  readonly group: string;
+  readonly action: string;
+  readonly edges: number;
+  /** The number of the action's edges that the code took. */
+  readonly reached: number;
+}
+
+export interface StepView extends StepText {
+  /** Describes a first state that need not be an initial state. */
+  readonly label?: string;
+  /** Names of the variables that this step changed. */
+  readonly changed: readonly string[];
+  /** The changed parts of those variables. Absent for the initial state, or if not computed. */
+  readonly changes?: readonly ChangeView[];
+  /**
+   * Present if code and model diverge at this step. `parts` lists where their resulting states
+   * differ, and the outer `model` says which state of the model was compared.
+   */
+  readonly apart?: {
+    readonly model: string;
+    readonly parts: readonly {
+      readonly at: string;
+      readonly code?: string;
+      readonly model?: string;
+    }[];
+  };
+  /**
+   * The acting process, if an argument identifies it. It selects the step's column in the
+   * space-time diagram.
+   */
+  readonly process?: string;
+  /** Messages that this step added to, or took from, the network. */
+  readonly sent?: readonly string[];
+  readonly received?: readonly string[];
+}
+
+/**
+ * A change to one part of a variable. An added part has no `before`, and a removed one no `after`.
+ */
+export interface ChangeView {
+  readonly variable: string;
+  /** The path to the part, such as `log["r1"][2]`. For an element of a set, the path to the set. */
+  readonly at: string;
+  readonly isElement: boolean;
+  readonly before?: string;
+  readonly after?: string;
+}
+
+/**
+ * A counterexample, a failing replay or a rejected trace, as a list of steps with their changes.
+ */
+export interface BehaviourView {
+  readonly title: string;
+  readonly reason: string;
+  readonly steps: readonly StepView[];
+  /** The innermost false part of the violated property, in the last step. */
+  readonly falseConjunct?: QuotedConjunct;
+  /** Why a trace spec cannot follow its log beyond these steps. */
+  readonly rejection?: LogRejection;
+  /**
+   * How an infinite behaviour continues: the last state repeats for ever (`stuttering`), or the
+   * behaviour loops back to this step, counted from 1.
+   */
+  readonly lasso?: 'stuttering' | number;
+  /** The step that closes the loop. */
+  readonly back?: Pick<StepView, 'action' | 'args'>;
+  /** The interleaving of calls that led to the failure. */
+  readonly schedule?: ScheduleReport | undefined;
+  /** The model that passed because models.json expects this violation of it. */
+  readonly expectedBy?: string;
+  /** The command that reproduces the behaviour. */
+  readonly repeat?: string;
+  /** The command that opens the behaviour in the explorer. */
+  readonly explore?: string;
+  /** Present if the explorer can open the behaviour. */
+  readonly origin?: FailureOrigin | undefined;
+  /** For the failure of a cluster, which has no model: the report that the explorer opens. */
+  readonly fuzzReport?: FuzzReport;
+  /** The path for the explorer, if it differs from `steps`. */
+  readonly modelSteps?: readonly GivenStep[];
+}
+
+export interface HistoryView {
+  readonly title: string;
+  readonly verdict: string;
+  readonly reason?: string;
+  /** A page from `timelineHtml`, whose content the report embeds; empty if there is none. */
+  readonly timeline: string;
+}
+
+/** An excerpt of a history that the linearizability checker accepted. */
+export interface HistorySample {
+  /** Names the run that produced the history. */
+  readonly source: string;
+  /** Consecutive operations on one key, without those that failed. */
+  readonly operations: readonly Operation[];
+  /** The number of operations in the whole history. */
+  readonly historyLength: number;
+  /** The report shows the sample with the highest value. */
+  readonly interest: number;
+}
+
+export interface MutantView {
+  readonly id: string;
+  readonly file: string;
+  /** A description of the mutation. */
+  readonly description: string;
+  readonly verdict: 'killed' | 'survived' | 'equivalent' | 'error' | 'skipped';
+  /** The check that killed the mutant, or was expected to. */
+  readonly by: string;
+  readonly reason: string;
+}

@@ -1,0 +1,332 @@
+/**
+ * Converts the report of `bisim verify` to its HTML page: the failures, an overview with a row per
+ * protocol (a spec directory, or a cluster), and each protocol's details.
+ *
+ * Invariants:
+ * - A figure counts as exhaustive only if its search was completed.
+ * - A protocol is "ok" only if none of the run's problems can concern it.
+ */
+import { counted, formatInteger, formatSeconds } from '../text/columns.ts';
+import { eventsText, fuzzWork } from '../text/fuzzText.ts';
+import { reachedGoalsText } from '../text/goalText.ts';
+import { guidedSummary } from '../text/guidedText.ts';
+import { reusedStepsText } from '../text/memoText.ts';
+import { proofSummary, solverText } from '../text/proofText.ts';
+import {
+  cacheNoteOf,
+  checksByCluster,
+  checksByDirectory,
+  isSampled,
+  omittedChecksText,
+  scopeOf,
+  unselectedChecks,
+  type Checks,
+  type ProtocolChecks,
+} from '../outcomes/protocolChecks.ts';
+import type {
+  Fact,
+  Figure,
+  ModelRow,
+  Omission,
+  PageSections,
+  ProtocolView,
+  ReportAttachments,
+  ReportPage,
+} from './reportPage.ts';
+import { scheduleFacts } from '../text/scheduleText.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../schemas/verifyReport.ts';
+
+/** The most names that the overview lists in one place. */
+const namesMax = 3;
+
+export function verifyPage(report: VerifyReport, attachments: ReportAttachments): ReportPage {
+  const protocols = protocolsOf(report, attachments);
+  const notChecked = omissionsOf(report);
+  return {
+    title: 'bisim verify',
+    verdict: report.verdict,
+    facts: factsOf(report),
+    problems: report.problems,
+    counterexamples: attachments.counterexamples.filter(({ expectedBy }) => !expectedBy),
+    histories: attachments.histories,
+    overview: {
+      scope: scopeOf(report),
+      lead: leadOf(report, protocols),
+      protocols,
+      notChecked,
+      sample: attachments.sample,
+    },
+  };
+}
+
+function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
+  return list.reduce((total, item) => total + valueOf(item), 0);
+}
+
+function titleOf({ titles = {} }: VerifyReport, directory: string): string | undefined {
+  return Object.hasOwn(titles, directory) ? titles[directory] : undefined;
+}
+
+function leadOf(report: VerifyReport, protocols: readonly ProtocolView[]): string {
+  const { verdict, omitted = [], knownBad } = report;
+  // With --only, the report does not name every directory that was left out.
+  const uncheckedCount =
+    unselectedChecks(report).length > 0
+      ? 0
+      : new Set(omitted.flatMap(({ directories }) => directories)).size;
+  const total = protocols.length + uncheckedCount;
+  const covered = `${uncheckedCount === 0 ? '' : `${protocols.length} of `}${total} protocols`;
+  const failed = protocols.filter((each) => each.verdict === 'violation').map(({ title }) => title);
+  const where = failed.length <= namesMax ? failed.join('; ') : `${failed.length} protocols`;
+  const outcome = {
+    ok: `Every check that ran passed${total > 1 ? `, in ${covered}` : ''}.`,
+    violation: `A check failed${where && ` in ${where}`}.`,
+    error: 'Some checks could not run, so this is not a pass.',
+    unknown: 'Some checks were inconclusive, so this is not a pass.',
+    interrupted: 'The run was interrupted. Only the checks that had finished are listed.',
+  }[verdict];
+  const controls = `As a control, the checks rejected ${knownBad.rejected} of ${counted(knownBad.total, 'known-bad case')}.`;
+  return [
+    outcome,
+    ...(knownBad.total === 0 ? [] : [controls]),
+    ...(report.cached ? ['All results are from the cache.'] : []),
+  ].join(' ');
+}
+
+function factsOf({ environment, proofs = [], seed, seconds }: VerifyReport): Fact[] {
+  const facts: (readonly [string, string | null | undefined])[] = [
+    ['TLC', environment.tlc],
+    ['Solver', proofs[0] && solverText(proofs[0])],
+    ['Java', environment.java],
+    ['Node', environment.node],
+    ['Seed', String(seed)],
+    ['Seconds', formatSeconds(seconds)],
+  ];
+  return facts.flatMap(([label, value]) => (value ? [[label, value] as const] : []));
+}
+
+function omissionsOf(report: VerifyReport): Omission[] {
+  const { omitted = [], tier = 'fast' } = report;
+  const namesByReason = new Map<string, string[]>();
+  for (const { what, reason } of report.skipped.filter(({ cause }) => cause !== 'tier')) {
+    namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), what]);
+  }
+  const wholeTierCommand = tier === 'fast' ? 'bisim verify' : `bisim verify --tier ${tier}`;
+  const otherSkips = [...namesByReason].map(([reason, names]): Omission => {
+    const what = names.length <= namesMax ? names.join(', ') : counted(names.length, 'check');
+    return {
+      text: `${what}: ${reason}.`,
+      ...(unselectedChecks(report).some((each) => each.reason === reason) && {
+        command: wholeTierCommand,
+      }),
+    };
+  });
+  return [
+    ...otherSkips,
+    ...omitted.map((each, index) => tierOmission(report, each, omitted.slice(0, index))),
+  ];
+}
+
+function tierOmission(
+  report: VerifyReport,
+  omitted: OmittedTier,
+  earlier: readonly OmittedTier[],
+): Omission {
+  const { tier, command, directories } = omitted;
+  // The protocols that --only left out are not the tier's doing.
+  const titles = (unselectedChecks(report).length > 0 ? [] : directories)
+    .filter((directory) => !earlier.some((other) => other.directories.includes(directory)))
+    .map((directory) => titleOf(report, directory) ?? (directory || '.'));
+  return {
+    text: `The ${tier} tier: ${omittedChecksText(omitted)}.`,
+    command,
+    ...(titles.length > 0 && { note: `Not checked at all: ${titles.join(', ')}.` }),
+  };
+}
+
+function protocolsOf(report: VerifyReport, attachments: ReportAttachments): ProtocolView[] {
+  const viewOf = ({ checks, verdict }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
+    verdict,
+    cacheNote: cacheNoteOf(checks),
+    figures: figuresOf(checks, attachments),
+    facts: protocolFacts(checks),
+    sections: sectionsOf(checks, attachments),
+  });
+  const directoryViews = checksByDirectory(report).map((protocol): ProtocolView => {
+    const { name: directory, checks } = protocol;
+    const title = titleOf(report, directory);
+    const names = checks.models.map(({ name }) => name);
+    const view = viewOf(protocol);
+    // A directory such as `specs` says less than the names of its few models.
+    return title === undefined && names.length > 0 && names.length <= namesMax
+      ? { title: names.join(', '), note: directory, ...view }
+      : { title: title ?? (directory || '.'), ...view };
+  });
+  const clusterViews = checksByCluster(report).map((cluster) => ({
+    title: cluster.name,
+    note: 'cluster',
+    ...viewOf(cluster),
+  }));
+  return [...directoryViews, ...clusterViews];
+}
+
+/**
+ * A search stops at a violation, even at one that models.json expects. Replay starts only after a
+ * complete search, so a model with edges was searched completely even if its code failed.
+ */
+function isSearchComplete(model: ModelReport, { counterexamples }: ReportAttachments): boolean {
+  if (isSampled(model) || !model.modelChecked || model.distinct === 0) return false;
+  if (counterexamples.some(({ expectedBy }) => expectedBy === model.name)) return false;
+  return model.verdict === 'ok' || model.edges > 0;
+}
+
+const isByTlc = ({ decidedBy }: ModelReport): boolean => decidedBy !== 'engine';
+const isByEngine = ({ decidedBy, secondOpinion }: ModelReport): boolean =>
+  decidedBy === 'engine' || secondOpinion?.status === 'agreed';
+
+/** For example, "TLC, Bisim (6 of 7)". The engine is called Bisim, for readers who are new to it. */
+function checkersText(models: readonly ModelReport[], separator = ', '): string {
+  const counts = { TLC: models.filter(isByTlc).length, Bisim: models.filter(isByEngine).length };
+  const names = Object.entries(counts)
+    .filter(([, count]) => count > 0)
+    .map(([name, count]) =>
+      count < models.length ? `${name} (${count} of ${models.length})` : name,
+    );
+  return names.length === 1 ? `${names[0]} only` : names.join(separator);
+}
+
+function figuresOf(checks: Checks, attachments: ReportAttachments): ProtocolView['figures'] {
+  const { models, proofs, mutants } = checks;
+  const searched = models.filter((model) => isSearchComplete(model, attachments));
+  const replayed = models.filter(({ edges }) => edges > 0);
+  const figure = (count: number, note = ''): Figure[] =>
+    count === 0 ? [] : [{ value: formatInteger(count), note }];
+  const share = (part: number, whole: number, note = ''): Figure[] => {
+    const value = `${formatInteger(part)} of ${formatInteger(whole)}`;
+    return part < whole ? [{ value, note, isShort: true }] : figure(whole, note);
+  };
+  const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const isRecorded = models.some(({ source }) => source === 'recording');
+  const replayNotes = [
+    replayed.length === searched.length ? '' : `in ${counted(replayed.length, 'model')}`,
+    models.some(({ reusedSteps }) => reusedSteps !== undefined) ? 'memoized' : '',
+  ];
+  return {
+    models: figure(searched.length),
+    states: figure(sum(searched, ({ distinct }) => distinct)),
+    checkers: [
+      ...(searched.length === 0 ? [] : [{ value: checkersText(searched) }]),
+      ...(isRecorded ? [{ value: 'none: recorded graph', isShort: true }] : []),
+    ],
+    replayed: share(
+      sum(replayed, (model) => model.replayed),
+      sum(replayed, ({ edges }) => edges),
+      replayNotes.filter((note) => note !== '').join(', '),
+    ),
+    schedules: figure(
+      sum(models, ({ schedules }) => (schedules?.completed.length ? schedules.systematic : 0)),
+      'within a bound',
+    ),
+    proofs: share(proofs.filter(({ verdict }) => verdict === 'ok').length, proofs.length),
+    sampled: sampledFigures(checks),
+    mutants:
+      mutants.length === 0
+        ? []
+        : [{ value: `${killedCount} of ${mutants.length}`, isShort: killedCount < mutants.length }],
+  };
+}
+
+function sampledFigures({ models, harnesses, combinations, clusters }: Checks): Figure[] {
+  const randomSchedules = ({ schedules }: ModelReport): number =>
+    schedules ? schedules.sampled + (schedules.completed.length > 0 ? 0 : schedules.systematic) : 0;
+  // Generated models sample the combinations of constants, even if each is searched completely.
+  const generated = combinations
+    .flatMap((each) => each.generated)
+    .filter(({ status }) => status === 'complete' || status === 'partial');
+  const counts = [
+    [
+      sum(
+        harnesses,
+        ({ tours, counterexamples, seeds }) => tours.run + counterexamples.run + seeds,
+      ),
+      'system run',
+    ],
+    [sum([...models, ...harnesses], ({ histories = 0 }) => histories), 'history', 'histories'],
+    [sum(models.filter(isSampled), ({ behaviours }) => behaviours), 'walk'],
+    [sum(models, randomSchedules), 'schedule'],
+    [generated.length, 'generated model'],
+    [sum(clusters, ({ runs }) => runs), 'fuzzed run'],
+  ] as const;
+  return counts
+    .filter(([count]) => count > 0)
+    .map(([count, one, many = `${one}s`]) => ({
+      value: formatInteger(count),
+      note: count === 1 ? one : many,
+    }));
+}
+
+function protocolFacts({ models, proofs, clusters }: Checks): Fact[] {
+  const reusedSteps = sum(models, (model) => model.reusedSteps ?? 0);
+  const memo: Fact = ['Memoized replay', reusedSteps === 0 ? '' : reusedStepsText(reusedSteps)];
+  return [
+    memo,
+    ...models.flatMap(({ name, guided, goals, schedules }): Fact[] => [
+      [`Guided walks of ${name}`, guided ? guidedSummary(guided) : ''],
+      [`Goals reached in ${name}`, reachedGoalsText(goals)],
+      ...scheduleFacts(schedules, `Schedules of ${name}`),
+    ]),
+    ...proofs.map((proof): Fact => [proof.name, proofSummary(proof)]),
+    ...clusters.flatMap((cluster): Fact[] => [
+      ['Fuzzing (not exhaustive)', fuzzWork(cluster)],
+      ['Events', eventsText(cluster)],
+    ]),
+  ].filter(([, text]) => text !== '');
+}
+
+function searchText(model: ModelReport, attachments: ReportAttachments): string {
+  const { mode, source, secondOpinion, name } = model;
+  if (source === 'recording') return 'recorded graph';
+  if (model.verdict === 'skipped') return '';
+  if (isSampled(model)) return `sampled by ${mode === 'guided' ? 'guided' : 'random'} walks`;
+  if (attachments.counterexamples.some(({ expectedBy }) => expectedBy === name))
+    return 'stopped at the expected violation';
+  if (!isSearchComplete(model, attachments)) return 'not completed';
+  const hasLiveness = isByEngine(model) && (secondOpinion?.tlcOnly ?? []).length > 0;
+  return `exhaustive, by ${checkersText([model], ' and ')}${hasLiveness ? '; liveness by TLC only' : ''}`;
+}
+
+function modelRow(model: ModelReport, attachments: ReportAttachments): ModelRow {
+  const { source, verdict, cached } = model;
+  // Replaying a graph that an earlier run saved does not check the model.
+  const passed = source === 'recording' ? 'replayed, not checked' : 'ok';
+  return {
+    ...model,
+    verdict: verdict !== 'ok' ? verdict : isSampled(model) ? 'ok, sampled' : passed,
+    search: searchText(model, attachments) + (cached ? ' (cached)' : ''),
+  };
+}
+
+function sectionsOf(checks: Checks, attachments: ReportAttachments): PageSections {
+  const { models, proofs, combinations, harnesses, mutants } = checks;
+  const names = new Set<string | undefined>(models.map(({ name }) => name));
+  return {
+    models: models.map((model) => modelRow(model, attachments)),
+    proofs,
+    combinations,
+    harnesses,
+    // The coverage section already lists the edges by action of a graph that is not drawn.
+    graphs: attachments.graphs.filter(({ name, nodes }) => names.has(name) && nodes !== undefined),
+    counterexamples: attachments.counterexamples.filter(({ expectedBy }) => names.has(expectedBy)),
+    coverage: models.flatMap(({ name: group, actions }) =>
+      actions.map(({ action, edges, replayed }) => ({ group, action, edges, reached: replayed })),
+    ),
+    mutants: mutants.map(({ id, title, file, model, property, verdict, reason }) => ({
+      id,
+      file,
+      description: title,
+      verdict,
+      by: `${property} in ${model}`,
+      reason,
+    })),
+  };
+}

@@ -1,0 +1,44 @@
+/** The claims and gaps of a `combinations` entry: its cfg's properties, in the generated models. */
+import { propertyNames } from '../../checks/modelCheck/modelFindings.ts';
+import { gapsAmong } from '../../checks/modelCheck/warnings.ts';
+import { formatInteger } from '../../report/text/columns.ts';
+import { combinationsCaveats } from '../../report/text/combinationsText.ts';
+import type { CombinationsReport } from '../../report/schemas/combinationsReport.ts';
+import type { Cfg } from '../../tla/spec/cfg.ts';
+import { gap, withSubject, type Claim, type Findings } from '../../base/verdict/findings.ts';
+
+export function combinationsFindings(report: CombinationsReport, cfg: Cfg): Findings {
+  const { name: subject, verdict, generated, unchecked, problems } = report;
+  const searched = generated.filter(({ status }) => status === 'complete' || status === 'partial');
+  const isComplete = generated.every(({ status }) => status === 'complete' || status === 'invalid');
+  const common = {
+    kind: 'property',
+    subject,
+    scope: isComplete ? 'exhaustive' : 'bounded',
+    bounds: `${formatInteger(searched.length)} generated models`,
+  } as const;
+  if (verdict === 'error') return { claims: [], gaps: [], errors: ['usage'] };
+  const problem = problems[0]?.split('\n')[0] ?? '';
+  if (verdict === 'unknown') return { claims: [], gaps: [gap('undecided', problem, { subject })] };
+  if (verdict === 'violation') {
+    const claim = { ...common, name: 'the generated models', evidence: 1, violation: problem };
+    return { claims: [claim], gaps: [] };
+  }
+  if (generated.length === 0) {
+    // The listed models have claims of their own about the properties.
+    const name = 'every combination is in a listed model';
+    const evidence = report.listed.length;
+    return { claims: [{ kind: 'goal', name, subject, evidence, scope: 'exhaustive' }], gaps: [] };
+  }
+  const evidence = searched.reduce((sum, { distinct }) => sum + distinct, 0);
+  const claims = propertyNames(cfg)
+    .filter((name) => !unchecked.includes(name))
+    .map((name): Claim => ({ ...common, name, evidence }));
+  const { length: left } = generated.filter(({ status }) => status === 'not-searched');
+  const text = `${formatInteger(left)} of ${formatInteger(generated.length)} generated models were not searched`;
+  const gaps = [
+    ...gapsAmong(combinationsCaveats(report)),
+    ...(left === 0 ? [] : [gap('unchecked-combination', text)]),
+  ];
+  return withSubject({ claims, gaps }, subject);
+}

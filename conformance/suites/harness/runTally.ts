@@ -1,0 +1,192 @@
+/** Adds up the runs of one harness into its report and its findings. */
+import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
+import { comparedResults, recordingGaps } from '../../checks/linearize/evidence.ts';
+import type { DeclaredHarness } from '../../project/config/project.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import { deviationText } from '../../report/text/harnessText.ts';
+import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
+import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
+import type { HarnessReport } from '../../report/schemas/harnessReport.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import {
+  gap,
+  type Claim,
+  type Findings,
+  type Gap,
+  type GapDetails,
+} from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { CheckedRun } from './worker.ts';
+
+export interface PlannedRun {
+  readonly kind: 'seeds' | 'counterexamples' | 'tours';
+  readonly title: string;
+  readonly seed: number;
+  readonly behaviour?: ModelBehaviour<string>;
+}
+
+export interface HarnessResult {
+  /** Absent if all runs of the harness belong to another tier. */
+  readonly report?: HarnessReport;
+  readonly findings: Findings;
+  readonly controls: readonly NegativeControl[];
+  /** The timelines of the histories that are not linearizable. */
+  readonly histories: readonly HistoryView[];
+  readonly sample: HistorySample | undefined;
+}
+
+/** The number of deviations that explain a missed `followedMin`. */
+const deviationsShownMax = 3;
+
+export class RunTally {
+  /** Describes each run that failed. */
+  readonly failures: string[] = [];
+  readonly #harness: DeclaredHarness;
+  readonly #tier: TierSelection;
+  readonly #startedMs = performance.now();
+  readonly #runs = {
+    tours: { run: 0, followed: 0 },
+    counterexamples: { run: 0, followed: 0 },
+    seeds: { run: 0, followed: 0 },
+  };
+  readonly #deviations: HarnessReport['deviations'] = [];
+  readonly #tourDeviations: HarnessReport['deviations'] = [];
+  readonly #counts = new Map<string, number>();
+  readonly #timelines: HistoryView[] = [];
+  readonly #controls: NegativeControl[] = [];
+  /** The claims about goals and controls. */
+  readonly #claims: Claim[] = [];
+  readonly #gaps: Gap[] = [];
+  #historyCount = 0;
+  #comparedResults = 0;
+  #sample: HistorySample | undefined;
+
+  constructor(harness: DeclaredHarness, tier: TierSelection) {
+    this.#harness = harness;
+    this.#tier = tier;
+  }
+
+  addGap(id: GapId, text: string, details: GapDetails = {}): void {
+    this.#gaps.push(gap(id, text, { subject: this.#harness.name, ...details }));
+  }
+
+  async addRun({ kind, title, behaviour, seed }: PlannedRun, run: CheckedRun): Promise<void> {
+    const { failure, deviation, counts, skipped = {} } = run;
+    const steps = (behaviour?.steps ?? []).map(({ action, args }) =>
+      args.length === 0 ? action : `${action}(${args.join(', ')})`,
+    );
+    this.#runs[kind].run += 1;
+    if (deviation === undefined) this.#runs[kind].followed += 1;
+    else {
+      const entry = { behaviour: title, action: steps[deviation.step - 1] ?? 'Init', ...deviation };
+      this.#deviations.push(entry);
+      if (kind === 'tours') this.#tourDeviations.push(entry);
+    }
+    for (const [name, count] of Object.entries(counts))
+      this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
+    for (const [name, count] of Object.entries(skipped))
+      if (count > 0) this.addGap('skipped-by-harness', `not checked: ${name}`, { name, count });
+    if (failure !== undefined) {
+      const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
+      this.failures.push(`${title} (seed ${seed}): ${failure}${path}`);
+    }
+    await this.#addHistory(`${title} (seed ${seed})`, run);
+  }
+
+  async #addHistory(title: string, { history = [], historyResult }: CheckedRun): Promise<void> {
+    if (historyResult === undefined) return;
+    this.#historyCount += 1;
+    this.#comparedResults += comparedResults(historyResult);
+    for (const { id, text, name, count } of recordingGaps(historyResult))
+      this.addGap(id, text, { name, count });
+    const { verdict, reason = '' } = historyResult;
+    const source = `${this.#harness.name}, ${title}`;
+    if (verdict === 'ok') this.#sample = sampleHistory(this.#sample, history, source);
+    else if (verdict === 'violation')
+      this.#timelines.push(await violationView(source, history, historyResult));
+    else this.addGap('undecided', `${title}: its history could not be decided: ${reason}`);
+  }
+
+  addControl(name: string, { failure }: HarnessRun): void {
+    const rejected = failure !== undefined;
+    const what = `${this.#harness.name} with ${name}`;
+    this.#controls.push({ check: 'harness', what, rejected });
+    const violation = rejected ? undefined : `harness did not reject a known-bad case: ${what}`;
+    this.#claims.push({ ...this.#claim('control', name, 1), ...(violation && { violation }) });
+  }
+
+  /**
+   * Call after the last run. Each of `goals` is a counter that some run must have incremented, and
+   * the system must have followed the fraction `followedMin` of the tours.
+   */
+  checkGoals(goals: readonly string[], followedMin: number): void {
+    if (this.#runCount === 0) this.addGap('nothing-checked', 'no run was made');
+    for (const name of goals) {
+      const evidence = Math.max(0, Math.ceil(this.#counts.get(name) ?? 0));
+      this.#claims.push(this.#claim('goal', name, evidence));
+      const next = 'Raise the budget of the harness, or make its runs provoke this case.';
+      if (evidence === 0)
+        this.addGap('unreached-goal', `no run covered ${name}, which is required`, { name, next });
+    }
+    const { run, followed } = this.#runs.tours;
+    const summary = `the system followed ${followed} of ${run} tours`;
+    if (followed < followedMin * run) {
+      const deviations = this.#tourDeviations.slice(0, deviationsShownMax).map(deviationText);
+      const text = [`${summary}, and followedMin is ${followedMin}`, ...deviations].join('\n');
+      const next = 'Make the harness steer the system through these steps, or lower followedMin.';
+      this.addGap('unreached-goal', text, { name: 'followedMin', next });
+    } else if (followed < run) {
+      const accepted = `allowed by followedMin: ${followedMin}`;
+      this.addGap('tour-not-followed', summary, { count: run - followed, accepted });
+    }
+  }
+
+  result(): HarnessResult {
+    const findings = this.#findings();
+    const drawn = { histories: this.#timelines, sample: this.#sample };
+    return { report: this.#report(findings), findings, controls: this.#controls, ...drawn };
+  }
+
+  get #runCount(): number {
+    return Object.values(this.#runs).reduce((sum, { run }) => sum + run, 0);
+  }
+
+  #claim(kind: Claim['kind'], name: string, evidence: number): Claim {
+    return { kind, name, subject: this.#harness.name, evidence, scope: 'sampled' };
+  }
+
+  #findings(): Findings {
+    const violation = this.failures[0]?.split('\n', 1)[0];
+    const runs = this.#claim('rule', 'whole-system runs', this.#runCount);
+    const histories = this.#claim('history', 'whole-system histories', this.#comparedResults);
+    const claims = [
+      { ...runs, ...(violation !== undefined && { violation }) },
+      ...(this.#historyCount > 0 ? [histories] : []),
+      ...this.#claims,
+    ];
+    return { claims, gaps: this.#gaps };
+  }
+
+  #report(findings: Findings): HarnessReport {
+    const { tours, counterexamples, seeds } = this.#runs;
+    // A control that passes is a problem of the project's known-bad cases, which are listed apart.
+    const claims = findings.claims.filter(({ kind }) => kind !== 'control');
+    const { verdict, gaps } = conclude({ ...findings, claims });
+    return {
+      name: this.#harness.name,
+      // `room` is the report's name for the spec directory.
+      room: this.#harness.room,
+      tier: this.#tier,
+      verdict: verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown',
+      tours,
+      counterexamples,
+      seeds: seeds.run,
+      ...(this.#historyCount > 0 && { histories: this.#historyCount }),
+      deviations: this.#deviations,
+      counts: Object.fromEntries(this.#counts),
+      problems: [...this.failures, ...gaps.flatMap(({ isFatal, text }) => (isFatal ? text : []))],
+      seconds: (performance.now() - this.#startedMs) / 1_000,
+    };
+  }
+}

@@ -1,0 +1,87 @@
+// Explains why replay rejected a step of mutated code, by finding the conjunct of the spec's action
+// that the step violates. The result, a `Breach`, names a false guard, a false effect (a conjunct
+// about the next state), or a "refusal": the code declined a step that the spec allows. This never
+// changes a verdict, and never blames the code for a variable that the binding hides.
+//
+// Three kinds of failure concern a step: the code took a step that the spec forbids (`forbidden`),
+// declined one that the spec allows (`missing`), or threw (`threw`).
+
+import { exactly, isSame } from '../../tla/engine/filters.ts';
+import type { ModelSource } from '../../tla/engine/loadProgram.ts';
+import { shouldFallBackToTlc } from '../../tla/engine/errors.ts';
+import { parseValue } from '../../tla/engine/tlaValues.ts';
+import type { FailureReport } from '../../checks/replay/failure.ts';
+import type { Breach } from '../../report/schemas/verifyReport.ts';
+import { parseCfg } from '../../tla/spec/cfg.ts';
+import { readBehaviour } from '../../tla/spec/declarations.ts';
+import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import { RecordableActions } from '../../tla/spec/recordableActions.ts';
+import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
+import { EngineSystem, recordableTable } from '../../tla/transitions/engineSystem.ts';
+import { ValueError } from '../../tla/value/valueError.ts';
+
+type FailedStep = Pick<FailureReport, 'kind' | 'action' | 'args' | 'state' | 'after'>;
+
+/**
+ * Returns undefined if the engine cannot determine the conjunct, or if the failure is not about a
+ * step.
+ */
+export async function findViolatedConjunct(
+  { kind, action, args = [], state, after = {} }: FailedStep,
+  source: ModelSource,
+): Promise<Breach | undefined> {
+  if (action === undefined || state === undefined) return undefined;
+  if (kind !== 'forbidden' && kind !== 'missing' && kind !== 'threw') return undefined;
+  const breachAt = (
+    what: Breach['what'],
+    span: Breach['location'] | undefined,
+  ): Breach | undefined =>
+    span && { action, what, location: { file: span.file, line: span.line, column: span.column } };
+  try {
+    const syntax = await loadSyntax(source);
+    const model = { ...source, cfg: parseCfg(source.cfgText) };
+    const actions = new RecordableActions(syntax, await readBehaviour(model), model);
+    const expression = actions.named(action)?.routes[0]?.expression;
+    if (expression === undefined) return undefined;
+    const system = await EngineSystem.load(source, recordableTable(actions));
+    const stateBefore = system.variables.map((name) => parseValue(state[name]!));
+    const filters = args.map(({ name, value }) => [name, exactly(parseValue(value))] as const);
+    const call = { action, args: new Map(filters) };
+    const [expectedState] = system.successors(stateBefore, call);
+    // The spec disables the action. Code that threw instead of declining also failed to enforce the
+    // guard.
+    if (expectedState === undefined)
+      return kind === 'missing'
+        ? undefined
+        : breachAt('guard', system.explain([stateBefore], call)?.conjuncts[0]);
+    const operator = syntax.operator(expression);
+    if (kind !== 'forbidden')
+      return breachAt(
+        'refusal',
+        spanLocation(operator?.kind === 'operator' ? operator.span : spanOf(expression)),
+      );
+    const observed = system.variables.map((name) =>
+      after[name] === undefined ? undefined : parseValue(after[name]),
+    );
+    // If an observed value has the wrong type, no conjunct evaluates to false. In that case, blame
+    // the conjunct that assigns the variable.
+    const mismatchIndex = observed.findIndex(
+      (value, i) => value !== undefined && !isSame(expectedState[i]!, value),
+    );
+    const falseEffect = system.explain([stateBefore], call, observed)?.conjuncts[0];
+    return breachAt(
+      'effect',
+      falseEffect ?? system.assignments(stateBefore, call, expectedState)[mismatchIndex],
+    );
+  } catch (error) {
+    if (shouldFallBackToTlc(error) || error instanceof ValueError) return undefined;
+    throw error;
+  }
+}
+
+export function breachText({ action, what, location: { file, line, column } }: Breach): string {
+  const position = `${file}:${line}:${column}`;
+  if (what === 'refusal')
+    return `it breaks no guard, but refuses what ${action} allows (${position})`;
+  return `${what === 'guard' ? 'a guard' : 'an effect'} of ${action} is false (${position})`;
+}

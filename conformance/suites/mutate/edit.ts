@@ -1,0 +1,163 @@
+/**
+ * The source changes that define a mutant. A generated mutant is an edit, which comes from a syntax
+ * tree and is located by offsets. A mutant in mutants.json is a patch, which is located by a text
+ * to search for.
+ */
+import { dirname, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '../../base/errors/usageError.ts';
+
+export interface Edit {
+  /** The mutation operator, as named by `--only`. */
+  readonly operator: string;
+  /** Absolute path. */
+  readonly file: string;
+  readonly start: number;
+  readonly end: number;
+  readonly replacement: string;
+  /** The action or function that contains the edit. */
+  readonly inside: string;
+  /**
+   * An alternative edit at the same location, which raises an error when it is evaluated. If a
+   * check still passes with this edit, the check never reaches the location.
+   */
+  readonly probe: { readonly start: number; readonly end: number; readonly replacement: string };
+}
+
+export interface Mutant extends Edit {
+  readonly kind: 'spec' | 'code';
+  /** `operator@file:line`, followed by a number if several mutants would share that id. */
+  readonly id: string;
+  readonly line: number;
+}
+
+type TextReplacement = Pick<Edit, 'start' | 'end' | 'replacement'>;
+
+export function applyEdit(text: string, { start, end, replacement }: TextReplacement): string {
+  return text.slice(0, start) + replacement + text.slice(end);
+}
+
+/**
+ * The full text of a file with the mutation applied (`mutated`), and with `Edit.probe` applied
+ * instead (`probed`).
+ */
+export interface MutatedFile {
+  readonly file: string;
+  readonly mutated: string;
+  readonly probed: string;
+}
+
+/** A hand-written mutant: the text `find` in `file` is replaced by `replace`. */
+export interface Patch {
+  readonly id: string;
+  readonly file: string;
+  readonly find: string;
+  readonly replace: string;
+}
+
+/** Counts overlapping occurrences too. */
+function countOccurrences(text: string, find: string): number {
+  let count = 0;
+  for (let index = text.indexOf(find); index >= 0; index = text.indexOf(find, index + 1))
+    count += 1;
+  return count;
+}
+
+/** Throws unless the text to find occurs exactly once: a stale patch must never pass. */
+export function applyPatch(text: string, patch: Patch): string {
+  if (patch.find === '') {
+    throw new UsageError(
+      'empty-find',
+      `${patch.id} (${patch.file}): find is empty`,
+      'Give the text that the mutant replaces.',
+    );
+  }
+  const count = countOccurrences(text, patch.find);
+  if (count !== 1) {
+    throw new UsageError(
+      'patch-does-not-apply',
+      `${patch.id} (${patch.file}): find occurs ${count} times in the file, not once`,
+      'Correct find in mutants.json so that it matches exactly one place in the current source.',
+    );
+  }
+  if (patch.find === patch.replace) {
+    throw new UsageError(
+      'patch-changes-nothing',
+      `${patch.id} (${patch.file}): replace equals find`,
+      'Give a replacement that seeds the bug.',
+    );
+  }
+  return text.replace(patch.find, () => patch.replace);
+}
+
+/** Returns the lines that an edit touches, before and after the edit. */
+export function diffOf(text: string, edit: TextReplacement): { before: string; after: string } {
+  const from = text.lastIndexOf('\n', edit.start - 1) + 1;
+  const newline = text.indexOf('\n', edit.end);
+  const to = newline < 0 ? text.length : newline;
+  const tail = text.slice(edit.end, to);
+  return {
+    before: text.slice(from, to).trim(),
+    after: (text.slice(from, edit.start) + edit.replacement + tail).trim(),
+  };
+}
+
+/**
+ * Sorts edits by location and assigns their ids. Drops duplicates and edits that change nothing.
+ */
+export function mutantsOf(
+  kind: Mutant['kind'],
+  edits: readonly Edit[],
+  options: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
+): Mutant[] {
+  const seen = new Set<string>();
+  const idCounts = new Map<string, number>();
+  const sortedEdits = [...edits].sort(
+    (a, b) => compare(a.file, b.file) || a.start - b.start || compare(a.operator, b.operator),
+  );
+  return sortedEdits.flatMap((edit): Mutant[] => {
+    const text = options.texts.get(edit.file) ?? '';
+    const key = JSON.stringify([edit.file, edit.start, edit.end, edit.replacement]);
+    if (seen.has(key) || text.slice(edit.start, edit.end) === edit.replacement) return [];
+    seen.add(key);
+    const line = text.slice(0, edit.start).split('\n').length;
+    const name = `${edit.operator}@${relative(options.root, edit.file)}:${line}`;
+    const count = (idCounts.get(name) ?? 0) + 1;
+    idCounts.set(name, count);
+    return [{ ...edit, kind, line, id: count === 1 ? name : `${name}#${count}` }];
+  });
+}
+
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+/**
+ * Returns a random sample of `max` items in their original order. The same seed gives the same
+ * sample.
+ */
+export function randomSample<T>(items: readonly T[], max: number, seed: number): readonly T[] {
+  if (items.length <= max) return items;
+  let state = seed >>> 0 || 1;
+  const random = (): number => {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+    return (state >>> 0) / 2 ** 32;
+  };
+  const indexes = [...items.keys()];
+  for (let i = 0; i < max; i += 1) {
+    const j = i + Math.floor(random() * (indexes.length - i));
+    [indexes[i], indexes[j]] = [indexes[j]!, indexes[i]!];
+  }
+  return indexes
+    .slice(0, max)
+    .sort((a, b) => a - b)
+    .map((index) => items[index]!);
+}
+
+const toolkitDirectory = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+
+/** The toolkit's own files are never mutated. In its repository, that includes the sources of `dist`. */
+export function isToolkit(path: string): boolean {
+  const folders = [toolkitDirectory, toolkitDirectory.replace(`${sep}dist${sep}`, sep)];
+  return folders.some((folder) => path.startsWith(`${folder}${sep}`));
+}

@@ -1,0 +1,56 @@
+/**
+ * Replays a model against code and stops at the first failure. Mutation testing needs no more,
+ * because one failure kills a mutant. "Pure" code consists of functions from state to state and is
+ * replayed exhaustively; "running" code is stateful and is replayed along paths.
+ */
+import type { Failure } from '../../checks/replay/failure.ts';
+import { warningsOf } from '../../checks/replay/findings.ts';
+import { replay, type ReplayRequest, type ReplayTarget } from '../../checks/replay/replay.ts';
+import { replaySettings, type ReplaySettings } from '../../checks/replay/shards/shard.ts';
+
+export interface CodeReplayOptions extends Omit<ReplayRequest, 'settings'> {
+  /**
+   * Default: shorter random walks than in a normal replay, because every surviving mutant runs them
+   * in full.
+   */
+  readonly settings?: ReplaySettings;
+}
+
+interface FirstFailureResult {
+  /** A summary of the first failure. Undefined if the code conforms. */
+  readonly failure: string | undefined;
+  readonly failureDetails: Failure | undefined;
+  /** Why a replay of pure code stopped early. */
+  readonly inconclusiveReason: string | undefined;
+  /** The number of (model state, code state) pairs explored; 0 for running code. */
+  readonly pairs: number;
+  readonly warnings: readonly string[];
+}
+
+export async function firstFailure(
+  target: ReplayTarget,
+  options: CodeReplayOptions,
+  overrides: Parameters<typeof replaySettings>[0] = {},
+): Promise<FirstFailureResult> {
+  const { timeoutMs, signal } = options;
+  const baseSettings = options.settings ?? {
+    steps: 2_000,
+    budgetMs: Math.min(3_000, timeoutMs / 10),
+  };
+  const stopAtFirstFailure = { firstFailureOnly: true, maxFailures: 1, allPhases: true };
+  const settings = replaySettings({ ...baseSettings, ...overrides, ...stopAtFirstFailure });
+  // `keepsOpen` leaves it to the caller to close the binding.
+  const run = await replay(target, { ...options, settings, keepsOpen: true });
+  if (run.verdict === 'unknown') signal.throwIfAborted();
+  if (run.timedOut === true)
+    throw new Error(`the replay did not end within ${timeoutMs / 1_000} s: ${run.reason}`);
+  const failure = run.failures[0]?.failure;
+  const isExhaustive = run.phases === undefined && run.histories === undefined;
+  return {
+    failure: failure?.summary ?? run.histories?.problems[0],
+    failureDetails: failure,
+    inconclusiveReason: isExhaustive ? run.reason : undefined,
+    pairs: isExhaustive ? run.paths : 0,
+    warnings: warningsOf(run),
+  };
+}

@@ -1,0 +1,193 @@
+/**
+ * The worker thread that replays a state graph against copies of the code, one mutant at a time.
+ *
+ * A generated mutant that survives is classified by two more replays:
+ * - The first uses a probe (code that throws at the mutated location). If that passes too, the
+ *   model never reaches the location, and the verdict is `outside`.
+ * - The second runs the mutant side by side with the original. If every call returns the same
+ *   result, the verdict is `equivalent`, and otherwise `hole` (a gap in the checks).
+ *
+ * The second replay cannot show that stateful code is equivalent, so for such code every survivor
+ * that the model reaches counts as a hole.
+ */
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { type AnyBinding, loadAnyBinding } from '../../../project/binding/loadBinding.ts';
+import type { StateGraph } from '../../../tla/graph/graph.ts';
+import { decodeGraph } from '../../../tla/graph/saved/savedGraph.ts';
+import type { ModelFacts } from '../../../checks/modelCheck/modelGraph.ts';
+import { createJobHandler } from '../../../project/tasks/workerJob.ts';
+import { capabilitiesOf, type CodeBinding } from '../../../checks/replay/driver.ts';
+import type { FailureReport } from '../../../checks/replay/failure.ts';
+import { runThenClose } from '../../../checks/replay/running/instance.ts';
+import type { CodeClosure } from '../../../base/userCode/codeClosure.ts';
+import { withStagedCode } from '../../../base/userCode/stageCode.ts';
+import type { MutatedFile } from '../edit.ts';
+import { firstFailure, type CodeReplayOptions } from '../firstFailure.ts';
+import { sideBySide, buildTwin, twinState } from './twin.ts';
+import { firstLine, killed, survived, type GeneratedVerdict } from './verdict.ts';
+
+/** A model and the code that is bound to it, as plain data. */
+export interface CodeTarget extends Pick<CodeReplayOptions, 'timeoutMs' | 'subjects' | 'settings'> {
+  /** Identifies the target, so that a worker decodes its graph only once for all mutants. */
+  readonly id: number;
+  readonly graph: Uint8Array;
+  /** The model's constants and the parameter names of its actions. */
+  readonly facts: ModelFacts;
+  readonly root: string;
+  /** The binding's file and all the files that it imports. */
+  readonly closure: CodeClosure;
+  readonly temporaryRoot: string;
+  /**
+   * The limit on pairs of model and code states. Code that exceeds it is assumed to be unbounded.
+   */
+  readonly pairsMax?: number;
+}
+
+export interface CodeJob {
+  readonly target: CodeTarget;
+  /**
+   * The mutant, or absent to check the unchanged copy. `probed` is the file's text with a throw at
+   * the mutated location. A survivor is classified only if that text is given.
+   */
+  readonly mutant?: Omit<MutatedFile, 'probed'> & { readonly probed?: string };
+  /** If set, checks the clients' histories for linearizability instead of replaying every edge. */
+  readonly histories?: { readonly model: string; readonly seed: number };
+}
+
+export interface CodeResult extends GeneratedVerdict {
+  /** The step at which the replay failed, if the mutant was killed at a step. */
+  readonly step?: Pick<FailureReport, 'kind' | 'action' | 'args' | 'state' | 'after'>;
+  /**
+   * Set if the mutant was killed by an exception outside any step, for example while the code was
+   * being loaded.
+   */
+  readonly threw?: true;
+}
+
+/** Reported to the parent thread, which restarts its timeout at each stage. */
+export type CodeStage = 'started' | 'survived';
+
+/** This signal is never aborted: the parent terminates the thread instead. */
+const { signal } = new AbortController();
+
+let cachedGraph: { readonly id: number; readonly graph: StateGraph } | undefined;
+
+function getDecodedGraph({ id, graph }: CodeTarget): StateGraph {
+  if (cachedGraph?.id !== id) cachedGraph = { id, graph: decodeGraph(graph) };
+  return cachedGraph.graph;
+}
+
+export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
+  'mutate',
+  async (job, { report: reportStage }) => {
+    const { target, mutant } = job;
+    getDecodedGraph(target);
+    reportStage('started');
+    const kill = await tryToKill(job, mutant?.mutated);
+    if (kill !== undefined) return kill;
+    if (mutant?.probed === undefined) return survived('hole', 'no check fails');
+    reportStage('survived');
+    if ((await tryToKill(job, mutant.probed)) === undefined)
+      return survived('outside', 'no step of this model runs the mutated code');
+    const original = await loadStagedBinding(target, target.closure.entry);
+    if (!capabilitiesOf(original).hasImmutableStates)
+      return survived('hole', 'the replay runs the mutated code, but observes no difference');
+    const differingCall = await findFirstDifference(job, mutant, original as AnyBinding);
+    return differingCall === ''
+      ? survived('equivalent', 'every call of the replay gives the same result')
+      : survived(
+          'hole',
+          `${differingCall} returns a different result, but the binding's view hides the difference`,
+        );
+  },
+);
+
+function loadStagedBinding({ temporaryRoot }: CodeTarget, entry: string): Promise<CodeBinding> {
+  return loadAnyBinding(entry, join(temporaryRoot, 'transpiled'));
+}
+
+/**
+ * Checks a copy in which the mutant's file contains `text`. Returns undefined if the copy passes.
+ */
+function tryToKill(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
+  const { target, mutant } = job;
+  const replacements = new Map(mutant && [[mutant.file, text]]);
+  return withStagedCode({ ...target, replacements }, async ({ entry }) => {
+    const uncaught: unknown[] = [];
+    const recordUncaught = (error: unknown): void => void uncaught.push(error);
+    process.on('uncaughtException', recordUncaught).on('unhandledRejection', recordUncaught);
+    try {
+      const kill = await replayForKill(job, await loadStagedBinding(target, entry));
+      // Node reports unhandled rejections after the microtasks have run.
+      await setImmediate();
+      if (kill !== undefined || uncaught.length === 0) return kill;
+      return killed('replay', `the code threw in the background: ${messageOf(uncaught[0])}`);
+    } catch (error) {
+      const [, syntaxError] = /cannot be loaded: (ParseError\b.*)/.exec(messageOf(error)) ?? [];
+      if (syntaxError !== undefined) return survived('invalid', syntaxError);
+      return { ...killed('replay', messageOf(error)), threw: true };
+    } finally {
+      process.off('uncaughtException', recordUncaught).off('unhandledRejection', recordUncaught);
+    }
+  });
+}
+
+const messageOf = (error: unknown): string =>
+  firstLine(error instanceof Error ? error.message : String(error));
+
+/** Replays the model on a loaded binding. Returns the kill, or undefined if the code passes. */
+async function replayForKill(job: CodeJob, binding: CodeBinding): Promise<CodeResult | undefined> {
+  const { target, histories } = job;
+  const { facts, pairsMax } = target;
+  const graph = getDecodedGraph(target);
+  const { timeoutMs, subjects, settings } = target;
+  const replayOptions = {
+    binding,
+    signal,
+    timeoutMs,
+    subjects,
+    isSupervised: true,
+    ...(settings && { settings }),
+  };
+  const checkOptions = {
+    pairsMax,
+    ...(histories && { histories: histories.model, seed: histories.seed }),
+  };
+  const { failure, failureDetails, inconclusiveReason } = await runThenClose(binding, () =>
+    firstFailure({ graph, facts }, replayOptions, checkOptions),
+  );
+  if (failure === undefined)
+    return inconclusiveReason === undefined ? undefined : killed('limit', inconclusiveReason);
+  const kill = killed(histories ? 'history' : 'replay', firstLine(failure));
+  if (failureDetails === undefined) return kill;
+  // The other fields of a failure may hold the code's values, which cannot be sent between threads.
+  const { kind, action, args, state, after } = failureDetails;
+  return { ...kill, step: { kind, action, args, state, after } as NonNullable<CodeResult['step']> };
+}
+
+/**
+ * Returns the name of the first action, or function that the binding calls, whose result differs
+ * from the original's. Returns the empty string if none differs.
+ */
+function findFirstDifference(
+  job: CodeJob,
+  { file, mutated }: NonNullable<CodeJob['mutant']>,
+  original: AnyBinding,
+): Promise<string> {
+  const { target } = job;
+  return withStagedCode({ ...target, replacements: new Map() }, ({ folder: originalFolder }) =>
+    withStagedCode(
+      { ...target, ...buildTwin({ ...target, file, mutated, originalFolder }) },
+      async (twin) => {
+        const state = twinState();
+        state.firstDifference = '';
+        await replayForKill(
+          job,
+          sideBySide(original, (await loadStagedBinding(target, twin.entry)) as AnyBinding, state),
+        );
+        return state.firstDifference;
+      },
+    ),
+  );
+}

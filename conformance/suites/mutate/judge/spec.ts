@@ -1,0 +1,324 @@
+/**
+ * Decides whether the checks kill (detect) a mutant of a spec. Bisim's own evaluator, the engine,
+ * tries first, because it needs no JVM per mutant. The engine can only kill: TLC judges every
+ * mutant in which the engine finds no violation. A "seeded" mutant is written by hand in
+ * mutants.json, and a "generated" one comes from the spec's syntax tree.
+ *
+ * Invariants:
+ * - The engine is used only if it agrees with TLC on the unchanged model. Otherwise a bug in the
+ *   engine could kill every mutant.
+ * - If both judge a mutant, they must report the same property and trace length. TLC then follows
+ *   the engine's trace, and searches only if that does not confirm the kill.
+ * - A generated mutant that survives counts as a `hole` (a gap in the checks), unless it is shown
+ *   to be `equivalent` or `outside` the model (never evaluated).
+ */
+import { basename } from 'node:path';
+import { exploreYielding, type EngineSearchResult } from '../../../tla/engine/explore.ts';
+import { loadProgram, type ModelSource } from '../../../tla/engine/loadProgram.ts';
+import type { Program } from '../../../tla/engine/program.ts';
+import { shouldFallBackToTlc } from '../../../tla/engine/errors.ts';
+import type { Limits } from '../../../tla/engine/runYielding.ts';
+import type { Variants } from '../../../tla/engine/variants.ts';
+import type { StateGraph } from '../../../tla/graph/graph.ts';
+import { sameGraph } from '../../../tla/graph/sameGraph.ts';
+import {
+  checkModel,
+  type CheckOptions,
+  type ModelResult,
+} from '../../../checks/modelCheck/checkModel.ts';
+import { followTrace } from '../../../checks/modelCheck/counterexample.ts';
+import { toFinding, type Finding } from '../../../checks/modelCheck/engineSearch.ts';
+import { describeDivergence, type TlcRequest } from '../../../checks/modelCheck/divergence.ts';
+import { nextStep } from '../../../report/text/nextStep.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { formatCfg, parseCfg, readCfg, type Cfg } from '../../../tla/spec/cfg.ts';
+import type { GraphOptions, PreparedModel } from '../../../tla/spec/graphOf.ts';
+import { SpecError } from '../../../tla/spec/specError.ts';
+import type { TlcResult } from '../../../tla/tlc/result.ts';
+import type { GeneratedModule } from '../../../tla/tlc/stage.ts';
+import type { MutatedFile } from '../edit.ts';
+import { firstFailure, type CodeReplayOptions } from '../firstFailure.ts';
+import { firstLine, killed, survived } from './verdict.ts';
+import type { GeneratedVerdict, SeededVerdict } from './verdict.ts';
+import type { ModelFacts } from '../../../checks/modelCheck/modelGraph.ts';
+
+/** Identifies one mutant in a batch that SANY parses together. */
+export interface EngineMutant {
+  readonly variants: Variants;
+  readonly index: number;
+}
+
+export const asModule = (file: string, text: string): GeneratedModule[] => [
+  { name: basename(file, '.tla'), text },
+];
+
+const failsAfter = (trace: readonly unknown[] = []): string => `fails after ${trace.length} states`;
+
+type SearchOptions = Limits & { readonly finishesLevel?: boolean };
+
+function search(
+  program: Program,
+  { checkDeadlock = true }: Cfg,
+  { timeoutMs, memoryMb, signal, finishesLevel = false }: SearchOptions,
+): Promise<EngineSearchResult> {
+  return exploreYielding(program, { timeoutMs, memoryMb, signal, checkDeadlock, finishesLevel });
+}
+
+/** Returns the violation that the engine finds, or undefined if TLC must judge the mutant. */
+export async function engineViolation(
+  { variants, index }: EngineMutant,
+  cfg: Cfg,
+  options: SearchOptions,
+): Promise<(EngineSearchResult & { readonly finding: Finding }) | undefined> {
+  try {
+    const program = await variants.program(index, formatCfg(cfg));
+    // Like TLC, check invariants first. Temporal properties are left to TLC.
+    if (program.behaviour.temporal.length > 0 && cfg.invariants.length === 0) return undefined;
+    const violation = await search(program, cfg, options);
+    return violation.verdict === 'ok'
+      ? undefined
+      : { ...violation, finding: toFinding(program, violation) };
+  } catch (error) {
+    if (shouldFallBackToTlc(error) || error instanceof SpecError) return undefined;
+    throw error;
+  }
+}
+
+/** The name of the violated property. TLC gives none for liveness, and a location for a refinement. */
+function propertyName({ property }: TlcResult): string | undefined {
+  return property?.startsWith('line ') === true ? undefined : property;
+}
+
+/** A hand-written mutant from mutants.json. */
+export interface SeededSpecMutant {
+  readonly id: string;
+  /** The name of the model that must kill it. */
+  readonly model: string;
+  readonly property: string;
+  /**
+   * The mutated model. Its cfg is inline text that checks only `property`, so that no other
+   * property can kill the mutant.
+   */
+  readonly mutated: TlcRequest;
+}
+
+interface SeededOptions {
+  /** Undefined if the engine must not judge. */
+  readonly engine?: EngineMutant | undefined;
+  /** Whether the engine agrees with TLC on the unchanged model. */
+  readonly engineAgrees: () => Promise<boolean>;
+  /** Whether TLC must confirm a kill by the engine. */
+  readonly mustConfirmWithTlc: boolean;
+  /** If true, TLC does not run. Default: false. */
+  readonly isEngineAlone?: boolean;
+  /** Receives the violation with which the engine killed the mutant. */
+  readonly onViolation?: ((violation: EngineSearchResult) => Promise<unknown>) | undefined;
+}
+
+export async function judgeSeededSpec(
+  mutant: SeededSpecMutant,
+  { engine, engineAgrees, mustConfirmWithTlc, isEngineAlone = false, onViolation }: SeededOptions,
+): Promise<SeededVerdict> {
+  const { property, mutated } = mutant;
+  const violation = engine && (await engineViolation(engine, parseCfg(mutated.cfg), mutated));
+  if (
+    violation?.verdict !== 'violated' ||
+    violation.property !== property ||
+    !(await engineAgrees())
+  ) {
+    if (!isEngineAlone) return seededVerdict(await checkWithTlc(mutated), property);
+    const { tlc } = await checkMutant(mutated, { checker: 'engine' });
+    return seededVerdict(tlc, property, 'engine');
+  }
+  await onViolation?.(violation);
+  const reason = `${property} ${failsAfter(violation.trace)}`;
+  if (!mustConfirmWithTlc || isEngineAlone)
+    return { verdict: 'killed', reason, judgedBy: 'engine' };
+  const source = { ...mutated, cfgText: mutated.cfg };
+  const tlc = (await confirmTrace(violation.finding, mutated)) ?? (await checkWithTlc(mutated));
+  return confirmKill(mutant, { reason, source }, tlc);
+}
+
+/** Returns TLC's violation along the engine's trace, if it finds one. */
+async function confirmTrace(finding: Finding, mutated: TlcRequest): Promise<TlcResult | undefined> {
+  const tlc = await followTrace(finding, { ...mutated, cfg: readCfg(mutated.cfg) });
+  return tlc?.verdict === 'violation' ? tlc : undefined;
+}
+
+function checkMutant(mutated: TlcRequest, options?: Partial<CheckOptions>): Promise<ModelResult> {
+  const {
+    module,
+    cfg,
+    libraryPaths = [],
+    modules = [],
+    timeoutMs,
+    memoryMb,
+    signal,
+    jar,
+  } = mutated;
+  const minimalOptions = {
+    coverage: false,
+    explain: false,
+    alias: false,
+    secondOpinion: 'counterexamples',
+  } as const;
+  return checkModel(
+    { module, cfg, libraryPaths, modules },
+    {
+      timeoutMs,
+      memoryMb,
+      signal,
+      ...(jar && { jar }),
+      ...minimalOptions,
+      ...options,
+      tlcDefaults: mutated,
+    },
+  );
+}
+
+export const checkWithTlc = async (mutated: TlcRequest): Promise<TlcResult> =>
+  (await checkMutant(mutated)).tlc;
+
+export function seededVerdict(
+  tlc: TlcResult,
+  property: string,
+  judgedBy: 'tlc' | 'engine' = 'tlc',
+): SeededVerdict {
+  const { verdict, kind, message = '' } = tlc;
+  const checker = judgedBy === 'tlc' ? 'TLC' : 'the engine';
+  if (verdict === 'ok') {
+    const reason = `${checker} found no violation of ${property} in ${tlc.distinct} states`;
+    return { verdict: 'survived', reason, judgedBy };
+  }
+  if (verdict !== 'violation') return { verdict: 'error', reason: `${kind}: ${message}`, judgedBy };
+  // The cfg checks only this property, so a violation for which TLC gives no name must be a
+  // violation of this property.
+  const isUnnamed = kind === 'liveness' || propertyName(tlc) !== tlc.property;
+  if (isUnnamed || tlc.property === property)
+    return { verdict: 'killed', reason: `${property} ${failsAfter(tlc.trace)}`, judgedBy };
+  const reason = `${checker} found ${tlc.property ?? kind ?? 'something else'} instead of ${property}`;
+  return { verdict: 'survived', reason, judgedBy };
+}
+
+/**
+ * Compares the engine's kill with TLC's result. If they disagree, throws an error that names the
+ * expression on which they differ.
+ */
+export async function confirmKill(
+  { id, model, property, mutated }: SeededSpecMutant,
+  engine: { readonly reason: string; readonly source: ModelSource },
+  tlc: TlcResult,
+): Promise<SeededVerdict> {
+  const tlcVerdict = seededVerdict(tlc, property);
+  if (tlcVerdict.reason === engine.reason) return { ...tlcVerdict, judgedBy: 'engine and tlc' };
+  // TLC reached no verdict, for example because of a limit. That is not a disagreement.
+  if (tlcVerdict.verdict === 'error') return tlcVerdict;
+  // Reloads the mutant on its own. It was parsed in a batch, whose line numbers match no file.
+  const searchAgain = async () => {
+    const program = await loadProgram({ ...engine.source, withStepCheck: true });
+    return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
+  };
+  const divergence = await describeDivergence(searchAgain, tlc, mutated);
+  throw new UsageError(
+    'engines-differ',
+    `for mutant ${id} in ${model}, the engine says "${engine.reason}" and TLC "${tlcVerdict.reason}". ${divergence}`,
+    nextStep('disagreement'),
+  );
+}
+
+/** The unchanged model and code, against which generated mutants are judged. */
+export interface SpecBaseline {
+  readonly tlc: GraphOptions & Limits;
+  readonly model: PreparedModel;
+  readonly cfg: Cfg;
+  readonly graph: StateGraph;
+  readonly facts: ModelFacts;
+  readonly code: CodeReplayOptions;
+  readonly engineAgrees: () => Promise<boolean>;
+}
+
+/**
+ * Checks the model's properties on the mutant. If they all hold, the mutant can still be killed by
+ * replay, if the unchanged code does not conform to the mutant's state graph.
+ */
+export async function judgeGeneratedSpec(
+  mutant: MutatedFile,
+  engine: EngineMutant,
+  baseline: SpecBaseline,
+): Promise<GeneratedVerdict> {
+  const { cfg, tlc } = baseline;
+  const violation = (await baseline.engineAgrees())
+    ? await engineViolation(engine, cfg, { ...tlc, finishesLevel: true })
+    : undefined;
+  // If several violations have the same depth, only running TLC shows which one TLC reports first.
+  if (violation !== undefined && violation.isOneOfSeveral !== true) {
+    const killedBy = violation.verdict === 'deadlock' ? 'deadlock' : (violation.property ?? '');
+    if (killedBy === 'deadlock' || cfg.invariants.includes(killedBy))
+      return { ...killed(killedBy, failsAfter(violation.trace)), judgedBy: 'engine' };
+    const modules = asModule(mutant.file, mutant.mutated);
+    const confirmed = await confirmTrace(violation.finding, { ...tlc, modules });
+    if (confirmed) return { ...judgeFailedCheck(confirmed, baseline.graph), judgedBy: 'tlc' };
+  }
+  try {
+    return { ...(await judgeByGraph(mutant, baseline)), judgedBy: 'tlc' };
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error;
+    return { ...survived('invalid', firstLine(error.message)), judgedBy: 'tlc' };
+  }
+}
+
+/** Judges a mutant by having TLC build its state graph, and comparing that with the original's. */
+async function judgeByGraph(
+  { file, mutated, probed }: MutatedFile,
+  { tlc: tlcOptions, model, graph: original, facts, code }: SpecBaseline,
+): Promise<GeneratedVerdict> {
+  const options = {
+    ...tlcOptions,
+    modules: asModule(file, mutated),
+    prepared: model,
+    // Accepts a graph without edges, because a mutant may disable every action.
+    mayStandStill: true,
+  };
+  const result = await checkMutant(options, { output: 'graph', forReplay: true });
+  const graph = result.graph();
+  if (graph === undefined) return judgeFailedCheck(result.tlc, original);
+  if (sameGraph(original, graph)) {
+    const probeResult = await checkWithTlc({ ...tlcOptions, modules: asModule(file, probed) });
+    return probeResult.verdict === 'ok'
+      ? survived('outside', 'this model never evaluates the mutated expression')
+      : survived('equivalent', 'the graph is the same, state by state and step by step');
+  }
+  // The mutant's graph has its own leaves.
+  const mutantFacts = { ...facts, boundedLeaves: result.boundedLeaves ?? false };
+  const { failure } = await firstFailure({ graph, facts: mutantFacts }, code, {
+    mayStandStill: true,
+  });
+  if (failure !== undefined) return killed('replay', firstLine(failure));
+  const change = `${original.nodeCount} states and ${original.edgeCount} edges become ${graph.nodeCount} and ${graph.edgeCount}`;
+  return survived('hole', `${change}; neither a property nor replay detects the change`);
+}
+
+/**
+ * A mutated model that reaches a time or memory limit counts as infinite if it has found this many
+ * times as many states as the original.
+ */
+const infiniteFactor = 10;
+
+function judgeFailedCheck(tlc: TlcResult, original: StateGraph): GeneratedVerdict {
+  const { verdict, kind } = tlc;
+  const message = firstLine(tlc.message ?? '');
+  if (verdict === 'violation')
+    return killed(propertyName(tlc) ?? kind ?? 'a property', failsAfter(tlc.trace));
+  if (kind === 'parse' || kind === 'config') return survived('invalid', message);
+  if (kind === 'timeout' || kind === 'memory') {
+    if (tlc.distinct >= infiniteFactor * original.nodeCount)
+      return killed('limit', `the model no longer ends within its ${kind} limit`);
+    // The model may just be larger, or the machine busy. No check has detected anything.
+    const limit = kind === 'timeout' ? 'time' : 'memory';
+    throw new Error(`TLC did not finish the mutated model within its ${limit} limit`);
+  }
+  if (verdict === 'unknown' || kind === 'disk' || kind === 'crash')
+    throw new Error(`TLC: ${kind} ${message}`);
+  // The mutant is not a valid spec, so it says nothing about the properties.
+  return survived('invalid', message || (kind ?? verdict));
+}

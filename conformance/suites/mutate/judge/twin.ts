@@ -1,0 +1,270 @@
+/**
+ * Builds a "twin": a copy of the code that runs a mutant side by side with the original. Each
+ * function that the binding imports is called in both versions, and the first whose results differ
+ * is recorded. This also finds differences in parts of a result that the binding drops, such as
+ * messages.
+ */
+import { readFileSync } from 'node:fs';
+import { basename, dirname, extname, join, relative, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { AnyBinding } from '../../../project/binding/loadBinding.ts';
+import type { CodeClosure } from '../../../base/userCode/codeClosure.ts';
+import { isToolkit } from '../edit.ts';
+
+const twinStateKey = 'bisim.mutants.differs';
+
+/**
+ * Returns the state that this thread shares with the generated wrapper modules, through a global.
+ */
+export function twinState(): TwinState {
+  const shared = globalThis as { [name: symbol]: TwinState | undefined };
+  return (shared[Symbol.for(twinStateKey)] ??= {
+    firstDifference: '',
+    isPaused: false,
+    sameResult,
+  });
+}
+
+export interface TwinState {
+  /** The first function whose results differ, or the empty string. */
+  firstDifference: string;
+  /** Suppresses comparison while the initial states are built. */
+  isPaused: boolean;
+  readonly sameResult: typeof sameResult;
+}
+
+interface TwinOptions {
+  /** The original path of the mutated file. `mutated` is its text after the mutation. */
+  readonly file: string;
+  readonly mutated: string;
+  readonly closure: CodeClosure;
+  readonly root: string;
+  /** The folder of a temporary copy of the unchanged code. */
+  readonly originalFolder: string;
+}
+
+interface Twin {
+  readonly closure: CodeClosure;
+  readonly replacements: ReadonlyMap<string, string>;
+}
+
+/**
+ * Returns the files of the twin. Each file that the binding imports is replaced by a wrapper, which
+ * calls both the mutated and the original version.
+ */
+export function buildTwin({ file, mutated, closure, root, originalFolder }: TwinOptions): Twin {
+  const replacements = new Map([[file, mutated]]);
+  const files = [...closure.files];
+  for (const path of importedByEntry(closure)) {
+    const text = replacements.get(path) ?? readFileSync(path, 'utf8');
+    const names = exportedFunctions(text);
+    if (names.length === 0) continue;
+    const extension = extname(path);
+    const mutatedPath = join(
+      dirname(path),
+      `${basename(path, extension)}.bisimMutated${extension}`,
+    );
+    files.push(mutatedPath);
+    replacements.set(mutatedPath, text);
+    replacements.set(
+      path,
+      wrapperSource(basename(mutatedPath), join(originalFolder, relative(root, path)), names),
+    );
+  }
+  return { closure: { ...closure, files: files.sort() }, replacements };
+}
+
+const fromClause = /(?<!['"`])\bfrom\s*['"](\.[^'"\n]+)['"]/g;
+
+/** Returns the project files that the binding's file (`entry`) imports directly. */
+function importedByEntry({ entry, files }: CodeClosure): string[] {
+  const text = readFileSync(entry, 'utf8');
+  const importedPaths = [...text.matchAll(fromClause)].map(([, name = '']) => {
+    const base = resolve(dirname(entry), name);
+    const candidates = [base, base.replace(/\.([cm]?)js$/, '.$1ts'), `${base}.ts`, `${base}.js`];
+    return candidates.find((path) => files.includes(path));
+  });
+  return [
+    ...new Set(
+      importedPaths.filter((path): path is string => path !== undefined && !isToolkit(path)),
+    ),
+  ];
+}
+
+const exportPattern = /^export\s+(?:async\s+)?(?:function\s*\*?|const)\s+([A-Za-z_$][\w$]*)/gm;
+
+function exportedFunctions(text: string): string[] {
+  return [...new Set([...text.matchAll(exportPattern)].map(([, name = '']) => name))];
+}
+
+/**
+ * Returns the source of a module that calls both versions of each function. Classes and other
+ * values are re-exported from the mutated code.
+ */
+function wrapperSource(
+  mutatedFileName: string,
+  originalPath: string,
+  names: readonly string[],
+): string {
+  return [
+    `import * as real from ${JSON.stringify(originalPath)};`,
+    `import * as mutated from ${JSON.stringify(`./${mutatedFileName}`)};`,
+    `export * from ${JSON.stringify(`./${mutatedFileName}`)};`,
+    `const seen = globalThis[Symbol.for('${twinStateKey}')];`,
+    'let depth = 0;',
+    'function both(name) {',
+    '  const ours = mutated[name];',
+    "  if (typeof ours !== 'function' || /^class\\b/.test(String(ours))) return ours;",
+    '  return function (...args) {',
+    '    const result = ours.apply(this, args);',
+    "    if (seen.firstDifference !== '' || seen.isPaused || depth > 0) return result;",
+    '    depth += 1;',
+    '    try {',
+    '      if (!seen.sameResult(result, real[name].apply(this, args))) seen.firstDifference = name;',
+    '    } catch {',
+    '      seen.firstDifference = name;',
+    '    } finally {',
+    '      depth -= 1;',
+    '    }',
+    '    return result;',
+    '  };',
+    '}',
+    ...names.map((name) => `export const ${name} = both(${JSON.stringify(name)});`),
+    '',
+  ].join('\n');
+}
+
+function sameStates(a: unknown, b: unknown): boolean {
+  const [statesA, statesB] = [a, b].map((states): readonly unknown[] =>
+    Array.isArray(states) ? states : [states],
+  ) as [readonly unknown[], readonly unknown[]];
+  const isSubset = (subset: readonly unknown[], superset: readonly unknown[]): boolean =>
+    subset.every((item) => superset.some((other) => sameResult(item, other)));
+  return isSubset(statesA, statesB) && isSubset(statesB, statesA);
+}
+
+/** Wraps the mutated binding so that every call is also made on the original. */
+export function sideBySide(original: AnyBinding, mutated: AnyBinding, twin: TwinState): AnyBinding {
+  const recordDifference = (name: string, a: unknown, b: unknown): void => {
+    if (twin.firstDifference === '' && !sameResult(a, b)) twin.firstDifference = name;
+  };
+  const actions = Object.entries(mutated.actions).map(([name, action]) => {
+    const originalAction = original.actions[name];
+    const callBoth: typeof action = (state, args, choice, constants) => {
+      const result = action(state, args, choice, constants);
+      recordDifference(name, result, originalAction?.(state, args, choice, constants));
+      return result;
+    };
+    return [name, callBoth] as const;
+  });
+  return {
+    ...mutated,
+    init: (constants) => {
+      // Initial states are a set, so order and repetition do not matter.
+      twin.isPaused = true;
+      const states = mutated.init(constants);
+      const originalStates = original.init(constants);
+      twin.isPaused = false;
+      if (!sameStates(states, originalStates)) recordDifference('init', states, originalStates);
+      return states;
+    },
+    view: (state) => {
+      const view = mutated.view(state);
+      recordDifference('view', view, original.view(state));
+      return view;
+    },
+    actions: Object.fromEntries(actions),
+  };
+}
+
+type PairsInProgress = Map<object, object>;
+
+/**
+ * Compares a result of the original with one of a copy. Each has its own classes, so instances are
+ * compared by class name and contents. Opaque values (functions, private fields) are never equal.
+ */
+function sameResult(a: unknown, b: unknown): boolean {
+  return isDeepStrictEqual(a, b) || deepEqual(a, b, new Map());
+}
+
+function deepEqual(a: unknown, b: unknown, inProgress: PairsInProgress): boolean {
+  if (Object.is(a, b)) return true;
+  if (!isObject(a) || !isObject(b)) return false;
+  // The values are cyclic, and this pair is already being compared further up the stack.
+  if (inProgress.get(a) === b) return true;
+  inProgress.set(a, b);
+  if (Array.isArray(a)) return Array.isArray(b) && sameKeys(a, b, inProgress);
+  const membersA = membersOf(a);
+  const membersB = membersOf(b);
+  if (membersA === undefined || membersB === undefined) {
+    return membersA === membersB && sameClass(a, b) && sameKeys(a, b, inProgress);
+  }
+  return a instanceof Map === b instanceof Map && sameMembers(membersA, membersB, inProgress);
+}
+
+function membersOf(value: object): readonly unknown[] | undefined {
+  return value instanceof Map || value instanceof Set ? [...value] : undefined;
+}
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+function sameKeys(a: object, b: object, inProgress: PairsInProgress): boolean {
+  const keys = Reflect.ownKeys(a);
+  return (
+    keys.length === Reflect.ownKeys(b).length &&
+    keys.every(
+      (key) =>
+        Object.hasOwn(b, key) && deepEqual(Reflect.get(a, key), Reflect.get(b, key), inProgress),
+    )
+  );
+}
+
+/** Ignores order, but tries the same position first. */
+function sameMembers(
+  a: readonly unknown[],
+  b: readonly unknown[],
+  inProgress: PairsInProgress,
+): boolean {
+  if (a.length !== b.length) return false;
+  const unmatched = [...b];
+  return a.every((member, position) => {
+    const matches = (item: unknown): boolean => deepEqual(member, item, new Map(inProgress));
+    const index = matches(unmatched[position]) ? position : unmatched.findIndex(matches);
+    if (index < 0) return false;
+    unmatched.splice(index, 1, alreadyMatched);
+    return true;
+  });
+}
+
+const alreadyMatched = Symbol('already matched');
+
+function sameClass(a: object, b: object): boolean {
+  const [classesA, classesB] = [classesOf(a), classesOf(b)];
+  return (
+    classesA.length === classesB.length &&
+    classesA.every(
+      (item, at) =>
+        item.name === classesB[at]?.name &&
+        hasNoHiddenState(item) &&
+        hasNoHiddenState(classesB[at]),
+    )
+  );
+}
+
+/** The classes of an instance, most derived first. A plain object has none. */
+function classesOf(value: object): (() => unknown)[] {
+  const found: (() => unknown)[] = [];
+  let prototype = Object.getPrototypeOf(value) as { constructor: () => unknown } | null;
+  for (
+    ;
+    prototype !== null && prototype !== Object.prototype;
+    prototype = Object.getPrototypeOf(prototype) as typeof prototype
+  ) {
+    found.push(prototype.constructor);
+  }
+  return found;
+}
+
+/** Built-in classes (dates, buffers) and private fields hold state that no key exposes. */
+const hasNoHiddenState = (item: () => unknown): boolean =>
+  !/\[native code\]|#\w/.test(String(item));

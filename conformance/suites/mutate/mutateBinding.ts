@@ -1,0 +1,352 @@
+/**
+ * Mutation testing of one binding: generates mutants (deliberate bugs) of its spec and code, and
+ * judges in parallel whether a check kills each one. A survivor is `equivalent` if it changes no
+ * behaviour, `outside` if the model never reaches it, and otherwise a `hole`: a gap in the checks.
+ *
+ * Invariants:
+ * - No mutant is judged unless the unchanged code conforms to the unchanged model.
+ * - The score of an interrupted run excludes the mutants that it did not judge.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { capabilitiesOf } from '../../checks/replay/driver.ts';
+import { Variants } from '../../tla/engine/variants.ts';
+import { type BoundModel, isUnchanged } from '../../project/config/bindingFiles.ts';
+import { type ModelGraph, modelGraph } from '../../checks/modelCheck/modelGraph.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { projectRoot } from '../../project/config/specFiles.ts';
+import { hasLockfile, environmentHash } from '../../project/config/environmentHash.ts';
+import { bindingGaps } from '../../checks/replay/findings.ts';
+import { runThenClose } from '../../checks/replay/running/instance.ts';
+import type { MutantRow, MutateReport } from '../../report/schemas/mutateReport.ts';
+import { Cache } from '../../base/cache/cache.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
+import { codeRoot } from '../../base/userCode/stageCode.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { parseCfg } from '../../tla/spec/cfg.ts';
+import { prepareModel } from '../../tla/spec/graphOf.ts';
+import { cfgText } from '../../tla/tlc/cfgText.ts';
+import { defaultLimits } from '../../base/limits/limits.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import { mergeFindings, withSubject } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { applyEdit, diffOf, type Mutant, type MutatedFile, randomSample } from './edit.ts';
+import { mutationFindings } from './findings.ts';
+import { firstFailure, type CodeReplayOptions } from './firstFailure.ts';
+import { CodeJudge, createCodeTarget } from './judge/code.ts';
+import { judgeGeneratedSpec } from './judge/spec.ts';
+import { firstLine, type GeneratedVerdict, judgeWithCache } from './judge/verdict.ts';
+import { makeMutants } from './makeMutants.ts';
+
+interface MutateOptions {
+  /** Whether to mutate the spec, and whether to mutate the code. */
+  readonly spec: boolean;
+  readonly code: boolean;
+  /** Selects mutants by operator, id or part of a file name. Empty means all. */
+  readonly only: readonly string[];
+  /** The size of the random sample of mutants to judge. Default: all of them. */
+  readonly max?: number;
+  readonly seed: number;
+  readonly parallel: number;
+  /** The time limit for one mutant. */
+  readonly timeoutMs: number;
+  readonly memoryMb: number;
+  readonly cache: boolean;
+  /** Which gaps make the result inconclusive. Default: the `gaps` of the project's config. */
+  readonly gaps?: GapPolicy;
+  readonly jar?: string;
+  readonly signal: AbortSignal;
+  readonly onTotal?: (total: number) => void;
+  readonly onStart?: (id: string) => void;
+  readonly onDone?: (row: MutantRow) => void;
+  readonly onWarning?: (text: string) => void;
+}
+
+const cacheFormat = 'mutate-7';
+/** The time limit for checking the unchanged model, and for replaying it on the unchanged code. */
+const baselineTimeoutMs = defaultLimits.timeoutMs;
+/**
+ * The minimum time limit for one call of the unchanged code, which must also cover starting its
+ * thread.
+ */
+const callMsMin = 10_000;
+/**
+ * A mutant's state counts as unbounded if replay explores more than `pairsFactor * pairs +
+ * pairsMargin` pairs of a model state and a code state, where `pairs` is the count for the
+ * unchanged code.
+ */
+const pairsFactor = 20;
+const pairsMargin = 2_000;
+
+interface MutationRun {
+  /** The loaded binding, with its spec and cfg. */
+  readonly bound: BoundModel;
+  readonly options: MutateOptions;
+  /** A folder that is removed after the run. */
+  readonly temporary: string;
+  readonly cache: Cache;
+  readonly cacheFolder: string;
+  readonly model: ModelGraph;
+  readonly code: CodeReplayOptions;
+  /** The original text of each source file, by path. */
+  readonly texts: ReadonlyMap<string, string>;
+}
+
+type MutantJudge = (mutant: Mutant) => Promise<GeneratedVerdict>;
+
+/** Runs mutation testing on a binding's spec and code, like `bisim mutate`. */
+export async function mutateBinding(
+  bound: BoundModel,
+  options: MutateOptions,
+): Promise<MutateReport> {
+  const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
+  try {
+    return await runThenClose(bound.binding, () =>
+      runMutationTests(temporaryFolder, bound, options),
+    );
+  } finally {
+    rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
+async function runMutationTests(
+  temporary: string,
+  bound: BoundModel,
+  requested: MutateOptions,
+): Promise<MutateReport> {
+  const started = performance.now();
+  const { binding, files } = bound;
+  const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = requested;
+  // A binding for a live system limits how many instances of it may run at once. Mutants that are
+  // judged concurrently share that limit; `subjects` below is each mutant's share.
+  const { hasImmutableStates, instancesMax = requested.parallel } = capabilitiesOf(binding);
+  const options = { ...requested, parallel: Math.min(requested.parallel, instancesMax) };
+  const policy = requested.gaps ?? (await readGapPolicy(dirname(bound.path)));
+  const { mutants: allMutants, texts, emptyParts } = await makeMutants(bound, options);
+  const sampledMutants = randomSample(allMutants, max, seed);
+  const folder = requested.cache ? cacheFolder('results') : join(temporary, 'cache');
+  const cache = new Cache({ folder, ...(onWarning && { warn: onWarning }) });
+  const model = await modelGraph(files, {
+    signal,
+    seed,
+    jar,
+    memoryMb,
+    timeoutMs: baselineTimeoutMs,
+    // The engine may judge mutants only after a complete search of the unchanged model.
+    ...(options.spec && { engineTimeoutMs: baselineTimeoutMs }),
+    cache: folder,
+    ...(onWarning && { onWarning }),
+  });
+  const code: CodeReplayOptions = {
+    binding,
+    path: bound.path,
+    limitsEachCall: hasImmutableStates,
+    reusesThread: hasImmutableStates,
+    timeoutMs,
+    signal,
+    subjects: Math.floor(instancesMax / options.parallel),
+  };
+  const run = { bound, options, temporary, cache, cacheFolder: folder, model, code, texts };
+  const rows = await judgeAll(sampledMutants, run);
+  const count = (verdict: MutantRow['verdict']): number =>
+    rows.filter((row) => row.verdict === verdict).length;
+  const [killed, holes] = [count('killed'), count('hole')];
+  const flags = Object.entries({
+    '--spec': !options.code,
+    '--code': !options.spec,
+    '--only': options.only.length > 0,
+    '--max': sampledMutants.length < allMutants.length,
+  }).flatMap(([flag, isGiven]) => (isGiven ? flag : []));
+  const findings = mutationFindings(binding.name, files.name, rows, { flags, emptyParts });
+  // What the model and the binding leave out qualifies only a pass.
+  const baselineGaps =
+    holes === 0 && killed > 0 ? [...model.findings.gaps, ...bindingGaps(binding)] : [];
+  const baseline = withSubject({ claims: [], gaps: baselineGaps }, files.name);
+  const { verdict, claims, gaps, strict } = conclude(
+    { ...mergeFindings([findings, baseline]), isInterrupted: signal.aborted },
+    policy,
+  );
+  return {
+    schema: 'bisim.mutate.1',
+    // A run that cannot start throws, so these findings have no errors.
+    verdict: verdict as MutateReport['verdict'],
+    binding: binding.name,
+    model: files.name,
+    possible: allMutants.length,
+    judged: rows.length,
+    killed,
+    holes,
+    equivalent: count('equivalent'),
+    outside: count('outside'),
+    score: killed + holes === 0 ? null : killed / (killed + holes),
+    mutants: rows,
+    claims,
+    gaps,
+    strict,
+    seed,
+    seconds: (performance.now() - started) / 1_000,
+  };
+}
+
+async function judgeAll(mutants: readonly Mutant[], run: MutationRun): Promise<MutantRow[]> {
+  const { signal, parallel, memoryMb, onTotal, onStart, onDone } = run.options;
+  const baseline = await replayOriginal(run);
+  const workers = new CodeJudge({ threads: parallel, memoryMb });
+  try {
+    const specMutants = mutants.filter(({ kind }) => kind === 'spec');
+    const judges = {
+      code:
+        specMutants.length < mutants.length
+          ? await createCodeJudge(workers, baseline, run)
+          : undefined,
+      spec: specMutants.length > 0 ? await createSpecJudge(specMutants, run) : undefined,
+    };
+    onTotal?.(mutants.length);
+    const environment = environmentHash(run.bound.files.root);
+    const rows: (MutantRow | undefined)[] = [];
+    const queue = mutants.entries();
+    const judgeQueuedMutants = async (): Promise<void> => {
+      for (const [index, mutant] of queue) {
+        if (signal.aborted) return;
+        onStart?.(mutant.id);
+        const row = await judgeMutant(mutant, judges[mutant.kind]!, { ...run, environment });
+        if (signal.aborted) return;
+        rows[index] = row;
+        onDone?.(row);
+      }
+    };
+    await Promise.all(Array.from({ length: parallel }, judgeQueuedMutants));
+    return rows.filter((row) => row !== undefined);
+  } finally {
+    await workers.close();
+  }
+}
+
+/**
+ * Replays the unchanged code and throws unless it conforms, because a kill proves nothing if that
+ * code fails too. Returns the number of state pairs explored and the time taken.
+ */
+async function replayOriginal(run: MutationRun): Promise<{ pairs: number; ms: number }> {
+  const { bound, model, code, cacheFolder: cache } = run;
+  const { jar, onWarning } = run.options;
+  const started = performance.now();
+  const { failure, failureDetails, inconclusiveReason, pairs, warnings } = await firstFailure(
+    model,
+    {
+      ...code,
+      spec: { files: bound.files, cache, ...(jar !== undefined && { jar }) },
+      timeoutMs: code.limitsEachCall ? Math.max(code.timeoutMs, callMsMin) : baselineTimeoutMs,
+    },
+  );
+  for (const warning of [...(model.facts.warnings ?? []), ...warnings]) onWarning?.(warning);
+  if (failure === undefined && inconclusiveReason === undefined)
+    return { pairs, ms: performance.now() - started };
+  if (failure === undefined)
+    throw new Error(`the replay of the unchanged code is inconclusive: ${inconclusiveReason}`);
+  throw new UsageError(
+    'not-conforming',
+    `the code does not conform to ${bound.files.name}: ${failureDetails?.text ?? failure}`,
+    'Run bisim replay first: mutants are judged against code that conforms.',
+  );
+}
+
+function mutatedFile(mutant: Mutant, { texts }: MutationRun): MutatedFile {
+  const { file, probe } = mutant;
+  const text = texts.get(file) ?? '';
+  return { file, mutated: applyEdit(text, mutant), probed: applyEdit(text, probe) };
+}
+
+async function createCodeJudge(
+  workers: CodeJudge,
+  original: { readonly pairs: number; readonly ms: number },
+  run: MutationRun,
+): Promise<MutantJudge> {
+  const { closure, files } = run.bound;
+  const { signal, timeoutMs, subjects } = run.code;
+  const { constants, parameterNames, boundedLeaves } = run.model.facts;
+  const target = createCodeTarget(run.model.graph, {
+    facts: { constants, parameterNames, boundedLeaves },
+    root: codeRoot(files.root, closure.files),
+    closure,
+    temporaryRoot: run.temporary,
+    pairsMax: pairsFactor * original.pairs + pairsMargin,
+    timeoutMs,
+    subjects,
+  });
+  await workers.assertCopyPasses({ target: { ...target, timeoutMs: baselineTimeoutMs } }, signal);
+  return async (mutant) => {
+    const job = { target, mutant: mutatedFile(mutant, run) };
+    const { verdict, by, reason } = await workers.judge(job, signal, original.ms);
+    return { verdict, by, reason };
+  };
+}
+
+async function createSpecJudge(mutants: readonly Mutant[], run: MutationRun): Promise<MutantJudge> {
+  const { module, cfg, libraryPaths, bound } = run.bound.files;
+  const { timeoutMs, memoryMb, signal, jar } = run.options;
+  const { graph } = run.model;
+  const source = { module, cfg, libraryPaths, bound, ...(jar !== undefined && { jar: { jar } }) };
+  const tlc = { ...source, timeoutMs, memoryMb, signal, tiny: true, cache: run.cache };
+  const { model, tlc: tlcFailure } = await prepareModel(tlc, 'replay');
+  if (!model) throw new Error(`TLC: ${tlcFailure?.message ?? 'no model'}`);
+  const variants = new Variants(
+    tlc,
+    mutants.map((mutant) => {
+      const { file, mutated: after } = mutatedFile(mutant, run);
+      return { file, before: run.texts.get(file) ?? '', after };
+    }),
+  );
+  const engineAgrees = (): Promise<boolean> =>
+    Promise.resolve(run.model.secondOpinion?.status === 'agreed');
+  const baseline = {
+    tlc,
+    model,
+    cfg: parseCfg(cfgText(cfg)),
+    graph,
+    facts: run.model.facts,
+    code: run.code,
+    engineAgrees,
+  };
+  return (mutant) => {
+    const engine = { variants, index: mutants.indexOf(mutant) };
+    return judgeGeneratedSpec(mutatedFile(mutant, run), engine, baseline);
+  };
+}
+
+async function judgeMutant(
+  mutant: Mutant,
+  judge: MutantJudge,
+  {
+    bound,
+    options,
+    cache,
+    model,
+    texts,
+    environment,
+  }: MutationRun & { readonly environment: string },
+): Promise<MutantRow> {
+  const { root } = bound.files;
+  const { id, kind, operator, line, inside, start, end, replacement } = mutant;
+  const { timeoutMs, memoryMb, jar = '', signal } = options;
+  const file = relative(root, mutant.file);
+  const diff = diffOf(texts.get(mutant.file) ?? '', mutant);
+  const row = { id, kind, operator, file, line, inside, ...diff };
+  const inputs = JSON.stringify([kind, file, start, end, replacement, timeoutMs, memoryMb, jar]);
+  // Verdicts are cached only if the hashes cover all that the code depends on. `opaque` is set if
+  // they may not.
+  const key =
+    bound.closure.opaque === undefined && hasLockfile(root)
+      ? hashParts([cacheFormat, inputs, model.key, bound.hash, environment])
+      : undefined;
+  // A kill by a resource limit is not cached, because it may be due to a busy machine.
+  const isReusable = ({ by }: GeneratedVerdict): boolean =>
+    by !== 'limit' && !signal.aborted && isUnchanged(projectRoot(dirname(bound.path)), bound);
+  try {
+    return { ...row, ...(await judgeWithCache({ cache, key, isReusable }, () => judge(mutant))) };
+  } catch (error) {
+    const reason = firstLine(error instanceof Error ? error.message : String(error));
+    return { ...row, verdict: 'unknown', by: '', reason, seconds: 0, cached: false };
+  }
+}

@@ -1,0 +1,410 @@
+/**
+ * Judges the seeded mutants, which are the hand-written bugs in mutants.json, caches their kills
+ * and reports them. Each mutant has an entry (`row`) with a patch, and names the model and the
+ * property that must kill (detect) it. Spec mutants are checked by TLC or by the engine, Bisim's
+ * own evaluator; code mutants are checked by replay.
+ *
+ * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
+ * that no longer applies is an error.
+ */
+import { basename, resolve } from 'node:path';
+import type { ModelBehaviour } from '../../project/binding/harness.ts';
+import type { EngineSearchResult } from '../../tla/engine/explore.ts';
+import { readModule } from '../../tla/modules/readModule.ts';
+import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
+import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
+import { Variants, type Variant } from '../../tla/engine/variants.ts';
+import { isUnchanged } from '../../project/config/bindingFiles.ts';
+import type { Exploration } from '../../checks/modelCheck/modelGraph.ts';
+import type { TlcRequest } from '../../checks/modelCheck/divergence.ts';
+import { modelHash, type Model, type Mutant } from '../../project/config/project.ts';
+import type { RunContext, TaskError, TaskTools } from '../../project/tasks/runContext.ts';
+import { graphReaderHash, hasLockfile } from '../../project/config/environmentHash.ts';
+import type { MutantRow } from '../../project/config/manifests.ts';
+import { taskError } from '../../project/tasks/taskError.ts';
+import { replaySettings } from '../../checks/replay/shards/shard.ts';
+import { failedObligations, obligationTitle } from '../../report/text/proofText.ts';
+import type { ProofReport } from '../../report/schemas/proveReport.ts';
+import type { MutantReport } from '../../report/schemas/verifyReport.ts';
+import type { Cache } from '../../base/cache/cache.ts';
+import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
+import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { formatCfg, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
+import { readCfgText } from '../../tla/tlc/cfgText.ts';
+import { breachText, findViolatedConjunct } from './brokenGuard.ts';
+import { applyPatch, type Patch } from './edit.ts';
+import { CodeJudge, createCodeTarget } from './judge/code.ts';
+import type { CodeResult, CodeTarget } from './judge/codeWorker.ts';
+import { asModule, judgeSeededSpec, type EngineMutant } from './judge/spec.ts';
+import { judgeWithCache, type SeededVerdict } from './judge/verdict.ts';
+
+export interface SeededRun {
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  readonly cache: Cache;
+}
+
+export interface SeededResults {
+  readonly mutants: readonly MutantReport[];
+  readonly errors: readonly TaskError[];
+}
+
+/** A mutant's entry in mutants.json (`row`), and the model or proof that must kill it. */
+interface NamedMutant {
+  readonly row: MutantRow;
+  readonly model: { readonly name: string };
+}
+
+function mutantReport(
+  { row: { id, title, file, property }, model }: NamedMutant,
+  outcome: Pick<MutantReport, 'verdict' | 'reason'> & Partial<MutantReport>,
+): MutantReport {
+  return { id, title, file, model: model.name, property, cached: false, seconds: 0, ...outcome };
+}
+
+/**
+ * Judges the mutants in sequence. A mutant that cannot be run fails the suite, but the others still
+ * run.
+ */
+export async function judgeEach<M extends NamedMutant>(
+  mutants: readonly M[],
+  { signal, detail: reportProgress }: TaskTools,
+  judge: (mutant: M) => Promise<SeededVerdict>,
+): Promise<SeededResults> {
+  const reports: MutantReport[] = [];
+  const errors: TaskError[] = [];
+  for (const mutant of mutants) {
+    if (signal.aborted) break;
+    const { id, file } = mutant.row;
+    reportProgress(id);
+    try {
+      reports.push(mutantReport(mutant, await judge(mutant)));
+    } catch (error) {
+      signal.throwIfAborted();
+      const failure = taskError(`mutant ${id} (${file})`, error);
+      reports.push(mutantReport(mutant, { verdict: 'error', reason: failure.message }));
+      errors.push({ ...failure, exit: failure.exit === 'usage' ? 'violation' : failure.exit });
+    }
+  }
+  return { mutants: reports, errors };
+}
+
+export function patchedFile(row: Patch, root: string): { file: string; mutated: string } {
+  const file = resolve(root, row.file);
+  return { file, mutated: applyPatch(readModule(file), row) };
+}
+
+/** A patch applies to the translation of a PlusCal algorithm as it is now. */
+async function refreshModel({ model }: Mutant, { context, tools }: SeededRun): Promise<void> {
+  await refreshTranslations({
+    module: model.module,
+    libraryPaths: context.libraries,
+    signal: tools.signal,
+    ...(context.tlc && { jar: { jar: context.tlc.jar } }),
+  });
+}
+
+/**
+ * The model that must kill the mutant, with the patch applied and only the named property enabled.
+ */
+function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): TlcRequest {
+  if (!model.closure.files.includes(resolve(context.root, row.file))) {
+    throw new UsageError(
+      'not-part-of-model',
+      `${row.id}: ${row.file} is not part of ${basename(model.module)}`,
+      'Name a model that extends the mutated module.',
+    );
+  }
+  const { file, mutated } = patchedFile(row, context.root);
+  return {
+    module: model.module,
+    cfg: formatCfg(withOnlyProperty(row, model.cfg)),
+    modules: asModule(file, mutated),
+    libraryPaths: [...context.libraries],
+    ...context.limits,
+    // Configure TLC for a short run, since a mutant is usually killed within seconds.
+    tiny: true,
+    signal: tools.signal,
+    ...(context.tlc && { jar: { jar: context.tlc.jar } }),
+  };
+}
+
+function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
+  const cfg = parseCfg(readCfgText(path), path);
+  const invariants = cfg.invariants.filter((name) => name === property);
+  const properties = cfg.properties.filter((name) => name === property);
+  if (invariants.length + properties.length === 1) return { ...cfg, invariants, properties };
+  throw new UsageError(
+    'no-property',
+    `${id}: ${basename(path)} does not check ${property}`,
+    'Name a property of the killing model, or add it to the cfg.',
+  );
+}
+
+/** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
+function specCacheEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
+  const { module, closure, cfg, hash } = model;
+  const toolkitHashes = [
+    context.tlc?.sha256 ?? '',
+    graphReaderHash(),
+    hashToolkitSources('tla/engine', 'tla/transitions', 'suites/mutate'),
+  ];
+  const key = hashParts([...kind, basename(module), hash, ...toolkitHashes, JSON.stringify(row)]);
+  return {
+    cache,
+    key: findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined ? key : undefined,
+    isReusable: (): boolean => isHashUnchanged(hash, () => modelHash(context.root, closure, cfg)),
+  };
+}
+
+/** TLC confirms one in this many of the engine's kills. */
+const confirmationInterval = 10;
+
+/**
+ * Whether TLC must confirm this mutant's kill. The sample depends on the hash of the mutant's
+ * model, because a project's seed rarely changes. It does not depend on other models, whose edits
+ * would otherwise invalidate this model's cached verdicts.
+ */
+export function isSampledForTlc({ row, model }: Mutant, seed: number): boolean {
+  const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
+  return Number.parseInt(hash.slice(0, 8), 16) % confirmationInterval === 0;
+}
+
+/**
+ * Returns a function that prepares a mutant for the engine. Mutants with the same root module are
+ * parsed by SANY in one batch.
+ */
+function createEngineMutantLookup(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+): (mutant: Mutant) => EngineMutant | undefined {
+  const byModule = new Map<string, Variants>();
+  return (mutant) => {
+    if (run.context.secondOpinion === false || run.context.checker === 'tlc') return undefined;
+    const { module } = mutant.model;
+    const batch = mutants.filter(({ model }) => model.module === module);
+    const variants =
+      byModule.get(module) ??
+      new Variants(
+        { ...mutatedModel(mutant, run), modules: [] },
+        batch.map((each) => variantOf(each, run)),
+      );
+    byModule.set(module, variants);
+    return { variants, index: batch.indexOf(mutant) };
+  };
+}
+
+interface SpecMutantOptions {
+  readonly confirmAll: boolean;
+  /** Caches the counterexamples that the engine finds, so that `counterexamplesOf` need not search. */
+  readonly keepsCounterexamples?: boolean;
+  engineAgrees(model: Model): Promise<boolean>;
+}
+
+export function judgeSpecMutants(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+  options: SpecMutantOptions,
+): Promise<SeededResults> {
+  const { context, tools } = run;
+  const engineMutant = createEngineMutantLookup(mutants, run);
+  return judgeEach(mutants, tools, (mutant) => {
+    const { row, model } = mutant;
+    const needsTlcConfirmation = options.confirmAll || isSampledForTlc(mutant, context.seed);
+    const entry = specCacheEntry(
+      mutant,
+      run,
+      'spec-mutant',
+      `${needsTlcConfirmation} ${context.secondOpinion} ${context.checker}`,
+    );
+    const isReusable = ({ verdict }: SeededVerdict): boolean =>
+      verdict === 'killed' && entry.isReusable();
+    return judgeWithCache({ ...entry, isReusable }, async () => {
+      await refreshModel(mutant, run);
+      const engine = engineMutant(mutant);
+      const cacheCounterexample = (found: EngineSearchResult): Promise<unknown> =>
+        cachedCounterexample(mutant, run, { engine, found });
+      return judgeSeededSpec(
+        {
+          id: row.id,
+          model: model.name,
+          property: row.property,
+          mutated: mutatedModel(mutant, run),
+        },
+        {
+          engine,
+          mustConfirmWithTlc: needsTlcConfirmation,
+          isEngineAlone: context.checker === 'engine',
+          engineAgrees: () => options.engineAgrees(model),
+          onViolation: options.keepsCounterexamples === true ? cacheCounterexample : undefined,
+        },
+      );
+    });
+  });
+}
+
+function variantOf({ row, model }: Mutant, { context }: SeededRun): Variant {
+  try {
+    const { file, mutated: after } = patchedFile(row, context.root);
+    if (model.closure.files.includes(file)) return { file, before: readModule(file), after };
+  } catch {
+    // A patch that does not apply is reported later for its own mutant, and must not fail the
+    // batch.
+  }
+  const text = readModule(model.module);
+  return { file: model.module, before: text, after: text };
+}
+
+/**
+ * Returns a function that finds the counterexample of one of these spec mutants, or undefined if
+ * the mutant survives.
+ */
+export function counterexamplesOf(
+  mutants: readonly Mutant[],
+  run: SeededRun,
+): (mutant: Mutant) => Promise<ModelBehaviour<string> | undefined> {
+  const engineMutant = createEngineMutantLookup(mutants, run);
+  return async (mutant) => {
+    await refreshModel(mutant, run);
+    return cachedCounterexample(mutant, run, { engine: engineMutant(mutant) });
+  };
+}
+
+async function cachedCounterexample(
+  mutant: Mutant,
+  run: SeededRun,
+  search: Pick<CounterexampleSearch, 'engine' | 'found'>,
+): Promise<ModelBehaviour<string> | undefined> {
+  const { bound = [] } = mutant.model;
+  const { behaviour } = await judgeWithCache<{ behaviour: ModelBehaviour<string> | undefined }>(
+    specCacheEntry(mutant, run, 'counterexample', ...bound),
+    async () => ({
+      behaviour: await counterexampleOf({ ...search, mutated: mutatedModel(mutant, run), bound }),
+    }),
+  );
+  return behaviour;
+}
+
+/**
+ * The idle judges, by memory limit. Their workers are reused from model to model, so that each file
+ * is transpiled once. Idle workers do not keep the process alive.
+ */
+const idleJudges = new Map<number, CodeJudge[]>();
+
+/**
+ * Judges mutants of code. All `mutants` must name `model` as their killer. That model must have a
+ * binding and have passed its check, whose result and state graph are in `explored`.
+ */
+export async function judgeCodeMutants(
+  mutants: readonly Mutant[],
+  run: SeededRun & { readonly model: Model; readonly explored: Exploration },
+  /**
+   * Whether to report the conjunct that each mutant violates, which costs a compilation of the
+   * spec.
+   */
+  reportsConjuncts: boolean,
+): Promise<SeededResults> {
+  const { model, context, tools, cache, explored } = run;
+  const { root, seed, limits } = context;
+  const binding = model.binding!;
+  const hasUntrackedInputs = binding.closure.opaque !== undefined;
+  const inputs = [explored.key, binding.hash, basename(binding.path), context.environmentHash];
+  const idleJudgesForLimit = idleJudges.get(limits.memoryMb) ?? [];
+  idleJudges.set(limits.memoryMb, idleJudgesForLimit);
+  let judge = idleJudgesForLimit.pop();
+  let target: CodeTarget | undefined;
+  const propertiesWithPassingBaseline = new Set<string>();
+  const judgeOne = async (row: MutantRow): Promise<SeededVerdict> => {
+    judge ??= new CodeJudge({ threads: 1, memoryMb: limits.memoryMb });
+    target ??= await targetOf(run);
+    const histories = row.property === 'history' && { histories: { model: model.name, seed } };
+    const job = { target, ...histories };
+    if (hasUntrackedInputs && !propertiesWithPassingBaseline.has(row.property))
+      await judge.assertCopyPasses(job, tools.signal);
+    propertiesWithPassingBaseline.add(row.property);
+    const result = await judge.judge({ ...job, mutant: patchedFile(row, root) }, tools.signal);
+    const verdict = codeVerdict(result, row.property);
+    return reportsConjuncts && verdict.verdict === 'killed'
+      ? withViolatedConjunct(result, run)
+      : verdict;
+  };
+  const isReusable = ({ verdict }: SeededVerdict): boolean =>
+    verdict === 'killed' && isUnchanged(root, binding);
+  try {
+    return await judgeEach(mutants, tools, ({ row }) => {
+      const options = JSON.stringify([seed, reportsConjuncts, model.row.steps, row]);
+      const isCacheable = !hasUntrackedInputs && hasLockfile(root);
+      const key = isCacheable ? hashParts(['code-mutant', ...inputs, options]) : undefined;
+      return judgeWithCache({ cache, key, isReusable }, () => judgeOne(row));
+    });
+  } finally {
+    if (judge !== undefined) idleJudgesForLimit.push(judge);
+  }
+}
+
+async function targetOf(run: Parameters<typeof judgeCodeMutants>[1]): Promise<CodeTarget> {
+  const { model, context, explored } = run;
+  const { root, temporary, seed, limits } = context;
+  const graph = await explored.graph();
+  if (graph === undefined || explored.facts === undefined)
+    throw new Error(`the graph of ${model.name} is no longer in the cache`);
+  const { constants, parameterNames, boundedLeaves } = explored.facts;
+  // A running binding gets the same walks as in the replay of the unchanged code.
+  const { steps } = model.row;
+  return createCodeTarget(graph, {
+    facts: { constants, parameterNames, boundedLeaves },
+    root,
+    temporaryRoot: temporary,
+    closure: model.binding!.closure,
+    timeoutMs: limits.timeoutMs,
+    settings: replaySettings({ steps, seed }),
+  });
+}
+
+/**
+ * Converts the worker's result. `hole` means that no check killed the mutant, and `by` names the
+ * check that did. A mutant that hit a limit, or threw outside any step, is an error rather than a
+ * kill.
+ */
+function codeVerdict({ verdict, by, reason, threw }: CodeResult, property: string): SeededVerdict {
+  if (verdict === 'hole') return { verdict: 'survived', reason: `${property} found nothing` };
+  if (verdict === 'killed' && by !== 'limit' && !threw) return { verdict, reason };
+  if (by === 'limit') throw new Error(`replay is inconclusive: ${reason}`);
+  throw new UsageError('load-failed', reason, 'Correct the mutant in mutants.json.');
+}
+
+async function withViolatedConjunct(
+  { reason, step }: CodeResult,
+  run: SeededRun & { readonly model: Model },
+): Promise<SeededVerdict> {
+  const { module } = run.model;
+  const { libraries: libraryPaths, tlc } = run.context;
+  const jar = tlc ? { jar: tlc.jar } : {};
+  const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
+  const violatedConjunct = step && (await findViolatedConjunct(step, source));
+  if (violatedConjunct === undefined) return { verdict: 'killed', reason, breaks: null };
+  return {
+    verdict: 'killed',
+    reason: `${reason}: ${breachText(violatedConjunct)}`,
+    breaks: violatedConjunct,
+  };
+}
+
+/**
+ * Judges the proof of a mutated spec. An unsupported translation, a crash or a limit is not a kill.
+ */
+export function proofVerdict(report: ProofReport, property: string): SeededVerdict {
+  const [failedObligation] = failedObligations(report);
+  const [problem] = report.problems;
+  if (failedObligation?.counterexample?.confirmed)
+    return { verdict: 'killed', reason: failedObligation.counterexample.title };
+  if (problem !== undefined) return { verdict: 'error', reason: problem.message };
+  if (failedObligation === undefined)
+    return { verdict: 'survived', reason: `${property} is still proved` };
+  return {
+    verdict: 'error',
+    reason: `neither proved nor refuted: ${obligationTitle(failedObligation)}`,
+  };
+}

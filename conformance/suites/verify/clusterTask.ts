@@ -1,0 +1,40 @@
+/**
+ * Fuzzes a cluster, or one shard of it, as a task of `verify`. The result is never cached, because
+ * Bisim cannot know every file on which the nodes depend.
+ */
+import { fuzzCluster } from '../../checks/fuzz/fuzzCluster.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import { fuzzCounterexamples } from '../../report/outcomes/fuzzOutcome.ts';
+import { fuzzWork } from '../../report/text/fuzzText.ts';
+import { withSubject } from '../../base/verdict/findings.ts';
+import { emptyResult, noAttachments, type ClusterTask, type TaskResult } from './task.ts';
+
+export async function runClusterTask(
+  { cluster, shard }: ClusterTask,
+  context: RunContext,
+  { signal, detail }: TaskTools,
+): Promise<TaskResult> {
+  const { name, file, exec, seed = context.seed, ...options } = cluster;
+  const report = await fuzzCluster(file === undefined ? { exec: exec! } : { file }, {
+    ...options,
+    from: context.root,
+    seed,
+    shard,
+    timeoutMs: context.limits.timeoutMs,
+    jar: context.tlc?.jar,
+    signal,
+    onProgress: detail,
+    // `verify` applies the project's policy to the findings of all tasks together.
+    gaps: {},
+  });
+  const { claims = [], gaps = [], strict: _, ...fields } = report;
+  // The other shards are tasks of the same run.
+  const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');
+  return {
+    ...emptyResult,
+    findings: withSubject({ claims, gaps: ownGaps }, name),
+    clusters: [{ name, ...fields }],
+    pictures: { ...noAttachments, counterexamples: fuzzCounterexamples(report) },
+    line: `${report.verdict}: ${fuzzWork(report)}`,
+  };
+}

@@ -1,0 +1,497 @@
+/**
+ * Runs the `verify` task of one model. It compares the model checker's verdict with the expectation
+ * in models.json, replays every edge of the state graph on the code, and checks the client
+ * histories of the model's behaviours.
+ *
+ * A model's `row` is its entry in models.json, and its `room` is its spec directory. An exploration
+ * is a run of the model checker: its `facts` are the result, or else `missing` says why it could
+ * not run. `knownBad` lists the negative controls, and `pictures` are the attachments for the
+ * report.
+ *
+ * Invariants:
+ * - A part that did not run is reported as skipped.
+ * - An empty state graph is a failure.
+ */
+import { pathOfModule } from '../../tla/modules/specClosure.ts';
+import { basename, join } from 'node:path';
+import { Cache } from '../../base/cache/cache.ts';
+import { drawnStatesMax, toGraphView } from '../../report/views/graphView.ts';
+import type { ReportAttachments } from '../../report/views/reportPage.ts';
+import type { ModelReport } from '../../report/schemas/verifyReport.ts';
+import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
+import { readCfg } from '../../tla/spec/cfg.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
+import {
+  emptyReport,
+  noAttachments,
+  emptyResult,
+  type ModelTask,
+  type TaskResult,
+} from './task.ts';
+import { isUnchanged } from '../../project/config/bindingFiles.ts';
+import type { Exploration, ModelCheckResult } from '../../checks/modelCheck/modelGraph.ts';
+import { explore, isRepeatable, isModelUnchanged } from '../../checks/modelCheck/modelGraph.ts';
+import type { Model } from '../../project/config/project.ts';
+import {
+  replayModel,
+  simulateModel,
+  walkModel,
+  type ModelReplayResult,
+  type ReplayTaskContext,
+} from './replayTask.ts';
+import { guidedSummary } from '../../report/text/guidedText.ts';
+import { hasLockfile } from '../../project/config/environmentHash.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import {
+  gap,
+  mergeFindings,
+  withSubject,
+  type Claim,
+  type Findings,
+  type Gap,
+} from '../../base/verdict/findings.ts';
+
+interface ModelTaskContext extends ReplayTaskContext {
+  readonly cache: Cache;
+  /** Whether replay may reuse the results of steps, if the binding asks for that. */
+  readonly memoizeSteps: boolean;
+}
+
+/** The results of running the code on a model: the replay, and the check of client histories. */
+interface CodeResults {
+  readonly replayed?: ModelReplayResult;
+  readonly histories?: ModelReplayResult;
+}
+
+export async function runModel(
+  task: ModelTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const cache = new Cache({ folder: context.cache, warn: tools.warn });
+  const memoizeSteps = task.isLong !== true;
+  const taskContext: ModelTaskContext = { model: task.model, context, cache, tools, memoizeSteps };
+  const { mode } = task.model.row;
+  const check = (each: ModelTaskContext): Promise<TaskResult> =>
+    mode === 'simulate' || mode === 'guided'
+      ? checkBySampling(each)
+      : checkExhaustively(task, each);
+  return task.model.exec === undefined ? check(taskContext) : checkWithAdapter(taskContext, check);
+}
+
+/**
+ * Checks a model whose code is an external adapter. The adapter starts first, because its action
+ * names determine how Next is split.
+ */
+async function checkWithAdapter(
+  taskContext: ModelTaskContext,
+  check: (withAdapter: ModelTaskContext) => Promise<TaskResult>,
+): Promise<TaskResult> {
+  const { model, context, tools } = taskContext;
+  if (context.tlc === undefined) return skippedModelResult(model, 'no Java: SANY parses its spec');
+  const { withAdapter } = await import('../../checks/replay/exec/withAdapter.ts');
+  const { root, libraries: libraryPaths } = context;
+  const files = { module: model.module, cfg: model.cfg, name: model.name, libraryPaths, root };
+  const { signal } = tools;
+  const options = { command: model.exec!, cwd: root, files, jar: context.tlc.jar, signal };
+  return withAdapter(options, ({ binding: adapter, files: { bound: adapterActions = [] } }) =>
+    check({ ...taskContext, model: { ...model, bound: adapterActions }, adapter }),
+  );
+}
+
+async function checkExhaustively(
+  task: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<TaskResult> {
+  const { context } = taskContext;
+  const exploration = await exploreForExpectation(task, taskContext);
+  const { facts: checkResult, secondOpinion, error: explorationError } = exploration;
+  if (checkResult === undefined) return skippedModelResult(task.model, exploration.missing ?? '');
+  const mismatchProblems =
+    context.tlc === undefined ? [] : expectationMismatches(task.model, checkResult, exploration);
+  const codeRun =
+    explorationError === undefined
+      ? await runOnCode(taskContext, exploration, checkResult)
+      : undefined;
+  // The result counts as cached only if the code was not run again, even if the model check was
+  // cached.
+  const cached = exploration.cached && codeRun?.cached !== false;
+  const report = buildModelReport(task.model, {
+    facts: checkResult,
+    mismatchProblems,
+    codeResults: codeRun?.result,
+    exploration: { ...exploration, cached },
+  });
+  return {
+    ...emptyResult,
+    findings: withSubject(
+      mergeFindings([
+        expectationFindings(task.model, exploration, mismatchProblems),
+        { claims: [], gaps: missingLiveness(task.model, checkResult) },
+        ...codeFindings(codeRun?.result),
+      ]),
+      task.model.name,
+    ),
+    sharedGaps: exploration.sharedGaps ?? [],
+    models: [{ ...report, ...(secondOpinion && { secondOpinion }) }],
+    knownBad: negativeControlsOf(codeRun?.result),
+    skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
+    errors: explorationError === undefined ? [] : [explorationError],
+    pictures: await collectAttachments(taskContext, {
+      exploration,
+      facts: checkResult,
+      codeResults: codeRun?.result,
+    }),
+    line: progressLine(report, task.model),
+  };
+}
+
+/**
+ * The expectations in models.json are TLC's results. The engine may count fewer steps, or give a
+ * violation another name, so TLC decides if the engine alone differs in one of those.
+ */
+async function exploreForExpectation(
+  { model, hasSpecMutants }: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<Exploration> {
+  const { context } = taskContext;
+  const effort = hasSpecMutants ? 'complete' : 'brief';
+  const exploration = await explore(taskContext, effort);
+  const { facts } = exploration;
+  const { expect } = model.row;
+  if (context.checker !== 'engine' || facts?.verdict !== expect.verdict) return exploration;
+  const field = facts.verdict === 'ok' ? 'generated' : 'property';
+  if (expect[field] === undefined || expect[field] === facts[field]) return exploration;
+  return explore({ ...taskContext, context: { ...context, checker: 'both' } }, effort);
+}
+
+function skippedModelResult({ name, room, row }: Model, reason: string): TaskResult {
+  const report = { ...emptyReport({ name, room, row }), verdict: 'skipped' as const };
+  return {
+    ...emptyResult,
+    models: [report],
+    skipped: [{ what: name, reason }],
+    line: `skipped: ${reason}`,
+  };
+}
+
+function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['skipped'] {
+  return [
+    { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' },
+    ...reach.map((goal) => ({
+      what: `the goal ${goal} of ${name}`,
+      reason: 'no Java: SANY parses its spec',
+    })),
+  ];
+}
+
+/** Lists the ways in which the model check differs from the expectation in models.json. */
+function expectationMismatches(
+  { row }: Model,
+  checkResult: ModelCheckResult,
+  { decidedBy }: Exploration,
+): string[] {
+  const checker = decidedBy === 'engine' ? 'the engine' : 'TLC';
+  const { expect } = row;
+  // A model without states is always an error, even if it is expected to fail.
+  if (checkResult.kind === 'empty') {
+    return [
+      `${checkResult.message ?? ''}\nnext: Correct Init, or the constants that the cfg gives it.`,
+    ];
+  }
+  if (checkResult.verdict !== expect.verdict) {
+    const found = checkResult.message ?? checkResult.verdict;
+    return [
+      `models.json expects ${expect.verdict}; ${checker} says ${checkResult.verdict}:\n${found}`,
+    ];
+  }
+  const found: string[] = [];
+  if (expect.property !== undefined && checkResult.property !== expect.property) {
+    found.push(`models.json expects ${expect.property} to fail; ${checkResult.property} failed`);
+  }
+  if (checkResult.verdict !== 'ok') return found;
+  for (const name of ['distinct', 'generated', 'depth'] as const) {
+    const expected = expect[name];
+    if (expected === undefined || expected === checkResult[name]) continue;
+    found.push(`models.json expects ${name} ${expected}; ${checker} finds ${checkResult[name]}`);
+  }
+  return found;
+}
+
+/**
+ * Judges a model's findings by what models.json expects of it. A violation that it expects is an
+ * established claim, and a difference from the expectation is a violation.
+ */
+function expectationFindings(
+  { name: subject, cfg, row: { expect } }: Model,
+  { findings, facts, sharedGaps = [] }: Exploration,
+  [mismatch]: readonly string[],
+): Findings {
+  const violated = findings.claims.find(({ violation }) => violation !== undefined);
+  if (violated && expect.verdict === 'violation' && mismatch === undefined) {
+    const { violation: _violation, name, ...claim } = violated;
+    const { invariants, properties } = readCfg(cfg);
+    const isAmbiguous = expect.property === undefined && invariants.length + properties.length > 1;
+    const text = `${name} is violated, but models.json does not say which property must fail`;
+    return {
+      claims: [{ ...claim, kind: 'goal', name: `a violation of ${name}` }],
+      gaps: isAmbiguous ? [gap('unnamed-violation', text, { subject, name })] : [],
+    };
+  }
+  const isShared = ({ id, name }: Gap): boolean =>
+    sharedGaps.some((shared) => shared.gap.id === id && shared.gap.name === name);
+  // A model whose recorded graph was replayed is among the skipped checks.
+  const gaps = findings.gaps.filter((each) => !isShared(each) && each.id !== 'recorded-graph');
+  const isDecided = facts?.verdict === 'ok' || facts?.verdict === 'violation';
+  if (mismatch === undefined || !isDecided || (violated && expect.verdict === 'ok'))
+    return { ...findings, gaps };
+  const expectation: Claim = {
+    kind: 'property',
+    name: 'the expectation in models.json',
+    subject,
+    evidence: 1,
+    scope: 'exhaustive',
+    violation: mismatch.split('\n')[0]!.replace(/:$/, ''),
+  };
+  return { ...findings, claims: [expectation, ...findings.claims], gaps };
+}
+
+function missingLiveness({ row, cfg }: Model, { verdict }: ModelCheckResult): Gap[] {
+  if (row.mode !== 'liveness' || verdict !== 'ok' || readCfg(cfg).properties.length > 0) return [];
+  return [gap('no-property', 'its mode is liveness, but its cfg names no PROPERTY')];
+}
+
+const codeFindings = ({ replayed, histories }: CodeResults = {}): Findings[] =>
+  [replayed, histories].flatMap((each) => each?.findings ?? []);
+
+async function runOnCode(
+  taskContext: ModelTaskContext,
+  exploration: Exploration,
+  checkResult: ModelCheckResult,
+): Promise<{ result: CodeResults; cached: boolean } | undefined> {
+  const { model, adapter } = taskContext;
+  if (checkResult.verdict !== 'ok' || (adapter ?? model.binding) === undefined) return undefined;
+  const run = async (): Promise<CodeResults> => {
+    const graph = await exploration.graph();
+    if (graph === undefined) return {};
+    const isReplayed = model.row.replay || adapter !== undefined;
+    const replayed = isReplayed
+      ? await replayModel(
+          taskContext,
+          { graph, facts: checkResult },
+          { memoizeSteps: taskContext.memoizeSteps },
+        )
+      : undefined;
+    // Skip the tours (the paths whose client histories are checked) if the replay was inconclusive,
+    // because code that blocked once would only use up the time limit again.
+    const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
+    const histories =
+      hasTours &&
+      (await replayModel(
+        taskContext,
+        { graph, facts: checkResult },
+        { histories: model.name, ...(isReplayed && { goals: undefined }) },
+      ));
+    return { ...(replayed && { replayed }), ...(histories && { histories }) };
+  };
+  return withResultCache(taskContext, exploration.key, run);
+}
+
+/**
+ * Returns a cached result, or computes it. Only passing results are cached, so a failure is always
+ * reproduced.
+ */
+async function withResultCache(
+  { model, context, cache, adapter, memoizeSteps }: ModelTaskContext,
+  key: string,
+  compute: () => Promise<CodeResults>,
+): Promise<{ result: CodeResults; cached: boolean }> {
+  // The sources of an adapter are unknown.
+  if (adapter !== undefined) return { result: await compute(), cached: false };
+  const { binding } = model;
+  const isCacheable =
+    binding?.closure.opaque === undefined && hasLockfile(context.root) && isRepeatable(model);
+  const code = [binding?.hash ?? '', basename(binding?.path ?? '')];
+  const parts = ['on-code', key, ...code, context.environmentHash, String(context.seed)];
+  const cacheKey = hashParts([...parts, JSON.stringify(model.row)]);
+  const cachedResult = isCacheable
+    ? ((await cache.getJson(cacheKey)) as CodeResults | undefined)
+    : undefined;
+  const isSufficient = memoizeSteps || cachedResult?.replayed?.reusedSteps === undefined;
+  if (cachedResult !== undefined && isSufficient) return { result: cachedResult, cached: true };
+  const result = await compute();
+  const hasPassed =
+    (result.replayed?.problems.length ?? 0) === 0 &&
+    (result.histories?.problems.length ?? 0) === 0 &&
+    negativeControlsOf(result).every(({ rejected }) => rejected);
+  const areSourcesUnchanged =
+    isModelUnchanged(context.root, model) &&
+    (binding === undefined || isUnchanged(context.root, binding));
+  if (isCacheable && hasPassed && areSourcesUnchanged) await cache.putJson(cacheKey, result);
+  return { result, cached: false };
+}
+
+function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
+  return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
+}
+
+/**
+ * Collects graphs, counterexamples and histories for the report. A model that is expected to fail
+ * also shows its counterexample, since that is its purpose.
+ */
+async function collectAttachments(
+  { model, context }: ModelTaskContext,
+  { exploration, facts: checkResult, codeResults }: Omit<ReportInputs, 'mismatchProblems'>,
+): Promise<ReportAttachments> {
+  const isDrawn =
+    context.pictures && checkResult.verdict === 'ok' && checkResult.distinct <= drawnStatesMax;
+  const graph = isDrawn ? await exploration.graph() : undefined;
+  const { shown: counterexample } = checkResult;
+  const titleSuffix =
+    model.row.expect.verdict === checkResult.verdict ? ' (as models.json expects)' : '';
+  const title = `${model.name}: ${counterexample?.title ?? ''}${titleSuffix}`;
+  const repeatCommand = verifyOnlyCommand(model.name);
+  const modelCounterexamples =
+    counterexample === undefined ? [] : [{ ...counterexample, title, repeat: repeatCommand }];
+  return {
+    graphs: graph === undefined ? [] : [toGraphView(model.name, graph)],
+    counterexamples: [...modelCounterexamples, ...(codeResults?.replayed?.counterexamples ?? [])],
+    histories: codeResults?.histories?.timelines ?? [],
+    sample: codeResults?.histories?.sample,
+  };
+}
+
+interface ReportInputs {
+  readonly exploration: Exploration;
+  readonly facts: ModelCheckResult;
+  readonly mismatchProblems: readonly string[];
+  readonly codeResults: CodeResults | undefined;
+}
+
+function buildModelReport(
+  { name, room, row, module, closure }: Model,
+  { exploration, facts: checkResult, mismatchProblems, codeResults }: ReportInputs,
+): ModelReport {
+  const { replayed, histories } = codeResults ?? {};
+  const problems = [
+    ...mismatchProblems,
+    ...(replayed?.problems ?? []),
+    ...(histories?.problems ?? []),
+  ];
+  const warnings = [...(checkResult.warnings ?? []), ...(replayed?.warnings ?? [])];
+  const { falsePremises = [] } = exploration;
+  const goals = codeResults ? (replayed ?? histories)?.goals : exploration.goals;
+  const isInconclusive = replayed?.verdict === 'unknown' || histories?.verdict === 'unknown';
+  const hasFailed =
+    mismatchProblems.length > 0 ||
+    replayed?.verdict === 'violation' ||
+    histories?.verdict === 'violation';
+  const conjunct = mismatchProblems.length > 0 ? checkResult.shown?.falseConjunct : undefined;
+  const falseConjunct = conjunct && {
+    ...conjunct,
+    file: pathOfModule(conjunct.file, join(room, basename(module)), closure) ?? conjunct.file,
+  };
+  const isModelUndecided = checkResult.verdict === 'error' || checkResult.verdict === 'unknown';
+  const verdict = isModelUndecided
+    ? checkResult.verdict
+    : hasFailed
+      ? 'violation'
+      : isInconclusive
+        ? 'unknown'
+        : 'ok';
+  return {
+    ...emptyReport({ name, room, row }),
+    verdict,
+    source: exploration.source,
+    modelChecked: exploration.source === 'tlc',
+    ...(exploration.decidedBy && { decidedBy: exploration.decidedBy }),
+    cached: exploration.cached,
+    distinct: checkResult.distinct,
+    generated: checkResult.generated,
+    depth: checkResult.depth,
+    seconds: checkResult.seconds,
+    edges: replayed?.edges ?? 0,
+    replayed: replayed?.replayed ?? 0,
+    ...(replayed?.reusedSteps !== undefined && { reusedSteps: replayed.reusedSteps }),
+    replaySeconds: replayed?.seconds ?? 0,
+    actions: replayed?.actions ?? [],
+    ...(replayed?.schedules && { schedules: replayed.schedules }),
+    ...(goals && { goals: [...goals] }),
+    ...(falsePremises.length > 0 && { falsePremises: [...falsePremises] }),
+    behaviours: histories?.paths ?? 0,
+    histories: histories?.histories ?? 0,
+    ...(falseConjunct && { falseConjunct }),
+    problems: isModelUndecided ? [] : problems,
+    ...((checkResult.warnings ?? replayed?.warnings) && { warnings }),
+  };
+}
+
+function progressLine(report: ModelReport, { row }: Model): string {
+  const { verdict, distinct, edges, replayed, histories, cached } = report;
+  const isExpectedFailure = verdict === 'ok' && row.expect.verdict === 'violation';
+  const parts = [
+    `${isExpectedFailure ? 'violated as expected' : verdict}, ${distinct} states`,
+    edges > 0 ? `${replayed} of ${edges} edges` : '',
+    histories > 0 ? `${histories} histories` : '',
+    cached ? 'cached' : '',
+  ];
+  return parts.filter((part) => part !== '').join(', ');
+}
+
+/** Samples a model that is too large to explore, by guided walks or by TLC's simulation. */
+async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResult> {
+  const { model, context } = taskContext;
+  const { mode } = model.row;
+  const isGuided = mode === 'guided';
+  if (context.tlc === undefined)
+    return skippedModelResult(
+      model,
+      `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
+    );
+  if (!isGuided && context.checker === 'engine')
+    return skippedModelResult(model, '--checker engine: TLC generates its behaviours');
+  const key = hashParts([mode, model.hash, context.tlc.sha256]);
+  const { result, cached } = await withResultCache(taskContext, key, async () => ({
+    replayed: await (isGuided ? walkModel : simulateModel)(taskContext),
+  }));
+  const {
+    verdict,
+    paths,
+    seconds,
+    histories,
+    guided,
+    knownBad: negativeControls,
+    ...rest
+  } = result.replayed!;
+  const report: ModelReport = {
+    ...emptyReport(model),
+    verdict,
+    cached,
+    behaviours: paths,
+    histories,
+    ...(guided && { guided }),
+    ...(rest.goals && { goals: rest.goals }),
+    ...(isGuided ? { replaySeconds: seconds } : { source: 'tlc', modelChecked: true, seconds }),
+    problems: [...rest.problems],
+    warnings: [...rest.warnings],
+  };
+  const attachments = {
+    ...noAttachments,
+    counterexamples: rest.counterexamples,
+    histories: rest.timelines,
+    sample: rest.sample,
+  };
+  const guidedParts = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(
+    Boolean,
+  );
+  const line = isGuided ? guidedParts.join(', ') : progressLine(report, model);
+  return {
+    ...emptyResult,
+    findings: withSubject(mergeFindings(codeFindings(result)), model.name),
+    models: [report],
+    knownBad: negativeControls,
+    pictures: attachments,
+    line,
+  };
+}

@@ -1,0 +1,165 @@
+/**
+ * The claims and gaps that no single task can report: what the config asks for although no check
+ * does it, and what the plan left out.
+ */
+import { basename, dirname, relative } from 'node:path';
+import type { Model, Project, SpecDirectory } from '../../project/config/project.ts';
+import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
+import { shadowedSourceGaps } from '../../project/config/shadowedSources.ts';
+import { unusedSiblingBindings } from '../../project/config/siblingBindings.ts';
+import { counted } from '../../report/text/columns.ts';
+import { groupedBy } from '../../report/text/conclusionText.ts';
+import { omittedChecksText } from '../../report/outcomes/protocolChecks.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
+import { specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
+import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';
+
+interface Run {
+  readonly project: Project;
+  readonly models: readonly ModelReport[];
+  readonly tier: TierSelection;
+}
+
+export function directoryFindings(directory: SpecDirectory, run: Run): Findings {
+  const {
+    room: subject,
+    bindings,
+    exec,
+    hasUnboundCode,
+    unlistedCfgs,
+    unlistedMutants,
+  } = directory;
+  const usersOf = (uses: (model: Model) => boolean): Model[] => run.project.models.filter(uses);
+  const code = [
+    ...bindings.map((path) => ({
+      kind: 'binding',
+      name: relative(run.project.root, path),
+      users: usersOf(({ binding }) => binding?.path === path),
+    })),
+    ...(exec === undefined
+      ? []
+      : [{ kind: 'adapter', name: exec, users: usersOf((model) => model.exec === exec) }]),
+  ];
+  const gaps = [
+    ...(hasUnboundCode ? [gap('code-without-binding', 'its code was not run', { subject })] : []),
+    ...unlistedCfgs.map((name) =>
+      gap('unlisted-cfg', `${name} is not in models.json, so it was not checked`, {
+        subject,
+        name,
+      }),
+    ),
+    ...(unlistedMutants ? [gap('unlisted-mutants', 'mutants.json was not read', { subject })] : []),
+    ...unlistedBindingGaps(subject, run.project),
+    ...failingSpecGaps(subject, run.project),
+  ];
+  return mergeFindings([
+    ...code.map((each) => bindingFindings({ ...each, subject }, run)),
+    { claims: [], gaps },
+  ]);
+}
+
+/** The modules of a model that are in its own directory, and not in a library. */
+const ownModules = ({ module, closure }: Model): string[] =>
+  closure.files.filter((file) => dirname(file) === dirname(module));
+
+function unlistedBindingGaps(subject: string, { root, models, directories }: Project): Gap[] {
+  const specs = new Set(models.filter(({ room }) => room === subject).flatMap(ownModules));
+  const configured = directories.flatMap(({ bindings }) => bindings);
+  const imported = [...new Set(models.map(({ binding }) => binding))].flatMap(
+    (binding) => binding?.closure.files ?? [],
+  );
+  const names = [...specs].map((path) => basename(path));
+  return unusedSiblingBindings(configured, names, [...configured, ...imported])
+    .map((path) => relative(root, path))
+    .map((name) =>
+      gap('unlisted-binding', `${name} is not in the config, so it was not run`, { subject, name }),
+    );
+}
+
+/** Two checks are of the same spec if they share a module of their directory. */
+function failingSpecGaps(subject: string, { models, proofs, libraries }: Project): Gap[] {
+  const mustFail = ({ row }: Model): boolean => row.expect.verdict === 'violation';
+  const hasPassingCheck = (model: Model): boolean => {
+    const modules = ownModules(model);
+    const isOfSpec = ({ files }: SpecClosure): boolean =>
+      files.some((each) => modules.includes(each));
+    return (
+      models.some((other) => !mustFail(other) && isOfSpec(other.closure)) ||
+      proofs.some(({ module }) => isOfSpec(specClosure(module, libraries)))
+    );
+  };
+  return models
+    .filter((model) => model.room === subject && mustFail(model) && !hasPassingCheck(model))
+    .map(({ name }) => {
+      const text = `${name} is expected to fail, and no model of its spec has to pass`;
+      return gap('only-expected-violations', text, { subject, name });
+    });
+}
+
+/** The models that ran the code have claims of their own, so this reports only the lack of any. */
+function bindingFindings(
+  {
+    kind,
+    name,
+    subject,
+    users,
+  }: { kind: string; name: string; subject: string; users: readonly Model[] },
+  { project, models, tier }: Run,
+): Findings {
+  const reports = models.filter((report) => users.some((model) => model.name === report.name));
+  const passedWithoutCode = ({ verdict, replayed, behaviours, guided }: ModelReport): boolean =>
+    verdict === 'ok' && replayed + behaviours + (guided?.steps ?? 0) === 0;
+  if (reports.length === users.length && reports.every(passedWithoutCode)) {
+    const text = `the ${kind} ${name} was never run: no model replays it`;
+    const isDisplaced =
+      users.length === 0 &&
+      project.directories.some(({ room, exec }) => room === subject && exec === name) &&
+      project.models.some(({ room, binding }) => room === subject && binding !== undefined);
+    const advice = isDisplaced && {
+      next: 'A binding takes precedence over `exec`. Give the adapter a spec directory of its own, or run it with bisim replay --exec.',
+    };
+    return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name, ...advice })] };
+  }
+  const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
+  const text = `the ${kind} ${name} was not run: all of its models are in the long tier`;
+  if (isLongOnly)
+    return { claims: [], gaps: [gap('binding-in-long-tier', text, { subject, name })] };
+  const binding = users[0]?.binding;
+  if (binding === undefined) return { claims: [], gaps: [] };
+  const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
+  const sourceGaps = [
+    ...shadowedSourceGaps(binding.closure),
+    ...repeatedBindingKeyGaps(binding.closure),
+  ];
+  const gaps = sourceGaps.map((each): Gap => ({ ...each, subject }));
+  if (ownModel?.row.expect.verdict === 'ok' && ownModel.binding === undefined) {
+    const problem = `the binding ${name} names ${ownModel.row.cfg}, which is not replayed`;
+    gaps.push(gap('binding-model-not-replayed', problem, { subject, name }));
+  }
+  return { claims: [], gaps };
+}
+
+export function skipGaps(skipped: VerifyReport['skipped'], omitted: readonly OmittedTier[]): Gap[] {
+  const unselected = groupedBy(
+    skipped.filter(({ cause }) => cause === 'only' || cause === 'shard'),
+    ({ reason }) => reason,
+  );
+  return [
+    ...skipped
+      .filter(({ cause }) => cause === undefined)
+      .map(({ what, reason }) => gap('skipped-check', `skipped: ${reason}`, { subject: what })),
+    ...unselected.map((group) =>
+      gap('not-selected', `${counted(group.length, 'check')} did not run`, {
+        accepted: group[0]!.reason,
+      }),
+    ),
+    ...omitted.map((each) =>
+      gap('other-tier', `the ${each.tier} tier did not run: ${omittedChecksText(each)}`, {
+        name: each.tier,
+        next: `Run ${each.command}.`,
+        accepted: `it is left to ${each.command}`,
+      }),
+    ),
+  ];
+}

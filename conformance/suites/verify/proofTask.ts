@@ -1,0 +1,130 @@
+/**
+ * Runs a proof from models.json and its mutants (seeded bugs that must make the proof fail) as a
+ * task of `verify`. They share one solver process. A `row` is the entry of a proof in models.json,
+ * or of a mutant in mutants.json, and a `room` is a spec directory.
+ */
+import { existsSync } from 'node:fs';
+import type { DeclaredProof } from '../../project/config/declaredProof.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import type { MutantRow } from '../../project/config/manifests.ts';
+import { asModule } from '../mutate/judge/spec.ts';
+import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
+import { withDeadline } from '../../base/limits/deadline.ts';
+import { loadInput } from '../../checks/prove/loadInput.ts';
+import type { ProofRequest } from '../../checks/prove/request.ts';
+import { defaultProperties } from '../../checks/prove/request.ts';
+import type { ProofTools } from '../../checks/prove/run.ts';
+import { openSolver } from '../../checks/prove/solver/solver.ts';
+import { specGaps } from '../../checks/prove/specGaps.ts';
+import { hintsPath, proveWithStoredHints } from '../../checks/prove/storedHints.ts';
+import { proofFindings } from '../../report/outcomes/proofFindings.ts';
+import { proofSummary } from '../../report/text/proofText.ts';
+import type { VerifiedProof } from '../../report/schemas/verifyReport.ts';
+import { Cache } from '../../base/cache/cache.ts';
+import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
+import type { GeneratedModule } from '../../tla/tlc/stage.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import type { ProofTask, TaskResult } from './task.ts';
+import { emptyResult } from './task.ts';
+
+interface ProofTaskContext {
+  readonly proof: DeclaredProof;
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  readonly prover: ProofTools;
+}
+
+async function buildProofRequest(
+  { proof, context, tools }: ProofTaskContext,
+  modules: readonly GeneratedModule[] = [],
+): Promise<ProofRequest> {
+  const { module, cfg, row } = proof;
+  const jar = context.tlc && { jar: { jar: context.tlc.jar } };
+  const source = { module, modules, libraryPaths: context.libraries, signal: tools.signal, ...jar };
+  const input = await loadInput(source, cfg, row.assume);
+  const invariants = [row.invariant];
+  return {
+    ...input,
+    invariants,
+    properties: row.properties ?? defaultProperties(input.cfg, invariants),
+    scope: { any: row.any },
+    uses: row.uses,
+    rlimit: row.rlimit,
+    stopAtFailure: true,
+  };
+}
+
+async function judgeMutant(
+  row: MutantRow,
+  unmutatedProof: VerifiedProof,
+  taskContext: ProofTaskContext,
+) {
+  if (unmutatedProof.verdict !== 'ok') {
+    const reason = `its control ${unmutatedProof.name} did not pass (${unmutatedProof.verdict})`;
+    return { verdict: 'error', reason } as const;
+  }
+  const { file, mutated } = patchedFile(row, taskContext.context.root);
+  const request = await buildProofRequest(taskContext, asModule(file, mutated));
+  const { report } = await proveWithStoredHints(
+    { ...request, focus: row.property },
+    taskContext.prover,
+  );
+  return { ...proofVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
+}
+
+async function proveWithMutants(
+  rows: readonly MutantRow[],
+  taskContext: ProofTaskContext,
+): Promise<TaskResult> {
+  const { proof, context, prover, tools } = taskContext;
+  const request = await buildProofRequest(taskContext);
+  const sourceGaps = await findSourceGaps(request.source);
+  const { report } = await proveWithStoredHints(
+    { ...request, skipInstance: true },
+    prover,
+    context.record && existsSync(hintsPath(proof.module)),
+  );
+  const findings = proofFindings(report, {
+    subject: proof.name,
+    scopeReason: 'not listed under "any" in models.json',
+    needsEveryAction: true,
+    sourceGaps: [...sourceGaps, ...specGaps(request, report)],
+  });
+  const verifiedProof = {
+    name: proof.name,
+    room: proof.room,
+    verdict: conclude(findings).verdict as VerifiedProof['verdict'],
+    ...report,
+  };
+  const { mutants, errors } = await judgeEach(
+    rows.map((row) => ({ row, model: proof })),
+    tools,
+    ({ row }) => judgeMutant(row, verifiedProof, taskContext),
+  );
+  const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const line =
+    proofSummary(report) +
+    (rows.length === 0 ? '' : `; ${killedCount} of ${rows.length} mutants killed`);
+  return { ...emptyResult, findings, proofs: [verifiedProof], mutants, errors, line };
+}
+
+export function runProof(
+  { proof, mutants }: ProofTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const timeoutMs = Math.min(context.limits.timeoutMs * (1 + mutants.length), 2 ** 31 - 1);
+  return withDeadline(tools.signal, timeoutMs, async (signal) => {
+    const prover: ProofTools = {
+      solver: await openSolver({ folders: [context.root], signal }),
+      signal,
+      cache: new Cache({ folder: context.cache, warn: tools.warn }),
+      onProgress: ({ proved, total }) => tools.detail(`${proved} of ${total} obligations`),
+    };
+    try {
+      return await proveWithMutants(mutants, { proof, context, tools, prover });
+    } finally {
+      prover.solver.close();
+    }
+  });
+}

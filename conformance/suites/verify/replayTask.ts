@@ -1,0 +1,175 @@
+/**
+ * Calls `replay`, which runs the code along the steps of a model, for a model of `verify`, and
+ * converts the result to plain data for the report. A model's `row` is its entry in models.json,
+ * and its `facts` are what the model checker found out about it.
+ */
+import type { AnyRunningBinding } from '../../project/binding/loadBinding.ts';
+import { modelBehaviours, projectModelInputs } from '../../checks/modelCheck/modelGraph.ts';
+import type { Model } from '../../project/config/project.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import { groupByCause } from '../../checks/replay/causes.ts';
+import { warningsOf, withModelFindings } from '../../checks/replay/findings.ts';
+import { prepareGoals } from '../../checks/replay/goals.ts';
+import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
+import { walkLimits } from '../../checks/replay/guided/walkLimits.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import { replay, type ReplayRun, type ReplayTarget } from '../../checks/replay/replay.ts';
+import { packTraces } from '../../checks/replay/shards/packedTraces.ts';
+import { replaySettings } from '../../checks/replay/shards/shard.ts';
+import { failureView } from '../../checks/replay/failureView.ts';
+import type { BehaviourView, HistorySample, HistoryView } from '../../report/views/reportPage.ts';
+import type { ModelReport } from '../../report/schemas/verifyReport.ts';
+import { verifyOnlyCommand } from '../../report/text/verifyOnly.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { withSubject, type Findings } from '../../base/verdict/findings.ts';
+
+export interface ReplayTaskContext {
+  readonly model: Model;
+  readonly context: RunContext;
+  readonly tools: TaskTools;
+  /** For a model with `exec`: the running adapter, a program through which the code is driven. */
+  readonly adapter?: AnyRunningBinding;
+}
+
+export interface ModelReplayResult extends Pick<
+  ModelReport,
+  'edges' | 'replayed' | 'reusedSteps' | 'actions' | 'histories' | 'guided' | 'schedules' | 'goals'
+> {
+  readonly verdict: 'ok' | 'violation' | 'unknown';
+  readonly findings: Findings;
+  readonly paths: number;
+  readonly seconds: number;
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  /** The negative controls: deliberately wrong inputs, which replay must reject. */
+  readonly knownBad: readonly NegativeControl[];
+  readonly counterexamples: readonly BehaviourView[];
+  readonly timelines: readonly HistoryView[];
+  readonly sample?: HistorySample | undefined;
+}
+
+const counterexamplesMax = 5;
+
+/** Without a `mode`, this runs the default strategies of the model's code. */
+export async function replayModel(
+  taskContext: ReplayTaskContext,
+  target: ReplayTarget,
+  overrides: Parameters<typeof replaySettings>[0] = {},
+): Promise<ModelReplayResult> {
+  const { model, context, tools, adapter } = taskContext;
+  const { name } = model;
+  const [files, { cache, jar }] = projectModelInputs(taskContext);
+  const isPure = adapter === undefined && model.binding?.isRunning === false;
+  // Without Java the spec cannot be parsed, and the model's task reports its goals as skipped.
+  const goals = context.tlc && (await prepareGoals(files, model.row.reach, jar));
+  const run = await replay(target, {
+    settings: replaySettings({ seed: context.seed, steps: model.row.steps, goals, ...overrides }),
+    ...(adapter ? { binding: adapter } : { path: model.binding!.path }),
+    signal: tools.signal,
+    timeoutMs: context.limits.timeoutMs,
+    // Replay of pure code and history checks are exhaustive, and may legitimately take longer than
+    // TLC did. The time limit then applies to each call into the code, and not to the whole run.
+    limitsEachCall: overrides.mode !== 'guided' && (isPure || overrides.histories !== undefined),
+    reusesThread: isPure,
+    spec: { files, cache, ...(jar !== undefined && { jar }) },
+    onDetail: (text) => tools.detail(`replay: ${text}`),
+  });
+  const { verdict, reason, coverage, guided, histories, schedules } = run;
+  const causes = groupByCause(run.failures.map(({ failure }) => failure)).map(({ first }) => first);
+  const problems = [...causes.map(({ text }) => text), ...(histories?.problems ?? [])];
+  const otherFailureCount = run.failureCount - causes.length;
+  if (otherFailureCount > 0)
+    problems.push(`and ${otherFailureCount} more similar failures in this replay`);
+  if (verdict === 'unknown') problems.push(`replay is inconclusive: ${reason ?? ''}`);
+  // A negative control that was wrongly accepted is reported by the summary, and not here.
+  else if (problems.length === 0 && run.knownBad.length === 0 && reason) problems.push(reason);
+  const untaken = isPure ? untakenEdgesProblem(run) : undefined;
+  if (untaken !== undefined) problems.push(untaken);
+  const findings = withSubject(projectFindings(run, untaken), name);
+  // The report gives the total of the reused steps, instead of a warning for each model.
+  const gaps = findings.gaps.filter(({ id }) => id !== 'memoized-steps');
+  const warnings = [
+    ...warningsOf({ ...run, findings: { ...findings, gaps } }),
+    ...(isPure ? [] : gaps).filter(({ id }) => id === 'untaken-edges').map(({ text }) => text),
+  ];
+  return {
+    verdict,
+    findings,
+    edges: coverage?.taken.length ?? 0,
+    replayed: coverage?.replayed ?? 0,
+    ...(run.reusedSteps > 0 && { reusedSteps: run.reusedSteps }),
+    problems,
+    warnings,
+    paths: run.paths,
+    seconds: run.seconds,
+    knownBad: run.knownBad,
+    ...(guided && { guided: { ...guided, steps: run.steps } }),
+    ...(schedules && { schedules }),
+    ...(run.goals && { goals: [...run.goals] }),
+    actions: run.actions.map(({ ignored: _, ...counts }) => counts),
+    histories: histories?.count ?? 0,
+    timelines: histories?.shown ?? [],
+    sample: histories?.sample,
+    counterexamples: causes
+      .slice(0, counterexamplesMax)
+      .map((first) =>
+        failureView(first, { title: `${name}: ${first.summary}`, repeat: verifyOnlyCommand(name) }),
+      ),
+  };
+}
+
+/** Stateful code cannot always be steered to an edge, but pure code must take every one. */
+function untakenEdgesProblem({
+  verdict,
+  histories,
+  coverage,
+  actions,
+}: ReplayRun): string | undefined {
+  if (verdict !== 'ok' || histories !== undefined || coverage === undefined) return undefined;
+  const count = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
+  if (count <= 0) return undefined;
+  const untaken = actions
+    .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
+    .map(({ action }) => action);
+  const detail = untaken.length === 0 ? '' : `; never taken: ${untaken.join(', ')}`;
+  return `${count} edges were not replayed${detail}`;
+}
+
+/**
+ * Another model may enable an action that this one never does, so such a claim stays without
+ * evidence and without a gap, for the summary to judge.
+ */
+function projectFindings({ findings }: ReplayRun, violation: string | undefined): Findings {
+  return {
+    claims: findings.claims.map((claim) =>
+      claim.kind === 'binding' && violation !== undefined ? { ...claim, violation } : claim,
+    ),
+    gaps: findings.gaps.filter(({ id }) => id !== 'unchecked-action'),
+  };
+}
+
+export async function walkModel(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
+  const guided = await loadGuidedModel(...projectModelInputs(taskContext));
+  const limits = walkLimits(taskContext.model.row.guided ?? {});
+  return replayModel(taskContext, { facts: guided.facts, guided }, { mode: 'guided', ...limits });
+}
+
+/** Checks the client histories of TLC's random behaviours. */
+export async function simulateModel(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
+  const { name, row, binding } = taskContext.model;
+  if (row.simulate === undefined || binding === undefined) {
+    const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
+    throw new UsageError('no-simulation', `${name} does not say what to simulate`, next);
+  }
+  const { traces, facts, ...simulated } = await modelBehaviours(
+    ...projectModelInputs(taskContext),
+    row.simulate,
+  );
+  const { values, variables } = traces[0]!;
+  const packedTraces = { traces: packTraces(values, traces, { variables, labels: [] }) };
+  const settings = { mode: 'simulation', histories: name } as const;
+  const replayed = await replayModel(taskContext, { facts, traces: packedTraces }, settings);
+  const warnings = [...(facts.warnings ?? []), ...replayed.warnings];
+  const findings = withModelFindings(replayed.findings, simulated.findings);
+  return { ...replayed, findings, seconds: facts.seconds, warnings };
+}

@@ -1,0 +1,234 @@
+/**
+ * Gathers the findings of a whole `verify` run: those of its tasks, and those that only the run as a
+ * whole can have, about mutants, controls, the project and the actions that no model reaches.
+ */
+import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
+import type { Project } from '../../project/config/project.ts';
+import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
+import type { TaskError } from '../../project/tasks/runContext.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import { fuzzProblems } from '../../report/text/fuzzText.ts';
+import { proofProblem } from '../../report/text/proofText.ts';
+import type { Checks } from '../../report/outcomes/protocolChecks.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  OmittedTier,
+  OtherProblem,
+  VerifyReport,
+} from '../../report/schemas/verifyReport.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import { gap, mergeFindings, type Claim, type Findings } from '../../base/verdict/findings.ts';
+import { directoryFindings, skipGaps } from './projectFindings.ts';
+import type { TaskResult } from './task.ts';
+import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
+
+export interface Run extends Checks {
+  readonly project: Project;
+  readonly results: readonly TaskResult[];
+  readonly skipped: VerifyReport['skipped'];
+  readonly omitted: readonly OmittedTier[];
+  readonly tier: TierSelection;
+  /** False if `--only` was given. */
+  readonly complete: boolean;
+  readonly interrupted: boolean;
+}
+
+export type Check = Checks[Exclude<keyof Checks, 'mutants'>][number];
+
+export function checksOf({ models, proofs, combinations, harnesses, clusters }: Checks): Check[] {
+  return [...models, ...proofs, ...combinations, ...harnesses, ...clusters];
+}
+
+/** Findings, with the text of a failure that no check's report has. */
+interface Part extends Findings {
+  readonly problem?: OtherProblem;
+}
+
+export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherProblem[] } {
+  const { project, results, complete, interrupted } = run;
+  const checkedDirectories = new Set(results.map(({ directory }) => directory));
+  const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
+  const directories = project.directories.filter(
+    ({ room }) => isUnfiltered && checkedDirectories.has(room),
+  );
+  const parts: Part[] = [
+    ...results.map(taskFindings),
+    sharedFindings(run),
+    ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
+    ...controlFindings(run),
+    ...results.flatMap(({ errors, directory, findings }) =>
+      errors.map((each) => errorFindings(each, directory, findings)),
+    ),
+    ...actionFindings(run),
+    ...directories.map((directory) => directoryFindings(directory, run)),
+    { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
+    ...nothingRanFindings(checksOf(run)),
+    { claims: [], gaps: skipGaps(run.skipped, run.omitted), isInterrupted: interrupted },
+  ];
+  return {
+    findings: mergeFindings(parts),
+    otherProblems: parts.flatMap(({ problem }) => problem ?? []),
+  };
+}
+
+const noFindings: Findings = { claims: [], gaps: [] };
+
+function sharedFindings({ project, models, results }: Run): Findings {
+  const unsearched = new Set(project.models.map(({ name }) => name));
+  for (const { name, mode, verdict } of models)
+    if (verdict === 'ok' && (mode === 'check' || mode === 'liveness')) unsearched.delete(name);
+  const shared = results.flatMap(({ sharedGaps = [] }) => sharedGaps);
+  return { claims: [], gaps: gapsOfAllModels(shared, unsearched) };
+}
+
+function violated(kind: Claim['kind'], name: string, subject: string, text: string): Findings {
+  const violation = text.split('\n', 1)[0]!;
+  return { claims: [{ kind, name, subject, evidence: 1, scope: 'sampled', violation }], gaps: [] };
+}
+
+/**
+ * Each check is a claim of its own: whatever its report says, it passes only if its findings do,
+ * and the evidence of other checks cannot make up for that.
+ */
+function taskFindings(result: TaskResult): Findings {
+  const { models, proofs = [], combinations = [], harnesses = [], clusters = [], errors } = result;
+  const findings = withoutUnreachedActions(result.findings ?? noFindings, models);
+  const [check] = [...models, ...proofs, ...combinations, ...harnesses, ...clusters];
+  if (check === undefined || check.verdict === 'skipped' || errors.length > 0) return findings;
+  const { name, verdict } = check;
+  const own = conclude(findings);
+  if (verdict === 'violation' && own.verdict !== 'violation')
+    return mergeFindings([findings, violated('property', name, name, `${name} failed`)]);
+  if (verdict !== 'ok' && own.verdict === 'ok')
+    return {
+      ...findings,
+      gaps: [...own.gaps, gap('undecided', 'it has no verdict', { subject: name })],
+    };
+  return {
+    ...findings,
+    gaps: own.gaps.map((each) => ({ ...each, subject: each.subject ?? name })),
+  };
+}
+
+/** `actionFindings` judges these, across all models of the spec directory. */
+function withoutUnreachedActions(findings: Findings, models: readonly ModelReport[]): Findings {
+  const actions = models.flatMap((model) => model.actions);
+  const unreached = new Set(actions.filter(({ edges }) => edges === 0).map(({ action }) => action));
+  return {
+    ...findings,
+    claims: findings.claims.filter(
+      ({ kind, name, violation }) =>
+        kind !== 'action' || violation !== undefined || !unreached.has(name),
+    ),
+    gaps: findings.gaps.filter(
+      ({ id, name = '' }) => id !== 'unchecked-action' || !unreached.has(name),
+    ),
+  };
+}
+
+function actionFindings(run: Run): Part[] {
+  const { models, project, tier, complete, skipped } = run;
+  const isIncomplete = models.some(
+    ({ verdict, mode }) =>
+      verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
+  );
+  if (isIncomplete) return [];
+  const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
+  const partOf = ({ room: subject, action: name, text }: UnreachedAction): Part => {
+    const isLeftToOthers = project.models.some(
+      (model) =>
+        model.room === subject &&
+        model.row.replay &&
+        unselected.some(({ what }) => what === model.name),
+    );
+    if (complete && !isLeftToOthers) {
+      const problem = { text: `${subject}: ${text}`, room: subject, isViolation: true };
+      return { ...violated('action', name, subject, text), problem };
+    }
+    const accepted = isLeftToOthers ? 'left to the models that were not selected' : undefined;
+    return { claims: [], gaps: [gap('unchecked-action', text, { subject, name, accepted })] };
+  };
+  return unreachedActions(models, project, tier).map(partOf);
+}
+
+function mutantFindings(mutant: MutantReport, run: Run): Findings {
+  const { id: name, model: subject, verdict } = mutant;
+  if (verdict === 'killed')
+    return { claims: [{ kind: 'mutant', name, subject, evidence: 1, scope: 'sampled' }], gaps: [] };
+  // A skipped mutant is among the skipped checks, and the cause of an error usually has a report.
+  const isExplained =
+    verdict === 'skipped' ||
+    (verdict === 'error' &&
+      (hasTaskError(mutant, run) ||
+        checksOf(run).some((check) => check.verdict !== 'ok' && check.verdict !== 'skipped')));
+  return isExplained ? noFindings : violated('mutant', name, subject, mutantProblem(mutant));
+}
+
+function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
+  return results.some(({ errors }) => errors.some(({ what }) => what === `mutant ${id} (${file})`));
+}
+
+/** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
+function controlFindings({ results, models }: Run): Part[] {
+  const controls = results.flatMap(({ knownBad }) => knownBad);
+  if (controls.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
+    const text = 'no known-bad case was run, so nothing shows that the checks can fail';
+    return [{ claims: [], gaps: [gap('unchecked-control', text)] }];
+  }
+  // Whatever stopped a check, such as a full disk or a time limit, may have stopped a control too.
+  const couldRun =
+    results.every(({ errors }) => errors.length === 0) &&
+    models.every(({ verdict }) => verdict !== 'unknown');
+  const accepted = ({ check, what }: NegativeControl): Part => {
+    const text = `${check} did not reject a known-bad case: ${what}`;
+    return {
+      ...(couldRun ? violated('control', what, check, text) : noFindings),
+      problem: { text },
+    };
+  };
+  return controls.filter(({ rejected }) => !rejected).map(accepted);
+}
+
+function errorFindings(
+  { exit, what, message, next, diagnostic }: TaskError,
+  room: string | undefined,
+  task = noFindings,
+): Part {
+  const text = [`${what}: ${message}`, ...(next === undefined ? [] : [`next: ${next}`])].join('\n');
+  const problem = { text, ...(room !== undefined && { room }), ...(diagnostic && { diagnostic }) };
+  if (exit === 'violation') return { ...violated('property', what, what, message), problem };
+  if (exit !== 'inconclusive') return { ...noFindings, errors: [exit], problem };
+  if (task.gaps.some(({ isFatal }) => isFatal)) return { ...noFindings, problem };
+  const details = { subject: what, ...(next !== undefined && { next }) };
+  return { claims: [], gaps: [gap('undecided', message.split('\n', 1)[0]!, details)], problem };
+}
+
+function nothingRanFindings(checks: readonly Check[]): Part[] {
+  if (checks.length === 0 || checks.some(({ verdict }) => verdict !== 'skipped')) return [];
+  const text =
+    'nothing was verified: there is no Java, and no recorded graph fits the specs\n' +
+    'next: Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).';
+  return [{ ...noFindings, errors: ['environment'], problem: { text } }];
+}
+
+/** Describes the failures that the reports of checks and mutants have. */
+export function checkProblems(run: Run): string[] {
+  const { models, proofs, combinations, harnesses, clusters, mutants } = run;
+  return [
+    ...[...models, ...combinations, ...harnesses].flatMap(({ name, problems }) =>
+      problems.map((text) => `${name}: ${text}`),
+    ),
+    ...clusters.flatMap((each) => fuzzProblems(each).map((text) => `${each.name}: ${text}`)),
+    ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
+    ...mutants
+      .filter(({ verdict }) => verdict === 'survived' || verdict === 'error')
+      .filter((mutant) => !hasTaskError(mutant, run))
+      .map(mutantProblem),
+  ];
+}
+
+function mutantProblem({ id, title, file, model, verdict, reason }: MutantReport): string {
+  return `mutant ${id} (${title}; ${file}) ${verdict === 'error' ? 'could not be judged' : verdict} in ${model}: ${reason}`;
+}

@@ -1,0 +1,108 @@
+/** Runs one task of `verify`. A failure is returned as a result, and never thrown. */
+import { engineAgrees, explore } from '../../checks/modelCheck/modelGraph.ts';
+import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
+import { judgeCodeMutants, judgeSpecMutants, type SeededResults } from '../mutate/seeded.ts';
+import { runCheckerControls } from '../../checks/replay/checkerControls.ts';
+import { Cache } from '../../base/cache/cache.ts';
+import {
+  emptyReport,
+  errorResult,
+  emptyResult,
+  uncheckedMutantsResult,
+  type CodeMutantsTask,
+  type SpecMutantsTask,
+  type Task,
+  type TaskResult,
+} from './task.ts';
+import { runModel } from './modelTask.ts';
+
+export async function runTask(
+  task: Task,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  try {
+    return await dispatch(task, context, tools);
+  } catch (error) {
+    if (tools.signal.aborted) return { ...emptyResult, line: 'interrupted' };
+    const models =
+      task.kind === 'model' ? [{ ...emptyReport(task.model), verdict: 'error' as const }] : [];
+    return { ...errorResult(task, error), models };
+  }
+}
+
+async function dispatch(task: Task, context: RunContext, tools: TaskTools): Promise<TaskResult> {
+  switch (task.kind) {
+    case 'model':
+      return runModel(task, context, tools);
+    case 'spec-mutants':
+      return runSpecMutants(task, context, tools);
+    case 'code-mutants':
+      return runCodeMutants(task, context, tools);
+    case 'combinations':
+      return (await import('./combinationsTask.ts')).runCombinations(task, context, tools);
+    case 'harness':
+      return (await import('./harnessTask.ts')).runHarnessTask(task, context, tools);
+    case 'cluster':
+      return (await import('./clusterTask.ts')).runClusterTask(task, context, tools);
+    case 'proof':
+      return (await import('./proofTask.ts')).runProof(task, context, tools);
+    // The negative controls: deliberately wrong inputs, which the checkers must reject.
+    case 'known-bad': {
+      const negativeControls = await runCheckerControls(context, tools);
+      const rejectedCount = negativeControls.filter(({ rejected }) => rejected).length;
+      return {
+        ...emptyResult,
+        knownBad: negativeControls,
+        line: `${rejectedCount} of ${negativeControls.length} rejected`,
+      };
+    }
+  }
+}
+
+async function runSpecMutants(
+  { mutants, isLong: isLongTier, keepsCounterexamples }: SpecMutantsTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const mutantContext = {
+    context,
+    tools,
+    cache: new Cache({ folder: context.cache, warn: tools.warn }),
+  };
+  return taskResult(
+    await judgeSpecMutants(mutants, mutantContext, {
+      confirmAll: isLongTier,
+      keepsCounterexamples,
+      engineAgrees: (model) => engineAgrees({ ...mutantContext, model }),
+    }),
+  );
+}
+
+async function runCodeMutants(
+  task: CodeMutantsTask,
+  context: RunContext,
+  tools: TaskTools,
+): Promise<TaskResult> {
+  const { model, mutants, isLong: isLongTier } = task;
+  const cache = new Cache({ folder: context.cache, warn: tools.warn });
+  const mutantContext = { model, context, tools, cache };
+  const exploration = await explore(mutantContext);
+  if (exploration.facts?.verdict !== 'ok' || model.binding === undefined)
+    return uncheckedMutantsResult(task, undefined);
+  const reportsConjuncts = isLongTier && context.tlc !== undefined;
+  return taskResult(
+    await judgeCodeMutants(mutants, { ...mutantContext, explored: exploration }, reportsConjuncts),
+  );
+}
+
+function taskResult({ mutants, errors }: SeededResults): TaskResult {
+  const [first] = mutants;
+  const killedCount = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const outcome =
+    mutants.length === 1
+      ? `${first?.verdict}, ${first?.reason}`
+      : `${killedCount} of ${mutants.length} killed`;
+  const isCached = first !== undefined && mutants.every(({ cached }) => cached);
+  return { ...emptyResult, mutants, errors, line: outcome + (isCached ? ', cached' : '') };
+}

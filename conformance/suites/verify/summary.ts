@@ -1,0 +1,155 @@
+/** Combines the results of all tasks into the `verify` report, and concludes from their findings. */
+import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
+import type { Project } from '../../project/config/project.ts';
+import { applyControlVerdicts } from '../mutate/judge/verdict.ts';
+import { neverEnabledMessage } from '../../checks/replay/coverage.ts';
+import type { Shard } from '../../checks/replay/shards/shard.ts';
+import type { ModelReport, OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
+import { conclude, unusedAcceptances } from '../../base/verdict/conclude.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { checkProblems, checksOf, judgeRun, type Check, type Run } from './runFindings.ts';
+import type { TaskResult } from './task.ts';
+
+export interface SummaryInput {
+  readonly project: Project;
+  /** Keyed by spec directory. */
+  readonly titles: ReadonlyMap<string, string>;
+  readonly results: readonly TaskResult[];
+  readonly skipped: VerifyReport['skipped'];
+  readonly tier: TierSelection;
+  readonly omitted: OmittedTier[];
+  readonly environment: VerifyReport['environment'];
+  /** True if every model of the tier was selected, because --only was not given. */
+  readonly complete: boolean;
+  readonly shard?: Shard | undefined;
+  readonly policy?: GapPolicy | undefined;
+  readonly interrupted: boolean;
+  readonly seconds: number;
+}
+
+export function summarize(input: SummaryInput): VerifyReport {
+  const { project, results, tier, shard, policy = {} } = input;
+  const sharedGaps = gapsOfAllModels(results.flatMap((result) => result.sharedGaps ?? []));
+  const models = sortByNames(
+    results.flatMap((result) => result.models),
+    project.models.map(({ name }) => name),
+  )
+    .map((model) => withPremiseWarnings(model, sharedGaps))
+    .map((model) => (input.complete ? model : withNeverEnabledWarnings(model)));
+  const proofs = sortByNames(
+    results.flatMap((result) => result.proofs ?? []),
+    project.proofs.map(({ name }) => name),
+  );
+  const combinations = sortByNames(
+    results.flatMap((result) => result.combinations ?? []),
+    project.combinations.map(({ name }) => name),
+  );
+  const harnesses = sortByNames(
+    results.flatMap((result) => result.harnesses ?? []),
+    project.harnesses.map(({ name }) => name),
+  );
+  const clusters = sortByNames(
+    results
+      .flatMap((result) => result.clusters ?? [])
+      .sort((a, b) => parseInt(a.shard ?? '1', 10) - parseInt(b.shard ?? '1', 10)),
+    project.clusters.map(({ name }) => name),
+  );
+  const allMutants = results.flatMap((result) => result.mutants);
+  const proofMutants = proofs.flatMap(({ name }) =>
+    allMutants.filter(({ model }) => model === name),
+  );
+  const modelMutants = allMutants.filter((mutant) => !proofMutants.includes(mutant));
+  // A killed mutant counts only if its control, the unmutated model, passed.
+  const mutants = [...applyControlVerdicts(modelMutants, project, models), ...proofMutants];
+  const skipped = [...input.skipped, ...results.flatMap((result) => result.skipped)];
+  const run: Run = {
+    ...input,
+    models,
+    proofs,
+    combinations,
+    harnesses,
+    clusters,
+    mutants,
+    skipped,
+  };
+  const checks = checksOf(run);
+  const negativeControls = results.flatMap((result) => result.knownBad);
+  const diagnostics = results
+    .flatMap(({ errors }) => errors)
+    .flatMap(({ diagnostic }) => diagnostic ?? []);
+  const { findings, otherProblems } = judgeRun(run);
+  const conclusion = conclude(findings, policy);
+  // A run that is partial or has failed may not have come to a gap.
+  const isWhole =
+    input.complete &&
+    shard === undefined &&
+    (tier === 'fast' || tier === 'long') &&
+    checks.every(({ verdict }) => verdict === 'ok') &&
+    !input.interrupted;
+  const unused = isWhole ? unusedAcceptances(conclusion.gaps, policy) : [];
+  return {
+    schema: 'bisim.verify.1',
+    ...conclusion,
+    ...(unused.length > 0 && { unusedAcceptances: unused }),
+    tier,
+    ...(shard && { shard: `${shard.index + 1}/${shard.count}` }),
+    omitted: input.omitted,
+    ...(diagnostics.length > 0 && { diagnostics }),
+    models,
+    ...(project.proofs.length > 0 && { proofs }),
+    ...(project.combinations.length > 0 && { combinations }),
+    ...(project.harnesses.length > 0 && { harnesses }),
+    ...(project.clusters.length > 0 && { clusters }),
+    ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
+    edges: sum(models, (result) => result.replayed),
+    edgesTotal: sum(models, (result) => result.edges),
+    behaviours: sum(models, (result) => result.behaviours),
+    histories: sum(models, (result) => result.histories),
+    mutants: {
+      killed: mutants.filter(({ verdict }) => verdict === 'killed').length,
+      total: mutants.length,
+      list: mutants,
+    },
+    knownBad: {
+      rejected: negativeControls.filter(({ rejected }) => rejected).length,
+      total: negativeControls.length,
+    },
+    skipped,
+    problems: [...checkProblems(run), ...otherProblems.map(({ text }) => text)],
+    ...(otherProblems.length > 0 && { otherProblems }),
+    cached:
+      checks.length > 0 && [...checks, ...mutants].every((each) => 'cached' in each && each.cached),
+    environment: input.environment,
+    seed: project.seed,
+    seconds: input.seconds,
+  };
+}
+
+function sum<T>(list: readonly T[], valueOf: (item: T) => number): number {
+  return list.reduce((total, item) => total + valueOf(item), 0);
+}
+
+function sortByNames<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
+  return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
+}
+
+/** For programs that read `warnings`: repeats the gaps of premises that held in no model. */
+function withPremiseWarnings(model: ModelReport, gaps: readonly Gap[]): ModelReport {
+  const added = (model.falsePremises ?? [])
+    .map(({ warning }) => warning)
+    .filter((warning) =>
+      gaps.some(({ subject, text }) => subject === model.name && text === warning),
+    );
+  return added.length === 0 ? model : { ...model, warnings: [...(model.warnings ?? []), ...added] };
+}
+
+/** A run of some models cannot tell whether another model enables an action, so it only warns. */
+function withNeverEnabledWarnings(model: ModelReport): ModelReport {
+  const neverEnabled =
+    model.verdict === 'ok' ? model.actions.filter(({ edges }) => edges === 0) : [];
+  if (neverEnabled.length === 0) return model;
+  const added = neverEnabled.map(({ action }) => neverEnabledMessage(action));
+  return { ...model, warnings: [...(model.warnings ?? []), ...added] };
+}

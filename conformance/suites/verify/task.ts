@@ -1,0 +1,201 @@
+/**
+ * The tasks that `verify` sends to its workers, and their results. Both are plain data, because
+ * they cross thread boundaries. A model's `room` is its spec directory, and its `row` is its entry
+ * in models.json.
+ */
+import type { SharedGap } from '../../checks/modelCheck/sharedGaps.ts';
+import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
+import type { HarnessRequest } from '../harness/runHarness.ts';
+import type { DeclaredProof } from '../../project/config/declaredProof.ts';
+import type { DeclaredCluster, Model, Mutant } from '../../project/config/project.ts';
+import type { Findings } from '../../base/verdict/findings.ts';
+import type { TaskError } from '../../project/tasks/runContext.ts';
+import type { MutantRow } from '../../project/config/manifests.ts';
+import { taskError } from '../../project/tasks/taskError.ts';
+import { unjudgedReports } from '../mutate/judge/verdict.ts';
+import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { Shard } from '../../checks/replay/shards/shard.ts';
+import type { CombinationsReport } from '../../report/schemas/combinationsReport.ts';
+import type { HarnessReport } from '../../report/schemas/harnessReport.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedCluster,
+  VerifiedProof,
+  VerifyReport,
+} from '../../report/schemas/verifyReport.ts';
+import type { ReportAttachments } from '../../report/views/reportPage.ts';
+
+export interface ModelTask {
+  readonly kind: 'model';
+  readonly name: string;
+  readonly model: Model;
+  /**
+   * If true, the engine (the toolkit's own evaluator) must search the whole model, because only
+   * then is it trusted to judge the model's spec mutants, which are seeded bugs in the spec.
+   */
+  readonly hasSpecMutants?: boolean;
+  /** True in the long tier, in which the code runs every step, even with `memoizeSteps`. */
+  readonly isLong?: boolean;
+}
+
+/** Spec mutants whose models share a root module, so that SANY parses it only once. */
+export interface SpecMutantsTask {
+  readonly kind: 'spec-mutants';
+  readonly name: string;
+  readonly mutants: readonly Mutant[];
+  /**
+   * True in the long tier, in which TLC confirms the verdicts on all mutants instead of a tenth.
+   */
+  readonly isLong: boolean;
+  /** If true, the counterexamples are cached, because a harness will replay them. */
+  readonly keepsCounterexamples: boolean;
+}
+
+/** All code mutants that one model must kill. They share the model's state graph. */
+export interface CodeMutantsTask {
+  readonly kind: 'code-mutants';
+  readonly name: string;
+  readonly model: Model;
+  readonly mutants: readonly Mutant[];
+  /**
+   * True in the long tier, in which each mutant is reported with the conjunct that it violates.
+   * That requires compiling the spec.
+   */
+  readonly isLong: boolean;
+}
+
+export interface CombinationsTask extends CombinationsRequest {
+  readonly kind: 'combinations';
+  readonly name: string;
+}
+
+export interface HarnessTask extends HarnessRequest {
+  readonly kind: 'harness';
+  readonly name: string;
+}
+
+export interface ClusterTask {
+  readonly kind: 'cluster';
+  readonly name: string;
+  readonly cluster: DeclaredCluster;
+  readonly shard: Shard;
+}
+
+export interface ProofTask {
+  readonly kind: 'proof';
+  readonly name: string;
+  readonly proof: DeclaredProof;
+  /** The proof's mutants in the chosen tier. */
+  readonly mutants: readonly MutantRow[];
+}
+
+/**
+ * Runs the negative controls: inputs that are known to be wrong, which the checkers must reject.
+ */
+interface NegativeControlsTask {
+  readonly kind: 'known-bad';
+  readonly name: string;
+}
+
+export type Task =
+  | ModelTask
+  | SpecMutantsTask
+  | CodeMutantsTask
+  | CombinationsTask
+  | HarnessTask
+  | ClusterTask
+  | ProofTask
+  | NegativeControlsTask;
+
+/** The spec directory that a task checks. Clusters and the negative controls belong to none. */
+export function directoryOf(task: Task): string | undefined {
+  if (task.kind === 'known-bad' || task.kind === 'cluster') return undefined;
+  if (task.kind === 'combinations') return task.entry.room;
+  if (task.kind === 'harness') return task.harness.room;
+  if (task.kind === 'proof') return task.proof.room;
+  return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
+}
+
+export interface TaskResult {
+  /** The claims and gaps of the checkers that the task ran. */
+  readonly findings?: Findings;
+  /**
+   * The gaps of a model that another model may close, which `findings` omits. `gapsOfAllModels`
+   * selects those that remain.
+   */
+  readonly sharedGaps?: readonly SharedGap[];
+  /** The spec directory of the task. */
+  readonly directory?: string | undefined;
+  readonly models: readonly ModelReport[];
+  readonly combinations?: readonly CombinationsReport[];
+  readonly harnesses?: readonly HarnessReport[];
+  readonly clusters?: readonly VerifiedCluster[];
+  readonly proofs?: readonly VerifiedProof[];
+  readonly mutants: readonly MutantReport[];
+  /** The negative controls that the task ran. */
+  readonly knownBad: readonly NegativeControl[];
+  readonly skipped: Readonly<VerifyReport['skipped']>;
+  readonly errors: readonly TaskError[];
+  /** Attachments for the report: graphs, counterexamples and timelines. */
+  readonly pictures: ReportAttachments;
+  /** A one-line summary for the progress display. */
+  readonly line: string;
+}
+
+export const noAttachments: ReportAttachments = { graphs: [], counterexamples: [], histories: [] };
+
+export const emptyResult: TaskResult = {
+  models: [],
+  mutants: [],
+  knownBad: [],
+  skipped: [],
+  errors: [],
+  pictures: noAttachments,
+  line: '',
+};
+
+/** The report of a model before anything has run. */
+export function emptyReport({
+  name,
+  room,
+  row,
+}: Pick<Model, 'name' | 'room' | 'row'>): ModelReport {
+  return {
+    name,
+    room,
+    mode: row.mode,
+    verdict: 'ok',
+    source: 'none',
+    modelChecked: false,
+    cached: false,
+    distinct: 0,
+    generated: 0,
+    depth: 0,
+    seconds: 0,
+    edges: 0,
+    replayed: 0,
+    replaySeconds: 0,
+    actions: [],
+    behaviours: 0,
+    histories: 0,
+    problems: [],
+  };
+}
+
+/** Returns the result for code mutants that cannot be checked, because their model did not pass. */
+export function uncheckedMutantsResult(
+  task: CodeMutantsTask,
+  report: ModelReport | undefined,
+): TaskResult {
+  const mutants = unjudgedReports(task.mutants, report?.verdict ?? 'not run');
+  const skipped = mutants
+    .filter(({ verdict }) => verdict === 'skipped')
+    .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));
+  return { ...emptyResult, mutants, skipped, line: `not judged: ${mutants[0]?.reason}` };
+}
+
+export function errorResult(task: Task, error: unknown): TaskResult {
+  const failure = taskError(task.name, error);
+  return { ...emptyResult, errors: [failure], line: failure.message.split('\n')[0] ?? '' };
+}

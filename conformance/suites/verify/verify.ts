@@ -1,0 +1,276 @@
+/**
+ * Implements `verify`, which checks every model in the config with TLC, replays it on the code, and
+ * tests the checks themselves.
+ *
+ * Invariant: However the run ends, it leaves no JVM and no temporary directory behind.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative, resolve } from 'node:path';
+import { findConfig, loadConfig, type LoadedConfig } from '../../config.ts';
+import { loadProject, type Project } from '../../project/config/project.ts';
+import type { RunContext } from '../../project/tasks/runContext.ts';
+import type { TierSelection } from '../../base/limits/tiers.ts';
+import { environmentHash } from '../../project/config/environmentHash.ts';
+import type { Shard } from '../../checks/replay/shards/shard.ts';
+import { originOf } from '../../report/outcomes/failureOrigin.ts';
+import { betterSample } from '../../checks/linearize/historyView.ts';
+import { makeProgress, type ProgressSink } from '../../report/text/progress.ts';
+import { confirmedCounterexamples } from '../../report/outcomes/proveOutcome.ts';
+import type { BehaviourView, ReportAttachments } from '../../report/views/reportPage.ts';
+import type { OmittedTier, VerifyReport } from '../../report/schemas/verifyReport.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
+import { findJava, type Java } from '../../tla/tlc/java.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { plan } from './plan.ts';
+import { openPool } from './pool.ts';
+import { schedule } from './schedule.ts';
+import { summarize } from './summary.ts';
+import {
+  directoryOf,
+  errorResult,
+  uncheckedMutantsResult,
+  type Task,
+  type TaskResult,
+} from './task.ts';
+
+/** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
+export interface VerifyOptions {
+  readonly from: string;
+  readonly config?: string;
+  readonly tier: TierSelection;
+  readonly only?: string;
+  /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
+  readonly isTierExplicit?: boolean;
+  /** Runs only this part of the selected checks. */
+  readonly shard?: Shard | undefined;
+  /** Replaces the `gaps` of the project's config. */
+  readonly gaps?: GapPolicy | undefined;
+  /** Set to false to neither read nor write cached results. */
+  readonly cache: boolean;
+  readonly record: boolean;
+  readonly checker?: RunContext['checker'];
+  readonly secondOpinion?: boolean | undefined;
+  readonly engineTimeoutMs?: number | undefined;
+  readonly jar?: string;
+  readonly signal: AbortSignal;
+  readonly progress: ProgressSink;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Collects state graph drawings for the HTML report. */
+  readonly pictures: boolean;
+}
+
+/** The result of {@link verify}. */
+export interface VerifyResult {
+  readonly report: VerifyReport;
+  readonly pictures: ReportAttachments;
+  /** Stack traces of errors, which `--debug` prints. */
+  readonly stacks: readonly string[];
+}
+
+/** Runs all checks in the project configuration, like `bisim verify`. */
+export async function verify(options: VerifyOptions): Promise<VerifyResult> {
+  const startMs = performance.now();
+  const transpileCacheFolder = cacheFolder('transpiled');
+  const config = findConfig(options.from, options.config);
+  const loadedConfig = await loadConfig(config, transpileCacheFolder);
+  const project = await loadProject(loadedConfig, transpileCacheFolder);
+  const titles = titlesOf(loadedConfig);
+  const java = await findJavaFor(options.tier);
+  const jar = java === undefined ? undefined : await getJar(jarOption(options));
+  const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
+  try {
+    const context = makeContext(project, {
+      options,
+      jar,
+      temporary: temporaryFolder,
+      transpiled: transpileCacheFolder,
+    });
+    const completed = await runAll(project, titles, context, options);
+    const report = summarize({
+      project,
+      titles,
+      results: completed.results,
+      skipped: completed.skipped,
+      tier: options.tier,
+      omitted: completed.omitted,
+      environment: {
+        java: java?.version ?? null,
+        tlc: jar?.version ?? null,
+        node: process.versions.node,
+      },
+      complete: options.only === undefined,
+      shard: options.shard,
+      policy: options.gaps ?? project.gaps,
+      interrupted: options.signal.aborted,
+      seconds: (performance.now() - startMs) / 1_000,
+    });
+    const errors = completed.results.flatMap((result) => result.errors);
+    const attachments = mergeAttachments(completed.results, project);
+    return { report, pictures: attachments, stacks: errors.flatMap(({ stack }) => stack ?? []) };
+  } finally {
+    rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
+function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
+  const titles = new Map<string, string>();
+  for (const { specs, title } of config.rooms) {
+    if (title !== undefined) titles.set(relative(root, resolve(root, specs)), title);
+  }
+  return titles;
+}
+
+/**
+ * Merges the tasks' report attachments in the project's order, regardless of which task finished
+ * first.
+ */
+function mergeAttachments(results: readonly TaskResult[], project: Project): ReportAttachments {
+  const names = [...project.models, ...project.proofs].map(({ name }) => name);
+  const projectIndex = ({ models, proofs }: TaskResult): number =>
+    names.indexOf((models[0] ?? proofs?.[0])?.name ?? '');
+  const sortedResults = [...results].sort((a, b) => projectIndex(a) - projectIndex(b));
+  return {
+    graphs: sortedResults.flatMap(({ pictures: attachments }) => attachments.graphs),
+    counterexamples: sortedResults.flatMap((result) => counterexamplesOf(result, project)),
+    histories: sortedResults.flatMap(({ pictures: attachments }) => attachments.histories),
+    sample: sortedResults.map(sampleOf).reduce(betterSample, undefined),
+  };
+}
+
+function sampleOf({ models, pictures: { sample } }: TaskResult): ReportAttachments['sample'] {
+  return sample && models[0]?.cached ? { ...sample, source: `${sample.source} (cached)` } : sample;
+}
+
+function jarOption({ jar, signal }: VerifyOptions): JarOptions {
+  return jar === undefined ? { signal } : { jar };
+}
+
+/**
+ * Returns undefined if Java is missing, in which case recorded graphs are replayed. A Java that is
+ * too old is an error, and so is a missing one in the first tier, which uses nothing precomputed.
+ */
+async function findJavaFor(tier: TierSelection): Promise<Java | undefined> {
+  try {
+    return await findJava();
+  } catch (error) {
+    if (!(error instanceof EnvironmentError) || error.code !== 'no-java') throw error;
+    if (tier !== 'first') return undefined;
+    const message = `${error.message} The first tier runs TLC; only the other tiers can replay recorded graphs instead.`;
+    throw new EnvironmentError(error.code, message, error.next, error);
+  }
+}
+
+interface ContextInputs {
+  readonly options: VerifyOptions;
+  readonly jar: Jar | undefined;
+  readonly temporary: string;
+  readonly transpiled: string;
+}
+
+function makeContext(project: Project, inputs: ContextInputs): RunContext {
+  const { options, jar, temporary: temporaryFolder, transpiled: transpileCacheFolder } = inputs;
+  const cache = options.cache ? cacheFolder('results') : join(temporaryFolder, 'results');
+  makeFolder(cache);
+  const { root, libraries, limits, seed } = project;
+  return {
+    root,
+    libraries,
+    limits,
+    seed,
+    cache,
+    transpiled: transpileCacheFolder,
+    temporary: temporaryFolder,
+    environmentHash: environmentHash(root),
+    record: options.record,
+    checker: options.checker,
+    comparesGraphs: options.tier === 'long' || options.record,
+    secondOpinion: options.secondOpinion,
+    engineTimeoutMs: options.engineTimeoutMs,
+    pictures: options.pictures,
+    ...(jar === undefined
+      ? {}
+      : { tlc: { jar: jar.path, sha256: jar.sha256, version: jar.version } }),
+  };
+}
+
+interface CompletedTasks {
+  readonly results: TaskResult[];
+  readonly skipped: VerifyReport['skipped'];
+  readonly omitted: OmittedTier[];
+}
+
+async function runAll(
+  project: Project,
+  titles: ReadonlyMap<string, string>,
+  context: RunContext,
+  options: VerifyOptions,
+): Promise<CompletedTasks> {
+  const { tasks, skipped, omitted } = plan(project, {
+    ...options,
+    java: context.tlc !== undefined,
+  });
+  const { progress: sink, environment, signal } = options;
+  const progress = makeProgress({ sink, environment, total: tasks.length });
+  const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
+  const results: TaskResult[] = [];
+  const unannouncedDirectories = new Set(titles.keys());
+  const runOne = async (task: Task): Promise<void> => {
+    const directory = directoryOf(task);
+    if (directory !== undefined && unannouncedDirectories.delete(directory)) {
+      progress.note(`Checking ${directory}: ${titles.get(directory)}`);
+    }
+    progress.started(task.name);
+    const result =
+      resultIfModelFailed(task, results) ??
+      // A task that fails still has a result, so that the others continue.
+      (await pool
+        .run(task, {
+          detail: (text) => progress.detail(task.name, text),
+          warn: (text) => progress.note(`warning: ${text}`),
+        })
+        .catch((error: unknown) => errorResult(task, error)));
+    results.push({ ...result, directory });
+    progress.finished(task.name, result.line);
+  };
+  try {
+    await schedule(tasks, project.parallel, runOne, signal);
+  } finally {
+    progress.end();
+    await pool.close();
+  }
+  return { results, skipped, omitted };
+}
+
+function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {
+  if (task.kind !== 'code-mutants') return undefined;
+  const reports = results.flatMap(({ models }) => models);
+  const report = reports.find(({ name }) => name === task.model.name);
+  return report?.verdict === 'ok' ? undefined : uncheckedMutantsResult(task, report);
+}
+
+/**
+ * Returns a task's counterexamples. Those that fail the run get an `origin`, which the explorer
+ * needs to open them.
+ */
+function counterexamplesOf(result: TaskResult, project: Project): readonly BehaviourView[] {
+  const { libraries: libraryPaths, root, seed } = project;
+  const [proof] = result.proofs ?? [];
+  const declaredProof = project.proofs.find(({ name }) => name === proof?.name);
+  if (proof && declaredProof)
+    return confirmedCounterexamples(proof, originOf({ ...declaredProof, libraryPaths }));
+  const { counterexamples } = result.pictures;
+  const failedModel = result.models.find(({ verdict }) => verdict !== 'ok');
+  const model = project.models.find(({ name }) => name === failedModel?.name);
+  const [passedModel] = failedModel ? [] : result.models;
+  if (passedModel)
+    return counterexamples.map((each) => ({ ...each, expectedBy: passedModel.name }));
+  if (model === undefined) return counterexamples;
+  const { binding, exec } = model;
+  const code = exec === undefined ? { binding: binding?.path } : { exec, execDirectory: root };
+  const origin = { ...originOf({ ...model, libraryPaths }), ...code, seed };
+  return counterexamples.map((counterexample) => ({ ...counterexample, origin }));
+}

@@ -1,0 +1,405 @@
+// Compiles expressions for a memoized program, whose runtime is conformance/tla/engine/memo/memo.ts.
+// This file replaces the usual code wherever the state is read, and chooses the sites: the
+// subformulas whose results are remembered. The generated variable `memo` holds the runtime.
+//
+// Invariants:
+// - A projection appears in generated code only as an operand of `memo`, or as a variable's value.
+// - A site is a top-level function, so it can depend only on its arguments and on what it reads.
+
+import type { SiteKind } from '../memo/searchMemo.ts';
+import { isSelection, isUpdate, operationIndex, type Selection } from '../memo/operations.ts';
+import type { Operator, Term } from '../term.ts';
+import { dependsOnNext } from './analysis.ts';
+import { isInfiniteDomain } from './bindings.ts';
+import { conditional, pairOf } from './builtins.ts';
+import type { Compiler } from './compiler.ts';
+import { withNames, type Scope, type ScopeEntry, type Substitution } from './scope.ts';
+import { runtimeFunctionOf } from './standard.ts';
+
+type Binding = Extract<Term, { kind: 'binding' }>;
+type Builtin = Extract<Term, { kind: 'builtin' }>;
+/** Compiles the outermost operator of a term as usual. */
+type CompileTerm = (term: Term, scope: Scope) => string;
+
+/** For each binding that can skip elements, the value of its body for those that it can skip. */
+const neutralValues: Readonly<Record<string, boolean>> = {
+  $BoundedExists: false,
+  $BoundedForall: true,
+  $SubsetOf: false,
+};
+
+const builtinUpdates: Readonly<Record<string, string>> = {
+  '\\cup': 'union',
+  '\\union': 'union',
+  '\\': 'subtract',
+};
+
+const abandonProbe = 'memo.abandonProbe';
+/** The scope of a probe has this name, because a probe needs no sites of its own. */
+const probeMarker = 'probe';
+
+export const boundName = (js: string): ScopeEntry => ({
+  kind: 'value',
+  js,
+  isNext: false,
+  isRigid: true,
+});
+
+/** The names that a term captures, as a top-level function sees them. */
+interface Captured {
+  /** The JavaScript expressions to pass, and the function's parameters for them. */
+  readonly args: readonly string[];
+  readonly params: readonly string[];
+  /** In this scope, using a name that cannot be passed abandons the probe. */
+  readonly scope: Scope;
+  readonly isComplete: boolean;
+}
+
+export class MemoSites {
+  /** The kind of each site, by number. */
+  readonly kinds: SiteKind[] = [];
+  readonly #c: Compiler;
+  /** Maps each expression that `read` has returned to the operand that it reads. */
+  readonly #operands = new Map<string, string>();
+  readonly #quantifierBodies = new WeakSet<Term>();
+  readonly #operatorSites = new Map<string, number>();
+
+  constructor(c: Compiler) {
+    this.#c = c;
+  }
+
+  read(operand: string): string {
+    const js = `memo.read(${operand})`;
+    this.#operands.set(js, operand);
+    return js;
+  }
+
+  /** Returns an expression for a value or a projection, which does not read the projection. */
+  #unread(js: string): string {
+    return this.#operands.get(js) ?? js;
+  }
+
+  /** Whether the term may refer to the next state, also through a constant of an INSTANCE. */
+  mayPrime(term: Term, scope: Scope): boolean {
+    if (this.#c.level(term, scope).mayPrime) return true;
+    const { free } = this.#c.analysis.dependencies(term);
+    // An argument that is not yet evaluated may use any constant.
+    const isClosed = [...free].every((id) => (scope.names.get(id)?.kind ?? 'value') === 'value');
+    return this.#substitutesAction(scope.substitution, isClosed ? term : undefined);
+  }
+
+  /** Whether an action replaces a constant that the term uses, or, without a term, any constant. */
+  #substitutesAction(substitution: Substitution | undefined, term: Term | undefined): boolean {
+    if (substitution === undefined) return false;
+    const { terms, scope } = substitution;
+    const actions = [...terms].filter(([, replacement]) => this.mayPrime(replacement, scope));
+    if (actions.length === 0 || term === undefined) return actions.length > 0;
+    const used = this.#c.analysis.reachableDeclarations(term);
+    return actions.some(([id]) => used.has(id));
+  }
+
+  /** Defines the function of a site, and returns an expression that calls it through the memo. */
+  defineSite(
+    method: 'test' | 'search',
+    { args, params }: Pick<Captured, 'args' | 'params'>,
+    readsNextState: boolean,
+    writeBody: () => void,
+  ): { readonly name: string; readonly call: string } {
+    const name = this.#c.code.fresh('M');
+    const site = this.kinds.push('inner') - 1;
+    this.#c.code.defineFunction(name, params, writeBody);
+    if (this.kinds.slice(site + 1).includes('inner')) this.kinds[site] = 'outer';
+    const list = args.join(', ');
+    const remembered = `memo.${method}(${site}, ${name}, [${list}])`;
+    const call = `(memo.isOn(${site}, ${readsNextState}) ? ${remembered} : ${name}(${list}))`;
+    return { name, call };
+  }
+
+  /** Compiles a property, which is always a site. */
+  property(term: Term, scope: Scope): string {
+    this.#quantifierBodies.add(term);
+    return this.#c.truth(term, scope);
+  }
+
+  compile(term: Term, scope: Scope, compileTerm: CompileTerm): string {
+    const c = this.#c;
+    const level = c.level(term, scope);
+    if (!level.readsState) return compileTerm(term, scope);
+    const captured = this.#isSite(term, scope) ? this.#capture(term, scope) : undefined;
+    if (captured?.isComplete !== true) return this.#compileReads(term, scope, compileTerm);
+    const readsNextState = dependsOnNext(level, scope) || this.mayPrime(term, scope);
+    return this.defineSite('test', captured, readsNextState, () =>
+      c.code.add(`return ${this.#compileReads(term, captured.scope, compileTerm)};`),
+    ).call;
+  }
+
+  #isSite(term: Term, scope: Scope): boolean {
+    const { analysis } = this.#c;
+    if (!canLeaveScope(scope) || !analysis.isBoolean(term)) return false;
+    if (term.kind === 'binding') return true;
+    if (!this.#quantifierBodies.has(term)) return false;
+    return analysis.iterates(term) || this.mayPrime(term, scope);
+  }
+
+  #capture(term: Term, scope: Scope, except?: string): Captured {
+    const { analysis, code } = this.#c;
+    const { free, primed } = analysis.dependencies(term);
+    const names = new Map<string, ScopeEntry>();
+    const inside: Scope = { ...scope, names, at: `${abandonProbe}()` };
+    const args: string[] = [];
+    const params: string[] = [];
+    let isComplete = !free.has('@');
+    for (const id of new Set([...free, ...analysis.reachableOperators(term)])) {
+      const entry = id === except ? undefined : scope.names.get(id);
+      if (entry === undefined) continue;
+      const { isNext } = scope;
+      if (entry.kind === 'operator' && this.#isLocalDefinition(id, entry, scope))
+        names.set(id, { ...entry, scope: inside });
+      else if (
+        entry.kind === 'value' &&
+        entry.isStale !== true &&
+        (entry.isRigid ||
+          (entry.isNext === isNext && !primed.has(id) && !this.mayPrime(term, scope)))
+      ) {
+        params.push(code.fresh('a'));
+        args.push(entry.js);
+        names.set(id, { kind: 'value', js: params.at(-1)!, isNext, isRigid: entry.isRigid });
+      } else {
+        isComplete = false;
+        names.set(id, { kind: 'lazy', js: abandonProbe, isNext, isRigid: true });
+      }
+    }
+    return { args, params, scope: inside, isComplete };
+  }
+
+  /** Whether the entry is a LET definition whose own free names still have the same meaning. */
+  #isLocalDefinition(
+    id: string,
+    { operator, scope: definitionScope }: Extract<ScopeEntry, { kind: 'operator' }>,
+    scope: Scope,
+  ): boolean {
+    return (
+      operator.id === id &&
+      definitionScope.substitution === scope.substitution &&
+      [...definitionScope.names].every(([name, entry]) => scope.names.get(name) === entry)
+    );
+  }
+
+  #compileReads(term: Term, scope: Scope, compileTerm: CompileTerm): string {
+    if (term.kind === 'binding') return this.#compileBinding(term, scope, compileTerm);
+    if (term.kind === 'builtin')
+      return this.#compileBuiltin(term, scope) ?? compileTerm(term, scope);
+    const name = this.#runtimeFunctionOf(term) ?? '';
+    if (term.kind !== 'call' || !isSelection(name)) return compileTerm(term, scope);
+    const from = this.#c.value(term.args[0]!, scope);
+    return this.#select(from, name) ?? `${name}(${from})`;
+  }
+
+  #runtimeFunctionOf(term: Term): string | undefined {
+    if (term.kind !== 'call' || this.#c.isOverridden(term.operator)) return undefined;
+    return runtimeFunctionOf(term.operator);
+  }
+
+  /** Returns undefined unless `from` reads a projection. */
+  #select(from: string, selection: Selection, operand = 'false'): string | undefined {
+    const projection = this.#operands.get(from);
+    if (projection === undefined) return undefined;
+    return this.read(`memo.select(${projection}, ${operationIndex(selection)}, ${operand})`);
+  }
+
+  #compileBuiltin(term: Builtin, scope: Scope): string | undefined {
+    const c = this.#c;
+    const operands = (): string[] => term.args.map((each) => c.value(each, scope));
+    switch (term.name) {
+      case '$FcnApply':
+      case '$RcdSelect': {
+        const [fn = '', key = ''] = operands();
+        return (
+          this.#select(fn, 'apply', key) ??
+          `${c.isAtomLiteral(key) ? 'field' : 'apply'}(${fn}, ${key})`
+        );
+      }
+      case '=':
+      case '/=': {
+        if (!this.mayPrime(term, scope) || c.hasTypedModelValues) return undefined;
+        const [left, right] = term.args.map((each) => this.nextValue(each, scope));
+        return `${term.name === '=' ? '' : '!'}memo.areEqual(${left}, ${right})`;
+      }
+      case 'DOMAIN': {
+        const [fn = ''] = operands();
+        return this.#select(fn, 'domainSet') ?? `domainSet(${fn})`;
+      }
+      case '\\in':
+      case '\\notin': {
+        const [element = '', set = ''] = operands();
+        const isIn =
+          this.#typeCheck(term, scope, element, set) ??
+          this.#select(set, 'contains', element) ??
+          `isIn(${element}, ${set})`;
+        return term.name === '\\in' ? isIn : `!${isIn}`;
+      }
+      case '\\subseteq': {
+        const [subset = '', set = ''] = operands();
+        return this.#typeCheck(term, scope, subset, set) ?? `isSubset(${subset}, ${set})`;
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  /** Compiles `x \in C` or `x \subseteq C`, if x is a projection and C a constant. */
+  #typeCheck(
+    { name, args }: Builtin,
+    scope: Scope,
+    value: string,
+    set: string,
+  ): string | undefined {
+    const projection = this.#operands.get(value);
+    if (projection === undefined || !this.#c.hasFixedValue(args[1]!, scope.substitution))
+      return undefined;
+    const site = this.kinds.push('filter') - 1;
+    return `memo.hasType(${projection}, ${site}, ${set}, ${name === '\\subseteq'})`;
+  }
+
+  #compileBinding(term: Binding, scope: Scope, compileTerm: CompileTerm): string {
+    const c = this.#c;
+    const body = term.args[0]!;
+    const neutral = neutralValues[term.name];
+    if (neutral === undefined) return compileTerm(term, scope);
+    this.#quantifierBodies.add(body);
+    const isNeutral = (inside: Scope): string => `${c.truth(body, inside)} === ${neutral}`;
+    return compileTerm(...this.withoutIrrelevant(term, scope, isNeutral));
+  }
+
+  /**
+   * Restricts a binding to the elements that can matter. `isIrrelevant` compiles the test of one
+   * element, in a scope for the binding's body.
+   */
+  withoutIrrelevant(
+    term: Binding,
+    scope: Scope,
+    isIrrelevant: (inside: Scope) => string,
+  ): [Binding, Scope] {
+    const c = this.#c;
+    const binder = this.filterableBinder(term, scope);
+    if (binder === undefined) return [term, scope];
+    const captured = this.#capture(term.args[0]!, scope, binder.id);
+    const set = this.relevant(c.value(binder.domain, scope), captured.args, () => {
+      const [probe, element] = [c.code.fresh('P'), c.code.fresh('x')];
+      const inside = withNames(captured.scope, [
+        [binder.id, boundName(element)],
+        [probeMarker, boundName('')],
+      ]);
+      c.code.defineFunction(probe, [...captured.params, element], () =>
+        c.code.add(`return ${isIrrelevant(inside)};`),
+      );
+      return probe;
+    });
+    return this.withDomain(term, scope, set);
+  }
+
+  /** Returns the binding's only bound name, if its set depends on the state. */
+  filterableBinder(
+    { binders }: Binding,
+    scope: Scope,
+  ): { readonly id: string; readonly domain: Term } | undefined {
+    const [binder, ...others] = binders;
+    if (binder?.domain === undefined || others.length > 0 || !canLeaveScope(scope))
+      return undefined;
+    const { params, isTuple, domain } = binder;
+    if (isTuple || params.length > 1 || isInfiniteDomain(this.#c, domain)) return undefined;
+    return this.#c.level(domain, scope).readsState ? { id: params[0]!.id, domain } : undefined;
+  }
+
+  /** Returns a binding with one bound name, with the expression `set` in place of its set. */
+  withDomain(term: Binding, scope: Scope, set: string): [Binding, Scope] {
+    const id = this.#c.code.toVariable(set);
+    const domain: Term = { kind: 'parameter', id, name: id, args: [], span: term.span };
+    const binders = [{ ...term.binders[0]!, domain }];
+    return [{ ...term, binders }, withNames(scope, [[id, boundName(id)]])];
+  }
+
+  /** Removes the irrelevant elements if `set` reads a projection. See `Memo.relevant`. */
+  relevant(set: string, args: readonly string[], defineProbe: () => string): string {
+    const projection = this.#operands.get(set);
+    if (projection === undefined) return set;
+    const probe = defineProbe();
+    const site = this.kinds.push('filter') - 1;
+    return this.read(`memo.relevant(${projection}, ${site}, ${probe}, [${args.join(', ')}])`);
+  }
+
+  /**
+   * Compiles a call of the shared function `name` as a projection, if the operator is worth it. The
+   * arguments must be values.
+   */
+  derive(
+    operator: Operator,
+    name: string,
+    args: readonly string[],
+    scope: Scope,
+  ): string | undefined {
+    const { analysis } = this.#c;
+    const { readsState, primes, callsParameter } = analysis.operatorDependencies(operator);
+    if (!readsState || primes || callsParameter || args.length > 1) return undefined;
+    if (
+      !analysis.iterates(operator.body) ||
+      this.#substitutesAction(scope.substitution, operator.body)
+    )
+      return undefined;
+    const site = this.#operatorSites.get(name) ?? this.kinds.push('inner') - 1;
+    this.#operatorSites.set(name, site);
+    return this.read(`memo.derive(${site}, ${scope.isNext}, ${name}, [${args.join(', ')}])`);
+  }
+
+  /**
+   * Compiles the right side of `x' = e` to a value or a projection. `[pc EXCEPT ![p] = "b"]` and
+   * `msgs \cup {m}` become projections, so the step does not depend on the rest of the variable.
+   */
+  nextValue(term: Term, scope: Scope): string {
+    const c = this.#c;
+    if (term.kind === 'builtin' && c.level(term, scope).readsState) {
+      if (term.name === '$Except') return this.#compileExcept(term, scope);
+      if (term.name === '$IfThenElse') {
+        const [condition, yes, no] = term.args;
+        const arm = (each: Term | undefined) => (): string => this.nextValue(each!, scope);
+        return conditional(c, c.truth(condition!, scope), arm(yes), arm(no));
+      }
+    }
+    const update = c.level(term, scope).readsState ? this.#updateOf(term) : undefined;
+    if (update === undefined) return this.#unread(c.value(term, scope));
+    const base = this.nextValue(update.base, scope);
+    const operand = update.operand ? c.value(update.operand, scope) : 'false';
+    return `memo.update(${base}, [], ${update.operation}, ${operand})`;
+  }
+
+  #updateOf(term: Term): { operation: number; base: Term; operand: Term | undefined } | undefined {
+    const name =
+      term.kind === 'builtin' ? builtinUpdates[term.name] : this.#runtimeFunctionOf(term);
+    if (name === undefined || !isUpdate(name) || !('args' in term)) return undefined;
+    return { operation: operationIndex(name), base: term.args[0]!, operand: term.args[1] };
+  }
+
+  #compileExcept({ args: [base, ...pairs] }: Builtin, scope: Scope): string {
+    const c = this.#c;
+    let updated = c.code.toVariable(this.nextValue(base!, scope));
+    for (const [path, newValue] of pairs.map(pairOf)) {
+      const keys = (path as Builtin).args.map((each) => c.code.toVariable(c.value(each, scope)));
+      const at = keys.reduce((from, key) => this.#select(from, 'apply', key)!, this.read(updated));
+      const inside = { ...scope, at };
+      const update = this.#updateOf(newValue);
+      const [operation, operand] =
+        update?.base.kind === 'at'
+          ? [update.operation, update.operand]
+          : [operationIndex('replace'), newValue];
+      const js = operand ? c.value(operand, inside) : 'false';
+      updated = c.code.toVariable(
+        `memo.update(${updated}, [${keys.join(', ')}], ${operation}, ${js})`,
+      );
+    }
+    return updated;
+  }
+}
+
+/** Whether code in this scope can move to a top-level function, and is not already in a probe. */
+const canLeaveScope = ({ substitution, names }: Scope): boolean =>
+  substitution?.isLocal !== true && !names.has(probeMarker);

@@ -1,0 +1,67 @@
+// The errors of the engine, Bisim's own TLA+ evaluator. Their `name` strings differ from the class
+// names, but are visible to users of `createOracle` and are therefore fixed.
+
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import type { Span } from '../spec/syntax.ts';
+
+/** A construct that the engine does not implement. `what` describes the construct. */
+export class UnsupportedError extends Error {
+  override readonly name = 'Refused';
+
+  constructor(
+    readonly what: string,
+    readonly span?: Span,
+  ) {
+    const location =
+      span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
+    super(`the engine does not support ${what}${location}`);
+  }
+}
+
+/** Messages are truncated, because a value in one may be a set of a million elements. */
+const messageLengthMax = 400;
+
+/** An expression of the spec cannot be evaluated. TLC reports an error for it too. */
+export class EvaluationError extends Error {
+  override readonly name = 'NoValue';
+  /** Repeats the evaluation to explain the error. Set by an evaluator that has the spec's text. */
+  declare diagnose?: () => Diagnostic | undefined;
+
+  constructor(message: string, options?: ErrorOptions) {
+    super(
+      message.length > messageLengthMax ? `${message.slice(0, messageLengthMax)}…` : message,
+      options,
+    );
+  }
+}
+
+/** The condition of an `Assert` is false. */
+export class AssertFailed extends EvaluationError {}
+
+/** The expression may be defined, but the engine cannot compute it. */
+export class NotComputable extends EvaluationError {}
+
+/** A search exceeded its time or memory limit. */
+export class LimitReached extends Error {
+  override readonly name = 'LimitReached';
+}
+
+/** Whether the caller should fall back to TLC. */
+export const shouldFallBackToTlc = (error: unknown): boolean =>
+  error instanceof UnsupportedError ||
+  error instanceof EvaluationError ||
+  error instanceof LimitReached;
+
+/**
+ * Whether the error is a stack overflow, caused by an operator that recurses too deeply, perhaps
+ * without end.
+ */
+export const isStackOverflow = (error: unknown): boolean =>
+  error instanceof RangeError && /call stack/i.test(error.message);
+
+/** Whether the engine found no value for an expression of the spec. */
+export const isEvaluationFailure = (error: unknown): error is Error =>
+  error instanceof EvaluationError || isStackOverflow(error);
+
+export const evaluationErrorMessage = (error: Error): string =>
+  isStackOverflow(error) ? 'the recursion is too deep' : error.message;

@@ -1,0 +1,467 @@
+// Breadth-first search for a spec that observes the search itself, through TLCGet and TLCSet. The
+// host holds the statistics and registers that those operators access. Unlike
+// conformance/tla/engine/explore.ts, this search evaluates such expressions every time, in the order of
+// single-worker TLC. It can also generate random behaviours, where TLC cannot evaluate the spec.
+
+import { Random } from '../../../base/runtime/random.ts';
+import type { Span } from '../../spec/syntax.ts';
+import type { SimulateMode } from '../../tlc/flags.ts';
+import type { TlcKind } from '../../tlc/result.ts';
+import { gap } from '../../../base/verdict/findings.ts';
+import { createCanonicalImage, createClassFilter } from '../equivalenceClasses.ts';
+import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
+import {
+  AssertFailed,
+  isEvaluationFailure,
+  evaluationErrorMessage,
+  UnsupportedError,
+} from '../errors.ts';
+import type { ReachedStates } from '../explore.ts';
+import { StateTable } from '../stateTable.ts';
+import { pathTo, TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
+import { order, type Value } from '../value/value.ts';
+import { variableBit, volatileBit } from '../variableBit.ts';
+import type { FoundStates } from '../variableProfile.ts';
+import { stateRecord, type Host } from './host.ts';
+
+interface FailureDetails {
+  readonly property?: string;
+  readonly span?: Span | undefined;
+  /**
+   * For a liveness violation: the trace stutters for ever, or loops back to this state (from 1).
+   */
+  readonly lasso?: 'stuttering' | number;
+  readonly trace: readonly State[];
+}
+
+/** A violation or an evaluation error, which ends the search. */
+export class SearchFailure extends Error {
+  constructor(
+    readonly kind: TlcKind,
+    message: string,
+    readonly evidence: FailureDetails,
+  ) {
+    super(message);
+  }
+}
+
+/**
+ * The states that an expression is evaluated on: none, the current state, its successor, or both (a
+ * step).
+ */
+type EvaluationTarget = 'nothing' | 'current' | 'successor' | 'step';
+
+/** For each kind of property: how a violation is reported, and which states it is evaluated on. */
+const checks = {
+  assumptions: { kind: 'assume', label: 'Assumption', target: 'nothing' },
+  postconditions: { kind: 'postcondition', label: 'Postcondition', target: 'nothing' },
+  invariants: { kind: 'invariant', label: 'Invariant', target: 'successor' },
+  initialProperties: { kind: 'action-property', label: 'Property', target: 'successor' },
+  steps: { kind: 'action-property', label: 'Action property', target: 'step' },
+} as const;
+
+export interface SimulatedStep {
+  /** Undefined for an initial state. */
+  readonly action: string | undefined;
+  readonly state: State;
+}
+
+/** A behaviour. Its earlier states are read on demand, because it may be as long as a log. */
+export interface Path {
+  /** The last state. */
+  readonly state: State;
+  /** The number of states. */
+  readonly level: number;
+  /** Returns the path without its last state, or undefined for an initial state. */
+  readonly prefix: () => Path | undefined;
+}
+
+export class HostedSearch {
+  readonly #program: Program;
+  readonly #host: Host;
+  readonly #states: StateTable;
+  /**
+   * The value of the cfg's VIEW in each state, indexed by the state's number. States with equal
+   * views count as one state.
+   */
+  readonly #views = new StateTable(1);
+  /** Under a VIEW, maps the number of a state to its index in `#states`. */
+  readonly #stateIndexes: number[] = [];
+  readonly #parents: number[] = [];
+  readonly #temporalCheck: TemporalCheck | undefined;
+  /** Under a SYMMETRY, tests that no state symmetric to the successor was found before. */
+  #isFirstOfClass: (() => boolean) | undefined;
+  /** Under both a SYMMETRY and a VIEW, returns the image of the successor whose view counts. */
+  #canonicalImage: (() => State) | undefined;
+  /** In a simulation, the behaviour that ends in the current state. */
+  #behaviour: State[] | undefined;
+  #currentIndex = -1;
+  #currentState: State = [];
+  #successorState: State = [];
+  #level = 0;
+  #target: EvaluationTarget = 'nothing';
+
+  constructor(program: Program, host: Host) {
+    this.#program = program;
+    this.#host = host;
+    this.#states = new StateTable(program.variables.length);
+    this.#temporalCheck = program.behaviour.temporal.length > 0 ? new TemporalCheck() : undefined;
+    host.actions = program.nextActions.map((action) => ({ ...action, generated: 0, distinct: 0 }));
+    host.trace = () =>
+      this.#pathToState(this.#target === 'successor').map((state) =>
+        stateRecord(program.variables, state),
+      );
+  }
+
+  /** Throws `SearchFailure`. The counts are in the host's `stats`. */
+  *run(checkDeadlock: boolean, onProgress: () => void): Generator<void, void> {
+    const { stats } = this.#host;
+    this.#prepare();
+    this.#check('assumptions');
+    this.#expand();
+    stats.initial = stats.generated;
+    for (let levelEnd = 0; stats.queue > 0 && !this.#host.hasExited;) {
+      if (++this.#currentIndex === levelEnd) {
+        this.#level++;
+        levelEnd = stats.distinct;
+      }
+      stats.queue--;
+      this.#currentState = this.#readState(this.#currentIndex);
+      const { generated } = stats;
+      this.#expand();
+      if (checkDeadlock && stats.generated === generated)
+        throw new SearchFailure('deadlock', 'Deadlock reached.', {
+          trace: this.#pathToState(false),
+        });
+      onProgress();
+      yield;
+    }
+    yield* this.#checkTemporal();
+    // A false postcondition is shown with the path to the last state found. For a spec that checks
+    // a log, this is the part of the log that matched.
+    this.#currentIndex = stats.distinct - 1;
+    this.#check('postconditions');
+  }
+
+  /**
+   * Generates random behaviours instead of searching. Each step takes a random enabled action, and
+   * then one of its steps within the constraints. The properties are checked on all successors.
+   * Throws `SearchFailure`.
+   */
+  *simulate(
+    { num, depth, seed }: SimulateMode['simulate'],
+    checkDeadlock: boolean,
+    onBehaviour: (steps: readonly SimulatedStep[]) => void,
+  ): Generator<void, void> {
+    const { stats } = this.#host;
+    if (this.#temporalCheck) throw new UnsupportedError('temporal properties in a simulation');
+    if (this.#program.postconditions.length > 0)
+      throw new UnsupportedError('POSTCONDITION in a simulation');
+    this.#rejectUnsupportedFeatures();
+    const random = new Random(seed);
+    this.#behaviour = [];
+    this.#check('assumptions');
+    const initial = this.#checkedSteps(false);
+    stats.initial = stats.generated;
+    for (let count = 0; count < num && initial.length > 0 && !this.#host.hasExited; count++) {
+      const steps: SimulatedStep[] = [];
+      this.#behaviour = [];
+      for (let choices = initial; choices.length > 0;) {
+        const action = random.pick([...new Set(choices.map((each) => each.action))]);
+        const step = random.pick(choices.filter((each) => each.action === action));
+        steps.push(step);
+        this.#level = this.#behaviour.push((this.#currentState = step.state));
+        this.#currentIndex = this.#states.findOrAdd(step.state);
+        stats.distinct = this.#states.size;
+        stats.diameter = Math.max(stats.diameter, steps.length);
+        const isComplete = steps.length >= depth || this.#host.hasExited;
+        choices = isComplete ? [] : this.#checkedSteps(checkDeadlock);
+        yield;
+      }
+      onBehaviour(steps);
+    }
+  }
+
+  /** Checks the initial states or the current state's steps, and returns those within the constraints. */
+  #checkedSteps(checkDeadlock: boolean): SimulatedStep[] {
+    const { stats, actions } = this.#host;
+    const { generated } = stats;
+    const isInitial = this.#currentIndex < 0;
+    const steps: SimulatedStep[] = [];
+    this.#forEachSuccessor((action) => {
+      const state = (this.#successorState = [...this.#program.next]);
+      stats.generated++;
+      if (!isInitial) actions[action]!.generated++;
+      if (this.#satisfiesConstraints(isInitial))
+        steps.push({ action: actions[action]?.name, state });
+      this.#check('invariants');
+      this.#check(isInitial ? 'initialProperties' : 'steps');
+    });
+    if (checkDeadlock && stats.generated === generated)
+      throw new SearchFailure('deadlock', 'Deadlock reached.', { trace: this.#pathToState(false) });
+    return steps;
+  }
+
+  /** `visit` receives the index of the step's action, or -1 for an initial state. */
+  #forEachSuccessor(visit: (action: number) => void): void {
+    const isInitial = this.#currentIndex < 0;
+    this.#evaluate(isInitial ? 'nothing' : 'current', (program) => {
+      const onState = (action = -1): void => {
+        if (program === this.#program) visit(isInitial ? -1 : action);
+      };
+      if (isInitial) program.init(onState);
+      else program.step(this.#currentState, onState);
+    });
+  }
+
+  /**
+   * Returns the paths to the states that were expanded last, starting with the very last. After a
+   * search without a violation, these are the states that were found last.
+   */
+  lastPaths(count: number): Path[] {
+    const last = this.#currentIndex;
+    const levels = new Int32Array(last + 1);
+    for (let i = 0; i <= last; i++) levels[i] = (levels[this.#parents[i]!] ?? 0) + 1;
+    const pathAt = (index: number): Path => ({
+      state: this.#readState(index),
+      level: levels[index]!,
+      prefix: () => (levels[index] === 1 ? undefined : pathAt(this.#parents[index]!)),
+    });
+    return Array.from({ length: Math.min(count, last + 1) }, (_, i) => pathAt(last - i));
+  }
+
+  foundStates(): FoundStates {
+    return {
+      size: this.#parents.length,
+      parentOf: (state) => this.#parents[state]!,
+      valueIds: (state) => this.#states.valueIds(this.#stateIndexes[state] ?? state),
+      valueOf: (id) => this.#states.interner.values[id]!,
+    };
+  }
+
+  get reachedStates(): ReachedStates {
+    return {
+      size: this.#parents.length,
+      read: (index, target) => this.#states.read(this.#stateIndexes[index] ?? index, target),
+    };
+  }
+
+  #rejectUnsupportedFeatures(): void {
+    const [unsupported] = this.#program.behaviour.unsupportedFeatures;
+    if (unsupported !== undefined)
+      throw new UnsupportedError(`${unsupported}, which the cfg names`);
+  }
+
+  #prepare(): void {
+    const { symmetry, view, postconditions } = this.#program;
+    for (const { name, reads, span } of postconditions)
+      if ((reads & ~volatileBit) !== 0)
+        throw new SearchFailure('config', `Postcondition ${name} must not refer to variables.`, {
+          span,
+          trace: [],
+        });
+    this.#rejectUnsupportedFeatures();
+    if (symmetry === undefined) return;
+    if (this.#temporalCheck) throw new UnsupportedError('temporal properties under a SYMMETRY');
+    if (view === undefined) this.#isFirstOfClass = this.#evaluate('nothing', createClassFilter);
+    else this.#canonicalImage = this.#evaluate('nothing', createCanonicalImage);
+  }
+
+  #readState(index: number): State {
+    const values: Value[] = [];
+    this.#states.read(this.#stateIndexes[index] ?? index, values);
+    return values;
+  }
+
+  #pathToState(withSuccessor: boolean, last = this.#currentIndex): State[] {
+    const states =
+      this.#behaviour ??
+      pathTo(last, (each) => this.#parents[each]!).map((each) => this.#readState(each));
+    return withSuccessor ? [...states, this.#successorState] : states;
+  }
+
+  #setTarget(target: EvaluationTarget): void {
+    this.#target = target;
+    const level = this.#level;
+    // State predicates and Init are compiled as if they were primed.
+    if (target === 'nothing') this.#host.levels = [0, 0];
+    else this.#host.levels = [target === 'successor' ? level + 1 : level, level + 1];
+  }
+
+  /**
+   * Runs an evaluation. After an error, repeats it with a slower program that tracks the source
+   * position.
+   */
+  #evaluate<T>(target: EvaluationTarget, evaluate: (program: Program) => T): T {
+    const previousTarget = this.#target;
+    this.#setTarget(target);
+    try {
+      const value = evaluate(this.#program);
+      this.#setTarget(previousTarget);
+      return value;
+    } catch (error) {
+      if (!isEvaluationFailure(error)) throw error;
+      const hasSuccessor = target === 'successor' || target === 'step';
+      this.#host.isMuted = true;
+      const { span } = locateError(error, this.#program, (trackingProgram) => {
+        if (hasSuccessor)
+          trackingProgram.setStep(
+            this.#currentIndex < 0 ? this.#successorState : this.#currentState,
+            this.#successorState,
+          );
+        evaluate(trackingProgram);
+      });
+      const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
+      throw new SearchFailure(kind, evaluationErrorMessage(error), {
+        span,
+        trace: this.#pathToState(hasSuccessor),
+      });
+    }
+  }
+
+  #firstFalse(
+    propertyKind: PropertyKind,
+    target: EvaluationTarget,
+  ): Program[PropertyKind][number] | undefined {
+    if (this.#program[propertyKind].length === 0) return undefined;
+    // The current state satisfies the invariants, so only those that read a changed variable are
+    // evaluated.
+    const changed =
+      propertyKind === 'invariants' && this.#currentIndex >= 0
+        ? this.#changedVariables()
+        : undefined;
+    const isUnaffected = (reads: number): boolean =>
+      changed !== undefined && (reads & (changed | volatileBit)) === 0;
+    return this.#evaluate(target, (program) =>
+      program[propertyKind].find(({ holds, reads }) => !isUnaffected(reads) && !holds()),
+    );
+  }
+
+  #changedVariables(): number {
+    return this.#successorState.reduce<number>(
+      (bits, value, i) => (value === this.#currentState[i] ? bits : bits | variableBit(i)),
+      0,
+    );
+  }
+
+  #check(propertyKind: keyof typeof checks): void {
+    const { kind, label, target } = checks[propertyKind];
+    const violated = this.#firstFalse(propertyKind, target);
+    if (violated === undefined) return;
+    const { name, span } = violated;
+    const trace = this.#pathToState(target !== 'nothing');
+    const message = `${`${label} ${name}`.trim()} is violated.`;
+    throw new SearchFailure(kind, message, { ...(name && { property: name }), span, trace });
+  }
+
+  #expand(): void {
+    const isInitial = this.#currentIndex < 0;
+    const found: [number, State][] = [];
+    this.#forEachSuccessor((action) =>
+      found.push([this.#visitSuccessor(action), this.#successorState]),
+    );
+    const temporal = this.#temporalCheck;
+    if (temporal === undefined || isInitial) return;
+    const successors = found
+      .filter(([to]) => to >= 0)
+      .map(([to, state]): Successor => {
+        const isMerged =
+          this.#stateIndexes.length > 0 &&
+          this.#readState(to).some((value, i) => order(value, state[i]!) !== 0);
+        return { to, state, isMerged };
+      });
+    this.#evaluate('current', (program) =>
+      temporal.record(program, this.#currentIndex, this.#currentState, successors),
+    );
+  }
+
+  /**
+   * Returns the number of the successor, or -1 if it is not stored. `action` is -1 for an initial
+   * state.
+   */
+  #visitSuccessor(action: number): number {
+    const { stats, actions } = this.#host;
+    const isInitial = action < 0;
+    if (!isInitial) actions[action]!.generated++;
+    this.#successorState = [...this.#program.next];
+    stats.generated++;
+    const satisfiesConstraints = this.#satisfiesConstraints(isInitial);
+    const index = satisfiesConstraints ? this.#storeSuccessor() : -1;
+    const isNew = index === stats.distinct;
+    if (isNew) {
+      this.#parents.push(this.#currentIndex);
+      stats.distinct++;
+      if (!isInitial) actions[action]!.distinct++;
+      stats.diameter = this.#level + 1;
+    }
+    // TLC queues an initial state before it checks it, and a successor afterwards.
+    if (isNew && isInitial) stats.queue++;
+    if (isNew || !satisfiesConstraints) this.#check('invariants');
+    this.#check(isInitial ? 'initialProperties' : 'steps');
+    if (isNew && !isInitial) stats.queue++;
+    return index;
+  }
+
+  #satisfiesConstraints(isInitial: boolean): boolean {
+    return (
+      !this.#firstFalse('constraints', 'successor') &&
+      (isInitial || !this.#firstFalse('stepConstraints', 'step'))
+    );
+  }
+
+  #storeSuccessor(): number {
+    if (this.#isFirstOfClass?.() === false) return -1;
+    const view = this.#evaluate('successor', (program) => this.#viewOfSuccessor(program));
+    const index =
+      view === undefined ? this.#states.add(this.#successorState) : this.#views.add([view]);
+    if (index < 0) return -1 - index;
+    // A view may distinguish equal states, for example by their level.
+    if (view !== undefined) this.#stateIndexes.push(this.#states.findOrAdd(this.#successorState));
+    return index;
+  }
+
+  #viewOfSuccessor(program: Program): Value | undefined {
+    const image = this.#canonicalImage?.();
+    if (image === undefined) return program.view?.();
+    const current = this.#currentIndex < 0 ? this.#successorState : this.#currentState;
+    program.setStep(current, image);
+    try {
+      return program.view?.();
+    } finally {
+      program.setStep(current, this.#successorState);
+    }
+  }
+
+  *#checkTemporal(): Generator<void, void> {
+    if (this.#temporalCheck === undefined || this.#currentIndex < 0) return;
+    const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
+    const found = yield* this.#temporalCheck.violation(this.#program, initial);
+    if (found === undefined) {
+      const { stats, gaps } = this.#host;
+      if (stats.queue > 0)
+        gaps.push(
+          gap(
+            'search-ended-by-spec',
+            'the spec ended the search early, so temporal properties were checked only in part',
+          ),
+        );
+      else if (yield* this.#temporalCheck.isVacuous(this.#program, initial))
+        gaps.push(
+          gap(
+            'vacuous-liveness',
+            'liveness holds vacuously: no behaviour within the search satisfies the fairness conditions',
+          ),
+        );
+      return;
+    }
+    const { property, states, lasso, usesMergedStates } = found;
+    const evidence = { property, lasso, trace: states.map((each) => this.#readState(each)) };
+    throw usesMergedStates
+      ? new SearchFailure(
+          'doubtful',
+          `${property} is violated only through states that the VIEW merges.`,
+          evidence,
+        )
+      : new SearchFailure('liveness', `Temporal property ${property} is violated.`, evidence);
+  }
+}

@@ -1,0 +1,133 @@
+/** An expression that has no value, with the values that its parts had when it failed. */
+import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { contains, descendants } from '../../spec/mistakes/assignments.ts';
+import type { ModelContext } from '../../spec/mistakes/modelContext.ts';
+import { spanOf, type Definition, type Span } from '../../spec/syntax.ts';
+import type { XmlElement } from '../../spec/xml.ts';
+import { isEvaluationFailure } from '../errors.ts';
+import type { TrackedValue } from '../program.ts';
+import { textOf } from '../tlaValues.ts';
+import { Atom, Fcn, isRecord, SetLike, SetValue, type Value } from '../value/value.ts';
+
+export type Kind =
+  | 'an integer'
+  | 'a boolean'
+  | 'a string'
+  | 'a model value'
+  | 'a set'
+  | 'a sequence'
+  | 'a record'
+  | 'a function';
+
+export function kindOf(value: Value): Kind {
+  if (typeof value === 'number') return 'an integer';
+  if (typeof value === 'boolean') return 'a boolean';
+  if (value instanceof Atom) return value.isModel ? 'a model value' : 'a string';
+  if (value instanceof SetLike) return 'a set';
+  if (!(value instanceof Fcn)) return 'a function';
+  return value.domain.isSequence
+    ? 'a sequence'
+    : isRecord(value.domain)
+      ? 'a record'
+      : 'a function';
+}
+
+/** Undefined for a value that is not enumerated, such as `Nat` or `[S -> T]`. */
+export function shownValue(value: Value | undefined): string | undefined {
+  const isExplicit =
+    typeof value !== 'object' || [Atom, Fcn, SetValue].some((each) => value instanceof each);
+  try {
+    return value !== undefined && isExplicit ? textOf(value) : undefined;
+  } catch (error) {
+    if (isEvaluationFailure(error)) return undefined;
+    throw error;
+  }
+}
+
+export interface Expression {
+  readonly element: XmlElement;
+  readonly span: Span;
+  readonly text: string;
+  /** The name by which SANY knows its outermost operator. */
+  readonly operator: string;
+  readonly declaredAs: Definition['kind'] | undefined;
+  /** Both are undefined if it was not evaluated. */
+  readonly value: Value | undefined;
+  readonly kind: Kind | undefined;
+}
+
+const valuesMax = 6;
+export const isSameSpan = (a: Span, b: Span): boolean => contains(a, b) && contains(b, a);
+
+export class FailedExpression {
+  /** The top-level definition that contains it. */
+  readonly owner: Definition | undefined;
+  /** The expression itself, followed by the applications around it, innermost first. */
+  readonly path: readonly Expression[];
+
+  constructor(
+    readonly context: ModelContext,
+    readonly span: Span,
+    private readonly tracked: readonly TrackedValue[],
+  ) {
+    const owners = [...context.syntax.definitions]
+      .filter((each) => each.body !== undefined && contains(each.span, span))
+      .sort((a, b) => b.span.line - a.span.line || b.span.column - a.span.column);
+    this.owner = owners.at(-1);
+    const around = (owners[0] ? [...descendants(owners[0].body!)] : []).filter((each) =>
+      contains(spanOf(each), span),
+    );
+    this.path = around.reverse().map((each) => this.describe(each));
+  }
+
+  /** Undefined for a literal, which applies no operator. */
+  get expression(): Expression | undefined {
+    return this.path.find(({ span }) => isSameSpan(span, this.span));
+  }
+
+  describe(element: XmlElement): Expression {
+    const span = spanOf(element);
+    const value = this.valueAt(span);
+    const { name: operator = '', kind: declaredAs } = this.context.syntax.operator(element) ?? {};
+    const text = this.context.texts.quote(span);
+    const kind = value === undefined ? undefined : kindOf(value);
+    return { element, span, text, operator, declaredAs, value, kind };
+  }
+
+  valueAt(span: Span): Value | undefined {
+    return this.tracked.findLast((each) => isSameSpan(each.span, span))?.value;
+  }
+
+  operands(expression = this.expression): Expression[] {
+    const elements = expression ? this.context.syntax.operands(expression.element) : [];
+    return elements.map((each) => this.describe(each));
+  }
+
+  /** The sets over which a quantifier, a CHOOSE or a constructor ranges. */
+  domains(): Expression[] {
+    const binders = this.expression && this.context.syntax.binders(this.expression.element);
+    return (binders ?? []).map(({ domain }) => this.describe(domain));
+  }
+
+  /** The variables, constants and bound names that it mentions. */
+  names(): Expression[] {
+    const parts = this.expression ? [...descendants(this.expression.element)] : [];
+    return parts
+      .filter((each) => this.context.syntax.operator(each)?.kind !== 'builtin')
+      .filter((each) => this.context.syntax.operands(each).length === 0)
+      .map((each) => this.describe(each));
+  }
+
+  /** A diagnostic that lists the values of `shown`, and then those of the names. */
+  error(message: string, fix: string | undefined, shown: readonly Expression[] = []): Diagnostic {
+    const values = new Map<string, string>();
+    for (const { text, value } of [...shown, ...this.names()]) {
+      const valueText = shownValue(value);
+      const isLiteral = valueText?.replaceAll(' ', '') === text.replaceAll(' ', '');
+      if (valueText !== undefined && text !== '' && !isLiteral) values.set(text, valueText);
+    }
+    const listed = [...values].slice(0, valuesMax).map(([name, value]) => ({ name, value }));
+    const diagnostic = this.context.texts.error(this.span, message, fix);
+    return listed.length > 0 ? { ...diagnostic, values: listed } : diagnostic;
+  }
+}

@@ -1,0 +1,195 @@
+// Tests that a model is symmetric under the permutations of its cfg's SYMMETRY.
+//
+// A search under a SYMMETRY expands one state of each class. It misses nothing if every image of
+// such a state behaves like the state itself: the properties and constraints have the same values,
+// and the successors are in the same classes. By induction, every reachable state is then an image
+// of a state that the search visited. Because classes are compared, the test accepts an arbitrary
+// choice among values that are interchangeable in the state.
+
+import { Int32List } from '../../base/collections/int32List.ts';
+import { symmetryGroup } from './equivalenceClasses.ts';
+import { isEvaluationFailure } from './errors.ts';
+import type { ReachedStates } from './explore.ts';
+import type { Program, State } from './program.ts';
+import { RecordTable } from './search/recordTable.ts';
+import { Canonicalizer, type Permutation } from './search/symmetry.ts';
+import { ValueCodec } from './search/valueCodec.ts';
+import type { Span } from '../spec/syntax.ts';
+import type { Value } from './value/value.ts';
+
+/** An action, property or constraint. */
+export interface Formula {
+  readonly name: string;
+  readonly span: Span;
+}
+
+/** A formula that treats a state and its image differently. */
+export interface Asymmetry {
+  readonly formula: Formula;
+  readonly state: State;
+  /** Undefined if the formula is false in `state`, an initial state that the search skipped. */
+  readonly permutation?: Permutation;
+}
+
+/** Facts about a state that its images must share, each with the formula that it comes from. */
+type Signature = Map<string, Formula>;
+
+type Properties = Program['invariants'];
+
+const initialStatesMax = 100_000;
+
+/** Thrown to end the enumeration of the initial states. */
+class TooManyStates extends Error {}
+
+export class SymmetryTest {
+  /** The permutations, with the identity first. They are passed as indexes into this list. */
+  readonly group: readonly Permutation[];
+  /** The number of states that were evaluated or generated so far. */
+  work = 0;
+  readonly #program: Program;
+  readonly #codec = new ValueCodec(new RecordTable());
+  readonly #canonicalizer: Canonicalizer;
+  readonly #key = new Int32List();
+
+  constructor(program: Program) {
+    this.#program = program;
+    this.group = symmetryGroup(program) ?? [new Map()];
+    this.#canonicalizer = new Canonicalizer(this.group, this.#codec);
+  }
+
+  /** Returns a permutation that changes the value, if there is one. */
+  findMoving(value: Value): Permutation | undefined {
+    const id = this.#codec.encode(value);
+    return this.group.find(
+      (_, i) => this.#codec.encode(this.#canonicalizer.image(value, i)) !== id,
+    );
+  }
+
+  /** Compares a state with its images under the given permutations. */
+  compare(state: State, permutations: readonly number[]): Asymmetry | undefined {
+    const expected = this.#signature(state);
+    const tested = new Set([this.#stateKey(state)]);
+    for (const permutation of permutations) {
+      const image = state.map((value) => this.#canonicalizer.image(value, permutation));
+      this.work++;
+      if (tested.size === tested.add(this.#stateKey(image)).size) continue;
+      const actual = this.#signature(image);
+      const formula = firstMissing(actual, expected) ?? firstMissing(expected, actual);
+      if (formula) return { formula, state, permutation: this.group[permutation]! };
+    }
+    return undefined;
+  }
+
+  /** Returns the initial states, or undefined if there are too many. */
+  initialStates(): State[] | undefined {
+    const states: State[] = [];
+    try {
+      this.#program.init(() => {
+        if (states.push([...this.#program.next]) > initialStatesMax) throw new TooManyStates();
+      });
+    } catch (error) {
+      if (error instanceof TooManyStates) return undefined;
+      throw error;
+    }
+    return states;
+  }
+
+  /** The search evaluates these properties only in the first initial state of each class. */
+  checkInitialProperties(state: State): Asymmetry | undefined {
+    this.#program.setStep(state, state);
+    const formula = this.#program.initialProperties.find(({ holds }) => !holds());
+    return formula && { formula, state };
+  }
+
+  /** Whether every image of one of the states is among them too. */
+  *isClosed(states: readonly State[]): Generator<void, boolean> {
+    const keys = new Set(states.map((state) => this.#stateKey(state)));
+    const classes = new Set<string>();
+    for (const state of states) {
+      if (classes.size === classes.add(this.#classKey(state)).size) continue;
+      for (let i = 1; i < this.group.length; i++) {
+        const image = state.map((value) => this.#canonicalizer.image(value, i));
+        if (!keys.has(this.#stateKey(image))) return false;
+      }
+      yield;
+    }
+    return true;
+  }
+
+  /** Finds up to about `countMax` states, breadth-first, for a model that the engine did not search. */
+  *searchFrom(initial: readonly State[], countMax: number): Generator<void, ReachedStates> {
+    const { constraints, stepConstraints, next } = this.#program;
+    const found = new Map(initial.map((state) => [this.#classKey(state), state]));
+    const bounds = [...constraints, ...stepConstraints];
+    // A Map iterator also visits the entries that are added during iteration.
+    for (const state of found.values()) {
+      if (found.size >= countMax) break;
+      this.#program.step(state, () => {
+        if (!bounds.every(({ holds }) => holds())) return;
+        const key = this.#classKey(next);
+        if (!found.has(key)) found.set(key, [...next]);
+      });
+      yield;
+    }
+    const states = [...found.values()];
+    return { size: states.length, read: (i, target) => void Object.assign(target, states[i]) };
+  }
+
+  #signature(state: State): Signature {
+    const program = this.#program;
+    const { invariants, constraints, stepConstraints, steps, nextActions, next } = program;
+    const signature: Signature = new Map();
+    const addFalse = (prefix: string, properties: Properties): boolean => {
+      const formula = properties.find((each) => !isTrue(each));
+      if (formula) signature.set(`${prefix} ${formula.name}`, formula);
+      return formula !== undefined;
+    };
+    program.setStep(state, state);
+    addFalse('', invariants);
+    addFalse('', constraints);
+    try {
+      program.step(state, (action) => {
+        this.work++;
+        const key = this.#classKey(next);
+        if (!signature.has(key)) signature.set(key, nextActions[action]!);
+        // A successor beyond a constraint is not stored, but its invariants are checked.
+        if (addFalse(key, constraints) || addFalse(key, stepConstraints)) addFalse(key, invariants);
+        else signature.set(`${key} stored`, stepConstraints[0] ?? nextActions[action]!);
+        addFalse(key, steps);
+      });
+    } catch (error) {
+      if (!isEvaluationFailure(error)) throw error;
+      // The successors before the error depend on the order of evaluation.
+      return new Map([
+        ['error', { name: 'the next-state relation', span: program.behaviour.next! }],
+      ]);
+    }
+    return signature;
+  }
+
+  #stateKey(state: State): string {
+    return state.map((value) => this.#codec.encode(value)).join();
+  }
+
+  #classKey(state: State): string {
+    const key = this.#key;
+    key.length = 0;
+    this.#canonicalizer.write(state, key);
+    return key.items.subarray(0, key.length).join();
+  }
+}
+
+/** A property that has no value is not true. */
+function isTrue({ holds }: Properties[number]): boolean {
+  try {
+    return holds();
+  } catch (error) {
+    if (isEvaluationFailure(error)) return false;
+    throw error;
+  }
+}
+
+function firstMissing(signature: Signature, other: Signature): Formula | undefined {
+  for (const [fact, formula] of signature) if (!other.has(fact)) return formula;
+  return undefined;
+}

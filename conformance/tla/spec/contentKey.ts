@@ -1,0 +1,71 @@
+// Computes the cache key for the results of parsing a spec.
+//
+// Invariants:
+// - The key covers the jar and every .tla file that TLC could load.
+// - Computing it loads none of the code that runs TLC, because most lookups are cache hits.
+// - Afterwards, `readModule` returns the text from which the results under this key were derived.
+
+import { access, readdir, readFile, stat } from 'node:fs/promises';
+import { dirname, extname, join, resolve } from 'node:path';
+import { cacheKey } from '../../base/cache/cache.ts';
+import { isHashUnchangedAsync } from '../../base/cache/contentHash.ts';
+import { hasChecksum } from '../modules/pluscal.ts';
+import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
+import { jarFor } from '../tlc/jar.ts';
+import { specBytesMax } from '../tlc/stage.ts';
+import type { SpecSource } from './loadSpec.ts';
+import { SpecError } from './specError.ts';
+
+/** Change this whenever the format of the cached data changes. */
+const cacheFormatVersion = 'spec-1';
+
+export async function assertSpecExists(module: string): Promise<void> {
+  try {
+    await access(module);
+  } catch (cause) {
+    const hint = 'Give the path of a .tla file.';
+    throw new SpecError('no-spec', `there is no spec at ${module}`, hint, undefined, cause);
+  }
+}
+
+/**
+ * The hash of the toolkit code that reads specs and TLC's output. It invalidates the entries that
+ * other versions wrote.
+ */
+let readerCodeHash: string | undefined;
+
+/**
+ * A key for everything that SANY can read for this spec. It depends on content, not on paths or
+ * times.
+ */
+export async function contentKey(source: SpecSource): Promise<string> {
+  await assertSpecExists(source.module);
+  readerCodeHash ??= hashToolkitSources(...specReaders);
+  const parts: string[] = [
+    cacheFormatVersion,
+    readerCodeHash,
+    source.module.split(/[\\/]/).at(-1) ?? '',
+    (await jarFor(source)).sha256,
+  ];
+  for (const folder of [dirname(source.module), ...(source.libraryPaths ?? [])]) {
+    const names = (await readdir(resolve(folder))).filter((name) => extname(name) === '.tla');
+    for (const name of names.sort()) {
+      // Folders and oversized files are never copied for SANY, so they cannot affect the result.
+      const stats = await stat(join(folder, name)).catch(() => undefined);
+      if (!stats?.isFile() || stats.size > specBytesMax) continue;
+      parts.push(name, await readFile(join(folder, name), 'utf8'));
+    }
+  }
+  if (parts.some(hasChecksum))
+    await (await import('../tlc/currentTranslation.ts')).refreshTranslations(source);
+  for (const { name, text } of source.modules ?? []) parts.push(name, text);
+  return cacheKey(parts);
+}
+
+/**
+ * Whether the spec still has this key. Callers check it before they cache a result, in case the
+ * spec was edited in the meantime.
+ */
+export function isContentUnchanged(source: SpecSource, key: string): Promise<boolean> {
+  return isHashUnchangedAsync(key, () => contentKey(source));
+}

@@ -1,0 +1,133 @@
+// Parses a spec with SANY. The result is cached by content, so all cfgs of a module and all
+// commands share it.
+//
+// Invariant: if SANY rejects the spec, a SpecError is thrown with the diagnostic for its first
+// error.
+
+import { basename } from 'node:path';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { Cache, cacheKey } from '../../base/cache/cache.ts';
+import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { jarFor, type JarOptions } from '../tlc/jar.ts';
+import { findJava } from '../tlc/java.ts';
+import { runJavaTool } from '../tlc/javaTool.ts';
+import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
+import { SanyMessages } from '../tlc/sanyMessages.ts';
+import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
+import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
+import { SpecTexts } from './mistakes/specTexts.ts';
+import { SpecError } from './specError.ts';
+import { SpecSyntax } from './syntax.ts';
+import { translationHint } from './untranslated.ts';
+import { parseXml, XmlError } from './xml.ts';
+
+export interface SpecSource {
+  /** Path of the root module's .tla. */
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+  readonly jar?: JarOptions;
+  readonly signal?: AbortSignal;
+}
+
+const parseErrorHint = 'Correct the spec at the reported location.';
+
+/** Runs SANY directly to get its error messages, some of which the XML exporter omits. */
+async function findParseError(
+  stage: Stage,
+  source: SpecSource,
+  name: string,
+  exporterStderr: string,
+): Promise<SpecError> {
+  const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], source);
+  const messages = new SanyMessages();
+  for (const line of stdout.split(/\r?\n/)) messages.line(line);
+  const problem = messages.problem();
+  if (problem === undefined) {
+    const message = `SANY rejects the spec: ${exporterStderr.trim().slice(0, 2_000)}`;
+    return new SpecError('parse', message, limitAdvice(message) ?? javaFailureAdvice);
+  }
+  const { diagnoseParseError } = await import('./mistakes/parseErrors.ts');
+  const diagnostic = diagnoseParseError(problem, new SpecTexts(source));
+  const hint = diagnostic.fix ?? translationHint(source.module) ?? parseErrorHint;
+  return new SpecError('parse', diagnostic.message, hint, diagnostic);
+}
+
+export async function exportXml(source: SpecSource): Promise<string> {
+  await assertSpecExists(source.module);
+  const [jar] = await Promise.all([jarFor(source), findJava()]);
+  await refreshTranslations(source);
+  const stage = await makeStage(source, jar);
+  try {
+    const name = basename(source.module, '.tla');
+    // -o: offline, without validating the XML against its schema. -I: the module search path.
+    const run = await runJavaTool(
+      stage,
+      ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name],
+      source,
+    );
+    const start = run.stdout.indexOf('<?xml');
+    if (run.end === 'aborted')
+      throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
+    // The exporter was observed to continue after semantic errors, with meaningless levels.
+    const hasErrors = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
+    if (run.exitCode !== 0 || start < 0 || hasErrors)
+      throw await findParseError(stage, source, name, run.stderr);
+    return run.stdout.slice(start);
+  } finally {
+    await stage.remove();
+  }
+}
+
+const cachedSyntaxesMax = 8;
+const syntaxCache = new Map<string, Promise<SpecSyntax>>();
+
+/**
+ * Returns the spec's syntax tree. Failures are not cached. A caller that already has the
+ * `contentKey` can pass it as the second argument.
+ */
+export async function loadSyntax(source: SpecSource, knownKey?: string): Promise<SpecSyntax> {
+  const key = knownKey ?? (await contentKey(source));
+  let syntax = syntaxCache.get(key);
+  if (!syntax) {
+    syntax = loadCachedExport(source, key);
+    syntax.catch(() => syntaxCache.delete(key));
+    syntaxCache.set(key, syntax);
+    const oldest = syntaxCache.keys().next().value;
+    if (syntaxCache.size > cachedSyntaxesMax && oldest !== undefined) syntaxCache.delete(oldest);
+  }
+  return syntax;
+}
+
+/**
+ * Reads SANY's export through the disk cache, because starting a JVM is most of the cost of
+ * parsing.
+ */
+async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSyntax> {
+  const cache = new Cache({ warn: () => undefined });
+  const exportKey = cacheKey([key, 'xml']);
+  const cached = await cache.get(exportKey);
+  if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'));
+  const xml = await exportXml(source);
+  const syntax = readExport(xml);
+  if (await isContentUnchanged(source, key))
+    await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));
+  else syntaxCache.delete(key);
+  return syntax;
+}
+
+/**
+ * Parses SANY's export. Malformed XML throws a `SpecError`, so that callers that can work without
+ * the syntax, such as the display of a counterexample, continue.
+ */
+export function readExport(xml: string): SpecSyntax {
+  try {
+    return new SpecSyntax(parseXml(xml));
+  } catch (error) {
+    if (!(error instanceof XmlError)) throw error;
+    const message = `the XML that SANY exported for the spec cannot be read: ${error.message}`;
+    const hint =
+      'Leave out --jar and TLA2TOOLS_JAR: `bisim fetch` downloads a tested version of TLC.';
+    throw new SpecError('parse', message, hint, undefined, error);
+  }
+}

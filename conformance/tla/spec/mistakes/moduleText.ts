@@ -1,0 +1,241 @@
+/**
+ * A module as a list of tokens, for explaining errors. SANY gives no syntax tree for a module that
+ * it rejects, so this lexer accepts any text, including the operators of programming languages.
+ */
+import {
+  excerptAt,
+  expandTabs,
+  type Diagnostic,
+  type SourceRange,
+} from '../../../base/errors/diagnostic.ts';
+import { commentEnd } from '../../modules/specText.ts';
+import { shorten } from '../../../base/text/shorten.ts';
+
+export interface Token extends SourceRange {
+  readonly text: string;
+  readonly endColumn: number;
+  readonly index: number;
+}
+
+/** A definition: its name, its parameters and its `==`. */
+export interface Head {
+  readonly name: Token;
+  readonly params: readonly string[];
+  readonly sign: Token;
+}
+
+export const headerPattern = /-{4,}\s*MODULE\s+(\w*)/;
+
+const tokenPattern = new RegExp(
+  [
+    String.raw`\\\*.*|\(\*|"(?:[^"\\\n]|\\.)*"|\\[A-Za-z]+|\w+|-{4,}|==>|={2,}|<=>|\|->|\/\\|\\\/`,
+    String.raw`<<|>>|->|<-|\[\]|<>|~>|=>|=<|[<>/!+\-*:~]=|:>|@@|\.{2,3}|&&|\|\||\+\+|--|\/\/|\/\*|\S`,
+  ].join('|'),
+  'gu',
+);
+
+export const declarationKeywords = ['CONSTANT', 'CONSTANTS', 'VARIABLE', 'VARIABLES'];
+const unitKeywords = [
+  ...declarationKeywords,
+  ...'EXTENDS ASSUME AXIOM THEOREM LEMMA RECURSIVE INSTANCE LOCAL'.split(' '),
+];
+export const keywords: readonly string[] = [
+  ...unitKeywords,
+  ...'IF THEN ELSE LET IN CASE OTHER CHOOSE EXCEPT UNCHANGED ENABLED'.split(' '),
+  ...'SUBSET UNION DOMAIN LAMBDA WITH MODULE'.split(' '),
+];
+
+export const closerOf: ReadonlyMap<string, string> = new Map([
+  ['(', ')'],
+  ['[', ']'],
+  ['{', '}'],
+  ['<<', '>>'],
+]);
+const closers = new Set(closerOf.values());
+export const isCloser = (token: Token | undefined): boolean => closers.has(token?.text ?? '');
+
+export const isName = (token: Token | undefined): boolean =>
+  token !== undefined && /^\d*[A-Za-z_]\w*$/.test(token.text) && !keywords.includes(token.text);
+const isAtom = (token: Token | undefined): boolean =>
+  isName(token) || /^(\d|".|@$)/.test(token?.text ?? '');
+export const endsOperand = (token: Token | undefined): boolean =>
+  isAtom(token) || isCloser(token) || token?.text === "'";
+export const startsOperand = (token: Token | undefined): boolean =>
+  isAtom(token) || /^(\{|<<|~|\\[AE]|IF|LET|CASE|CHOOSE|UNCHANGED)$/.test(token?.text ?? '');
+
+const quoteLengthMax = 120;
+const translationNote = 'This line is generated from the PlusCal algorithm. Correct the algorithm.';
+
+export class ModuleText {
+  readonly lines: readonly string[];
+  readonly tokens: readonly Token[];
+  readonly heads: readonly Head[];
+  /** The column in which the top-level definitions start. */
+  readonly margin: number;
+
+  /** `path` is the file as diagnostics name it. */
+  constructor(
+    readonly path: string,
+    readonly text: string,
+  ) {
+    this.lines = text.split(/\r\n|\r|\n/).map(expandTabs);
+    this.tokens = tokenize(this.lines.join('\n'));
+    this.heads = this.tokens.flatMap((token) => {
+      const head = isName(token) ? this.headAt(token) : undefined;
+      return head?.sign.text === '==' ? [head] : [];
+    });
+    this.margin = this.heads.reduce((least, { name }) => Math.min(least, name.column), Infinity);
+  }
+
+  /** The token `offset` places after `token`. */
+  after(token: Token, offset = 1): Token | undefined {
+    return this.tokens[token.index + offset];
+  }
+
+  /** The token at a position or, if there is none, the next one. */
+  tokenAt({ line, column }: SourceRange): Token | undefined {
+    return this.tokens.find(
+      (each) => each.line > line || (each.line === line && each.endColumn >= column),
+    );
+  }
+
+  startsLine(token: Token): boolean {
+    return this.after(token, -1)?.line !== token.line;
+  }
+
+  /** Reads `Name`, `Name(a, b)` or `name[x \in S]`. The `sign` is whatever token follows. */
+  headAt(name: Token): Head | undefined {
+    const open = this.after(name);
+    const hasParams = open?.text === '(' || open?.text === '[';
+    const last = hasParams ? this.closer(open) : name;
+    const sign = last && this.after(last);
+    if (sign === undefined) return undefined;
+    const inside = this.tokens.slice(name.index + 1, sign.index).filter(isName);
+    return { name, params: open?.text === '(' ? inside.map(({ text }) => text) : [], sign };
+  }
+
+  /** The bracket that closes `open`, whatever its kind. */
+  closer(open: Token): Token | undefined {
+    let depth = 0;
+    for (let token: Token | undefined = open; token; token = this.after(token)) {
+      if (closerOf.has(token.text)) depth++;
+      else if (isCloser(token) && --depth === 0) return token;
+      else if (token.text === '==' && token.line > open.line) return undefined;
+    }
+    return undefined;
+  }
+
+  /** The innermost bracket that is open at `token`. */
+  opener(token: Token): Token | undefined {
+    let depth = 0;
+    for (const each of this.unitAt(token).toReversed()) {
+      if (each.index >= token.index) continue;
+      if (isCloser(each)) depth++;
+      else if (closerOf.has(each.text) && depth-- === 0) return each;
+    }
+    return undefined;
+  }
+
+  /** The tokens of the top-level definition or declaration that contains `token`. */
+  unitAt(token: Token): readonly Token[] {
+    const names = this.heads.map(({ name }) => name).filter((name) => this.startsLine(name));
+    const starts = new Set(names.filter(({ column }) => column === this.margin));
+    const isStart = (each: Token): boolean =>
+      starts.has(each) ||
+      (this.startsLine(each) && (unitKeywords.includes(each.text) || /^[-=]{4}/.test(each.text)));
+    const first = this.tokens.findLast((each) => each.index <= token.index && isStart(each));
+    const next = this.tokens.find((each) => each.index > token.index && isStart(each));
+    return this.tokens.slice(first?.index ?? 0, next?.index);
+  }
+
+  /** The names in the lists that follow these keywords, such as VARIABLES. */
+  listed(...listKeywords: readonly string[]): Token[] {
+    const names: Token[] = [];
+    for (const keyword of this.tokens.filter(({ text }) => listKeywords.includes(text))) {
+      for (let name = this.after(keyword); name && isName(name);) {
+        names.push(name);
+        const separator = this.headAt(name)?.sign;
+        name = separator?.text === ',' ? this.after(separator) : undefined;
+      }
+    }
+    return names;
+  }
+
+  /** The parameters and bound names of the definition that contains `token`. */
+  localNames(token: Token): string[] {
+    const unit = this.unitAt(token);
+    const heads = this.heads.filter(({ name }) => unit.includes(name));
+    const binders = unit.filter(({ text }) => /^(\\[AE]|CHOOSE|LAMBDA|\[|\{|:|,)$/.test(text));
+    const bound = binders.flatMap((binder) => {
+      const rest = unit.slice(unit.indexOf(binder) + 1);
+      const end = rest.findIndex((each, i) =>
+        isName(each) ? isName(rest[i - 1]) : !/^(,|<<|>>)$/.test(each.text),
+      );
+      const isBound = rest[end]?.text === '\\in' || /^[\\A-Z]/.test(binder.text);
+      return isBound ? rest.slice(0, end).filter(isName) : [];
+    });
+    return [...heads.flatMap(({ params }) => params), ...bound.map(({ text }) => text)];
+  }
+
+  /** The text of a range on one line, without comments. */
+  quote({ line, column, endLine = line, endColumn = column }: SourceRange): string {
+    const rows = this.lines.slice(line - 1, endLine).map((text, row) => {
+      const part = text.slice(row === 0 ? column - 1 : 0, line + row === endLine ? endColumn : 1e9);
+      return part.replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1').trim();
+    });
+    return shorten(rows.join(' '), quoteLengthMax);
+  }
+
+  /** The line of `range`, with the range replaced. */
+  rewrite({ line, column, endColumn = column }: SourceRange, replacement: string): string {
+    const text = this.lines[line - 1] ?? '';
+    const rewritten = `${text.slice(0, column - 1)}${replacement}${text.slice(endColumn)}`;
+    return shorten(rewritten.trim(), quoteLengthMax);
+  }
+
+  error(range: SourceRange, message: string, fix?: string): Diagnostic {
+    const excerpt = excerptAt(this.path, this.text, range);
+    const marker = this.lines
+      .slice(0, range.line)
+      .findLast((text) => /^\s*\\\*+ (BEGIN|END) TRANSLATION/.test(text));
+    const isGenerated = marker?.includes('BEGIN') === true;
+    return {
+      severity: 'error',
+      message,
+      ...excerpt,
+      ...(isGenerated && { notes: [translationNote] }),
+      ...(fix !== undefined && { fix }),
+    };
+  }
+
+  /** An error that replacing the range corrects. */
+  replace(range: SourceRange, message: string, replacement: string): Diagnostic {
+    return this.error(range, message, `Write: ${this.rewrite(range, replacement)}`);
+  }
+}
+
+/** The range from one token to another. */
+export const between = (first: SourceRange, last: SourceRange): SourceRange => ({
+  line: first.line,
+  column: first.column,
+  endLine: last.endLine ?? last.line,
+  endColumn: last.endColumn,
+});
+
+function tokenize(text: string): Token[] {
+  const tokens: Token[] = [];
+  let [line, lineStart] = [1, 0];
+  let lineEnd = text.indexOf('\n');
+  tokenPattern.lastIndex = Math.max(0, text.search(headerPattern));
+  for (let match = tokenPattern.exec(text); match; match = tokenPattern.exec(text)) {
+    const { 0: word, index: offset } = match;
+    if (word === '(*') tokenPattern.lastIndex = commentEnd(text, tokenPattern.lastIndex);
+    if (word === '(*' || word.startsWith('\\*')) continue;
+    for (; lineEnd >= 0 && lineEnd < offset; lineEnd = text.indexOf('\n', lineStart))
+      [line, lineStart] = [line + 1, lineEnd + 1];
+    const column = offset - lineStart + 1;
+    const endColumn = column + word.length - 1;
+    tokens.push({ text: word, line, column, endColumn, index: tokens.length });
+  }
+  return tokens;
+}

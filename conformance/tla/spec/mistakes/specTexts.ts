@@ -1,0 +1,86 @@
+/** The user's modules by name, read when a diagnostic needs them. */
+import { readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { readModule } from '../../modules/readModule.ts';
+import { specBytesMax, type GeneratedModule } from '../../tlc/stage.ts';
+import { SpecError } from '../specError.ts';
+import type { Span } from '../syntax.ts';
+import { ModuleText } from './moduleText.ts';
+
+interface SpecLocation {
+  readonly module: string;
+  readonly libraryPaths?: readonly string[] | undefined;
+  readonly modules?: readonly GeneratedModule[] | undefined;
+}
+
+export class SpecTexts {
+  readonly root: string;
+  readonly #folders: readonly string[];
+  readonly #modules = new Map<string, ModuleText | undefined>();
+
+  /** `nameOf` converts the path of a module to the one that diagnostics show. */
+  constructor(
+    private readonly spec: SpecLocation,
+    private readonly nameOf: (path: string) => string = (path) => relative(process.cwd(), path),
+  ) {
+    this.root = basename(spec.module, '.tla');
+    this.#folders = [dirname(spec.module), ...(spec.libraryPaths ?? [])].map((each) =>
+      resolve(each),
+    );
+  }
+
+  /** Undefined for a standard module. The name may end in `.tla`. */
+  module(nameOrFile: string): ModuleText | undefined {
+    const name = basename(nameOrFile, '.tla');
+    if (!this.#modules.has(name)) this.#modules.set(name, this.#read(name));
+    return this.#modules.get(name);
+  }
+
+  #read(name: string): ModuleText | undefined {
+    const generated = this.spec.modules?.find((each) => each.name === name)?.text;
+    for (const folder of this.#folders) {
+      const path = join(folder, `${name}.tla`);
+      const stats = statSync(path, { throwIfNoEntry: false });
+      if (stats?.isFile() && stats.size <= specBytesMax)
+        return new ModuleText(this.nameOf(path), generated ?? readModule(path));
+    }
+    return generated === undefined ? undefined : new ModuleText(`${name}.tla`, generated);
+  }
+
+  /** The names of the modules beside the spec. */
+  siblings(): string[] {
+    const files = readdirSync(this.#folders[0]!).filter((name) => name.endsWith('.tla'));
+    return files.map((name) => basename(name, '.tla'));
+  }
+
+  /** The module and those of the user's modules that it imports, directly or not. */
+  withImports(module: ModuleText): ModuleText[] {
+    const found = new Set([module]);
+    for (const each of found) {
+      for (const { text } of each.listed('EXTENDS', 'INSTANCE')) {
+        const imported = this.module(text);
+        if (imported !== undefined) found.add(imported);
+      }
+    }
+    return [...found];
+  }
+
+  /** Adds the source line to a `SpecError` that has only a location. */
+  withSourceLine(error: unknown): unknown {
+    if (!(error instanceof SpecError) || error.diagnostic.source !== undefined) return error;
+    const { code, diagnostic, location, next, cause } = error;
+    const place = location && this.module(location.file)?.error(location, diagnostic.message);
+    return place ? new SpecError(code, diagnostic.message, next, place, cause) : error;
+  }
+
+  quote(span: Span): string {
+    return this.module(span.module)?.quote(span) ?? '';
+  }
+
+  error(span: Span, message: string, fix?: string): Diagnostic {
+    const module = this.module(span.module) ?? new ModuleText(`${span.module}.tla`, '');
+    const { source, ...diagnostic } = module.error(span, message, fix);
+    return source ? { ...diagnostic, source } : diagnostic;
+  }
+}

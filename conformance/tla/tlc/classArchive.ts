@@ -1,0 +1,141 @@
+// Manages an AppCDS (class data sharing) archive of TLC's classes, which saves about 0.15 s per JVM
+// start. The first run writes it on exit. The archive must never fail a run: a damaged archive is
+// replaced, and a Java that cannot write one runs without it.
+
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readFile, stat, utimes, writeFile } from 'node:fs/promises';
+import { delimiter, dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+import { writeAtomically } from '../../base/io/writeAtomically.ts';
+import type { Jar } from './jar.ts';
+import type { Java } from './java.ts';
+import { launcherJar } from './launcher.ts';
+
+/**
+ * Java can write dynamic archives since version 13, but with every garbage collector only since 17.
+ */
+const archiveJavaMajorMin = 17;
+/**
+ * Java rejects an archive if the modification time of a jar has changed, so the launcher jar is
+ * always written with this time.
+ */
+const fixedMtime = new Date('2020-01-01T00:00:00Z');
+
+export interface ClassArchive {
+  readonly flags: readonly string[];
+  /** Whether the run writes the archive on exit. */
+  readonly writes: boolean;
+  /** Caches the archive that the run wrote, if any. */
+  saveToCache(): Promise<void>;
+  /** Records that this Java cannot write an archive, so that later runs do not try. */
+  disable(): Promise<void>;
+}
+
+export const noArchive: ClassArchive = {
+  flags: [],
+  writes: false,
+  saveToCache: () => Promise.resolve(),
+  disable: () => Promise.resolve(),
+};
+
+/**
+ * The path of the cached archive. It depends on everything that Java validates an archive against,
+ * such as the jar's modification time, so that Java is never given one that it would reject.
+ */
+async function archivePath(jar: Jar, java: Java, environment: NodeJS.ProcessEnv): Promise<string> {
+  const { mtimeMs } = await stat(jar.path);
+  const key = [jar.sha256, jar.path, mtimeMs, java.path, java.version, crc32(launcherJar())].join(
+    '\n',
+  );
+  const name = createHash('sha256').update(key).digest('hex').slice(0, 32);
+  return join(cacheFolder('classes', environment), `${name}.jsa`);
+}
+
+/**
+ * Verifies the archive's checksum. Java crashes on a truncated archive, even with
+ * -XX:+VerifySharedSpaces.
+ */
+async function isIntact(path: string): Promise<boolean> {
+  try {
+    return (await readFile(`${path}.crc`, 'utf8')) === String(crc32(await readFile(path)));
+  } catch {
+    return false;
+  }
+}
+
+/** Replaces the file atomically. A full or read-only cache only costs later runs the speedup. */
+async function store(path: string, content: string | Buffer): Promise<void> {
+  try {
+    makeFolder(dirname(path));
+    await writeAtomically(path, async (temporary) => {
+      await writeFile(temporary, content);
+      await utimes(temporary, fixedMtime, fixedMtime);
+    });
+  } catch {
+    // The next run tries again.
+  }
+}
+
+/**
+ * The class path of TLC's jar and of the launcher, a small jar with the class that starts TLC.
+ * Every JVM that uses the archive needs the same class path. The launcher is written into `folder`
+ * if it cannot be cached.
+ */
+export async function classPathOf(jar: Jar, folder: string): Promise<string> {
+  const bytes = launcherJar();
+  const cachedPath = join(cacheFolder('classes'), `launcher-${crc32(bytes).toString(16)}.jar`);
+  const isCached = async (): Promise<boolean> =>
+    bytes.equals(await readFile(cachedPath).catch(() => Buffer.of()));
+  if (!(await isCached())) await store(cachedPath, bytes);
+  const path =
+    !cachedPath.includes(delimiter) && (await isCached())
+      ? cachedPath
+      : join(folder, 'launcher.jar');
+  if (path !== cachedPath) await writeFile(path, bytes);
+  return [jar.path, path].join(delimiter);
+}
+
+/** Returns the JVM flags for this run, which either use the archive or write it into `folder`. */
+export async function classArchive(options: {
+  jar: Jar;
+  java: Java;
+  folder: string;
+  /**
+   * Whether this run may write the archive. Only a full TLC run loads all the classes that matter.
+   */
+  write: boolean;
+  environment?: NodeJS.ProcessEnv;
+}): Promise<ClassArchive> {
+  if (options.java.major < archiveJavaMajorMin) return noArchive;
+  const cachedPath = await archivePath(
+    options.jar,
+    options.java,
+    options.environment ?? process.env,
+  );
+  // Java would read such a path as a list of archives.
+  if (cachedPath.includes(delimiter)) return noArchive;
+  const quietFlag = '-Xlog:disable';
+  if (await isIntact(cachedPath)) {
+    return {
+      ...noArchive,
+      flags: [`-XX:SharedArchiveFile=${cachedPath}`, '-Xshare:auto', quietFlag],
+    };
+  }
+  const disabledMarkerPath = `${cachedPath}.disabled`;
+  if (!options.write || existsSync(disabledMarkerPath)) return noArchive;
+  const outputPath = join(options.folder, 'classes.jsa');
+  return {
+    flags: [`-XX:ArchiveClassesAtExit=${outputPath}`, quietFlag],
+    writes: true,
+    saveToCache: async (): Promise<void> => {
+      const bytes = await readFile(outputPath).catch(() => undefined);
+      if (bytes === undefined) return;
+      await store(cachedPath, bytes);
+      await store(`${cachedPath}.crc`, String(crc32(bytes)));
+    },
+    disable: () => store(disabledMarkerPath, ''),
+  };
+}

@@ -1,0 +1,99 @@
+/**
+ * Keeps every check from reading the translation of an earlier version of a PlusCal algorithm.
+ *
+ * Invariant: SANY and TLC never start on a stale translation. `refreshTranslations` precedes both,
+ * and their stages then get the new one. The user's files are not modified.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, relative } from 'node:path';
+import { Cache, cacheKey } from '../../base/cache/cache.ts';
+import { compareTranslations, isTranslated, hasChecksum } from '../modules/pluscal.ts';
+import { setNewTranslation } from '../modules/readModule.ts';
+import { specClosure } from '../modules/specClosure.ts';
+import { withoutComments } from '../modules/specText.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { jarFor, type JarOptions } from './jar.ts';
+import { makeStage, type GeneratedModule } from './stage.ts';
+import { translate } from './translate.ts';
+
+export interface Spec {
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+  readonly jar?: JarOptions;
+  readonly signal?: AbortSignal;
+}
+
+type TranslationStatus = ReturnType<typeof compareTranslations>;
+
+/** The paths of the spec's modules, extended and instantiated ones too, whose text matches. */
+export function modulesWhere(
+  spec: Spec,
+  matches: (text: string, path: string) => boolean,
+): string[] {
+  const { module, libraryPaths = [], modules = [] } = spec;
+  // The caller reports a missing spec.
+  if (!statSync(module, { throwIfNoEntry: false })?.isFile()) return [];
+  const isWanted = (path: string): boolean =>
+    !modules.some(({ name }) => name === basename(path, '.tla')) &&
+    matches(readFileSync(path, 'utf8'), path);
+  // The first closure is cheaper, but includes the modules that only a comment mentions.
+  if (!specClosure(module, libraryPaths).files.some(isWanted)) return [];
+  return specClosure(module, libraryPaths, withoutComments).files.filter(isWanted);
+}
+
+/** Returns the module's text with a new translation of its algorithm. */
+export async function translatedText(path: string, text: string, spec: Spec): Promise<string> {
+  const name = basename(path, '.tla');
+  const cache = new Cache({ warn: () => undefined });
+  const key = cacheKey(['translation', (await jarFor(spec)).sha256, name, text]);
+  const cached = (await cache.getJson(key)) as string | undefined;
+  if (cached !== undefined) return cached;
+  const stage = await makeStage({ modules: [{ name, text }] });
+  try {
+    const translated = await translate(stage, name, { ...spec, shownAs: relative('', path) });
+    await cache.putJson(key, translated);
+    return translated;
+  } finally {
+    await stage.remove();
+  }
+}
+
+/** The last comparison of each file, since a run asks many times and the disk cache may be off. */
+const comparisonsByPath = new Map<string, { text: string; status: TranslationStatus }>();
+
+async function refreshTranslation(path: string, spec: Spec): Promise<TranslationStatus> {
+  const text = readFileSync(path, 'utf8');
+  const known = comparisonsByPath.get(path);
+  if (known?.text === text) return known.status;
+  let status: TranslationStatus = 'different';
+  try {
+    const translated = await translatedText(path, text, spec);
+    status = compareTranslations(text, translated);
+    if (status === 'stale') setNewTranslation(path, text, translated);
+  } catch (error) {
+    // An algorithm from before checksums may be in a syntax that this translator rejects.
+    if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
+  }
+  if (!spec.signal?.aborted) comparisonsByPath.set(path, { text, status });
+  return status;
+}
+
+function differentTranslation(path: string): Gap {
+  const text = `the translation in ${basename(path)} is not that of its PlusCal algorithm: one of them was edited, or another translator wrote it`;
+  return gap('different-translation', text, { name: basename(path, '.tla') });
+}
+
+/**
+ * Translates the algorithms that have been edited, for `readModule`. Returns a gap for each
+ * translation that differs from its algorithm for another reason.
+ */
+export async function refreshTranslations(spec: Spec): Promise<Gap[]> {
+  const gaps: Gap[] = [];
+  for (const path of modulesWhere(spec, isTranslated)) {
+    if ((await refreshTranslation(path, spec)) === 'different')
+      gaps.push(differentTranslation(path));
+  }
+  return gaps;
+}

@@ -1,0 +1,107 @@
+// Downloads a file with a known hash.
+//
+// Invariants: the target appears atomically, and only when it is complete and verified. An
+// interrupted or rejected download leaves neither the target nor a temporary file.
+
+import { createHash, randomUUID } from 'node:crypto';
+import { createWriteStream, createReadStream } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { Transform } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
+
+/** TLC is 2–3 MB, so a larger response than this cannot be TLC. */
+export const downloadBytesMax = 64 * 1024 * 1024;
+const redirectsMax = 5;
+const connectTimeoutMs = 10_000;
+const idleTimeoutMs = 30_000;
+
+const downloadHint =
+  'Check the network and the proxy settings, or get the jar elsewhere and pass it with --jar.';
+
+/** Describes a failed connection. undici puts the reason in `cause` and in error codes. */
+function reasonOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
+  const { message, code, cause } = error as NodeJS.ErrnoException;
+  if (cause && !message) return reasonOf(cause);
+  return code && !message.includes(code) ? `${message} (${code})` : message || String(code);
+}
+
+function downloadError(url: string, reason: string, cause?: unknown): EnvironmentError {
+  return new EnvironmentError('download', `${url}: ${reason}`, downloadHint, cause);
+}
+
+/** A pass-through stream that counts and hashes its bytes, and fails if they exceed the limit. */
+function createHashingStream(url: string): {
+  stream: Transform;
+  sha256: () => string;
+  bytes: () => number;
+} {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  const stream = new Transform({
+    transform(chunk: Buffer, _encoding, done): void {
+      bytes += chunk.length;
+      if (bytes > downloadBytesMax) {
+        done(downloadError(url, `more than ${downloadBytesMax} bytes; that is not TLC`));
+        return;
+      }
+      hash.update(chunk);
+      done(null, chunk);
+    },
+  });
+  return { stream, sha256: () => hash.digest('hex'), bytes: () => bytes };
+}
+
+export async function download(options: {
+  url: string;
+  target: string;
+  sha256: string;
+  signal?: AbortSignal | undefined;
+}): Promise<void> {
+  // Loading undici takes a tenth of a second, which commands that download nothing should not pay.
+  const { EnvHttpProxyAgent, interceptors, request } = await import('undici');
+  const temporary = `${options.target}.${randomUUID()}.part`;
+  const agent = new EnvHttpProxyAgent({
+    connect: { timeout: connectTimeoutMs },
+    headersTimeout: idleTimeoutMs,
+    bodyTimeout: idleTimeoutMs,
+  });
+  try {
+    const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
+    const response = await request(options.url, { dispatcher, signal: options.signal ?? null });
+    if (response.statusCode !== 200) {
+      await response.body.dump();
+      throw downloadError(options.url, `the server answered ${response.statusCode}`);
+    }
+    const { stream, sha256, bytes } = createHashingStream(options.url);
+    await pipeline(response.body, stream, createWriteStream(temporary, { flags: 'wx' }));
+    const actual = sha256();
+    const expectedBytes = Number(response.headers['content-length'] ?? bytes());
+    if (bytes() < expectedBytes)
+      throw downloadError(options.url, `cut short at ${bytes()} of ${expectedBytes} bytes`);
+    if (actual !== options.sha256) throw checksumError(options.url, options.sha256, actual);
+    await rename(temporary, options.target);
+  } catch (error) {
+    if (error instanceof EnvironmentError) throw error;
+    throw downloadError(options.url, reasonOf(error), error);
+  } finally {
+    await rm(temporary, { force: true });
+    await agent.destroy();
+  }
+}
+
+/** The SHA-256 of a file, in hexadecimal. */
+export async function sha256OfFile(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(path), hash);
+  return hash.digest('hex');
+}
+
+export function checksumError(subject: string, expected: string, actual: string): EnvironmentError {
+  return new EnvironmentError(
+    'wrong-hash',
+    `${subject} has the wrong checksum.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${actual}`,
+    'Nothing was run from it. Delete the file and fetch it again, or pass a TLC you trust with --jar.',
+  );
+}

@@ -1,0 +1,54 @@
+/** Finds the reasons why the modules that are checked may not be the ones that the user last edited. */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
+import { hasDetachedTranslation, hasSecondAlgorithm, isUntranslated } from '../modules/pluscal.ts';
+import { prematureEnd } from '../modules/specText.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { modulesWhere, refreshTranslations, type Spec } from './currentTranslation.ts';
+
+function detachedTranslation(path: string): Gap {
+  const text = `the translation in ${basename(path)} was not compared with an algorithm, because the marker --algorithm or \\* BEGIN TRANSLATION is missing`;
+  const next =
+    'Restore the marker. If the algorithm is gone, remove the markers of its translation too.';
+  return gap('different-translation', text, { name: basename(path, '.tla'), next });
+}
+
+const hasIgnoredText = (text: string): boolean =>
+  hasSecondAlgorithm(text) || prematureEnd(text) !== undefined;
+
+function ignoredText(path: string): Gap {
+  const line = prematureEnd(readFileSync(path, 'utf8'));
+  const text =
+    line === undefined
+      ? `${basename(path)} has several PlusCal algorithms, of which only the first is translated`
+      : `${basename(path)}:${line}: this line ends the module, so the formulas after it were ignored`;
+  return gap('ignored-text', text, { name: basename(path, '.tla') });
+}
+
+/** The root module is named by its path, so it cannot be mistaken for another. */
+function shadowedModules(spec: Spec): Gap[] {
+  const { module, libraryPaths = [] } = spec;
+  const isShadowed = (other: string, text: string): boolean => {
+    if (!statSync(other, { throwIfNoEntry: false })?.isFile()) return false;
+    const otherText = readFileSync(other, 'utf8');
+    // --translate checks a translated copy of a library's algorithm.
+    return otherText !== text && !isUntranslated(otherText);
+  };
+  const shadowedBy = (text: string, path: string): string | undefined =>
+    libraryPaths
+      .map((folder) => join(folder, basename(path)))
+      .find((other) => basename(other) !== basename(module) && isShadowed(other, text));
+  return modulesWhere(spec, (text, path) => shadowedBy(text, path) !== undefined).map((path) => {
+    const other = shadowedBy(readFileSync(path, 'utf8'), path)!;
+    const text = `${relative('', path)} was checked instead of ${relative('', other)}, which differs from it`;
+    return gap('shadowed-module', text, { name: basename(path, '.tla') });
+  });
+}
+
+/** Also translates the algorithms that have been edited, as `refreshTranslations` does. */
+export const findSourceGaps = async (spec: Spec): Promise<Gap[]> => [
+  ...(await refreshTranslations(spec)),
+  ...modulesWhere(spec, hasDetachedTranslation).map(detachedTranslation),
+  ...modulesWhere(spec, hasIgnoredText).map(ignoredText),
+  ...shadowedModules(spec),
+];

@@ -1,0 +1,173 @@
+// Creates a stage: the temporary directory, with a copy of the spec, in which one TLC run works.
+// TLC was observed to load and run any .class file next to a spec, so only .tla and .cfg files are
+// copied unless Java overrides are allowed. The directory is fresh, has its own tmpdir and metadir,
+// and is removed afterwards.
+
+import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { copyFile, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, dirname, extname, join, resolve } from 'node:path';
+import { newTranslationOf } from '../modules/readModule.ts';
+import { zipEntries } from '../../base/io/zipEntries.ts';
+import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { rollingModules } from './ioModules.ts';
+import { guardedModules, guardPlaceholders } from './placeholders.ts';
+import { proofStandIns } from './proofLibrary/standIns.ts';
+
+export interface GeneratedModule {
+  /** The module name, without .tla. */
+  readonly name: string;
+  readonly text: string;
+}
+
+export interface Stage {
+  readonly folder: string;
+  /** The folder that contains the specs, and TLC's working directory. */
+  readonly specs: string;
+  readonly tmp: string;
+  /** TLC's metadir, in which it stores states and trace files. */
+  readonly meta: string;
+  /** Class path entries for the Java code next to the spec. Empty unless overrides are allowed. */
+  readonly jars: readonly string[];
+  remove(): Promise<void>;
+}
+
+/** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
+export const specBytesMax = 16 * 1024 * 1024;
+const specExtensions = ['.tla', '.cfg'];
+const codeExtensions = ['.class', '.jar'];
+
+async function copySpecs(from: string, to: string, extensions: readonly string[]): Promise<void> {
+  for (const { name } of await readdir(from, { withFileTypes: true })) {
+    const extension = extname(name);
+    if (!extensions.includes(extension)) continue;
+    // Follow symbolic links, which may point to a folder or to nothing.
+    const stats = await stat(join(from, name)).catch(() => undefined);
+    if (!stats?.isFile()) continue;
+    if (specExtensions.includes(extension) && stats.size > specBytesMax) continue;
+    const translated = newTranslationOf(join(from, name));
+    if (translated === undefined) await copyFile(join(from, name), join(to, name));
+    else await writeFile(join(to, name), translated);
+  }
+}
+
+/**
+ * The folders that a spec's modules come from. The spec's own folder is first, and takes precedence
+ * for duplicate names.
+ */
+function foldersOf(module: string, libraryPaths: readonly string[]): string[] {
+  return [...new Set([dirname(resolve(module)), ...libraryPaths.map((path) => resolve(path))])];
+}
+
+/** TLC also finds modules in a jar of overrides. Like Java, this skips a jar that it cannot read. */
+function modulesInJar(path: string): [string, Buffer][] {
+  try {
+    return [...zipEntries(readFileSync(path), (name) => name.endsWith('.tla'))];
+  } catch {
+    return [];
+  }
+}
+
+async function guardPlaceholderOperators(specs: string): Promise<void> {
+  const files = new Set(await readdir(specs));
+  for (const name of guardedModules.filter((each) => files.has(`${each}.tla`))) {
+    const path = join(specs, `${name}.tla`);
+    const text = guardPlaceholders(name, readFileSync(path, 'utf8'));
+    // The copy of a read-only file is read-only too.
+    await rm(path);
+    await writeFile(path, text);
+  }
+}
+
+/**
+ * Writes stubs for library modules that the spec imports but that are not available. `rolling` is
+ * set for a pre-release build of TLC 1.8, which provides some of them itself.
+ */
+async function addStubModules(
+  specs: string,
+  roots: readonly string[],
+  rolling: boolean,
+): Promise<void> {
+  const files = new Set(await readdir(specs));
+  const jars = [...files].filter((name) => extname(name) === '.jar');
+  const modulesInJars = new Map(jars.flatMap((name) => modulesInJar(join(specs, name))));
+  const stubs = proofStandIns(roots, (name) => {
+    const file = `${name}.tla`;
+    return files.has(file)
+      ? readFileSync(join(specs, file), 'utf8')
+      : modulesInJars.get(file)?.toString();
+  });
+  for (const [name, text] of stubs) {
+    if (rolling && rollingModules.includes(name)) continue;
+    const path = join(specs, `${name}.tla`);
+    // On a case-insensitive file system this may be the user's `functions.tla`.
+    if (!existsSync(path)) await writeFile(path, text);
+  }
+}
+
+export async function makeStage(
+  options: {
+    /** If absent, no spec is copied. */
+    module?: string;
+    libraryPaths?: readonly string[];
+    modules?: readonly GeneratedModule[];
+    folder?: string;
+    allowOverrides?: boolean;
+    dataFiles?: ReadonlyMap<string, string>;
+  },
+  { rolling }: { readonly rolling: boolean } = { rolling: false },
+): Promise<Stage> {
+  const folder = join(options.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
+  const specs = join(folder, 'specs');
+  const tmp = join(folder, 'tmp');
+  const meta = join(folder, 'meta');
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 3 });
+  const extensions = options.allowOverrides
+    ? [...specExtensions, ...codeExtensions]
+    : specExtensions;
+  const jars: string[] = [];
+  try {
+    for (const subfolder of [specs, tmp, meta]) await mkdir(subfolder, { recursive: true });
+    const sources =
+      options.module === undefined ? [] : foldersOf(options.module, options.libraryPaths ?? []);
+    for (const from of sources.reverse()) {
+      await copySpecs(from, specs, extensions);
+    }
+    await guardPlaceholderOperators(specs);
+    const { module = '', modules = [] } = options;
+    for (const { name, text } of modules) {
+      await writeFile(join(specs, `${name}.tla`), text);
+    }
+    await addStubModules(
+      specs,
+      [basename(module, '.tla'), ...modules.map(({ name }) => name)],
+      rolling,
+    );
+    for (const [name, source] of options.dataFiles ?? []) {
+      await mkdir(dirname(join(specs, name)), { recursive: true });
+      await copyFile(source, join(specs, name));
+    }
+    if (options.allowOverrides) {
+      const names = (await readdir(specs)).filter((name) => extname(name) === '.jar');
+      jars.push(specs, ...names.sort().map((name) => join(specs, name)));
+    }
+  } catch (cause) {
+    await remove();
+    throw stagingError(options.module ?? 'the worker', cause);
+  }
+  return { folder, specs, tmp, meta, jars, remove };
+}
+
+function stagingError(module: string, cause: unknown): Error {
+  const { code, message } = cause as NodeJS.ErrnoException;
+  if (code === 'ENOSPC') {
+    return new EnvironmentError(
+      'disk',
+      `No space left to stage ${basename(module)}.`,
+      'Free some space in the temporary folder, or point TMPDIR to another one.',
+      cause,
+    );
+  }
+  return new Error(`${basename(module)} could not be staged: ${message}`, { cause });
+}

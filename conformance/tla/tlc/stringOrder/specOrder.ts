@@ -1,0 +1,72 @@
+// Computes the order in which TLC sorts the strings of a spec on disk, which determines the result
+// of CHOOSE. It depends on the text of the modules that TLC would load for the spec.
+
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { readModule } from '../../modules/readModule.ts';
+import { zipEntries } from '../../../base/io/zipEntries.ts';
+import type { Jar } from '../jar.ts';
+import { guardPlaceholders } from '../placeholders.ts';
+import { proofStandIns } from '../proofLibrary/standIns.ts';
+import { specBytesMax, type GeneratedModule } from '../stage.ts';
+import { internOrder } from './internOrder.ts';
+
+interface SpecModules {
+  readonly module: string;
+  readonly libraryPaths?: readonly string[];
+  readonly modules?: readonly GeneratedModule[];
+}
+
+export type ModuleTexts = (name: string) => string | undefined;
+
+/**
+ * Caches the text of the modules bundled with TLC, keyed by the jar's hash and then by module name.
+ */
+const bundledModulesCache = new Map<string, ReadonlyMap<string, string>>();
+
+function loadBundledModules({ path, sha256 }: Jar): ReadonlyMap<string, string> {
+  const cached = bundledModulesCache.get(sha256);
+  if (cached !== undefined) return cached;
+  const entries = zipEntries(readFileSync(path), (name) =>
+    /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
+  );
+  const texts = new Map(
+    [...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]),
+  );
+  bundledModulesCache.set(sha256, texts);
+  return texts;
+}
+
+function readProvidedModule(
+  { module, libraryPaths = [], modules }: SpecModules,
+  name: string,
+): string | undefined {
+  const generated = modules?.find((each) => each.name === name);
+  if (generated !== undefined) return generated.text;
+  for (const folder of [dirname(module), ...libraryPaths]) {
+    const path = join(folder, `${name}.tla`);
+    try {
+      const file = statSync(path, { throwIfNoEntry: false });
+      if (file?.isFile() && file.size <= specBytesMax)
+        return guardPlaceholders(name, readModule(path));
+    } catch {
+      // An unreadable file is not copied for TLC either, so it counts as missing.
+    }
+  }
+  return undefined;
+}
+
+export function moduleTexts(spec: SpecModules, jar: Jar): ModuleTexts {
+  const readUserModule: ModuleTexts = (name) => readProvidedModule(spec, name);
+  let stubModules: ReadonlyMap<string, string> | undefined;
+  return (name) =>
+    readUserModule(name) ??
+    loadBundledModules(jar).get(name) ??
+    (stubModules ??= proofStandIns([basename(spec.module, '.tla')], readUserModule)).get(name);
+}
+
+/** Returns the string order that TLC uses when it checks the root module under this cfg. */
+export function specOrder(spec: SpecModules, cfg: string, jar: Jar): readonly string[] {
+  const root = basename(spec.module, '.tla');
+  return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(spec, jar) });
+}

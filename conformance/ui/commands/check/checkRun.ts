@@ -1,0 +1,180 @@
+/** Runs the checks of `bisim check`, and converts each result to the plain data of its report. */
+import { relative } from 'node:path';
+import {
+  type CheckOptions,
+  type ModelResult,
+  type SearchOutcome,
+  checkModel,
+} from '../../../checks/modelCheck/checkModel.ts';
+import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
+import type { CheckRun } from '../../../report/schemas/checkReport.ts';
+import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
+import type { ChecksProgress } from './checkProgress.ts';
+import { concludeModel } from './oneModel.ts';
+
+export interface RunSettings {
+  readonly cwd: string;
+  readonly mode: CheckRun['mode'];
+  /** Whether the report includes per-expression coverage, which is large. */
+  readonly expressions: boolean;
+  readonly policy?: GapPolicy;
+}
+
+export function toCheckRun(
+  result: ModelResult,
+  options: CheckOptions,
+  settings: RunSettings,
+): CheckRun {
+  const { tlc, jar, verdict } = result;
+  const { originalFiles = result.model.files } = options;
+  // Omit the entry for the initial predicate, which is not an action.
+  const actionCoverage = tlc.coverage.filter(({ initial }) => initial === undefined);
+  return {
+    ...concludeModel(result, settings.policy),
+    property: result.property,
+    message: tlc.message ?? null,
+    location: tlc.location ?? null,
+    ...(tlc.diagnostic && { diagnostics: [tlc.diagnostic] }),
+    distinct: atLeastZero(tlc.distinct),
+    generated: atLeastZero(tlc.generated),
+    initial: tlc.initial,
+    depth: atLeastZero(tlc.depth),
+    queue: atLeastZero(tlc.queue),
+    ...(tlc.profile && { profile: tlc.profile }),
+    ...(tlc.countsAgeSeconds !== undefined && { countsAgeSeconds: tlc.countsAgeSeconds }),
+    trace: result.trace.map(toReportStep),
+    ...(tlc.falseConjunct && { falseConjunct: tlc.falseConjunct }),
+    ...(tlc.rejection && { rejection: tlc.rejection }),
+    lasso: tlc.lasso ?? null,
+    back: lassoBackStep(result),
+    // The violations after the first, which --continue finds.
+    further: tlc.further.map(({ property, trace, ...rest }) => ({
+      ...rest,
+      property: property ?? null,
+      trace: trace.map(toReportStep),
+    })),
+    actions: actionCoverage.map(({ action, location, distinct, generated }) => ({
+      action,
+      location,
+      distinct,
+      generated,
+    })),
+    neverTaken: actionCoverage
+      .filter(({ generated }) => generated === 0)
+      .map(({ action }) => action),
+    expressions: settings.expressions ? [...tlc.expressions] : [],
+    prints: [...tlc.prints],
+    warnings: [...tlc.warnings],
+    notes: [...jar.notes, ...result.notes],
+    ...(result.lints.length > 0 && { lints: [...result.lints] }),
+    ...(result.symmetry && { symmetry: result.symmetry }),
+    jar: jar.path,
+    tlc: { version: tlc.version, sha256: jar.sha256, source: jar.source },
+    spec: relative(settings.cwd, originalFiles.module),
+    cfg: relative(settings.cwd, originalFiles.cfg),
+    workers: tlc.workers ?? options.workers ?? 1,
+    mode: settings.mode,
+    exhaustive: verdict === 'ok' && tlc.queue <= 0 && isExhaustiveSearch(result, settings),
+    ...(result.secondOpinion && { secondOpinion: result.secondOpinion }),
+    ...(result.goals && { goals: [...result.goals] }),
+    decidedBy: result.decidedBy,
+    ...(result.foundBy && { foundBy: result.foundBy }),
+    cached: result.cached,
+    seconds: result.seconds,
+  };
+}
+
+function isExhaustiveSearch({ model: { cfg } }: ModelResult, { mode }: RunSettings): boolean {
+  const constraints = [...cfg.constraints, ...cfg.actionConstraints];
+  return mode !== 'simulate' && mode !== 'dfid' && constraints.length === 0;
+}
+
+function toReportStep({ action = 'Init', args, state }: TlcTraceStep): CheckRun['trace'][number] {
+  return { action, ...(args === undefined ? {} : { args: [...args] }), state };
+}
+
+/** Returns the step that closes the loop of a liveness counterexample, or null. */
+function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
+  if (back?.action === undefined) return null;
+  const { action, args } = back;
+  return { action, ...(args === undefined ? {} : { args: [...args] }) };
+}
+
+const atLeastZero = (count: number): number => Math.max(0, count);
+
+function announcement({ tlc: { property, trace = [] } }: SearchOutcome): string {
+  const finding = property === undefined ? 'a deadlock' : `${property} violated`;
+  const states = trace.length === 1 ? '1 state' : `${trace.length} states`;
+  return `the engine finds ${finding} after ${states}; TLC follows`;
+}
+
+export interface CompletedCheck {
+  readonly run: CheckRun;
+  readonly result: ModelResult;
+}
+
+/**
+ * Checks one spec under several cfgs in parallel. An error is thrown only after all runs have
+ * finished, and becomes a gap (`unchecked`) if it would hide a violation.
+ */
+export async function runChecks(
+  checks: readonly (CheckOptions & { readonly files: SpecFiles })[],
+  settings: RunSettings,
+  scheduling: {
+    concurrency: number;
+    progress: ChecksProgress;
+    /** Replaces the line of progress that announces the engine's violation. */
+    onEngineResult?: ((files: SpecFiles, outcome: SearchOutcome) => void) | undefined;
+  },
+): Promise<{ completed: readonly CompletedCheck[]; unchecked: readonly Gap[] }> {
+  const completed: CompletedCheck[] = [];
+  const errors: unknown[] = [];
+  const unchecked: Gap[] = [];
+  let nextIndex = 0;
+  const runWorker = async (): Promise<void> => {
+    for (let index = nextIndex++; index < checks.length; index = nextIndex++) {
+      const options = checks[index]!;
+      const progress = scheduling.progress.start(options.files.name);
+      let status = 'error';
+      try {
+        const result = await checkModel(options.files, {
+          ...options,
+          onProgress: (p) => progress.report(p),
+          onEngineResult: (outcome) => {
+            if (scheduling.onEngineResult) scheduling.onEngineResult(options.files, outcome);
+            else if (outcome.tlc.verdict === 'violation') progress.note(announcement(outcome));
+          },
+        });
+        completed[index] = { result, run: toCheckRun(result, options, settings) };
+        status = result.verdict;
+      } catch (error) {
+        errors.push(error);
+        const { files, signal } = options;
+        unchecked.push(failedInputGap(files.name, signal?.aborted ? signal.reason : error));
+      }
+      progress.end(status);
+    }
+  };
+  await Promise.all(
+    Array.from({ length: Math.min(scheduling.concurrency, checks.length) }, runWorker),
+  );
+  if (errors.length > 0 && !completed.some(({ run }) => run.verdict === 'violation'))
+    throw errors[0];
+  return { completed: Object.values(completed), unchecked };
+}
+
+const verdictsBySeverity: readonly CheckRun['verdict'][] = ['ok', 'unknown', 'error', 'violation'];
+
+/**
+ * Returns the run with the most severe verdict. A violation ranks highest, because it is certain
+ * whatever the other runs found.
+ */
+export function mostSevereCheck(runs: readonly CompletedCheck[]): CompletedCheck {
+  return runs.reduce((mostSevere, run) =>
+    verdictsBySeverity.indexOf(run.run.verdict) > verdictsBySeverity.indexOf(mostSevere.run.verdict)
+      ? run
+      : mostSevere,
+  );
+}

@@ -1,0 +1,204 @@
+/** Formats the result of a check as text: the verdict, the counterexample and the coverage. */
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { behaviourText } from '../../../report/text/behaviourText.ts';
+import { conclusionText } from '../../../report/text/conclusionText.ts';
+import { reachedGoalsLines } from '../../../report/text/goalText.ts';
+import { nextStep } from '../../../report/text/nextStep.ts';
+import { otherThanGaps, printedText } from '../../../report/text/tlcOutputText.ts';
+import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import type { CheckRun } from '../../../report/schemas/checkReport.ts';
+import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
+import { profileLines } from '../../../report/text/unfinishedText.ts';
+import { symmetryText } from '../../../report/text/symmetryText.ts';
+import { toBehaviourView } from '../../../report/views/behaviourView.ts';
+import type { ModelInput } from '../../../checks/modelCheck/modelInput.ts';
+import { escapeControlCharacters } from '../../../base/errors/diagnostic.ts';
+import { readModule } from '../../../tla/modules/readModule.ts';
+import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
+import { isUntranslated } from '../../../tla/modules/pluscal.ts';
+import { shellWord } from '../../../base/text/shellWord.ts';
+import type { ModelResult } from '../../../checks/modelCheck/checkModel.ts';
+
+const expressionsMax = 400;
+/**
+ * With --continue, TLC reports `further` counterexamples after the first. This many are printed in
+ * full.
+ */
+const furtherCounterexamplesMax = 3;
+const sourceLengthMax = 60;
+
+export function checkText(run: CheckRun, result: ModelResult): string {
+  const { tlc, parameterNames } = result;
+  const lines = [headline(run), `  ${formatCounts(run)}`];
+  lines.push(...countsOriginLines(run));
+  // A search that did not pass says why, and what to do next, instead of listing gaps.
+  const listedGaps = tlc.verdict === 'ok' ? (run.gaps ?? []) : [];
+  const isTlcOnly = listedGaps.some(({ id }) => id === 'tlc-only');
+  if (run.secondOpinion && !isTlcOnly) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
+  else if (run.foundBy) lines.push('  found by the engine; TLC confirms its trace');
+  // Any other result of the test is among the notes.
+  if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
+  lines.push(...reachedGoalsLines(run.goals).map((line) => `  ${line}`));
+  if (run.kind === 'goal') lines.push('', run.message ?? '');
+  else if (tlc.verdict !== 'ok')
+    lines.push('', behaviourText(toBehaviourView(tlc, { parameterNames })));
+  for (const [index, each] of tlc.further.entries()) {
+    const { property, message, trace } = each;
+    const violation = { verdict: 'violation', ...each } as const;
+    const fullText = behaviourText(toBehaviourView(violation, { parameterNames }));
+    const summary = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
+    lines.push('', index < furtherCounterexamplesMax ? fullText : summary);
+  }
+  if (run.prints?.length) lines.push('', printedText(run.prints).trimEnd());
+  lines.push(...coverageLines(run), ...expressionLines(run, result.model));
+  if (run.profile) lines.push(...profileLines(run.profile, run.distinct));
+  const [firstSavedPath] = run.saved ?? [];
+  if (firstSavedPath !== undefined)
+    lines.push('', ...(run.saved ?? []).map((path) => `saved: ${path}`));
+  if (firstSavedPath !== undefined)
+    lines.push(
+      `  on your code: bisim replay BINDING --config ${shellWord(run.cfg)} --trace ${shellWord(firstSavedPath)}`,
+    );
+  if (tlc.verdict === 'error' || tlc.verdict === 'unknown' || tlc.diagnostic?.fix)
+    lines.push('', `next: ${escapeControlCharacters(formatAdvice(run, result))}`);
+  for (const warning of otherThanGaps(run.warnings, listedGaps)) lines.push(`warning: ${warning}`);
+  for (const note of otherThanGaps(run.notes, listedGaps)) lines.push(`note: ${note}`);
+  const conclusion = tlc.verdict === 'ok' ? conclusionText(run) : '';
+  return `${lines.join('\n')}\n${conclusion && `\n${conclusion}`}`;
+}
+
+/**
+ * Returns advice on what to do next. For limits it names this command's flags, because the config's
+ * settings do not apply here.
+ */
+function formatAdvice(
+  { kind, message, spec, profile }: CheckRun,
+  { model, tlc, lints, next: knownAdvice }: ModelResult,
+): string {
+  if (kind === 'parse' && tlc.diagnostic?.fix !== undefined) return tlc.diagnostic.fix;
+  if (kind === 'deadlock' && lints.length > 0 && tlc.diagnostic?.file === undefined)
+    return `Start with the warning below, which may be the cause. ${knownAdvice}`;
+  const moduleHint = missingModuleHint(message ?? '');
+  if (moduleHint !== undefined) return moduleHint;
+  if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
+    return `${basename(spec)} holds a PlusCal algorithm that was never translated: add --translate.`;
+  }
+  if (knownAdvice !== undefined) return knownAdvice;
+  const flag = { timeout: '--timeout SECONDS', memory: '--memory MB' }[kind ?? ''];
+  if (profile?.variables.some(({ growth }) => growth)) {
+    const otherwise = flag === undefined ? 'run again' : `raise the limit with ${flag}`;
+    return `If nothing bounds a growing variable, the model is infinite: add a guard, or a CONSTRAINT to the cfg. Otherwise ${otherwise}.`;
+  }
+  return flag === undefined
+    ? nextStep(kind ?? '', message ?? '')
+    : `Raise the limit with ${flag}, or make the model smaller.`;
+}
+
+function headline({ cfg, verdict, kind, property, symmetry }: CheckRun): string {
+  const reduction =
+    symmetry && `${symmetry.status === 'false' ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
+  const detail = [kind, property, reduction].filter(Boolean).join(' ');
+  return `${cfg}: ${verdict}${detail === '' ? '' : ` (${detail})`}`;
+}
+
+function formatCounts(run: CheckRun): string {
+  const { distinct, generated, depth, queue, mode } = run;
+  const workers = run.workers === 1 ? '1 worker' : `${run.workers} workers`;
+  const hasNoCounts =
+    run.verdict === 'unknown' && generated === 0 && run.decidedBy !== 'engine' && !run.profile;
+  const states = [
+    ...(mode === 'simulate' ? [] : [`${formatInteger(distinct)} distinct states`]),
+    `${formatInteger(generated)} generated`,
+    ...(mode === 'simulate' ? [] : [`depth ${formatInteger(depth)}`]),
+  ];
+  const parts = [
+    ...(hasNoCounts ? ['ended before TLC reported any progress'] : states),
+    ...(queue > 0 ? [`${formatInteger(queue)} left on the queue`] : []),
+    `${formatSeconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
+    run.decidedBy === 'engine'
+      ? `built-in engine${run.workers === 1 ? '' : `, ${workers}`}`
+      : `TLC ${run.tlc.version}, ${workers}`,
+  ];
+  return parts.join(', ');
+}
+
+function countsOriginLines({ profile, countsAgeSeconds, decidedBy, mode }: CheckRun): string[] {
+  if (profile) return decidedBy === 'engine' ? [] : ["  the counts are the engine's, at the stop"];
+  if (countsAgeSeconds === undefined) return [];
+  const age = `  the counts are from TLC's last report, ${formatSeconds(countsAgeSeconds)} s before the stop`;
+  const advice = '  --checker engine also shows the actions, and the variables that grow';
+  return mode === 'check' ? [age, advice] : [age];
+}
+
+function coverageLines(run: CheckRun): string[] {
+  const { verdict, kind, actions, neverTaken, mode } = run;
+  if (actions.length === 0) {
+    const hasSteps = (verdict === 'ok' || kind === 'gap') && run.generated > run.initial;
+    return hasSteps ? ['  actions were not counted, so some may never have been taken'] : [];
+  }
+  // Only a breadth-first search knows which states are new.
+  const countsNewStates = mode === 'check';
+  const rows = actions.map(({ action, generated, distinct }) => [
+    action,
+    formatInteger(generated),
+    ...(countsNewStates ? [formatInteger(distinct)] : []),
+  ]);
+  // These counts differ from the graph's edges: a step that two disjuncts generate counts twice, as
+  // in TLC's total.
+  const header = ['action', 'generated', ...(countsNewStates ? ['new states'] : [])];
+  const table = formatColumns([header, ...rows], { rightAligned: [1, 2] });
+  const heading = kind === 'goal' ? 'never taken' : 'not taken before that';
+  // After a pass, these actions are among the gaps.
+  const isListed = neverTaken.length > 0 && verdict !== 'ok' && kind !== 'gap';
+  const neverTakenLines = isListed ? [`${heading}: ${neverTaken.join(', ')}`] : [];
+  return ['', ...table, ...neverTakenLines];
+}
+
+/**
+ * Formats per-expression coverage. Expressions that were never evaluated are also listed
+ * separately, since users look for those.
+ */
+function expressionLines({ expressions }: CheckRun, model: ModelInput): string[] {
+  if (expressions.length === 0) return [];
+  const source = sourceLines(model);
+  const row = ({ location, count }: CheckRun['expressions'][number], indent = ''): string[] => {
+    const { file, line, column } = location;
+    const text =
+      source(file)
+        [line - 1]?.slice(column - 1)
+        .trim() ?? '';
+    const excerpt = text.length > sourceLengthMax ? `${text.slice(0, sourceLengthMax - 1)}…` : text;
+    return [`${indent}${file}:${line}:${column}`, formatInteger(count), excerpt];
+  };
+  const neverEvaluated = expressions.filter(({ count }) => count === 0);
+  const header = `${formatInteger(expressions.length)} expressions, ${formatInteger(neverEvaluated.length)} never evaluated`;
+  const table = (rows: string[][]): string[] => formatColumns(rows, { rightAligned: [1] });
+  const shown = expressions.slice(0, expressionsMax);
+  const omittedCount = expressions.length - shown.length;
+  return [
+    '',
+    `${header}${neverEvaluated.length > 0 ? ':' : ''}`,
+    ...table(neverEvaluated.slice(0, expressionsMax).map((each) => row(each))),
+    '',
+    'how often each was evaluated:',
+    ...table(shown.map((each) => row(each, '  '.repeat(each.depth)))),
+    ...(omittedCount > 0 ? [`  and ${formatInteger(omittedCount)} more (--json has them)`] : []),
+  ];
+}
+
+/**
+ * Returns a cached lookup of source lines by file name, as TLC reports it. TLC's standard modules
+ * have no lines.
+ */
+function sourceLines({ closure }: ModelInput): (file: string) => readonly string[] {
+  const linesByFile = new Map<string, readonly string[]>();
+  return (file) => {
+    const cachedLines = linesByFile.get(file);
+    if (cachedLines !== undefined) return cachedLines;
+    const path = closure.find((each) => basename(each) === file);
+    const lines = path === undefined ? [] : readModule(path).split('\n');
+    linesByFile.set(file, lines);
+    return lines;
+  };
+}

@@ -1,0 +1,115 @@
+/**
+ * Helpers for the subcommands that check a model: they turn flags into options, and results into
+ * report cases.
+ */
+import { totalmem } from 'node:os';
+import {
+  checkModel,
+  type CheckOptions,
+  type ModelResult,
+} from '../../../checks/modelCheck/checkModel.ts';
+import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
+import { otherThanGaps } from '../../../report/text/tlcOutputText.ts';
+import { conclude, type Conclusion } from '../../../base/verdict/conclude.ts';
+import type { Gap } from '../../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
+import type { ReportCase } from '../../../report/outcomes/outcome.ts';
+import type { BehaviourView } from '../../../report/views/reportPage.ts';
+import { toBehaviourView } from '../../../report/views/behaviourView.ts';
+import { defaultLimits } from '../../../base/limits/limits.ts';
+import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
+import { pathOfModule } from '../../../tla/modules/specClosure.ts';
+import type { TlcKind, TlcVerdict } from '../../../tla/tlc/result.ts';
+import type { CommandEnvironment } from '../command.ts';
+import type { GraphFlags } from '../graph.ts';
+
+const megabyte = 2 ** 20;
+
+/** Divides a quarter of the machine's memory among concurrent runs. */
+export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
+
+type ModelConclusion = Omit<Conclusion, 'verdict'> & {
+  readonly verdict: TlcVerdict;
+  readonly kind: TlcKind | 'gap' | null;
+};
+
+/** The fields that say how a check ended. A failed search keeps the verdict that TLC gave it. */
+export function concludeModel(
+  { verdict, kind, findings }: Pick<ModelResult, 'verdict' | 'kind' | 'findings'>,
+  policy?: GapPolicy,
+): ModelConclusion {
+  const conclusion = conclude(findings, policy);
+  return verdict === 'ok' && conclusion.verdict !== 'ok'
+    ? { ...conclusion, verdict: 'unknown', kind: 'gap' }
+    : { ...conclusion, verdict, kind };
+}
+
+export function resolveModelFiles(
+  spec: string,
+  cfg: string | undefined,
+  { library: libraries = [], community }: Pick<GraphFlags, 'library' | 'community'>,
+  cwd: string,
+): Promise<SpecFiles> {
+  return specFiles({ spec, from: cwd, libraries, community, ...(cfg !== undefined && { cfg }) });
+}
+
+export function checkWithFlags(
+  files: SpecFiles,
+  { timeout, memory, jar }: Pick<GraphFlags, 'timeout' | 'memory' | 'jar'>,
+  { signal, cwd, environment }: CommandEnvironment,
+  options: Partial<CheckOptions>,
+): Promise<ModelResult> {
+  return checkModel(files, {
+    signal,
+    cwd,
+    environment,
+    coverage: false,
+    timeoutMs: timeout === undefined ? defaultLimits.longTimeoutMs : timeout * 1000,
+    memoryMb: memory ?? defaultMemoryMb(),
+    ...(jar !== undefined && { jar: { jar } }),
+    ...options,
+  });
+}
+
+export const counterexampleOf = ({ tlc, parameterNames }: ModelResult): BehaviourView =>
+  toBehaviourView(tlc, { parameterNames });
+
+interface ReportSummary {
+  readonly spec: string;
+  readonly cfg: string;
+  readonly verdict: TlcVerdict;
+  readonly kind: string | null;
+  readonly gaps?: readonly Gap[] | undefined;
+  readonly message: string | null;
+  readonly seconds: number;
+  readonly warnings?: readonly string[] | undefined;
+  readonly diagnostics?: readonly Diagnostic[] | undefined;
+}
+
+export function reportCase(report: ReportSummary, details: string): ReportCase {
+  const { spec, cfg, seconds, diagnostics = [] } = report;
+  // Reporters list the gaps as cases of their own.
+  const verdict = report.kind === 'gap' ? 'ok' : report.verdict;
+  const warnings = otherThanGaps(report.warnings ?? [], report.gaps);
+  const message = (verdict === 'error' && diagnostics[0]?.message) || report.message;
+  return {
+    group: spec,
+    name: cfg,
+    verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error',
+    seconds,
+    ...(verdict !== 'ok' && { message: message?.split('\n')[0] ?? verdict, details }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(diagnostics.length > 0 && { diagnostics }),
+  };
+}
+
+/** Locates a failure, which may be in a module that the spec extends. */
+export function errorLocation(
+  spec: string,
+  { tlc, model }: ModelResult,
+): Pick<ReportCase, 'file' | 'line'> {
+  const location = tlc.falseConjunct ?? tlc.rejection?.falseGuards[0] ?? tlc.location;
+  const closure = { module: model.files.module, files: model.closure };
+  const file = location && pathOfModule(location.file, spec, closure);
+  return location && file ? { file, line: location.line } : { file: spec };
+}

@@ -1,0 +1,393 @@
+/**
+ * Implements `bisim check`: converts the flags to options, runs the checks and builds the outcome.
+ */
+import { availableParallelism } from 'node:os';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import type {
+  CheckOptions,
+  ModelResult,
+  SearchOutcome,
+} from '../../../checks/modelCheck/checkModel.ts';
+import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
+import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
+import { writeItf } from '../../../tla/graph/traces/itf.ts';
+import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
+import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
+import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import { translatePlusCal, type TranslatedSpec } from '../../../project/config/translatePlusCal.ts';
+import { behaviourText } from '../../../report/text/behaviourText.ts';
+import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { gapText } from '../../../report/text/conclusionText.ts';
+import { originOf } from '../../../report/outcomes/failureOrigin.ts';
+import { fixLine } from '../../../report/text/formatError.ts';
+import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
+import type { ProgressSink } from '../../../report/text/progress.ts';
+import type { ReportPage, BehaviourView } from '../../../report/views/reportPage.ts';
+import type { CheckReport, CheckRun } from '../../../report/schemas/checkReport.ts';
+import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
+import { symmetryText } from '../../../report/text/symmetryText.ts';
+import { toBehaviourView } from '../../../report/views/behaviourView.ts';
+import { defaultLimits } from '../../../base/limits/limits.ts';
+import { Cache } from '../../../base/cache/cache.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { writeAtomically } from '../../../base/io/writeAtomically.ts';
+import { counterexampleTrace } from '../../../tla/spec/counterexampleTrace.ts';
+import type { TlcResult } from '../../../tla/tlc/result.ts';
+import type { TlcOptions } from '../../../tla/tlc/run.ts';
+import { conclude } from '../../../base/verdict/conclude.ts';
+import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts';
+import type { CheckFlags } from '../check.ts';
+import type { CommandEnvironment } from '../command.ts';
+import { rejectContradictedChecker } from '../options.ts';
+import { createChecksProgress } from './checkProgress.ts';
+import { runChecks, mostSevereCheck, type CompletedCheck } from './checkRun.ts';
+import { checkText } from './checkText.ts';
+import {
+  counterexampleOf,
+  defaultMemoryMb,
+  errorLocation,
+  resolveModelFiles,
+  reportCase,
+} from './oneModel.ts';
+import { requireHost } from './runWorker.ts';
+
+const memoryMbMin = 512;
+/** One day, so that an unattended search does not run forever. */
+const defaultTimeoutSeconds = defaultLimits.searchTimeoutMs / 1_000;
+
+export async function runCheck(
+  spec: string,
+  flags: CheckFlags,
+  context: CommandEnvironment,
+  onEngineResult?: (files: SpecFiles, outcome: SearchOutcome) => void,
+): Promise<Outcome> {
+  rejectConflictingFlags(flags);
+  const cfgPaths = flags.config ?? [undefined];
+  const files = await Promise.all(
+    cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context.cwd)),
+  );
+  const policy = await readGapPolicy(dirname(files[0]!.module), context.cwd);
+  const workers = workerCount(flags.workers);
+  const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
+  const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
+  const translated = await translateAlgorithms(files, flags, context.signal);
+  const options = translated.files.map((each, index) => ({
+    ...toCheckOptions(flags, context, memoryMb),
+    files: each,
+    originalFiles: files[index]!,
+  }));
+  const mode = modeName(flags);
+  const expressions = flags.coverage === true;
+  const progress = createChecksProgress({
+    sink: context.progress,
+    environment: context.environment,
+    total: options.length,
+  });
+  try {
+    const settings = { cwd: context.cwd, mode, expressions, policy };
+    const { completed: checks, unchecked } = await runChecks(options, settings, {
+      concurrency,
+      progress,
+      onEngineResult,
+    });
+    const isCopy = flags.translate === true && !flags.writeTranslation;
+    const { save } = flags;
+    return buildCheckOutcome(
+      spec,
+      save === undefined ? checks : await saveCounterexamples(checks, { save, cwd: context.cwd }),
+      // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
+      // translation that exists only in a temporary copy.
+      isCopy ? [] : files.filter(({ name }) => !unchecked.some(({ subject }) => subject === name)),
+      {
+        claims: [],
+        gaps: unchecked,
+        isInterrupted: unchecked.length > 0 && context.signal.aborted,
+      },
+    );
+  } finally {
+    await translated.remove();
+    progress.end();
+  }
+}
+
+/** Translates the PlusCal algorithms if a flag asks for it. */
+function translateAlgorithms(
+  files: readonly SpecFiles[],
+  { translate, writeTranslation: write = false, allowOverrides, jar }: CheckFlags,
+  signal: AbortSignal,
+): Promise<TranslatedSpec> {
+  if (!translate && !write) return Promise.resolve({ files, remove: () => Promise.resolve() });
+  return translatePlusCal(files, {
+    write,
+    allowOverrides,
+    signal,
+    ...(jar && { jar: { jar } }),
+  });
+}
+
+const cores = (): number => availableParallelism();
+const workerCount = (workers: CheckFlags['workers']): number =>
+  workers === 'auto' ? cores() : (workers ?? 1);
+
+function modeName({ simulate, dfid, distributed }: CheckFlags): CheckRun['mode'] {
+  if (distributed !== undefined) return 'distributed';
+  if (simulate !== undefined) return 'simulate';
+  return dfid === undefined ? 'check' : 'dfid';
+}
+
+function rejectConflictingFlags(flags: CheckFlags): void {
+  const { simulate, dfid, workers, checkpoint, recover, config, distributed } = flags;
+  const reject = (message: string, advice: string): never => {
+    throw new UsageError('flags', message, advice);
+  };
+  rejectContradictedChecker(flags);
+  if (simulate && dfid !== undefined)
+    reject('--simulate and --dfid are different kinds of search', 'Use only one of them.');
+  if (dfid !== undefined && (workers ?? 1) !== 1) {
+    reject('TLC searches depth first with one worker only', 'Omit --workers.');
+  }
+  if (checkpoint !== undefined && recover === undefined) {
+    reject('--checkpoint needs a folder to write to', 'Add --recover FOLDER.');
+  }
+  if (recover !== undefined && (simulate || dfid !== undefined)) {
+    reject('only a breadth-first search has checkpoints', 'Omit --recover.');
+  }
+  const localOnlyFlag = simulate ?? dfid ?? workers ?? recover ?? flags.coverage;
+  if (distributed !== undefined && (localOnlyFlag !== undefined || flags.continue)) {
+    reject(
+      '--distributed runs a breadth-first search with one worker per process',
+      'Leave out --workers, --simulate, --dfid, --recover, --continue and --coverage.',
+    );
+  }
+  if (distributed === 0 && flags.host === undefined) {
+    reject(
+      'remote workers need an address to connect to',
+      'Add --host with a name of this machine.',
+    );
+  }
+  if (distributed !== undefined && (config?.length ?? 0) > 1) {
+    reject('a distributed search takes one cfg at a time', 'Give --config once.');
+  }
+  if (recover !== undefined && (config?.length ?? 0) > 1) {
+    reject('one folder holds the checkpoints of one cfg', 'Run one cfg at a time.');
+  }
+}
+
+function toCheckOptions(
+  flags: CheckFlags,
+  { signal, cwd, environment, progress }: CommandEnvironment,
+  memoryMb: number,
+): CheckOptions {
+  const { recover, checkpoint: minutes } = flags;
+  const folder = recover === undefined ? undefined : resolve(cwd, recover);
+  const mode: TlcOptions['mode'] = flags.simulate
+    ? { simulate: flags.simulate }
+    : flags.dfid === undefined
+      ? 'check'
+      : { dfid: flags.dfid };
+  return {
+    memoryMb,
+    mode,
+    signal,
+    cwd,
+    environment,
+    allowWrites: flags.allowWrites === true,
+    alias: flags.save === undefined,
+    reach: flags.reach,
+    timeoutMs: (flags.timeout ?? defaultTimeoutSeconds) * 1000,
+    ...(flags.workers === undefined ? {} : { workers: workerCount(flags.workers) }),
+    ...(flags.liveness === undefined ? {} : { liveness: flags.liveness }),
+    ...(flags.continue ? { continueAfter: true } : {}),
+    ...(flags.deadlock === undefined ? {} : { deadlock: flags.deadlock }),
+    ...(flags.coverage === undefined ? {} : { coverage: flags.coverage }),
+    ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
+    checker: flags.checker,
+    secondOpinion: flags.secondOpinion ?? true,
+    ...(flags.engineTimeout === undefined
+      ? {}
+      : { engineTimeoutMs: flags.engineTimeout * 1000, confirmsAllLiveness: true }),
+    ...(flags.allowOverrides ? { allowOverrides: true } : {}),
+    ...(!flags.cache ? {} : { cache: new Cache() }),
+    ...(flags.distributed === undefined
+      ? {}
+      : { run: distributedRun(flags, flags.distributed, progress) }),
+    ...(folder === undefined
+      ? {}
+      : { checkpoints: { folder, ...(minutes === undefined ? {} : { minutes }) } }),
+  };
+}
+
+function distributedRun(
+  { host, port }: CheckFlags,
+  workers: number,
+  progress: ProgressSink,
+): NonNullable<CheckOptions['run']> {
+  return distributedSearch({
+    workers,
+    onStatus: (text) => progress.write(`${text}\n`),
+    ...(host === undefined ? {} : { host: requireHost(host) }),
+    ...(port === undefined ? {} : { port }),
+  });
+}
+
+export function buildCheckOutcome(
+  spec: string,
+  checks: readonly CompletedCheck[],
+  files: readonly SpecFiles[] = [],
+  /** The findings about the cfgs whose check did not complete. */
+  unchecked: Findings = { claims: [], gaps: [] },
+): Outcome {
+  const { run } = mostSevereCheck(checks);
+  // The gaps of each run already have the project's reasons for accepting them.
+  const findings = checks.map((each) => ({ ...each.result.findings, gaps: each.run.gaps ?? [] }));
+  const { exitCode, claims, gaps } = conclude(mergeFindings([...findings, unchecked]), {
+    strict: run.strict,
+  });
+  const report: CheckReport = {
+    schema: 'bisim.check.1',
+    ...run,
+    exitCode,
+    claims,
+    gaps,
+    ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
+  };
+  return {
+    exitCode,
+    report,
+    text:
+      checks.map((each) => checkText(each.run, each.result)).join('\n') +
+      unchecked.gaps.map((each) => `\n${gapText(each)}\n`).join(''),
+    cases: checks.map((each) => toReportCase(spec, each)),
+    page: buildPage(checks, run.verdict, files),
+  };
+}
+
+function toReportCase(spec: string, { run, result }: CompletedCheck): ReportCase {
+  const fix = `\n${fixLine(result.tlc.diagnostic)}`.trimEnd();
+  const warnings = [...run.warnings, ...symmetryText(run.symmetry)];
+  const details = result.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result)) + fix;
+  return {
+    ...reportCase({ ...run, spec, warnings }, details),
+    ...errorLocation(run.spec, result),
+  };
+}
+
+const furtherCounterexamples = ({ tlc, parameterNames }: ModelResult): BehaviourView[] =>
+  tlc.further.map((each) => toBehaviourView({ verdict: 'violation', ...each }, { parameterNames }));
+
+function buildPage(
+  checks: readonly CompletedCheck[],
+  verdict: CheckReport['verdict'],
+  files: readonly SpecFiles[],
+): ReportPage {
+  const models = checks.map(({ run }) => ({
+    name: run.cfg,
+    verdict: run.verdict,
+    distinct: run.distinct,
+    depth: run.depth,
+    edges: 0,
+    replayed: 0,
+    seconds: run.seconds,
+  }));
+  const counterexamples = checks.flatMap(({ run, result }, i) => {
+    if (result.verdict === 'ok' || run.kind === 'goal') return [];
+    const origin = files[i] && originOf(files[i]);
+    return [counterexampleOf(result), ...furtherCounterexamples(result)].map((each) => ({
+      ...each,
+      origin,
+    }));
+  });
+  return {
+    title: `check ${checks[0]?.run.spec ?? ''}`,
+    verdict,
+    facts: pageFacts(checks),
+    models,
+    counterexamples,
+    problems: checks.flatMap(({ run }) =>
+      run.kind === 'goal' ? [`${run.cfg}: ${run.message}`] : [],
+    ),
+  };
+}
+
+function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
+  const [first] = checks;
+  if (first === undefined) return [];
+  const { tlc, mode, workers } = first.run;
+  const sum = (select: (run: CheckRun) => number): number =>
+    checks.reduce((total, { run }) => total + select(run), 0);
+  return [
+    ['TLC', tlc.version],
+    ...checks
+      .filter(({ run }) => run.decidedBy === 'engine')
+      .map(({ run }): [string, string] => [`${run.cfg} checked by`, 'the engine alone']),
+    ...checks.flatMap(({ run }): [string, string][] =>
+      run.secondOpinion
+        ? [[`Second opinion on ${run.cfg}`, secondOpinionText(run.secondOpinion)]]
+        : [],
+    ),
+    ...checks.flatMap(({ run }) =>
+      symmetryText(run.symmetry).map((text): [string, string] => [`Symmetry of ${run.cfg}`, text]),
+    ),
+    ['Mode', mode],
+    ['Workers', String(workers)],
+    ['Distinct states', formatInteger(sum((run) => run.distinct))],
+    ['Generated', formatInteger(sum((run) => run.generated))],
+    ['Seconds', formatSeconds(sum((run) => run.seconds))],
+  ];
+}
+
+/**
+ * Saves each counterexample as `<cfg>-<property>`, in ITF and NDJSON, for other tools and for
+ * `bisim replay --trace`. A counterexample that is incomplete, or has a value that those formats
+ * cannot represent, gets a note instead.
+ */
+async function saveCounterexamples(
+  checks: readonly CompletedCheck[],
+  { save, cwd }: { readonly save: string; readonly cwd: string },
+): Promise<CompletedCheck[]> {
+  const folder = resolve(cwd, save);
+  await ensureOutputFolder(folder);
+  const updated: CompletedCheck[] = [];
+  for (const each of checks) {
+    const { run, result } = each;
+    const files = result.tlc.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
+    const saved = files?.map((path) => relative(cwd, path)) ?? [];
+    const unsavedNote =
+      'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
+    const notes = files?.length === 0 ? [...run.notes, unsavedNote] : run.notes;
+    updated.push({ result, run: { ...run, notes, saved } });
+  }
+  return updated;
+}
+
+async function writeTraces({ result, run }: CompletedCheck, folder: string): Promise<string[]> {
+  const { tlc, parameterNames } = result;
+  const violations: Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
+    tlc,
+    ...tlc.further,
+  ];
+  const writtenPaths: string[] = [];
+  for (const each of violations) {
+    const { property, kind = 'violation', message = kind } = each;
+    const trace = isCompleteTrace(each.trace) ? counterexampleTrace(each) : undefined;
+    if (trace === undefined) continue;
+    const cfg = basename(run.cfg, '.cfg');
+    const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
+    const description = `${property ?? kind}: ${message.split('\n')[0]}`;
+    const metadata = { source: run.spec, cfg: run.cfg, description };
+    const { loop } = trace;
+    const options = { parameterNames, facts: metadata, ...(loop === undefined ? {} : { loop }) };
+    for (const [extension, text] of [
+      ['.itf.json', writeItf(trace, options)],
+      ['.ndjson', writeNdjsonTrace(trace, options)],
+    ] as const) {
+      const path = join(folder, `${name}${extension}`);
+      await writeAtomically(path, text);
+      writtenPaths.push(path);
+    }
+  }
+  return writtenPaths;
+}
+
+/** A distributed search may lose the first states of a trace. Its first step then has an action. */
+const isCompleteTrace = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;

@@ -1,0 +1,138 @@
+/**
+ * Implements `bisim graph SPEC`, which computes, caches, summarizes and exports the state graph.
+ */
+import { dirname, relative, resolve } from 'node:path';
+import type { ModelResult } from '../../../checks/modelCheck/checkModel.ts';
+import { failureFindings } from '../../../checks/modelCheck/modelFindings.ts';
+import type { StateGraph } from '../../../tla/graph/graph.ts';
+import { graphSummary, type GraphSummary } from '../../../tla/graph/graphSummary.ts';
+import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
+import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import { behaviourText } from '../../../report/text/behaviourText.ts';
+import { formatColumns, formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import { conclusionText } from '../../../report/text/conclusionText.ts';
+import { fixLine } from '../../../report/text/formatError.ts';
+import { toGraphView } from '../../../report/views/graphView.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
+import { printedText, warningText } from '../../../report/text/tlcOutputText.ts';
+import type { GraphReport } from '../../../report/schemas/graphReport.ts';
+import { Cache } from '../../../base/cache/cache.ts';
+import type { GapPolicy } from '../../../base/verdict/gapPolicy.ts';
+import type { CommandEnvironment } from '../command.ts';
+import type { GraphFlags } from '../graph.ts';
+import { createChecksProgress } from './checkProgress.ts';
+import {
+  checkWithFlags,
+  concludeModel,
+  counterexampleOf,
+  resolveModelFiles,
+  reportCase,
+} from './oneModel.ts';
+import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
+
+export async function runGraph(
+  spec: string,
+  flags: GraphFlags,
+  context: CommandEnvironment,
+): Promise<Outcome> {
+  const { cwd, environment } = context;
+  if (flags.out !== undefined) requireGraphFormat(flags.out);
+  const files = await resolveModelFiles(spec, flags.config, flags, cwd);
+  const policy = await readGapPolicy(dirname(files.module), cwd);
+  const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
+  const run = progress.start(files.name);
+  let result: ModelResult | undefined;
+  try {
+    result = await checkWithFlags(files, flags, context, {
+      output: 'graph',
+      onProgress: (tlcProgress) => run.report(tlcProgress),
+      ...(flags.cache && { cache: new Cache() }),
+    });
+  } finally {
+    run.end(result?.verdict ?? 'error');
+    progress.end();
+  }
+  const graph = result.graph();
+  const out = flags.out === undefined ? null : resolve(cwd, flags.out);
+  if (out !== null && graph) await writeGraphFile(out, graph, result.key);
+  return buildOutcome(graph?.edgeCount === 0 ? withoutEdges(result) : result, graph, files, {
+    cwd,
+    out,
+    policy,
+  });
+}
+
+/** A graph without edges fails, because it cannot test anything. */
+function withoutEdges(result: ModelResult): ModelResult {
+  const message = 'The graph has no edge: nothing ever happens.';
+  const failure = { verdict: 'violation', kind: 'empty' } as const;
+  const tlc = { ...result.tlc, ...failure, message };
+  const findings = failureFindings(tlc, result.findings.claims, result.model.cfg);
+  return { ...result, ...failure, tlc, findings };
+}
+
+function buildOutcome(
+  result: ModelResult,
+  graph: StateGraph | undefined,
+  files: SpecFiles,
+  { cwd, out, policy }: { cwd: string; out: string | null; policy: GapPolicy },
+): Outcome {
+  const { tlc, warnings } = result;
+  const boundedLeaves = Boolean(result.boundedLeaves);
+  const summary = graph ? graphSummary(graph) : undefined;
+  const { exitCode, ...conclusion } = concludeModel(result, policy);
+  const { verdict } = conclusion;
+  const report: GraphReport = {
+    schema: 'bisim.graph.1',
+    ...conclusion,
+    property: tlc.property ?? null,
+    message: tlc.message ?? null,
+    spec: relative(cwd, files.module),
+    cfg: relative(cwd, files.cfg),
+    summary: summary ? { ...summary, actions: [...summary.actions], boundedLeaves } : null,
+    out: graph ? out : null,
+    prints: [...tlc.prints],
+    warnings: [...warnings],
+    jar: tlc.jar,
+    cached: result.cached,
+    seconds: tlc.seconds,
+  };
+  const resultText = summary
+    ? summaryText(report, summary)
+    : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(result))}\n${fixLine(tlc.diagnostic)}`;
+  const opinion = result.secondOpinion ? `${secondOpinionText(result.secondOpinion)}\n` : '';
+  const text = `${resultText}${opinion}${printedText(tlc.prints)}${warningText(warnings, report.gaps)}${result.verdict === 'ok' ? conclusionText(report) : ''}`;
+  return {
+    exitCode,
+    report,
+    text,
+    cases: [reportCase({ ...report, diagnostics: tlc.diagnostic && [tlc.diagnostic] }, text)],
+    page: {
+      title: `graph ${report.spec}`,
+      verdict,
+      facts: [],
+      ...(graph ? { graphs: [toGraphView(files.name, graph)] } : {}),
+      ...(graph ? {} : { counterexamples: [counterexampleOf(result)] }),
+    },
+  };
+}
+
+function summaryText(report: GraphReport, summary: GraphSummary): string {
+  // Under an ACTION_CONSTRAINT (`boundedLeaves`), a state without edges may not be a deadlock.
+  const leafLabel = report.summary?.boundedLeaves ? 'leaves or deadlocks' : 'deadlocks';
+  const formatDegree = ({ min, mean, max }: GraphSummary['out']): string =>
+    `${min} to ${max}, mean ${mean}`;
+  const rows = summary.actions.map(({ action, edges }) => [action, formatInteger(edges)]);
+  return [
+    `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} edges, depth ${summary.depth}`,
+    `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leafLabel}, ${formatInteger(summary.loops)} loops`,
+    `  out-degree ${formatDegree(summary.out)}; in-degree ${formatDegree(summary.in)}`,
+    `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
+    '',
+    ...formatColumns([['action', 'edges'], ...rows], { rightAligned: [1] }),
+    ...(report.message === null ? [] : ['', report.message]),
+    ...(report.out === null ? [] : ['', `written: ${report.out}`]),
+    '',
+  ].join('\n');
+}

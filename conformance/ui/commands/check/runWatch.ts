@@ -1,0 +1,199 @@
+/**
+ * Implements `bisim check --watch`. The engine (Bisim's own TLA+ evaluator) reports at once whether
+ * the model is safe, TLC confirms that, and both restart whenever a file of the model changes. A
+ * result for outdated files is never printed.
+ */
+import { readFileSync, watch, type FSWatcher } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import type { SearchOutcome } from '../../../checks/modelCheck/checkModel.ts';
+import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
+import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import { taskError } from '../../../project/tasks/taskError.ts';
+import { behaviourText } from '../../../report/text/behaviourText.ts';
+import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { formatError } from '../../../report/text/formatError.ts';
+import { toBehaviourView } from '../../../report/views/behaviourView.ts';
+import { hashParts } from '../../../base/cache/contentHash.ts';
+import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import type { CheckFlags } from '../check.ts';
+import type { CommandEnvironment } from '../command.ts';
+import { runCheck } from './runCheck.ts';
+import { resolveModelFiles } from './oneModel.ts';
+
+interface WatchContext extends CommandEnvironment {
+  readonly print: (text: string) => void;
+}
+
+/** Runs until the context's signal is aborted. */
+export async function runWatch(
+  spec: string,
+  flags: CheckFlags,
+  context: WatchContext,
+): Promise<Outcome> {
+  rejectConflictingFlags(flags);
+  const findFiles = (): Promise<readonly SpecFiles[]> => resolveAllFiles(spec, flags, context.cwd);
+  for (let change: FileChange | undefined; ;) {
+    change = await watchForChange(findFiles, context.signal, change);
+    const signal = AbortSignal.any([context.signal, change.signal]);
+    try {
+      await checkOnce(spec, flags, { ...context, signal });
+    } catch (error) {
+      if (!signal.aborted) context.print(formatError(taskError('check', error), false));
+    }
+    if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
+    await change.settled;
+    context.signal.throwIfAborted();
+  }
+}
+
+function rejectConflictingFlags({
+  simulate,
+  dfid,
+  distributed,
+  recover,
+  translate,
+}: CheckFlags): void {
+  if ((simulate ?? dfid ?? distributed ?? recover ?? translate) === undefined) return;
+  throw new UsageError(
+    'flags',
+    '--watch supports only a plain local breadth-first search',
+    'Leave out --simulate, --dfid, --distributed, --recover and --translate.',
+  );
+}
+
+const resolveAllFiles = (
+  spec: string,
+  flags: CheckFlags,
+  cwd: string,
+): Promise<readonly SpecFiles[]> =>
+  Promise.all((flags.config ?? [undefined]).map((cfg) => resolveModelFiles(spec, cfg, flags, cwd)));
+
+async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext): Promise<void> {
+  const { signal, print } = context;
+  const outcome = await runCheck(spec, flags, context, ({ cfg }, engineOutcome) => {
+    if (!signal.aborted) print(formatEngineResult(basename(cfg), engineOutcome));
+  });
+  const { text } = withExploreCommands(outcome, context);
+  signal.throwIfAborted();
+  print(`\nResult:\n${text}`);
+}
+
+function formatEngineResult(cfg: string, { tlc, notes = [] }: SearchOutcome): string {
+  const { verdict, distinct, generated, depth, seconds } = tlc;
+  const status = verdict === 'ok' ? 'safe' : 'violation';
+  const counts = `${formatInteger(distinct)} distinct states, ${formatInteger(generated)} generated, depth ${formatInteger(depth)}`;
+  const lines = [
+    `${cfg}: ${status}, according to the engine (${counts}, ${formatSeconds(seconds)} s); TLC follows`,
+    ...notes.map((note) => `  ${note}`),
+  ];
+  if (verdict !== 'ok') lines.push('', behaviourText(toBehaviourView(tlc)));
+  return `${lines.join('\n')}\n`;
+}
+
+/**
+ * A handle for awaiting the next change to the content of a model's files, including a change that
+ * happens while they are read.
+ */
+export interface FileChange {
+  /** Aborted when a file changes. */
+  readonly signal: AbortSignal;
+  /** Resolves when a file changes, or when the caller's signal is aborted. */
+  readonly settled: Promise<void>;
+  readonly folders: ReadonlySet<string>;
+}
+
+/** Editors save in several steps, so the files are read only after this long without events. */
+const debounceMs = 50;
+
+function readTextOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+const pathsOf = (models: readonly SpecFiles[]): readonly string[] =>
+  models.flatMap(({ module, libraryPaths, cfg }) => [
+    ...specClosure(module, libraryPaths).files,
+    cfg,
+  ]);
+
+/**
+ * Hashes the watched files. Returns undefined while one is missing, because some editors save by
+ * deleting and recreating the file.
+ */
+async function hashWatchedFiles(
+  findFiles: () => Promise<readonly SpecFiles[]>,
+): Promise<string | undefined> {
+  try {
+    return hashParts(pathsOf(await findFiles()).flatMap((path) => [path, readTextOrEmpty(path)]));
+  } catch {
+    return undefined;
+  }
+}
+
+const foldersOf = (models: readonly SpecFiles[]): ReadonlySet<string> =>
+  new Set(
+    models.flatMap(({ module, cfg, libraryPaths }) => [
+      dirname(module),
+      dirname(cfg),
+      ...libraryPaths,
+    ]),
+  );
+
+function watchFolders(folders: ReadonlySet<string>, onEvent: () => void): readonly FSWatcher[] {
+  const watchers: FSWatcher[] = [];
+  try {
+    for (const folder of folders) watchers.push(watch(folder, onEvent));
+    return watchers;
+  } catch (error) {
+    // An open watcher would keep the process alive.
+    for (const each of watchers) each.close();
+    throw error;
+  }
+}
+
+/**
+ * Starts watching for the next change. Throws if the files cannot be watched, or cannot be found on
+ * the first call. On later calls they may be missing briefly, while an editor saves them.
+ */
+export async function watchForChange(
+  findFiles: () => Promise<readonly SpecFiles[]>,
+  stopSignal: AbortSignal,
+  previous?: FileChange,
+): Promise<FileChange> {
+  const folders = await findFiles().then(foldersOf, (error: unknown) => {
+    if (previous === undefined) throw error;
+    return previous.folders;
+  });
+  const changeController = new AbortController();
+  let debounceTimer: NodeJS.Timeout | undefined;
+  const compareWithBaseline = async (): Promise<void> => {
+    const currentHash = await hashWatchedFiles(findFiles);
+    if (currentHash !== undefined && currentHash !== (await baselineHash)) changeController.abort();
+  };
+  const watchers = watchFolders(folders, () => {
+    clearTimeout(debounceTimer);
+    debounceTimer = setTimeout(() => void compareWithBaseline(), debounceMs);
+  });
+  const baselineHash = hashWatchedFiles(findFiles);
+  const { signal } = changeController;
+  const settled = new Promise<void>((settle) => {
+    const stopWatching = (): void => {
+      clearTimeout(debounceTimer);
+      stopSignal.removeEventListener('abort', stopWatching);
+      for (const each of watchers) each.close();
+      settle();
+    };
+    signal.addEventListener('abort', stopWatching, { once: true });
+    stopSignal.addEventListener('abort', stopWatching, { once: true });
+    if (stopSignal.aborted) stopWatching();
+  });
+  // Wait for the baseline hash, so that the caller cannot read the files before it is taken and
+  // miss a change.
+  await baselineHash;
+  return { signal, settled, folders };
+}

@@ -1,0 +1,224 @@
+/**
+ * The framework that all subcommands share: --json, --reporter and --debug, signals, exit codes and
+ * output.
+ *
+ * Invariants:
+ * - Results go to stdout and progress to stderr.
+ * - With --json, stdout gets exactly one object, even if nothing could be run.
+ * - Ctrl-C stops whatever a subcommand started before the process exits.
+ */
+import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
+import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { ProgressSink } from '../../report/text/progress.ts';
+import type { Reporter, Sinks } from '../reporters/reporters.ts';
+import { checkReporters, parseReporter, printOutcome } from '../reporters/reporters.ts';
+import { terminalText } from '../../report/text/terminalText.ts';
+import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
+import type { FlagsOf } from './options.ts';
+import { onTerminationSignal } from '../../base/io/signals.ts';
+
+/** The parts of the process that a subcommand's implementation uses. */
+export interface CommandEnvironment {
+  /** Aborted by SIGINT, SIGTERM or SIGHUP. */
+  readonly signal: AbortSignal;
+  readonly cwd: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** The stream that receives progress output (see report/progress.ts). */
+  readonly progress: ProgressSink;
+}
+
+export interface CommandContext extends CommandEnvironment {
+  readonly progress: NodeJS.WriteStream;
+}
+
+export interface CommandOutcome extends Outcome {
+  /**
+   * Set by a command that serves. It is called after the outcome, with the server's address, is
+   * printed, and runs until the command is interrupted.
+   */
+  readonly keepRunning?: () => Promise<void>;
+}
+
+const commandFlags = {
+  json: toggle('Print the result as one JSON object (see bisim schema)', false),
+  reporter: repeatable(
+    parsed(
+      parseReporter,
+      'Output format: text (default), json, junit, github or html. FORMAT=FILE writes it to' +
+        ' a file. Repeatable',
+    ),
+  ),
+  debug: toggle('Print stack traces with errors', false),
+} as const;
+
+/** The flags that every subcommand has. */
+export type CommandFlags = FlagsOf<typeof commandFlags>;
+
+/** Catches the signals that arrive while the toolkit is loaded, until a subcommand takes over. */
+export interface Startup {
+  readonly signal: AbortSignal;
+  release(): void;
+}
+
+export interface CliContext extends Cli {
+  readonly startup?: Startup | undefined;
+}
+
+export type Subcommand = Command<CliContext>;
+
+interface CommandDefinition<FlagTable> {
+  readonly name: string;
+  readonly brief: string;
+  readonly fullDescription: string;
+  readonly positional?: ReturnType<typeof argument | typeof argumentList>;
+  readonly flags: FlagTable;
+  /**
+   * Imports the implementation only when the command runs, which keeps help and completion fast.
+   */
+  readonly load: () => Promise<
+    (
+      flags: FlagsOf<FlagTable> & CommandFlags,
+      context: CommandContext,
+      ...positional: [string, ...string[]]
+    ) => Promise<CommandOutcome>
+  >;
+}
+
+export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable>): Subcommand {
+  const { name, brief, fullDescription, positional, flags, load } = definition;
+  const loader = async () => {
+    const body = await load();
+    type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
+    return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
+      return runCommand(name, flagValues, this.startup, (context) =>
+        body(flagValues, context, ...rest),
+      );
+    };
+  };
+  const parameters = { positional, flags: { ...commandFlags, ...flags } };
+  // The cast is needed because Stricli derives the table's type from the parsed flags, the reverse
+  // of `FlagsOf`.
+  return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);
+}
+
+/** Runs one subcommand and sets the exit code. Never throws. */
+async function runCommand(
+  commandName: string,
+  { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
+  startup: Startup | undefined,
+  body: (context: CommandContext) => Promise<CommandOutcome>,
+): Promise<void> {
+  const abortController = new AbortController();
+  const { signal } = abortController;
+  const removeSignalHandlers = onTerminationSignal(() => abortController.abort());
+  startup?.release();
+  if (startup?.signal.aborted === true) abortController.abort();
+  const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
+  try {
+    checkReporters(reporters);
+    signal.throwIfAborted();
+    // An environment variable reaches every TLC run, in any thread.
+    if (jarSha256 !== undefined) {
+      const { jarHashVariable } = await import('../../tla/tlc/jarHash.ts');
+      process.env[jarHashVariable] = jarSha256;
+    }
+    const { env: environment, stderr: progress } = process;
+    const run = (): Promise<CommandOutcome> =>
+      body({ signal, cwd: process.cwd(), environment, progress });
+    const outcome = await (commandsThatRunUserCode.has(commandName)
+      ? withStdoutToStderr(run)
+      : run());
+    process.exitCode = await printOutcome(await addExploreCommands(outcome), reporters, sinks());
+    if (outcome.keepRunning === undefined) return;
+    await outcome.keepRunning();
+    process.exitCode = exitCodes.interrupted;
+  } catch (error) {
+    process.exitCode = await reportFailure(commandName, error, { debug, reporters, signal });
+  } finally {
+    removeSignalHandlers();
+  }
+}
+
+async function addExploreCommands(outcome: Outcome): Promise<Outcome> {
+  if (!outcome.page?.counterexamples?.length) return outcome;
+  const { withExploreCommands } = await import('../explore/results/exploreCommands.ts');
+  return withExploreCommands(outcome, { cwd: process.cwd(), environment: process.env });
+}
+
+const commandsThatRunUserCode = new Set([
+  'replay',
+  'fuzz',
+  'verify',
+  'mutate',
+  'coverage',
+  'validate',
+  'explore',
+]);
+
+/**
+ * Keeps the output of the code under test out of the report. This also applies to worker threads.
+ */
+async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {
+  const { stdout, stderr } = process;
+  const write = stdout.write.bind(stdout);
+  stdout.write = (...args: unknown[]): boolean => {
+    stderr.write(...(args as Parameters<typeof stderr.write>));
+    // A worker's pipe would otherwise wait for a drain event of stdout, which never comes.
+    return true;
+  };
+  try {
+    return await work();
+  } finally {
+    stdout.write = write;
+  }
+}
+
+function sinks(): Sinks {
+  const { stdout, stderr, env: environment } = process;
+  return { stdout, stderr, environment };
+}
+
+async function reportFailure(
+  commandName: string,
+  error: unknown,
+  options: { debug: boolean; reporters: readonly Reporter[]; signal: AbortSignal },
+): Promise<number> {
+  // Loaded late, so that a quick subcommand costs little more than starting Node.
+  const { taskError } = await import('../../project/tasks/taskError.ts');
+  const { formatError } = await import('../../report/text/formatError.ts');
+  const failure = taskError(commandName, error);
+  const { aborted } = options.signal;
+  const exitCode = aborted ? exitCodes.interrupted : exitCodes[failure.exit];
+  const message = aborted ? 'interrupted' : failure.message;
+  const text = aborted ? 'interrupted\n' : formatError(failure, options.debug);
+  process.stderr.write(terminalText(text));
+  const { next, diagnostic } = failure;
+  const diagnosed = diagnostic && !aborted ? { diagnostics: [diagnostic] } : {};
+  const verdict = aborted ? 'interrupted' : 'error';
+  const report = {
+    schema: 'bisim.error.1',
+    // Reports call a subcommand a verb.
+    verb: commandName,
+    verdict,
+    exitCode,
+    message,
+    next,
+    ...diagnosed,
+  } as const;
+  const cases = [
+    {
+      group: commandName,
+      name: commandName,
+      verdict: 'error',
+      message,
+      details: text,
+      ...diagnosed,
+    },
+  ] as const;
+  const nonTextReporters = options.reporters.filter(({ kind }) => kind !== 'text');
+  // The text went to stderr. Every other reporter must still write its document.
+  const outcome = { exitCode, report, text: '', cases };
+  await printOutcome(outcome, nonTextReporters, sinks()).catch(() => {});
+  return exitCode;
+}

@@ -1,0 +1,276 @@
+/** `bisim doctor` reports what is installed, what is missing and how to get it. It never changes the project. */
+import { randomUUID } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { findConfig, loadConfig } from '../../../config.ts';
+import { loadProject, type Project } from '../../../project/config/project.ts';
+import { loadTypescriptParser } from '../../../suites/mutate/typescriptParser.ts';
+import { findSolver, pinnedZ3Version } from '../../../checks/prove/solver/findSolver.ts';
+import { exitCodes, type ExitCode } from '../../../base/verdict/exitCodes.ts';
+import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
+import type { DoctorReport } from '../../../report/schemas/doctorReport.ts';
+import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
+import { makeFolder } from '../../../base/io/makeFolder.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { readSpec } from '../../../tla/spec/declarations.ts';
+import { getJar } from '../../../tla/tlc/jar.ts';
+import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
+import { findJava, javaMajorMin } from '../../../tla/tlc/java.ts';
+import { staleTypes } from '../../../checks/types/staleTypes.ts';
+
+type FindingState =
+  | 'ok'
+  /** Something optional is absent, such as a config. */
+  | 'absent'
+  /** A prerequisite is not installed. */
+  | 'missing'
+  /** The project's files are invalid. */
+  | 'wrong'
+  /** A generated file is older than its sources. */
+  | 'stale';
+
+interface Finding {
+  readonly name: string;
+  readonly state: FindingState;
+  /** A one-line description of what the probe found, such as a version or an error. */
+  readonly found: string;
+  /** Advice on how to fix the problem. Every failing finding should have it. */
+  readonly next?: string;
+}
+
+/** Turns the result of `probe`, or the error that it throws, into a finding. */
+async function runProbe(
+  name: string,
+  stateOnFailure: 'missing' | 'wrong' | 'absent',
+  probe: () => Promise<string> | string,
+): Promise<Finding> {
+  try {
+    return { name, state: 'ok', found: await probe() };
+  } catch (error) {
+    const { message } = error instanceof Error ? error : new Error(String(error));
+    const { next } = error as { next?: unknown };
+    return {
+      name,
+      state: stateOnFailure,
+      found: message,
+      ...(typeof next === 'string' && { next }),
+    };
+  }
+}
+
+export interface DoctorOptions {
+  readonly cwd: string;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+  /** Disables downloads, so a jar that is not available locally counts as missing. */
+  readonly offline: boolean;
+  readonly config?: string;
+  readonly jar?: string;
+}
+
+export async function doctor(options: DoctorOptions): Promise<Outcome> {
+  const machine = await machineFindings(options);
+  const canRunTlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
+  const project = await projectFindings({ ...options, canRunTlc });
+  return buildOutcome([...machine, ...project]);
+}
+
+/**
+ * Returns the exit code. The machine's problems take precedence, because they can hide the
+ * project's.
+ */
+export function exitCodeForFindings(findings: readonly Finding[]): ExitCode {
+  const hasState = (wanted: FindingState): boolean =>
+    findings.some(({ state }) => state === wanted);
+  if (hasState('missing')) return exitCodes.environment;
+  if (hasState('wrong')) return exitCodes.usage;
+  return hasState('stale') ? exitCodes.violation : exitCodes.ok;
+}
+
+const labelByState: Record<FindingState, string> = {
+  ok: 'ok',
+  absent: '-',
+  missing: 'MISSING',
+  wrong: 'WRONG',
+  stale: 'STALE',
+};
+
+function buildOutcome(findings: readonly Finding[]): Outcome {
+  const exitCode = exitCodeForFindings(findings);
+  const verdict =
+    exitCode === exitCodes.ok ? 'ok' : exitCode === exitCodes.violation ? 'violation' : 'error';
+  const report: DoctorReport = { schema: 'bisim.doctor.1', verdict, findings: [...findings] };
+  const nameWidth = Math.max(...findings.map(({ name }) => name.length));
+  const lines = findings.flatMap(({ name, state, found, next }) => [
+    `${labelByState[state].padEnd(8)}${name.padEnd(nameWidth + 2)}${found.replaceAll('\n', `\n${' '.repeat(nameWidth + 10)}`)}`,
+    ...(next === undefined ? [] : [`${' '.repeat(nameWidth + 10)}${next}`]),
+  ]);
+  const summary = exitCode === exitCodes.ok ? 'nothing is missing' : 'see the lines in capitals';
+  const text = `${lines.join('\n')}\n\n${summary} (exit ${exitCode})\n`;
+  return { exitCode, report, text, cases: findings.map(toReportCase) };
+}
+
+function toReportCase({ name, state, found, next }: Finding): ReportCase {
+  const verdict = state === 'ok' ? 'passed' : state === 'absent' ? 'skipped' : 'failed';
+  const message = found.split('\n')[0] ?? '';
+  return { group: 'doctor', name, verdict, message, ...(next !== undefined && { details: next }) };
+}
+
+const minimumNodeVersion = [20, 19] as const;
+
+/** The machine needs Node, Java, TLC's jar and writable directories. */
+async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
+  const node = await runProbe('Node', 'missing', () => nodeVersion(process.versions.node));
+  const java = await runProbe('Java', 'missing', async () => {
+    const { version, path } = await findJava({ environment: options.environment });
+    return `${version} at ${path}`;
+  });
+  const findings: Finding[] = [node, java];
+  findings.push(...(await jarFindings(options, java.state === 'ok')));
+  findings.push(await runProbe('Z3', 'absent', () => z3Version(options.cwd)));
+  findings.push(
+    await runProbe('cache', 'missing', () =>
+      requireWritable(cacheFolder('results', options.environment)),
+    ),
+  );
+  findings.push(await runProbe('temporary files', 'missing', () => requireWritable(tmpdir())));
+  return findings;
+}
+
+async function z3Version(cwd: string): Promise<string> {
+  const { version } = await findSolver({ folders: [cwd] });
+  const caveat = version === pinnedZ3Version ? '' : `; Bisim is tested with ${pinnedZ3Version}`;
+  return `z3-solver ${version}${caveat}`;
+}
+
+export function nodeVersion(version: string): string {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  const [majorMin, minorMin] = minimumNodeVersion;
+  if (major > majorMin || (major === majorMin && minor >= minorMin)) return version;
+  const next = `Install Node ${majorMin}.${minorMin} or newer.`;
+  throw new UsageError('old-node', `Node ${version} is too old`, next);
+}
+
+async function jarFindings(options: DoctorOptions, hasJava: boolean): Promise<Finding[]> {
+  let path: string | undefined;
+  const jar = await runProbe('TLC jar', 'missing', async () => {
+    const { jar: jarPath, environment, offline, signal } = options;
+    const resolved = await getJar({
+      ...(jarPath !== undefined && { jar: jarPath }),
+      ...(offline && { skip: ['release', 'maven'] as const }),
+      environment,
+      signal,
+    });
+    path = resolved.path;
+    return [`${resolved.path} (${resolved.source})`, ...resolved.notes].join('; ');
+  });
+  if (path === undefined) return [jar];
+  if (!hasJava) return [jar, { name: 'TLC', state: 'absent', found: 'not run: there is no Java' }];
+  const resolvedPath = path;
+  const tlc = await runProbe('TLC', 'missing', async () => {
+    const version = await queryJarVersion(resolvedPath, options.environment);
+    if (version !== undefined) return version.line;
+    const next = `Use Java ${javaMajorMin} or newer and a jar of TLC: bisim fetch gets one.`;
+    throw new UsageError('no-tlc', `${resolvedPath} does not report a TLC version`, next);
+  });
+  return [jar, tlc];
+}
+
+function requireWritable(folder: string): string {
+  const file = join(folder, `.bisim-${randomUUID()}`);
+  try {
+    makeFolder(folder);
+    writeFileSync(file, '');
+    return folder;
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const next = 'Make it writable, or point BISIM_CACHE (the cache) or TMPDIR elsewhere.';
+    throw new UsageError('not-writable', `${folder} cannot be written: ${reason}`, next, cause);
+  } finally {
+    rmSync(file, { force: true });
+  }
+}
+
+interface ProjectOptions extends DoctorOptions {
+  /** Whether TLC works on this machine. Specs are parsed only if it does. */
+  readonly canRunTlc: boolean;
+}
+
+/** The config and the bindings must load, the specs must parse, and generated types must be current. */
+async function projectFindings(options: ProjectOptions): Promise<Finding[]> {
+  const path = configPath(options);
+  if (typeof path !== 'string') return [path];
+  let project: Project | undefined;
+  const config = await runProbe('config', 'wrong', async () => {
+    project = await loadProject(await loadConfig(path));
+    const { models, mutants } = project;
+    return `${relative(options.cwd, path)}: ${models.length} models, ${mutants.length} mutants`;
+  });
+  const specs = project === undefined ? [] : await specFindings(project, options);
+  const root = dirname(path);
+  return [config, ...specs, ...(await packageFindings(root)), ...(await typesFindings(root))];
+}
+
+/** Checks the optional packages that only some commands need. */
+async function packageFindings(root: string): Promise<Finding[]> {
+  const projectRequire = createRequire(join(root, 'package.json'));
+  return [
+    await runProbe('vitest', 'absent', () => {
+      try {
+        return (projectRequire('vitest/package.json') as { version: string }).version;
+      } catch (cause) {
+        const next = 'bisim/vitest needs it: npm install --save-dev vitest';
+        throw new UsageError('no-vitest', 'not installed', next, cause);
+      }
+    }),
+    await runProbe('TypeScript', 'absent', () => loadTypescriptParser(root).version),
+  ];
+}
+
+function configPath({ cwd, config }: ProjectOptions): string | Finding {
+  try {
+    return findConfig(cwd, config);
+  } catch (error) {
+    if (config !== undefined || !(error instanceof UsageError)) throw error;
+    const next = 'bisim init creates an example project; check and replay need no config.';
+    return { name: 'config', state: 'absent', found: error.message, next };
+  }
+}
+
+async function specFindings(project: Project, options: ProjectOptions): Promise<Finding[]> {
+  const modules = [
+    ...new Set(
+      [...project.models, ...project.proofs, ...project.combinations].map(({ module }) => module),
+    ),
+  ];
+  if (!options.canRunTlc) {
+    const description = `${modules.length} not parsed: that needs Java and TLC`;
+    return [{ name: 'specs', state: 'absent', found: description }];
+  }
+  const { libraries: libraryPaths, root } = project;
+  const jar = options.jar === undefined ? {} : { jar: { jar: options.jar } };
+  const findings: Finding[] = [];
+  for (const module of modules) {
+    if (options.signal.aborted) break;
+    const name = relative(root, module);
+    findings.push(
+      await runProbe(name, 'wrong', async () => {
+        const { variables, operators } = await readSpec({ module, libraryPaths, ...jar });
+        return `parses: ${variables.length} variables, ${operators.length} operators`;
+      }),
+    );
+  }
+  return findings;
+}
+
+async function typesFindings(root: string): Promise<Finding[]> {
+  const stale = await staleTypes(root);
+  return stale.map(({ path, reason, repeat: regenerateCommand }) => ({
+    name: relative(root, path),
+    state: 'stale',
+    found: reason,
+    next: regenerateCommand,
+  }));
+}

@@ -1,0 +1,69 @@
+/** Defines the flags and help of `bisim init`. */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { defineCommand } from './command.ts';
+import { argument, choice, libraryFlags, text, toggle } from './options.ts';
+
+const flags = {
+  pluscal: toggle('Write the spec as a PlusCal algorithm and bind the code to its labels', false),
+  async: toggle('Write asynchronous code with a store, and show how to find a race in it', false),
+  fuzz: toggle('Write a small replicated protocol for bisim fuzz, instead of the lock', false),
+  language: choice(
+    ['go', 'python', 'rust', 'java'],
+    'Write the code in this language, with an adapter for --exec',
+  ),
+  from: text(
+    'Write types, a binding skeleton, a test and a models.json row for this spec of yours',
+  ),
+  config: text('With --from: the .cfg file (default: the spec with the extension .cfg)'),
+  ...libraryFlags,
+} as const;
+
+export const initCommand = defineCommand({
+  name: 'init',
+  brief: 'Create an example project with a spec, code, binding, test and CI workflow',
+  fullDescription:
+    'Creates a working example of a lock to adapt: a TLA+ spec, TypeScript code, a ' +
+    'binding, a vitest test, mutants, bisim.config.ts and a CI workflow. Existing files ' +
+    'are never overwritten. With --from, it sets up your own spec instead of the lock.\n\n' +
+    'Example: bisim init my-protocol\n' +
+    'Example: bisim init --from specs/Queue.tla',
+  positional: argument('DIR', 'Target directory (default: the current directory)', true),
+  flags,
+  load: async () => {
+    const { init } = await import('./init/init.ts');
+    const { packageVersion } = await import('../../base/installation/packageVersion.ts');
+    return async (given, { cwd, signal }, folder = '.') => {
+      const { pluscal, async, fuzz, language, from, config, library, community } = given;
+      const exclusive = {
+        from: from !== undefined,
+        ...(fuzz ? { fuzz } : { language }),
+        pluscal,
+        async,
+      };
+      const givenFlags = Object.entries(exclusive).filter(([, value]) => value);
+      if (givenFlags.length > 1) {
+        const [first, ...others] = givenFlags.map(([name]) => `--${name}`);
+        const message = `${first} cannot be combined with ${others.join(' or ')}`;
+        throw new UsageError('init-flags', message, 'Keep only one of these flags.');
+      }
+      if (from !== undefined) {
+        const { initFrom } = await import('./init/initFrom.ts');
+        const source = { spec: from, cfg: config, libraries: library, community };
+        return initFrom({ folder, cwd, version: packageVersion(), signal, ...source });
+      }
+      const [specFlag] = Object.entries({ config, library, community }).find(([, on]) => on) ?? [];
+      if (specFlag !== undefined)
+        throw new UsageError('init-flags', `--${specFlag} needs --from`, 'Add --from SPEC.');
+      if (fuzz) {
+        const { initFuzz } = await import('./init/initFuzz.ts');
+        return initFuzz({ folder, cwd }, language);
+      }
+      if (language === undefined) {
+        const kind = pluscal ? 'pluscal' : async ? 'async' : 'pure';
+        return init({ folder, cwd, version: packageVersion(), kind });
+      }
+      const { initAdapter } = await import('./init/initAdapter.ts');
+      return initAdapter({ folder, cwd, language });
+    };
+  },
+});

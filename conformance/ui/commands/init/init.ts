@@ -1,0 +1,237 @@
+/**
+ * Implements `bisim init`, which writes a working example into a new or existing project. Unless
+ * the project already has a usable copy of bisim, the running copy is packed into it as a tarball.
+ *
+ * Invariants:
+ * - No existing file is changed.
+ * - Either the whole example is written or, if any of its files already exists, none of it.
+ * - The project's own configuration (package.json, tsconfig.json, …) is kept, and the output lists
+ *   what to add to it.
+ */
+import {
+  existsSync,
+  lstatSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import type { InitReport } from '../../../report/schemas/initReport.ts';
+import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { EnvironmentError } from '../../../base/errors/environmentError.ts';
+import { asyncBindingPath, asyncFiles, asyncNotes } from './asyncExample.ts';
+import { exampleFiles, toolConfigFiles, type ToolConfigFile } from './exampleFiles.ts';
+import { pluscalFiles } from './pluscalExample.ts';
+import {
+  setupCommands,
+  needsToolkit,
+  newManifest,
+  detectPackageManager,
+  workflow,
+  workflowPath,
+} from './projectSetup.ts';
+import { packTarball } from './tarball.ts';
+import { ownPackage } from '../../../base/installation/packageVersion.ts';
+import { makeFolder } from '../../../base/io/makeFolder.ts';
+
+export interface InitOptions {
+  readonly folder: string;
+  readonly cwd: string;
+  /** The version of bisim that the project will depend on. */
+  readonly version: string;
+  readonly kind?: keyof typeof examples;
+}
+
+const examples = { pure: exampleFiles, pluscal: pluscalFiles, async: asyncFiles };
+
+/** What a project contains besides its package, tools and workflow. */
+interface ProjectContent {
+  readonly files: Readonly<Record<string, string | Buffer>>;
+  /** Further new files, which `finish` writes after the others. */
+  readonly laterFiles?: readonly string[];
+  readonly finish?: () => void;
+  /** Whether the project may have a workflow and a copy of bisim from an earlier `init`. */
+  readonly isAddition?: boolean;
+  readonly notes: readonly string[];
+  /** The subcommands to run after the tests. */
+  readonly bisimCommands: readonly string[];
+}
+
+export function init({ kind = 'pure', ...options }: InitOptions): Outcome {
+  return writeProject(options, {
+    files: examples[kind],
+    notes: kind === 'async' ? asyncNotes : [],
+    bisimCommands: [...(kind === 'async' ? [`replay ${asyncBindingPath}`] : []), 'verify'],
+  });
+}
+
+export function writeProject(
+  { folder: target, cwd, version }: Omit<InitOptions, 'kind'>,
+  content: ProjectContent,
+): Outcome {
+  const { laterFiles = [], isAddition = false } = content;
+  const folder = resolve(cwd, target);
+  requireFolder(folder);
+  const manifestPath = join(folder, 'package.json');
+  const isNewProject = !exists(manifestPath);
+  const manager = detectPackageManager(folder);
+  const tarball = `vendor/bisim-${version}.tgz`;
+  const toolkitSpecifier = `file:${tarball}`;
+  const needs = (path: string): boolean => !isAddition || !exists(join(folder, path));
+  const example = {
+    ...content.files,
+    ...(needs(workflowPath) && { [workflowPath]: workflow(manager) }),
+    ...(isNewProject && manager.files),
+    ...(needsToolkit(manifestPath) && needs(tarball) && { [tarball]: packToolkit() }),
+  };
+  rejectExistingFiles(folder, [...Object.keys(example), ...laterFiles]);
+  const alreadyConfigured = toolConfigFiles.filter(({ equivalents }) =>
+    equivalents.some((path) => exists(join(folder, path))),
+  );
+  const files = {
+    ...(isNewProject && { 'package.json': newManifest(folder, toolkitSpecifier) }),
+    ...example,
+    ...Object.fromEntries(
+      toolConfigFiles
+        .filter((each) => !alreadyConfigured.includes(each))
+        .map(({ path, text }) => [path, text]),
+    ),
+  };
+  writeAll(folder, files);
+  content.finish?.();
+  const nextCommands = [
+    ...cdCommands(folder, cwd),
+    ...(isNewProject
+      ? [`${manager.name} install`]
+      : setupCommands(manifestPath, toolkitSpecifier, manager)),
+    `${manager.name} test`,
+    ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
+  ];
+  const isOurs = ({ path, text }: ToolConfigFile): boolean =>
+    statSync(join(folder, path), { throwIfNoEntry: false })?.isFile() === true &&
+    readFileSync(join(folder, path), 'utf8') === text;
+  const notes = alreadyConfigured
+    .filter((each) => !isOurs(each))
+    .map(({ equivalents, note }) => {
+      const existingFile = equivalents.find((path) => exists(join(folder, path))) ?? '';
+      return `${existingFile} is kept: ${note}`;
+    });
+  if (tarball in files) notes.push(`Commit ${tarball} and the lockfile: CI installs from them.`);
+  notes.push(...content.notes);
+  const written = [...Object.keys(files), ...laterFiles];
+  return buildInitOutcome({ folder, written, notes, next: nextCommands });
+}
+
+function packToolkit(): Buffer {
+  const toolkit = ownPackage();
+  if (toolkit) return packTarball(toolkit.folder);
+  throw new UsageError('no-package', 'this copy of bisim has no package.json', 'Reinstall bisim.');
+}
+
+export function rejectExistingFiles(folder: string, paths: readonly string[]): void {
+  const existing = paths.filter((path) => exists(join(folder, path)));
+  if (existing.length === 0) return;
+  throw new UsageError(
+    'exists',
+    `${folder} has ${existing.join(', ')}: nothing was written`,
+    'Give another folder (bisim init DIR), or move these files away.',
+  );
+}
+
+/**
+ * Writes all files. If a write fails, everything written so far is removed, unless the cause is a
+ * concurrent `bisim init`.
+ */
+export function writeAll(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
+  const writtenFiles: string[] = [];
+  const createdFolders: string[] = [];
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    try {
+      createdFolders.unshift(...missingFolders(dirname(path)));
+      makeFolder(dirname(path));
+      writtenFiles.push(path);
+      writeFileSync(path, text, { flag: 'wx' });
+    } catch (cause) {
+      const { code, message } = cause as NodeJS.ErrnoException;
+      if (code === 'EEXIST') {
+        const advice = 'Run only one bisim init at a time.';
+        throw new UsageError('exists', `${path} was created by another process`, advice, cause);
+      }
+      rollBack(writtenFiles, createdFolders);
+      const advice = 'Give a writable folder on a disk with free space. Nothing was left there.';
+      throw new EnvironmentError('disk', `${path} cannot be written: ${message}`, advice, cause);
+    }
+  }
+}
+
+/** Lists the directories on a path that do not exist yet, deepest first. */
+const missingFolders = (path: string): string[] =>
+  existsSync(path) || dirname(path) === path ? [] : [path, ...missingFolders(dirname(path))];
+
+function rollBack(files: readonly string[], folders: readonly string[]): void {
+  for (const file of files) rmSync(file, { force: true });
+  for (const folder of folders) {
+    try {
+      rmdirSync(folder);
+    } catch {
+      // The directory was never created, or another process has since put files in it.
+    }
+  }
+}
+
+interface InitResult {
+  readonly folder: string;
+  readonly written: readonly string[];
+  readonly notes: readonly string[];
+  readonly next: readonly string[];
+}
+
+export function buildInitOutcome({ folder, written, notes, next }: InitResult): Outcome {
+  const text = [
+    `wrote to ${folder}:`,
+    ...written.map((path) => `  ${path}`),
+    ...(notes.length > 0 ? ['', ...notes] : []),
+    '',
+    'next:',
+    ...next.map((command) => `  ${command}`),
+    '',
+  ].join('\n');
+  const report: InitReport = {
+    schema: 'bisim.init.1',
+    verdict: 'ok',
+    folder,
+    written: [...written],
+    notes: [...notes],
+    next: [...next],
+  };
+  return { exitCode: exitCodes.ok, report, text, cases: [] };
+}
+
+export function exists(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}
+
+/**
+ * Throws unless the nearest existing ancestor of the path, or the path itself, is a directory. The
+ * missing ones are created later.
+ */
+export function requireFolder(folder: string): void {
+  let ancestor = folder;
+  while (!existsSync(ancestor) && ancestor !== dirname(ancestor)) ancestor = dirname(ancestor);
+  if (statSync(ancestor).isDirectory()) return;
+  throw new UsageError(
+    'no-folder',
+    `${ancestor} is not a folder`,
+    'Give a folder, or one that can be made.',
+  );
+}
+
+export function cdCommands(folder: string, cwd: string): string[] {
+  const path = relative(cwd, folder);
+  return path === '' ? [] : [`cd ${/^[\w./-]+$/.test(path) ? path : JSON.stringify(path)}`];
+}

@@ -1,0 +1,193 @@
+/**
+ * Implements `bisim init --from`, which sets up a project for the user's own spec: its types, a
+ * binding skeleton, a test and a row in models.json. A spec outside the project is copied into it,
+ * because CI sees only the project.
+ *
+ * Invariant: the only existing file that is changed is models.json, which gains one row.
+ */
+import { readFileSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
+import { readModels } from '../../../project/config/manifests.ts';
+import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { configNames } from '../../../base/io/configNames.ts';
+import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { withoutComments } from '../../../tla/modules/specText.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { parseCfg, type Cfg } from '../../../tla/spec/cfg.ts';
+import { readCfgText } from '../../../tla/tlc/cfgText.ts';
+import { communityModules } from '../../../tla/tlc/communityModules.ts';
+import { readHeader } from '../../../checks/types/staleTypes.ts';
+import { inferTypes, typesText } from '../../../checks/types/typesOf.ts';
+import { quoteString } from '../../../checks/types/typeText.ts';
+import { writeAtomically } from '../../../checks/types/writeTypes.ts';
+import { configText } from './configText.ts';
+import { bindingSkeleton, testSkeleton } from './bindingSkeleton.ts';
+import { exists, requireFolder, writeProject, type InitOptions } from './init.ts';
+
+export interface InitFromOptions extends Omit<InitOptions, 'kind'> {
+  readonly spec: string;
+  readonly cfg?: string | undefined;
+  readonly libraries?: readonly string[] | undefined;
+  readonly community?: boolean | undefined;
+  readonly signal: AbortSignal;
+}
+
+const pathFrom = (folder: string, path: string): string =>
+  relative(folder, path).split(sep).join('/') || '.';
+
+function isInside(folder: string, path: string): boolean {
+  const inner = relative(folder, path);
+  return inner.split(sep)[0] !== '..' && !isAbsolute(inner);
+}
+
+export async function initFrom(options: InitFromOptions): Promise<Outcome> {
+  const { spec, cfg: cfgPath, libraries, community, cwd, signal } = options;
+  const folder = resolve(cwd, options.folder);
+  requireFolder(folder);
+  const source = await specFiles({
+    spec,
+    community,
+    from: cwd,
+    ...(cfgPath !== undefined && { cfg: cfgPath }),
+    ...(libraries && { libraries }),
+  });
+  const types = await inferTypes(source, { signal });
+  if (types.actions.length === 0) {
+    const message = `${types.module} has no actions to bind: ${types.noActions ?? 'Next is empty'}`;
+    throw new UsageError('no-actions', message, 'Run bisim check on the spec first.');
+  }
+  const downloaded = community ? await communityModules() : undefined;
+  const { files, copies } = placeSpec(source, folder, downloaded);
+  const cfg = parseCfg(readCfgText(source.cfg), source.cfg);
+  const row = modelRow(files, cfg);
+  const specs = pathFrom(folder, dirname(files.module));
+  const name = types.module
+    .replace(/^MC(?=[A-Za-z])/, '')
+    .replace(/^[A-Z]+/, (s) => s.toLowerCase());
+  const typesPath = posix.join(specs, `${types.module}.types.ts`);
+  const [bindingPath, modelsPath] = [`test/${name}Binding.ts`, posix.join(specs, 'models.json')];
+  const existingModels = exists(join(folder, modelsPath));
+  const changedModels = existingModels ? withRow(join(folder, modelsPath), row) : undefined;
+  const config = configNames.find((each) => exists(join(folder, each)));
+  const room = `{ specs: ${quoteString(specs)}, binding: ${quoteString(bindingPath)} }`;
+  const ownLibraries = files.libraryPaths.filter((each) => each !== downloaded);
+  const settings = [
+    ...(ownLibraries.length > 0
+      ? [
+          `libraries: [${ownLibraries.map((each) => quoteString(pathFrom(folder, each))).join(', ')}]`,
+        ]
+      : []),
+    ...(community ? ['community: true'] : []),
+  ];
+  const hasProperty = cfg.invariants.length + cfg.properties.length > 0;
+  const accepted = hasProperty ? [] : ["'no-property': 'the cfg has no INVARIANT or PROPERTY yet'"];
+  const typesFile = join(folder, typesPath);
+  const keepsTypes = exists(typesFile) && readHeader(readFileSync(typesFile, 'utf8')) !== undefined;
+  const paths = { name, spec: pathFrom(folder, files.module), cfg: pathFrom(folder, files.cfg) };
+  return writeProject(options, {
+    files: {
+      ...copies,
+      [bindingPath]: bindingSkeleton(types, { ...paths, typesImport: `../${typesPath}` }),
+      [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
+      ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
+      ...(config === undefined && {
+        'bisim.config.ts': configText([`rooms: [${room}]`, ...settings], { accepted }),
+      }),
+    },
+    laterFiles: keepsTypes ? [] : [typesPath],
+    // The header of the types holds hashes of the spec's files in their final place.
+    finish: () => {
+      if (!keepsTypes) writeAtomically(typesFile, typesText(types, files, { out: typesFile }));
+      // It is read again, because another run may have added its own row meanwhile.
+      const text = existingModels ? withRow(join(folder, modelsPath), row) : undefined;
+      if (text !== undefined) writeAtomically(join(folder, modelsPath), text);
+    },
+    isAddition: true,
+    notes: [
+      ...(Object.keys(copies).length > 0 ? [`The spec was copied into ${specs}.`] : []),
+      ...(changedModels === undefined ? [] : [`${modelsPath} has a new row: ${row.model}`]),
+      ...(keepsTypes ? [`${typesPath} is kept: bisim types updates it`] : []),
+      ...(config === undefined
+        ? []
+        : [
+            `${config} is kept: unless it covers ${specs}, add ${[`${room} to its rooms`, ...settings].join(', and ')}`,
+          ]),
+      ...(row.mode === 'guided'
+        ? [
+            'With SYMMETRY or VIEW in the cfg, the code is checked by guided walks, not on every edge.',
+          ]
+        : []),
+      ...types.unknown.map((each) => `type not inferred, using TlaValue: ${each}`),
+      `The test fails until you have replaced each todo(…) in ${bindingPath}.`,
+    ],
+    bisimCommands: [`replay ${bindingPath}`, 'verify'],
+  });
+}
+
+/** Returns the spec's files as the project will have them, and the copies that this needs. */
+function placeSpec(
+  source: SpecFiles,
+  folder: string,
+  downloaded: string | undefined,
+): { readonly files: SpecFiles; readonly copies: Readonly<Record<string, Buffer>> } {
+  const copyOf = (path: string): string => join(folder, 'specs', basename(path));
+  if (isInside(folder, source.module) && isInside(folder, source.cfg))
+    return { files: source, copies: {} };
+  const paths = specClosure(source.module, source.libraryPaths, withoutComments)
+    .files.filter((path) => dirname(path) !== downloaded)
+    .concat(source.cfg)
+    // A module that another model has brought into the project is shared with it.
+    .filter(
+      (path) => !exists(copyOf(path)) || !readFileSync(path).equals(readFileSync(copyOf(path))),
+    );
+  return {
+    files: {
+      ...source,
+      module: copyOf(source.module),
+      cfg: copyOf(source.cfg),
+      libraryPaths: downloaded === undefined ? [] : [downloaded],
+    },
+    copies: Object.fromEntries(
+      paths.map((path) => [`specs/${basename(path)}`, readFileSync(path)]),
+    ),
+  };
+}
+
+interface ModelRow {
+  readonly model: string;
+  readonly cfg: string;
+  readonly mode: 'check' | 'liveness' | 'guided';
+  readonly replay: boolean;
+}
+
+function modelRow({ module, cfg: cfgPath, name }: SpecFiles, cfg: Cfg): ModelRow {
+  const moduleName = basename(module, '.tla');
+  const isNamedAfterModule = name === moduleName || name.startsWith(`${moduleName}-`);
+  // A graph that merges states cannot be replayed.
+  const mergesStates = (cfg.symmetry ?? cfg.view) !== undefined;
+  return {
+    model: isNamedAfterModule ? name : `${moduleName}-${name}`,
+    cfg: pathFrom(dirname(module), cfgPath),
+    mode: mergesStates ? 'guided' : cfg.properties.length > 0 ? 'liveness' : 'check',
+    replay: true,
+  };
+}
+
+/**
+ * Returns the text of a models.json with the row added, or undefined if it lists the model already.
+ * The row is inserted as text, so that the rest keeps its layout.
+ */
+function withRow(path: string, row: ModelRow): string | undefined {
+  const { models } = readModels(path);
+  if (models.some(({ model, cfg }) => model === row.model || cfg === row.cfg)) return undefined;
+  const text = readFileSync(path, 'utf8');
+  const start = /(?<!\\)"models"\s*:\s*\[/.exec(text);
+  if (start === null)
+    throw new UsageError('manifest', `${path} has no list "models"`, 'Add "models": [] to it.');
+  const end = start.index + start[0].length;
+  const newline = text.includes('\r\n') ? '\r\n' : '\n';
+  const rowText = JSON.stringify(row, null, 2).replaceAll('\n', `${newline}    `);
+  const separator = models.length > 0 ? ',' : `${newline}  `;
+  return `${text.slice(0, end)}${newline}    ${rowText}${separator}${text.slice(end)}`;
+}

@@ -1,0 +1,103 @@
+/** Defines the flags and help of `bisim linearize`. */
+import {
+  consistencyNames,
+  isolationLevels,
+  sessionGuarantees,
+} from '../../checks/linearize/consistency.ts';
+import { defineCommand } from './command.ts';
+import {
+  argumentList,
+  jarFlags,
+  libraryFlags,
+  parsed,
+  repeatable,
+  text,
+  toggle,
+  withDefault,
+} from './options.ts';
+
+const parseThreads = (input: string): number => {
+  if (/^[1-9]\d{0,2}$/.test(input)) return Number(input);
+  throw new RangeError(`${input} is not a valid number of threads`);
+};
+
+const flags = {
+  model: text(
+    'Data type to check against: kv, register, set, queue, stack, counter, numbers, bank,' +
+      ' mutex, etcd, or a file that exports `model` (default: inferred from the operations)',
+  ),
+  init: text(
+    'Initial value of every key, or initial state of the model, as JSON: 0, "", {"a":10} ' +
+      '(default: the model’s own; null for keys)',
+  ),
+  consistency: withDefault(
+    'linearizable',
+    text('Consistency model or isolation level to check, from the list above'),
+  ),
+  limit: text(
+    'Time limit per file, such as 500ms, 10s or 2m; exceeding it makes the result ' +
+      'inconclusive (default: none; 10s for transactions and session guarantees)',
+  ),
+  recover: toggle(
+    'Ignore a truncated last line instead of rejecting the file; pending operations get ' +
+      'an unknown outcome',
+    false,
+  ),
+  order: toggle(
+    'Include the valid order of operations, if one is found, in the --json output',
+    false,
+  ),
+  html: text(
+    'Write an HTML timeline of the first failing history (or the first history) to this file',
+  ),
+  faults: text('JSON Lines file of {from, to, label} intervals to highlight in the timeline'),
+  workers: parsed(
+    parseThreads,
+    'Number of threads for checking several files (default: one per CPU core)',
+  ),
+  spec: text(
+    'TLA+ spec to check against instead of --model; each operation is a step of the action with its name',
+  ),
+  config: text(
+    'Model configuration (.cfg) file of --spec (default: the spec with the extension .cfg)',
+  ),
+  action: repeatable(
+    text(
+      "Map an operation to an action of --spec, as in 'get=Read(key, result)' or 'pop=Pop -> VARIABLE' (default: inferred). Repeatable",
+    ),
+  ),
+  silent: repeatable(
+    text(
+      'Name of an action of --spec that may occur at any time without being recorded. Repeatable',
+    ),
+  ),
+  null: text(
+    'Constant or TLA+ value that null stands for in --spec (default: the constant with a name such as Nil or None)',
+  ),
+  ...libraryFlags,
+  ...jarFlags,
+} as const;
+
+export const linearizeCommand = defineCommand({
+  name: 'linearize',
+  brief: 'Check client histories for linearizability or another consistency model',
+  fullDescription:
+    'Reads histories of client operations and decides whether some order of them is legal. ' +
+    'The format is detected from the content: JSON Lines, CSV, Jepsen, Elle and Maelstrom (EDN, ' +
+    'JSON, logs), Porcupine and etcd, optionally gzipped. Exit codes: 0 ok, 1 violation, ' +
+    '2 bad input, 4 inconclusive.\n\n' +
+    `Consistency models: ${consistencyNames.join(', ')}. The last ` +
+    `${isolationLevels.length} and causal are transaction isolation levels. N is in the history’s time unit. ` +
+    'GUARANTEE is one of ' +
+    `${sessionGuarantees.join(', ')}.\n\n` +
+    'Example: bisim linearize run.jsonl --limit 10s --html run.html',
+  positional: argumentList('FILE', 'History files, or - for standard input', 1),
+  flags,
+  load: async () => {
+    const { linearize } = await import('../../checks/linearize/linearize.ts');
+    return (flagValues, { signal, cwd }, ...files) => {
+      const hasHtmlReporter = flagValues.reporter?.some(({ kind }) => kind === 'html') ?? false;
+      return linearize({ ...flagValues, files, cwd, signal, rendersTimelines: hasHtmlReporter });
+    };
+  },
+});

@@ -1,0 +1,221 @@
+/**
+ * The building blocks of every subcommand's options table, and the options that several share. A
+ * table is the only declaration of its flags: `FlagsOf` derives their type from it. The entries are
+ * in the format of the Stricli argument parser, which calls the help text `brief`.
+ */
+import type { Shard } from '../../checks/replay/shards/shard.ts';
+import { defaultLimits } from '../../base/limits/limits.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+
+type ValueOf<Flag> = Flag extends { readonly parse: (input: string) => infer Value }
+  ? Flag extends { readonly variadic: unknown }
+    ? readonly Value[]
+    : Value
+  : Flag extends { readonly values: readonly (infer Value)[] }
+    ? Value
+    : boolean;
+
+interface Optional {
+  readonly optional: true;
+}
+
+type OptionalNames<Table> = {
+  [Name in keyof Table]: Table[Name] extends Optional ? Name : never;
+}[keyof Table];
+
+/** The parsed values of an options table. */
+export type FlagsOf<Table> = {
+  readonly [Name in Exclude<keyof Table, OptionalNames<Table>>]: ValueOf<Table[Name]>;
+} & { readonly [Name in OptionalNames<Table>]?: ValueOf<Table[Name]> };
+
+export const parsed = <Value>(parse: (input: string) => Value, brief: string) =>
+  ({ kind: 'parsed', parse, brief, optional: true }) as const;
+
+export const text = (brief: string) => parsed((input) => input, brief);
+
+export const integer = (min: number, max: number, brief: string) =>
+  parsed(wholeNumber(min, max), brief);
+
+export const seed = (brief: string) => integer(0, 2 ** 31 - 1, brief);
+
+export const choice = <const Value extends string>(values: readonly Value[], brief: string) =>
+  ({ kind: 'enum', values, brief, optional: true }) as const;
+
+export const toggle = (brief: string, defaultValue: boolean) =>
+  ({ kind: 'boolean', brief, default: defaultValue }) as const;
+
+/** A toggle whose absence differs from both `--flag` and `--no-flag`. */
+export const optionalToggle = (brief: string) =>
+  ({ kind: 'boolean', brief, optional: true }) as const;
+
+export const repeatable = <Flag>(flag: Flag) => ({ ...flag, variadic: true as const });
+
+export const reachFlag = (subject: string) =>
+  repeatable(
+    text(
+      `A goal: a state predicate or an action of the spec, without parameters. The result is inconclusive unless ${subject} reaches it. Repeatable`,
+    ),
+  );
+
+export const required = <Flag extends Optional>({ optional: _, ...flag }: Flag) => flag;
+
+/** `value` is parsed as if the user had typed it. */
+export const withDefault = <Flag extends Optional>(value: string, flag: Flag) => ({
+  ...required(flag),
+  default: value,
+});
+
+export const argument = (placeholder: string, brief: string, optional = false) =>
+  ({ kind: 'tuple', parameters: [{ parse: String, placeholder, brief, optional }] }) as const;
+
+export const argumentList = (placeholder: string, brief: string, minimum: number) =>
+  ({ kind: 'array', parameter: { parse: String, placeholder, brief }, minimum }) as const;
+
+/** Parses an integer within bounds. */
+function wholeNumber(min: number, max: number): (input: string) => number {
+  return (input) => {
+    const value = /^\d{1,15}$/.test(input) ? Number(input) : Number.NaN;
+    if (value >= min && value <= max) return value;
+    const advice = `Use an integer from ${min} to ${max}.`;
+    throw new UsageError(
+      'number',
+      `${JSON.stringify(input)} is not an integer in the allowed range`,
+      advice,
+    );
+  };
+}
+
+export function parseWorkers(input: string): number | 'auto' {
+  return input === 'auto' ? 'auto' : wholeNumber(1, 1024)(input);
+}
+
+function parseSha256(input: string): string {
+  if (/^[\da-f]{64}$/i.test(input)) return input.toLowerCase();
+  const advice = 'Pass the 64 hexadecimal digits that sha256sum FILE prints.';
+  throw new UsageError('sha256', `${JSON.stringify(input)} is not a valid SHA-256`, advice);
+}
+
+/** Node's timers overflow after 24 days. */
+export const seconds = wholeNumber(1, 2_000_000);
+export const megabytes = wholeNumber(16, 16_777_216);
+
+export interface SimulateFlag {
+  readonly num: number;
+  readonly depth: number;
+  readonly seed: number;
+}
+
+/** Parses `num=100,depth=50,seed=1`. Each setting is optional. */
+export function parseSimulate(input: string): SimulateFlag {
+  const flag: { num: number; depth: number; seed: number } = { num: 1000, depth: 100, seed: 1 };
+  const limits = { num: [1, 1e9], depth: [1, 1e6], seed: [0, 2 ** 31 - 1] } as const;
+  for (const part of input.split(',').filter((piece) => piece !== '')) {
+    const [name = '', value = ''] = part.split('=');
+    if (name !== 'num' && name !== 'depth' && name !== 'seed') {
+      const advice = 'Write --simulate num=1000,depth=100,seed=1.';
+      throw new UsageError('simulate', `--simulate has no option ${name}`, advice);
+    }
+    const [min, max] = limits[name];
+    flag[name] = wholeNumber(min, max)(value);
+  }
+  return flag;
+}
+
+export const specArgument = argument('SPEC', 'Root module of the spec (.tla file)');
+
+export const specConfig = text(
+  'TLC model configuration (.cfg) file (default: SPEC with the extension .cfg)',
+);
+
+export const bindingConfig = text(
+  'TLC model configuration (.cfg) file (default: the binding’s model)',
+);
+
+export const projectConfig = text('Project configuration file (default: bisim.config.ts)');
+
+export const cache = toggle(
+  'Reuse cached results while the spec, code and options are unchanged',
+  true,
+);
+
+/** Selects the TLC release. */
+export const jarFlags = {
+  jar: text(
+    'Path to TLC’s tla2tools.jar (default: $TLA2TOOLS_JAR, else the pinned release, ' +
+      'downloaded once)',
+  ),
+  jarSha256: parsed(
+    parseSha256,
+    'Expected SHA-256 of a --jar that Bisim does not recognize, such as a TLC 1.8 build',
+  ),
+} as const;
+
+/**
+ * The --timeout flag. The default is only displayed in the help: each subcommand applies its own.
+ */
+export function timeoutFlag(defaultMs: number = defaultLimits.timeoutMs) {
+  const brief = `Time limit in seconds; exceeding it makes the result inconclusive (default: ${defaultMs / 1_000})`;
+  return parsed(seconds, brief);
+}
+
+/**
+ * The --memory flag. The default is only displayed in the help: each subcommand applies its own.
+ */
+export function memoryFlag(defaultText = String(defaultLimits.memoryMb)) {
+  const brief = `Maximum heap size of the model checker in MB (default: ${defaultText})`;
+  return parsed(megabytes, brief);
+}
+
+export const libraryFlags = {
+  library: repeatable(text('Additional directory to search for TLA+ modules. Repeatable')),
+  community: optionalToggle(
+    'Make the TLA+ CommunityModules available to the spec (downloaded once; default: off)',
+  ),
+} as const;
+
+/** Module search path, resource limits and jar selection. */
+export const tlcFlags = {
+  ...libraryFlags,
+  timeout: timeoutFlag(defaultLimits.longTimeoutMs),
+  memory: memoryFlag('a quarter of system memory'),
+  ...jarFlags,
+} as const;
+
+export const checkerFlag = choice(
+  ['engine', 'tlc', 'both'],
+  'Which model checker to use: Bisim’s own engine, TLC, or both, where the engine goes first and TLC confirms its result (default: both)',
+);
+
+export const secondOpinionFlags = {
+  checker: checkerFlag,
+  secondOpinion: optionalToggle(
+    'Check safety with Bisim’s own engine as well as with TLC; a disagreement is never ok (default: on)',
+  ),
+  engineTimeout: parsed(
+    seconds,
+    'With both checkers, the engine’s time limit in seconds, per model; when it expires, TLC’s verdict stands (default: until TLC has finished)',
+  ),
+} as const;
+
+export function rejectContradictedChecker({
+  checker,
+  secondOpinion,
+}: Pick<FlagsOf<typeof secondOpinionFlags>, 'checker' | 'secondOpinion'>): void {
+  if (checker !== 'both' || secondOpinion !== false) return;
+  const message = '--no-second-opinion contradicts --checker both';
+  throw new UsageError('flags', message, 'Use only one of them.');
+}
+
+/** Parses INDEX/COUNT, where `2/4` is the second of four shards. */
+export function parseShard(input: string): Shard {
+  const [, index = '', count = ''] = /^(\d{1,5})\/(\d{1,5})$/.exec(input) ?? [];
+  const [i, n] = [Number(index), Number(count)];
+  if (i >= 1 && i <= n) return { index: i - 1, count: n };
+  const advice = 'Use INDEX/COUNT, for example --shard 1/4 to --shard 4/4 on four machines.';
+  throw new UsageError('shard', `${JSON.stringify(input)} is not a valid shard`, advice);
+}
+
+export const shard = parsed(
+  parseShard,
+  'Run one part of the work, as INDEX/COUNT; 2/4 is the second of four parts (default: all)',
+);

@@ -1,0 +1,182 @@
+// Implements `bisim prove`: converts the flags to a proof request, runs the solver and reports.
+
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { dirname, join, relative, resolve } from 'node:path';
+import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
+import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
+import { specFiles } from '../../../project/config/specFiles.ts';
+import { loadInput } from '../../../checks/prove/loadInput.ts';
+import { defaultProperties, type ProofRequest } from '../../../checks/prove/request.ts';
+import type { ProofProgress } from '../../../checks/prove/run.ts';
+import { findSolver } from '../../../checks/prove/solver/findSolver.ts';
+import { Solver } from '../../../checks/prove/solver/solver.ts';
+import { specGaps } from '../../../checks/prove/specGaps.ts';
+import { proveWithStoredHints } from '../../../checks/prove/storedHints.ts';
+import { suggest } from '../../../checks/prove/suggest/suggest.ts';
+import { originOf } from '../../../report/outcomes/failureOrigin.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { isLive } from '../../../report/text/progress.ts';
+import { proveOutcome } from '../../../report/outcomes/proveOutcome.ts';
+import { withDeadline } from '../../../base/limits/deadline.ts';
+import { defaultLimits } from '../../../base/limits/limits.ts';
+import type { Translation } from '../../../tla/smt/translation.ts';
+import { Cache } from '../../../base/cache/cache.ts';
+import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
+import type { CommandContext } from '../command.ts';
+import type { ProveFlags } from '../prove.ts';
+
+/**
+ * Selects the constants that may take `any` value in the proof, or those that stay `fixed` at their
+ * values in the cfg.
+ */
+function scopeOf({ any, fixed, finite }: ProveFlags): ProofRequest['scope'] {
+  if ([any, fixed, finite].filter(Boolean).length > 1) {
+    throw new UsageError(
+      'flags',
+      '--any, --fixed and --finite exclude each other',
+      'Pass only one of them.',
+    );
+  }
+  return finite || any !== undefined ? { any: any ?? [] } : { fixed: fixed ?? [] };
+}
+
+function workersOf({ workers }: ProveFlags): number {
+  const cores = availableParallelism();
+  return workers === 'auto' ? cores : (workers ?? Math.min(4, cores));
+}
+
+/**
+ * Creates the cache of solver results. It warns only once, because an unwritable cache fails for
+ * each of hundreds of queries.
+ */
+function resultCache({ progress, environment }: CommandContext): Cache {
+  let hasWarned = false;
+  const warn = (message: string): void => {
+    if (!hasWarned) progress.write(`warning: ${message}\n`);
+    hasWarned = true;
+  };
+  return new Cache({ folder: cacheFolder('results', environment), warn });
+}
+
+export async function runProve(
+  spec: string,
+  flags: ProveFlags,
+  context: CommandContext,
+): Promise<Outcome> {
+  const { cwd } = context;
+  const scope = scopeOf(flags);
+  const { module, cfg, libraryPaths, root } = await specFiles({
+    spec,
+    ...(flags.config !== undefined && { cfg: flags.config }),
+    libraries: flags.library ?? [],
+    community: flags.community,
+    from: cwd,
+  });
+  const policy = await readGapPolicy(dirname(module), cwd);
+  const solverProgram = await findSolver({
+    solver: flags.solver,
+    folders: [root, cwd],
+    signal: context.signal,
+  });
+  if (flags.dump !== undefined) await ensureOutputFolder(resolve(cwd, flags.dump));
+  const jar = flags.jar !== undefined && { jar: { jar: flags.jar } };
+  const timeoutMs = flags.timeout ? flags.timeout * 1_000 : defaultLimits.longTimeoutMs;
+  return withDeadline(context.signal, timeoutMs, async (signal) => {
+    const solver = new Solver(solverProgram, signal);
+    const progress = proveProgress(context);
+    try {
+      const input = await loadInput(
+        { module, libraryPaths, signal: context.signal, ...jar },
+        cfg,
+        flags.assume,
+      );
+      const sourceGaps = await findSourceGaps(input.source);
+      const invariants = [...new Set(flags.invariant)];
+      const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
+      const uses = Object.fromEntries(flags.uses ?? []);
+      const request = { ...input, invariants, properties, scope, uses, rlimit: flags.rlimit };
+      const tools = {
+        solver,
+        signal,
+        cache: flags.cache ? resultCache(context) : undefined,
+        workers: workersOf(flags),
+        onProgress: progress.update,
+        onSearch: progress.show,
+      };
+      const proof = await proveWithStoredHints(
+        { ...request, mayFixCountedSets: !flags.suggest },
+        tools,
+        flags.saveHints,
+      );
+      if (flags.dump !== undefined && proof.scope !== undefined) {
+        dumpQueries(resolve(cwd, flags.dump), proof.scope.translation);
+      }
+      if (flags.suggest && proof.verdict !== 'proved') {
+        proof.report.suggestion = await suggest(request, proof, tools);
+      }
+      const files = { spec: relative(cwd, module), cfg: relative(cwd, cfg) };
+      return proveOutcome(files, proof.report, {
+        origin: originOf({ module, cfg, libraryPaths }),
+        policy,
+        sourceGaps: [...sourceGaps, ...specGaps(request, proof.report)],
+        hasPropertyFlag: flags.property !== undefined,
+      });
+    } finally {
+      progress.end();
+      solver.close();
+    }
+  });
+}
+
+const clearLine = '\r\u001b[2K';
+
+interface ProveProgress {
+  readonly update: (progress: ProofProgress) => void;
+  readonly show: (activity: string) => void;
+  end(): void;
+}
+
+/**
+ * Shows progress as one live line on a terminal, and as a plain line every ten seconds elsewhere.
+ * `isInstance` means that the constants have the cfg's values, instead of being left open.
+ */
+function proveProgress({ progress: sink, environment }: CommandContext): ProveProgress {
+  const isLiveTerminal = isLive({ sink, environment });
+  let line = 'reading the spec';
+  const draw = (): void => {
+    sink.write(isLiveTerminal ? clearLine + line.slice(0, (sink.columns || 80) - 1) : `${line}\n`);
+  };
+  const timer = setInterval(draw, isLiveTerminal ? 100 : 10_000);
+  return {
+    update({ isInstance, proved, total, activity }) {
+      line = `[${proved}/${total}] ${isInstance ? 'cfg' : 'open'} constants: ${activity}`;
+    },
+    show(activity) {
+      line = activity;
+    },
+    end() {
+      clearInterval(timer);
+      if (isLiveTerminal) sink.write(clearLine);
+    },
+  };
+}
+
+const dumpedQueryFileName =
+  /^\d{4,}-(definedness|initiation|consecution|implication)-[\w-]*\.smt2$/;
+
+/** Writes one standalone file for each query. An obligation holds if all its files are `unsat`. */
+function dumpQueries(folder: string, { obligations }: Translation): void {
+  for (const name of readdirSync(folder))
+    if (dumpedQueryFileName.test(name)) rmSync(join(folder, name));
+  const queries = obligations.flatMap(({ id, queries }) => queries.map((query) => ({ id, query })));
+  for (const [index, { id, query }] of queries.entries()) {
+    const name = `${String(index + 1).padStart(4, '0')}-${id.replaceAll(/\W+/g, '-').slice(0, 100)}`;
+    writeFileSync(
+      join(folder, `${name}.smt2`),
+      `(set-logic ALL)\n${query.script()}\n(check-sat)\n`,
+    );
+  }
+}

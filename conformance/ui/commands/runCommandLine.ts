@@ -1,0 +1,110 @@
+/**
+ * Parses and runs one command line. Exit codes: 0 conforms, 1 violation, 2 usage, 3 environment,
+ * 4 inconclusive, 130 interrupted.
+ */
+import {
+  ArgumentScannerError,
+  buildApplication,
+  buildRouteMap,
+  formatMessageForArgumentScannerError,
+  run,
+  text_en,
+  type ApplicationText,
+  type StricliProcess,
+} from '@stricli/core';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { Startup } from './command.ts';
+import { subcommandsFor } from './subcommands.ts';
+
+const helpAdvice = 'Run bisim --help or bisim COMMAND --help for usage.';
+
+/** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
+const commandText: ApplicationText = {
+  ...text_en,
+  noCommandRegisteredForInput: (input) =>
+    formatUsageError(
+      text_en.noCommandRegisteredForInput(input).replace('No command', 'no subcommand'),
+      helpAdvice,
+    ),
+  exceptionWhileParsingArguments: (exception) => {
+    if (!(exception instanceof ArgumentScannerError))
+      return formatUsageError(messageOf(exception), helpAdvice);
+    let advice = helpAdvice;
+    const text = formatMessageForArgumentScannerError(exception, {
+      ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
+        advice = adviceOf(cause) ?? helpAdvice;
+        return `--${name} ${input}: ${messageOf(cause)}`.replace(/^--(?=[A-Z])/, '');
+      },
+    });
+    return formatUsageError(text, advice);
+  },
+  exceptionWhileLoadingCommandFunction: (exception) =>
+    formatUsageError(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
+  exceptionWhileRunningCommand: (exception) => formatUsageError(messageOf(exception), helpAdvice),
+  commandErrorResult: (error) => formatUsageError(messageOf(error), helpAdvice),
+};
+
+function formatUsageError(message: string, advice: string): string {
+  return `bisim: ${message}\nnext: ${advice}`;
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+function adviceOf(error: unknown): string | undefined {
+  const { next: advice } = error as { next?: unknown };
+  return typeof advice === 'string' ? advice : undefined;
+}
+
+// Rarely used modules are loaded on demand, because each file adds nearly a millisecond to a cold start.
+const getCurrentVersion = async (): Promise<string> =>
+  (await import('../../base/installation/packageVersion.ts')).packageVersion();
+
+async function isCompletionRequest(word = ''): Promise<boolean> {
+  return (
+    word.startsWith('__') && word === (await import('./completionScript.ts')).completionKeyword
+  );
+}
+
+/** A reader such as `head` may close the pipe early, which must not change the exit code. */
+function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EPIPE') throw error;
+}
+
+export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
+  const application = buildApplication(
+    buildRouteMap({
+      routes: await subcommandsFor(args[0]),
+      docs: {
+        brief: 'Check code against TLA+ specifications',
+        fullDescription:
+          'Checks code against TLA+ specifications: model checking, model-based testing, ' +
+          'trace validation, mutation testing and consistency checking. Start with bisim init.\n\n' +
+          'Exit codes: 0 success, 1 violation, 2 invalid input, 3 environment problem, ' +
+          '4 inconclusive, 130 interrupted.',
+      },
+    }),
+    {
+      name: 'bisim',
+      versionInfo: { getCurrentVersion },
+      scanner: { caseStyle: 'allow-kebab-for-camel', allowArgumentEscapeSequence: true },
+      documentation: {
+        caseStyle: 'convert-camel-to-kebab',
+        disableAnsiColor: process.env['NO_COLOR'] !== undefined,
+      },
+      localization: { text: commandText },
+    },
+  );
+  const { stdout, stderr, env } = process;
+  for (const stream of [stdout, stderr])
+    stream.off('error', ignoreClosedPipe).on('error', ignoreClosedPipe);
+  const stricliProcess: StricliProcess = { stdout, stderr, env };
+  if (await isCompletionRequest(args[0])) {
+    const { listCompletions } = await import('./completion.ts');
+    stdout.write(await listCompletions(application, args.slice(1)));
+  } else await run(application, [...args], { process: stricliProcess, startup });
+  // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
+  const isUsageError = typeof stricliProcess.exitCode === 'number' && stricliProcess.exitCode !== 0;
+  if (isUsageError) process.exitCode = exitCodes.usage;
+}

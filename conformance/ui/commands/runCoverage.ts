@@ -1,0 +1,204 @@
+/**
+ * Implements `bisim coverage`, which reports how much of each spec the runs of its binding covered.
+ */
+import { dirname, resolve } from 'node:path';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { bindingFiles } from '../../project/config/bindingFiles.ts';
+import type { CoverageReport, CoveredBinding } from '../../report/schemas/coverageReport.ts';
+import { formatColumns, formatInteger } from '../../report/text/columns.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { conclusionText } from '../../report/text/conclusionText.ts';
+import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
+import { failedInputGap, gap, mergeFindings, type Gap } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import { makeProgress } from '../../report/text/progress.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { type BindingCoverage, coverBinding } from '../../suites/coverage/coverBinding.ts';
+import type { CommandEnvironment } from './command.ts';
+import type { CoverageFlags } from './coverage.ts';
+
+const listedGuardsMax = 40;
+const listedUncoveredMax = 40;
+
+export async function runCoverage(
+  paths: readonly string[],
+  flags: CoverageFlags,
+  context: CommandEnvironment,
+): Promise<Outcome> {
+  const startedAt = performance.now();
+  const { config, trace = [], timeout, memory, ...rest } = flags;
+  validateArguments(paths, flags);
+  const { signal, cwd: from, environment } = context;
+  const policy = await readGapPolicy(dirname(resolve(from, paths[0]!)), from);
+  const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
+  const results: BindingCoverage[] = [];
+  let unchecked: Gap[] = [];
+  try {
+    for (const path of paths) {
+      const boundModel = await bindingFiles({
+        timeout: flags.timeout,
+        path,
+        from,
+        ...(config !== undefined && { cfg: config }),
+      });
+      progress.started(boundModel.binding.name);
+      const result = await coverBinding(boundModel, {
+        ...rest,
+        from,
+        signal,
+        files: trace,
+        cacheFolder: cacheFolder('results'),
+        ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
+        ...(memory !== undefined && { memoryMb: memory }),
+        onDetail: (text) => progress.detail(boundModel.binding.name, text),
+        onWarning: (text) => progress.note(text),
+      });
+      results.push(result);
+    }
+  } catch (error) {
+    if (!results.some(({ findings }) => conclude(findings).verdict === 'violation')) throw error;
+    const cause: unknown = signal.aborted ? signal.reason : error;
+    const [failed, ...later] = paths.slice(results.length);
+    unchecked = [
+      failedInputGap(failed!, cause),
+      ...later.map((subject) =>
+        gap('unfinished', 'the run ended before its check', { subject, next: 'Run it again.' }),
+      ),
+    ];
+  } finally {
+    progress.end();
+  }
+  return buildOutcome(results, policy, {
+    unchecked,
+    seconds: (performance.now() - startedAt) / 1000,
+    aborted: signal.aborted,
+  });
+}
+
+function validateArguments(paths: readonly string[], { trace, config, mode }: CoverageFlags): void {
+  if (paths.length === 0) {
+    throw new UsageError(
+      'no-binding',
+      'no binding was specified',
+      'Pass one or more binding files.',
+    );
+  }
+  if (paths.length > 1 && (trace !== undefined || config !== undefined)) {
+    const advice = 'Pass one binding with --trace or --config, or several without them.';
+    throw new UsageError('one-binding', '--trace and --config require a single binding', advice);
+  }
+  if (mode === 'simulate' || mode === 'simulation' || mode === 'trace') {
+    const advice = 'Use edges, tours or walk, or pass trace files with --trace.';
+    throw new UsageError('mode', `coverage is not measured by --mode ${mode}`, advice);
+  }
+}
+
+function buildOutcome(
+  results: readonly BindingCoverage[],
+  policy: GapPolicy,
+  {
+    seconds,
+    aborted,
+    unchecked,
+  }: { readonly seconds: number; readonly aborted: boolean; readonly unchecked: readonly Gap[] },
+): Outcome {
+  const findings = mergeFindings([
+    ...results.map((each) => each.findings),
+    { claims: [], gaps: unchecked },
+  ]);
+  const { claims, gaps, strict, ...conclusion } = conclude(findings, policy);
+  const bindings = results.map(({ covered }) => covered);
+  const report: CoverageReport = {
+    schema: 'bisim.coverage.1',
+    verdict: reportVerdict(conclusion),
+    bindings,
+    seconds,
+    claims,
+    gaps,
+    strict,
+  };
+  const isGap = (problem: string): boolean => gaps.some(({ text }) => text === problem);
+  const shown = bindings.map((each) => ({
+    ...each,
+    problems: each.problems.filter((p) => !isGap(p)),
+  }));
+  return {
+    exitCode: conclude({ ...findings, isInterrupted: aborted }, policy).exitCode,
+    report,
+    text: shown.map(formatCoverage).join('\n') + conclusionText(report),
+    cases: results.map((result) => toReportCase(result, policy)),
+    page: {
+      title: 'Coverage of the spec',
+      verdict: report.verdict,
+      facts: bindings.map((result) => [
+        result.binding,
+        `${result.reached} of ${result.edges} edges, ${result.statesReached} of ${result.states} states`,
+      ]),
+      coverage: bindings.flatMap(({ binding: group, actions }) =>
+        actions.map(({ action, edges, reached }) => ({ group, action, edges, reached })),
+      ),
+      problems: shown.flatMap(({ problems }) => problems),
+    },
+  };
+}
+
+const reportVerdict = ({ verdict }: Pick<Conclusion, 'verdict'>): CoverageReport['verdict'] =>
+  verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown';
+
+function toReportCase({ covered, findings }: BindingCoverage, policy: GapPolicy): ReportCase {
+  const { verdict } = conclude(findings, policy);
+  const { binding, model, problems } = covered;
+  const [message] = problems;
+  return {
+    group: 'coverage',
+    name: `${binding} on ${model}`,
+    verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
+    ...(message !== undefined && {
+      message: message.split('\n')[0]!,
+      details: problems.join('\n'),
+    }),
+  };
+}
+
+/**
+ * Formats one binding's coverage. In the report, `from` names the sources of the coverage, `never`
+ * the actions that were never taken, and a guard's `forbiddenIn` counts the visited states in which
+ * it is false.
+ */
+function formatCoverage(coverage: CoveredBinding): string {
+  const {
+    binding,
+    model,
+    from: sources,
+    states,
+    statesReached,
+    edges,
+    reached,
+    never: neverTaken,
+    problems,
+  } = coverage;
+  const actions = coverage.actions.map((row) => [
+    row.action,
+    `${formatInteger(row.reached)} of ${formatInteger(row.edges)} edges`,
+    row.recorded > 0 ? `${formatInteger(row.recorded)} recorded steps` : '',
+    row.ignored ? 'ignored: not implemented by the code' : '',
+  ]);
+  const unexercisedGuards = coverage.guards.filter(
+    ({ reached: takenCount, forbiddenIn }) => takenCount > 0 && forbiddenIn === 0,
+  );
+  const rows = unexercisedGuards
+    .slice(0, listedGuardsMax)
+    .map(({ label }) => [label, 'never false in the visited states']);
+  return [
+    `${binding} on ${model}, by ${sources.join(', ')}`,
+    `${formatInteger(reached)} of ${formatInteger(edges)} edges, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    ...formatColumns(actions),
+    ...(rows.length === 0 ? [] : ['guards never exercised', ...formatColumns(rows)]),
+    ...(neverTaken.length === 0
+      ? []
+      : [`never: ${neverTaken.slice(0, listedUncoveredMax).join(', ')}`]),
+    ...problems,
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,287 @@
+/**
+ * Implements `bisim validate BINDING|SPEC TRACE…`, and converts its result to an outcome for the
+ * reporters. In that result, `knownBad` counts the negative controls: deliberately corrupted copies
+ * of the traces, which must be rejected.
+ *
+ * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
+ */
+import { dirname, resolve } from 'node:path';
+import { Cache } from '../../base/cache/cache.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { recordedBindingFiles } from '../../project/config/bindingFiles.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { specFiles } from '../../project/config/specFiles.ts';
+import { conclusionText } from '../../report/text/conclusionText.ts';
+import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
+import type { ProgressSink } from '../../report/text/progress.ts';
+import type { ReportPage, BehaviourView } from '../../report/views/reportPage.ts';
+import type { ValidateReport } from '../../report/schemas/validateReport.ts';
+import { createFollowProgress, followTrace } from '../../checks/validate/followTrace.ts';
+import { rejectionLine, rejectionLines, traceLines } from '../../checks/validate/rejection.ts';
+import { coverageLines } from '../../checks/validate/traceCoverage.ts';
+import {
+  validateTraces,
+  type ValidationTarget,
+  type ValidatedTrace,
+  type ValidateOptions,
+  type ValidateOutcome,
+} from '../../checks/validate/validateTraces.ts';
+import { originOf, type FailureOrigin } from '../../report/outcomes/failureOrigin.ts';
+import { rejectedSteps } from '../../checks/validate/rejectedRun.ts';
+import { conclude } from '../../base/verdict/conclude.ts';
+import type { ValidateFlags } from './validate.ts';
+
+interface Context {
+  readonly signal: AbortSignal;
+  readonly cwd: string;
+  readonly progress: ProgressSink;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+}
+
+export async function runValidate(
+  path: string,
+  files: readonly string[],
+  flags: ValidateFlags,
+  context: Context,
+): Promise<Outcome> {
+  const { signal, cwd, progress } = context;
+  const { timeout, memory, jar, merge } = flags;
+  const target = await resolveTarget(path, flags, cwd);
+  const options: ValidateOptions = {
+    gaps: await readGapPolicy(dirname(resolve(cwd, path)), cwd),
+    merge,
+    keepRuns: true,
+    from: cwd,
+    ...(flags.map !== undefined && { map: flags.map }),
+    ...(flags.maxSteps !== undefined && { stepsMax: flags.maxSteps }),
+    ...(flags.skipProperty && { skipProperties: flags.skipProperty }),
+    ...(flags.properties === false && { skipProperties: true }),
+    signal,
+    ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
+    ...(memory !== undefined && { memoryMb: memory }),
+    ...(jar !== undefined && { jar: { jar } }),
+    ...(flags.cache && { cache: new Cache() }),
+    onProgress: (text) => progress.write(`validating ${text}\n`),
+  };
+  if (flags.follow === true || files.includes('-'))
+    return followLog(target, files, options, context);
+  const outcome = await validateTraces(target, files, options);
+  // If an interrupted validation has nothing to report, the command runner reports the interruption.
+  if (outcome.verdict !== 'violation') signal.throwIfAborted();
+  if (!signal.aborted) return buildOutcome(outcome, target);
+  const { exitCode } = conclude({ ...outcome, isInterrupted: true });
+  return buildOutcome({ ...outcome, exitCode }, target);
+}
+
+/** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */
+async function followLog(
+  target: ValidationTarget,
+  [log, ...others]: readonly string[],
+  options: ValidateOptions,
+  { progress: sink, environment = {} }: Context,
+): Promise<Outcome> {
+  if (log === undefined || others.length > 0) {
+    const advice = 'Name one file, or - for standard input. To merge files, omit --follow.';
+    throw new UsageError('follow', 'exactly one log can be followed', advice);
+  }
+  const progress = createFollowProgress(log === '-' ? 'stdin' : log, { sink, environment });
+  try {
+    return buildOutcome(await followTrace(target, log, { ...options, ...progress }), target);
+  } finally {
+    progress.end();
+  }
+}
+
+async function resolveTarget(
+  path: string,
+  flags: ValidateFlags,
+  cwd: string,
+): Promise<ValidationTarget> {
+  const { config, library, community, silent, maxSilent: silentMax } = flags;
+  const cfg = config === undefined ? {} : { cfg: config };
+  if (path.endsWith('.tla')) {
+    const files = await specFiles({
+      spec: path,
+      ...cfg,
+      ...(library && { libraries: library }),
+      community,
+      from: cwd,
+    });
+    if (silentMax !== undefined && silent === undefined)
+      throw new UsageError('silent', '--max-silent needs --silent', 'Name the silent actions.');
+    return { files, ...(silent && { silent }), ...(silentMax && { silentMax }) };
+  }
+  const target = await recordedBindingFiles({ path, ...cfg, from: cwd });
+  if (silent !== undefined) {
+    const advice = 'Name them in `silent` of the binding, or give the .tla in its place.';
+    throw new UsageError('silent', '--silent is for a spec without a binding', advice);
+  }
+  if (silentMax !== undefined) {
+    const advice = 'Set `silentMax` in the binding, or give the .tla in its place.';
+    throw new UsageError('silent', '--max-silent is for a spec without a binding', advice);
+  }
+  const extraLibraries = (library ?? []).map((folder) => resolve(cwd, folder));
+  const { files } = target;
+  return {
+    ...target,
+    files: { ...files, libraryPaths: [...extraLibraries, ...files.libraryPaths] },
+  };
+}
+
+function buildOutcome(outcome: ValidateOutcome, { binding, files }: ValidationTarget): Outcome {
+  const report = buildReport(outcome);
+  const name = binding?.name ?? outcome.spec;
+  // The notes and problems that are gaps are shown once, among the gaps.
+  const gapTexts = new Set(outcome.gaps.map(({ text }) => text));
+  const otherThanGaps = (texts: readonly string[]): string[] =>
+    texts.filter((text) => !gapTexts.has(text));
+  const problems = otherThanGaps(outcome.problems);
+  const lines = [
+    ...outcome.traces.flatMap((trace) =>
+      traceLines({ ...trace, notes: otherThanGaps(trace.notes) }),
+    ),
+    ...problems.map((problem) => `problem: ${problem}`),
+    ...coverageLines(outcome.coverage),
+  ];
+  return {
+    exitCode: report.exitCode,
+    report,
+    text: `${lines.join('\n')}\n${conclusionText(report)}${formatSummaryLine(report)}\n`,
+    cases: outcome.traces.map((trace) => toReportCase(trace, name)),
+    page: buildPage({ ...outcome, problems }, name, originOf(files)),
+  };
+}
+
+function buildReport(outcome: ValidateOutcome): ValidateReport {
+  const { matchedSteps, verdict, exitCode, traces, ...rest } = outcome;
+  const matchCountByAction = new Map<string, number>();
+  for (const { actions } of matchedSteps) {
+    for (const action of actions)
+      matchCountByAction.set(action, (matchCountByAction.get(action) ?? 0) + 1);
+  }
+  // With --follow, the outcome has counts per action instead of the matched steps.
+  const counts = matchedSteps.length === 0 ? (outcome.coverage?.actions ?? []) : [];
+  for (const each of counts)
+    if (each.matched > 0) matchCountByAction.set(each.action, each.matched);
+  return {
+    schema: 'bisim.validate.1',
+    verdict,
+    exitCode,
+    ...rest,
+    claims: [...rest.claims],
+    gaps: [...rest.gaps],
+    problems: [...rest.problems],
+    hidden: [...rest.hidden],
+    uncheckedProperties: [...(rest.uncheckedProperties ?? [])],
+    properties: [...(rest.properties ?? [])],
+    traces: traces.map(({ run: _, ...trace }) => trace) as ValidateReport['traces'],
+    matched: traces.reduce((sum, trace) => sum + trace.matched, 0),
+    events: traces.reduce((sum, trace) => sum + trace.events, 0),
+    actions: [...matchCountByAction].sort().map(([action, count]) => ({ action, matched: count })),
+  };
+}
+
+function formatSummaryLine({
+  traces,
+  matched,
+  events,
+  knownBad,
+  cached,
+  seconds,
+  tlc,
+}: ValidateReport): string {
+  const accepted = traces.filter(({ verdict }) => verdict === 'accepted').length;
+  const engineCount = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
+  const checkers = [
+    ...(engineCount > 0 ? [`${engineCount} checked by the engine`] : []),
+    ...(tlc === '' ? [] : [`TLC ${tlc}, ${seconds.toFixed(1)} s`]),
+  ];
+  return [
+    `${accepted} of ${traces.length} traces accepted`,
+    `${matched} of ${events} events`,
+    ...(knownBad.total === 0
+      ? []
+      : [`${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`]),
+    ...(cached ? ['from the cache'] : checkers),
+  ].join(' · ');
+}
+
+const caseVerdicts = { accepted: 'passed', rejected: 'failed', unknown: 'skipped' } as const;
+
+function toReportCase(
+  { name, verdict, events, rejection }: ValidatedTrace,
+  group: string,
+): ReportCase {
+  const isEmpty = events === 0;
+  const event = rejection?.event;
+  return {
+    group,
+    name,
+    verdict: caseVerdicts[verdict],
+    ...(isEmpty && { message: 'it holds no events: nothing was checked' }),
+    ...(rejection !== undefined && {
+      message: rejectionLine(rejection),
+      details: rejectionLines(rejection).join('\n'),
+    }),
+    ...(event !== undefined && { file: event.file, line: event.line }),
+  };
+}
+
+function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
+  const { verdict, spec, cfg, traces, knownBad, problems, tlc } = outcome;
+  const accepted = traces.filter((trace) => trace.verdict === 'accepted').length;
+  return {
+    title: `Recorded runs of ${name} against ${spec}`,
+    verdict,
+    facts: [
+      ['Model', cfg],
+      ['Traces accepted', `${accepted} of ${traces.length}`],
+      ['Corrupted copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
+      ['TLC', tlc],
+    ],
+    counterexamples: traces.flatMap((trace) => rejectionCounterexample(trace, model)),
+    problems,
+  };
+}
+
+/**
+ * Builds the counterexample for a rejected trace: the state before the rejected event, and then
+ * that event with its recorded values.
+ */
+function rejectionCounterexample(
+  { name, rejection, run }: ValidatedTrace,
+  model: FailureOrigin,
+): BehaviourView[] {
+  if (rejection === undefined) return [];
+  const { event, lastMatched, state, differences } = rejection;
+  const toArgumentList = (
+    args: Readonly<Record<string, string>>,
+  ): { name: string; value: string }[] =>
+    Object.entries(args).map(([key, value]) => ({ name: key, value }));
+  const stepsBefore =
+    state === undefined ? [] : [{ ...describeEvent(lastMatched), state, changed: [] }];
+  const recordedValues = Object.fromEntries(
+    differences.map((each) => [each.variable, each.recorded]),
+  );
+  const rejectedStep = {
+    ...describeEvent(event),
+    state: { ...state, ...recordedValues },
+    changed: Object.keys(recordedValues),
+  };
+  const reason = rejectionLines(rejection).join('\n');
+  // `isUnconstrained` lets the explorer follow the run beyond the cfg's constraints.
+  const origin = { ...model, constants: run?.constants, isUnconstrained: true };
+  const modelSteps = rejectedSteps(rejection, run);
+  return [{ title: name, reason, steps: [...stepsBefore, rejectedStep], origin, modelSteps }];
+
+  function describeEvent(recordedEvent: typeof event): {
+    action?: string;
+    args: ReturnType<typeof toArgumentList>;
+  } {
+    if (recordedEvent === undefined) return { args: [] };
+    return {
+      action: recordedEvent.actions.join(' then '),
+      args: toArgumentList(recordedEvent.args),
+    };
+  }
+}

@@ -1,0 +1,73 @@
+/** Implements `bisim replay --save-test`, which writes a failure as a Vitest regression test. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { loadExportedBinding } from '../../project/binding/loadBinding.ts';
+import { codeTest, testFileName, testPaths } from '../explore/code/regressionTest.ts';
+import type { BoundModel } from '../../project/config/bindingFiles.ts';
+import { groupByCause } from '../../checks/replay/causes.ts';
+import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
+import type { ReplayReport } from '../../report/schemas/replayReport.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { makeFolder } from '../../base/io/makeFolder.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { writeNewFile } from '../../base/io/writeNewFile.ts';
+
+interface SaveTestOptions {
+  readonly file: string;
+  readonly cwd: string;
+  readonly bound: BoundModel;
+  readonly exec: string | undefined;
+}
+
+export function checkTestFileName(file: string): void {
+  if (testFileName.test(file)) return;
+  const advice = 'End its name in .test.ts, so that Vitest finds it.';
+  throw new UsageError('save-test', `--save-test ${file} is not the name of a test file`, advice);
+}
+
+/**
+ * Saves the first printed failure that can be replayed. If it cannot, the report gets a warning,
+ * because an error would hide the violation.
+ */
+export async function saveTest(
+  { report, traces = [] }: ReplayOutcome,
+  { file, cwd, bound, exec }: SaveTestOptions,
+): Promise<ReplayReport> {
+  const { failures, seed, warnings = [] } = report;
+  if (failures.length === 0) return report;
+  const unsaved = (reason: string): ReplayReport => ({
+    ...report,
+    warnings: [...warnings, `no test was saved: ${reason}`],
+  });
+  const failure = groupByCause(failures)
+    .map(({ first }) => first)
+    .find((each) => traces[failures.indexOf(each)] !== undefined);
+  if (failure === undefined) return unsaved('no failure has steps that reproduce it');
+  try {
+    const folder = dirname(resolve(cwd, file));
+    makeFolder(folder);
+    const path = join(realpathSync(folder), basename(file));
+    const { relativeToTest, spec, options } = await testPaths(path, bound.files, cwd);
+    const code =
+      exec === undefined
+        ? {
+            module: relativeToTest(bound.path),
+            exportName: (await loadExportedBinding(bound.path, cacheFolder('transpiled'))).name,
+          }
+        : { spec, exec, cwd: relativeToTest(cwd) };
+    const isSchedule = failure.schedule !== undefined;
+    const text = codeTest({
+      command: 'replay',
+      title: report.model,
+      json: traces[failures.indexOf(failure)]!,
+      isSchedule,
+      code,
+      // A schedule has its own seed.
+      options: isSchedule ? options : { ...options, seed },
+    });
+    if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeNewFile(path, text);
+    return { ...report, savedTest: file };
+  } catch (error) {
+    return unsaved((error as Error).message);
+  }
+}

@@ -1,0 +1,39 @@
+/** Defines the flags and help of `bisim types`. */
+import { defineCommand } from './command.ts';
+import { jarFlags, libraryFlags, specArgument, text, toggle } from './options.ts';
+
+const flags = {
+  config: text(
+    'TLC model configuration (.cfg) file that defines the constants (default: SPEC with ' +
+      'the extension .cfg)',
+  ),
+  out: text('Output file (default: <Module>.types.ts next to the spec)'),
+  from: text('Module specifier from which the generated file imports Bisim (default: bisim)'),
+  check: toggle('Write nothing; exit with 1 if the generated file is out of date', false),
+  ...libraryFlags,
+  ...jarFlags,
+} as const;
+
+export const typesCommand = defineCommand({
+  name: 'types',
+  brief: 'Generate TypeScript types and zod schemas from a spec',
+  fullDescription:
+    'Infers the types of variables from TypeOK (or from Init and the actions), of action ' +
+    'arguments from the quantifiers in Next, and of constants from the cfg. A binding ' +
+    'that uses these types does not compile if it omits an action.\n\n' +
+    'Example: bisim types specs/TwoPhase.tla --config TwoPhase.cfg',
+  positional: specArgument,
+  flags,
+  load: async () => {
+    const { writeTypes } = await import('../../checks/types/writeTypes.ts');
+    return ({ config: cfg, library: libraries, ...rest }, { cwd, signal }, spec) =>
+      writeTypes({
+        ...rest,
+        spec,
+        cwd,
+        signal,
+        ...(cfg !== undefined && { cfg }),
+        ...(libraries && { libraries }),
+      });
+  },
+});

@@ -1,0 +1,103 @@
+/**
+ * Implements `bisim verify`. With --json it prints one object in the verify report's schema, even
+ * if nothing could be run.
+ */
+import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import type { ProgressSink } from '../../../report/text/progress.ts';
+import { formatError } from '../../../report/text/formatError.ts';
+import { terminalText } from '../../../report/text/terminalText.ts';
+import { verifyOutcome } from '../../../report/outcomes/verifyOutcome.ts';
+import type { VerifyReport } from '../../../report/schemas/verifyReport.ts';
+import type { TaskError } from '../../../project/tasks/runContext.ts';
+import { taskError } from '../../../project/tasks/taskError.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import type { VerifyResult } from '../../../suites/verify/verify.ts';
+import { verify } from '../../../suites/verify/verify.ts';
+import type { CommandContext } from '../command.ts';
+import { rejectContradictedChecker } from '../options.ts';
+import type { VerifyFlags } from '../verify.ts';
+
+export async function runVerify(flags: VerifyFlags, context: CommandContext): Promise<Outcome> {
+  try {
+    const { report, stacks, pictures: attachments } = await run(flags, context);
+    if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
+    const htmlFile = flags.reporter?.find(({ kind }) => kind === 'html')?.file;
+    return verifyOutcome(report, attachments, { verbose: flags.verbose, htmlFile });
+  } catch (error) {
+    if (context.signal.aborted) throw error;
+    return failedOutcome(taskError('verify', error), flags.debug, context.progress);
+  }
+}
+
+function rejectConflictingFlags(flags: VerifyFlags): void {
+  rejectContradictedChecker(flags);
+  // A recording is later replayed as a graph that TLC has checked.
+  if (flags.record && flags.checker === 'engine')
+    throw new UsageError('flags', '--record needs TLC', 'Omit it, or omit --checker engine.');
+}
+
+/** The option `pictures` asks for the attachments that only an HTML report shows. */
+function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult> {
+  const { cache, record, tier, config, only, jar } = flags;
+  const { cwd, ...rest } = context;
+  rejectConflictingFlags(flags);
+  return verify({
+    ...rest,
+    pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
+    cache,
+    record,
+    tier: tier ?? 'fast',
+    isTierExplicit: tier !== undefined,
+    shard: flags.shard,
+    from: cwd,
+    checker: flags.checker,
+    secondOpinion: flags.secondOpinion,
+    engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
+    ...(config === undefined ? {} : { config }),
+    ...(only === undefined ? {} : { only }),
+    ...(jar === undefined ? {} : { jar }),
+  });
+}
+
+/**
+ * Builds the outcome of a run that could not be completed. The error goes to stderr, and the text
+ * on stdout is empty. `knownBad` counts the negative controls.
+ */
+function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSink): Outcome {
+  const text = formatError(failure, debug);
+  progress.write(terminalText(text));
+  const { message } = failure;
+  const exitCode = exitCodes[failure.exit];
+  const diagnosed = failure.diagnostic && { diagnostics: [failure.diagnostic] };
+  const report: VerifyReport = {
+    schema: 'bisim.verify.1',
+    verdict: 'error',
+    exitCode,
+    models: [],
+    edges: 0,
+    edgesTotal: 0,
+    behaviours: 0,
+    histories: 0,
+    mutants: { killed: 0, total: 0, list: [] },
+    knownBad: { rejected: 0, total: 0 },
+    skipped: [],
+    problems: [message],
+    ...diagnosed,
+    cached: false,
+    environment: { java: null, tlc: null, node: process.versions.node },
+    seed: 0,
+    seconds: 0,
+  };
+  const cases = [
+    {
+      group: 'verify',
+      name: 'verify',
+      verdict: 'error',
+      message,
+      details: text,
+      ...diagnosed,
+    },
+  ] as const;
+  return { exitCode, report, text: '', cases };
+}

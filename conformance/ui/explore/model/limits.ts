@@ -1,0 +1,31 @@
+// Time and memory limits. Every evaluation has them, because it blocks the page or the server while
+// it runs.
+
+import { isStackOverflow, shouldFallBackToTlc, LimitReached } from '../../../tla/engine/errors.ts';
+import { withinLazyBudget, type Allowance } from '../../../tla/engine/value/budget.ts';
+import { ValueError } from '../../../tla/value/valueError.ts';
+
+export const evaluationLimits: Allowance = { timeoutMs: 5_000, memoryMb: 1_024 };
+export const limitMessage = 'the evaluation exceeded its limit of 5 s or 1 GB';
+
+export const withLimits = <T>(work: () => T): T => withinLazyBudget(evaluationLimits, work);
+
+/** Describes an evaluation error of the spec, and rethrows any other. */
+export function evaluationError(error: unknown): string {
+  if (error instanceof LimitReached) return limitMessage;
+  if (isStackOverflow(error)) return 'the recursion is too deep';
+  if (shouldFallBackToTlc(error) || error instanceof ValueError) return (error as Error).message;
+  throw error;
+}
+
+export type Outcome<T> =
+  | { readonly value: T; readonly error?: undefined }
+  | { readonly value?: undefined; readonly error: string };
+
+export function tryEvaluate<T>(work: () => T): Outcome<T> {
+  try {
+    return { value: withLimits(work) };
+  } catch (error) {
+    return { error: evaluationError(error) };
+  }
+}

@@ -1,0 +1,355 @@
+// A TLA+ model compiled to JavaScript for the explorer, which also runs it in a browser. Its data
+// is JSON, and its code contains no text of the spec. The compiled code holds one step at a time,
+// so a visitor callback must not call back into the model.
+
+import { tlcText } from '../../../tla/engine/host/tlcText.ts';
+import { decodeLiterals, type PlainLiterals } from '../../../tla/engine/literals.ts';
+import type { PartialState, State } from '../../../tla/engine/program.ts';
+import { UnsupportedError } from '../../../tla/engine/errors.ts';
+import { probeValues, type ProbeLabels } from '../../../tla/engine/probeValues.ts';
+import { runtime } from '../../../tla/engine/runtime.ts';
+import { spend } from '../../../tla/engine/value/budget.ts';
+import { falseOnError, truth } from '../../../tla/engine/value/logic.ts';
+import { fromPairs } from '../../../tla/engine/value/functions.ts';
+import { atoi } from '../../../tla/engine/value/tlcModule.ts';
+import { FirstSeenOrder, type OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
+import {
+  string,
+  hashOf,
+  compareByHash,
+  type Value,
+  type Atom,
+} from '../../../tla/engine/value/value.ts';
+import type { Span } from '../../../tla/spec/syntax.ts';
+import type { FalsePart } from '../api.ts';
+
+export type { PartialState, State };
+
+export interface CompiledFormula {
+  readonly name: string;
+  readonly span: Span;
+  /** The name of the compiled function that evaluates it. */
+  readonly entry: string;
+}
+
+export interface CompiledProperty extends CompiledFormula {
+  /** The name of the compiled function that reports the innermost false part, if there is one. */
+  readonly causeEntry: string;
+}
+
+/** A part of a property that may make it false. */
+export interface PropertyPart extends ProbeLabels {
+  readonly text: string;
+  readonly span: Span;
+}
+
+export interface CompiledExpression extends CompiledFormula {
+  /** Whether the expression has primes, and is therefore evaluated on the step into a state. */
+  readonly isAction: boolean;
+}
+
+/** The data of one compilation: of the whole model, or of expressions that a user adds later. */
+export interface UnitData extends PlainLiterals {
+  /** The environment variables that the spec names. Absent if it may read others too. */
+  readonly environment?: readonly (readonly [name: string, value: string])[] | undefined;
+  readonly variables: readonly string[];
+  readonly expressions: readonly CompiledExpression[];
+}
+
+export interface ModelData extends UnitData {
+  readonly init: Span;
+  /** The disjuncts of Next. Several may have one name. */
+  readonly disjuncts: readonly CompiledFormula[];
+  readonly parameterNames: Readonly<Record<string, readonly string[]>>;
+  /** The source span of each conjunct, indexed by the numbers that a `Trail` receives. */
+  readonly conjuncts: readonly Span[];
+  /** The variables from which some action picks an element with `\E`. */
+  readonly pickedFrom: readonly string[];
+  readonly constants: readonly CompiledFormula[];
+  readonly assumptions: readonly CompiledFormula[];
+  readonly invariants: readonly CompiledProperty[];
+  readonly initialProperties: readonly CompiledProperty[];
+  readonly actionProperties: readonly CompiledProperty[];
+  /** Indexed by the numbers that a `causeEntry` reports. */
+  readonly propertyParts: readonly PropertyPart[];
+  readonly constraints: readonly CompiledFormula[];
+  readonly actionConstraints: readonly CompiledFormula[];
+  readonly temporalProperties: readonly string[];
+  /**
+   * The location of a safety conjunct that the specification has besides Init and Next. It may
+   * forbid steps of Next.
+   */
+  readonly restriction: Span | undefined;
+  readonly checksDeadlock: boolean;
+}
+
+export type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+/** The function that the engine's `factoryText` evaluates to. */
+export type Factory = (...args: readonly unknown[]) => Functions;
+
+export interface Compiled<Data extends UnitData = UnitData> {
+  readonly data: Data;
+  readonly order: OrderRules;
+  readonly factory: Factory;
+}
+
+/** Loads the current state and the known part of the next state into the compiled code. */
+export function setStates(functions: Functions, now: State, next: PartialState): void {
+  functions['set']!(now);
+  functions['assign']!(next);
+}
+
+const sortedNumbers = new WeakMap<readonly Value[], readonly Value[]>();
+
+/**
+ * Sorts a set of integers. The engine orders sets by hash, so a user could not otherwise page to a
+ * given number.
+ */
+function ascending(items: readonly Value[]): readonly Value[] {
+  if (typeof items[0] !== 'number') return items;
+  if (!sortedNumbers.has(items)) {
+    const areNumbers = items.every((item) => typeof item === 'number');
+    sortedNumbers.set(items, areNumbers ? items.toSorted((a, b) => a - b) : items);
+  }
+  return sortedNumbers.get(items)!;
+}
+
+/**
+ * Creates the compiled functions. The spec gets no access to files or other programs, and sees
+ * only the environment variables in `data`.
+ */
+export function instantiate({ data, order, factory }: Compiled, next: Value[] = []): Functions {
+  const { literals, objects } = decodeLiterals(data);
+  const tlcOrder = new FirstSeenOrder(order);
+  const call = (name: string, first: Value, second: Value): Value => {
+    if (name === 'TLC.Print') return second;
+    if (name === 'TLC.PrintT') return true;
+    if (name === 'TLC.ToString') return string(tlcText(first, tlcOrder));
+    if (name === 'IOUtils.atoi') return atoi(first);
+    if (name === 'IOUtils.IOEnv' && data.environment)
+      return fromPairs(data.environment.map(([key, value]) => [string(key), string(value)]));
+    const [module, operator] = name.split('.');
+    throw new UnsupportedError(`${operator} of module ${module}`);
+  };
+  return factory(runtime, literals, objects, next, tlcOrder, { call, ascending });
+}
+
+export interface NamedValue {
+  readonly name: string;
+  readonly value: Value;
+}
+
+type LazyArguments = readonly (readonly [Atom, () => Value])[];
+
+/** The evaluation of an action for one list of arguments. */
+class Attempt {
+  args: readonly NamedValue[] = [];
+  /** Whether each conjunct that was reached ever held. */
+  readonly outcomes = new Map<number, boolean>();
+  lastConjunct: number | undefined;
+
+  /**
+   * The conjuncts that never held. A conjunct that held for some choice does not disable the
+   * action, and the conjuncts after a false one are never reached.
+   */
+  get neverHeld(): number[] {
+    return [...this.outcomes].filter(([, held]) => !held).map(([conjunct]) => conjunct);
+  }
+
+  /**
+   * The conjuncts to blame if the action is disabled. Under `\A`, the one that failed may have held
+   * for an earlier element, so this falls back to the last conjunct reached.
+   */
+  get falseConjuncts(): number[] {
+    const { neverHeld, lastConjunct } = this;
+    return neverHeld.length > 0 || lastConjunct === undefined ? neverHeld : [lastConjunct];
+  }
+}
+
+/**
+ * Records the evaluation of an action: its arguments, the values that `\E` has chosen, and which
+ * conjuncts hold. Compiled code calls its methods by name.
+ */
+export class Trail {
+  readonly picked: NamedValue[] = [];
+  /** The evaluation of the quantifiers and conjuncts that enclose the action in Next. */
+  readonly enclosing = new Attempt();
+  readonly attempts: Attempt[] = [];
+  current: Attempt | undefined;
+  #args: LazyArguments = [];
+
+  /**
+   * Conjuncts are recorded for at most `attemptsMax` lists of arguments, and by default for none.
+   */
+  constructor(private readonly attemptsMax = 0) {
+    if (attemptsMax > 0) this.current = this.enclosing;
+  }
+
+  /** The current action's arguments, without those that have no finite value. */
+  get args(): NamedValue[] {
+    const args: NamedValue[] = [];
+    for (const [{ text: name }, evaluate] of this.#args)
+      falseOnError(() => {
+        const value = evaluate();
+        hashOf(value);
+        args.push({ name, value });
+        return true;
+      });
+    return args;
+  }
+
+  enter(args: LazyArguments): void {
+    this.#args = args;
+    this.current = undefined;
+    if (this.attempts.length >= this.attemptsMax) return;
+    this.current = new Attempt();
+    this.current.args = this.args;
+    this.attempts.push(this.current);
+  }
+
+  leave(): void {
+    if (this.attemptsMax > 0) this.current = this.enclosing;
+  }
+
+  pick({ text: name }: Atom, value: Value): void {
+    this.picked.push({ name, value });
+  }
+
+  unpick(count: number): void {
+    this.picked.length -= count;
+  }
+
+  reach(conjunct: number): void {
+    const { current } = this;
+    if (current === undefined) return;
+    current.lastConjunct = conjunct;
+    if (!current.outcomes.has(conjunct)) current.outcomes.set(conjunct, false);
+  }
+
+  pass(conjunct: number): void {
+    this.current?.outcomes.set(conjunct, true);
+  }
+}
+
+export interface Step {
+  /** Undefined for a first state. */
+  readonly action: string | undefined;
+  readonly args: readonly NamedValue[];
+  /** The values that `\E` chose within the action. */
+  readonly picked: readonly NamedValue[];
+  readonly state: State;
+}
+
+/** Returns whether to continue the enumeration. */
+type Visitor<T> = (found: T) => boolean;
+
+export interface StepFilter {
+  /** The actions to run. Default: all. */
+  readonly actions?: readonly string[] | undefined;
+  /**
+   * Known values of the initial state. Init only tests these values, instead of enumerating the
+   * variables.
+   */
+  readonly known?: PartialState;
+  readonly trail?: Trail;
+}
+
+const stopSignal = new Error('the visitor stopped the enumeration');
+/**
+ * The number of steps that one visit charges to the time budget. A visitor does much more work than
+ * one iteration of a quantifier.
+ */
+const visitCost = 20;
+
+/** Unlike `=`, this accepts values of different types. */
+export const isSameValue = (a: Value, b: Value): boolean => a === b || compareByHash(a, b) === 0;
+
+export class Model {
+  readonly data: ModelData;
+  /** The first disjunct of each name. */
+  readonly actions: readonly CompiledFormula[];
+  readonly #functions: Functions;
+  readonly #next: Value[] = [];
+
+  constructor(compiled: Compiled<ModelData>) {
+    this.data = compiled.data;
+    this.#functions = instantiate(compiled, this.#next);
+    this.actions = this.data.disjuncts.filter(
+      (disjunct, _, all) => all.find(({ name }) => name === disjunct.name) === disjunct,
+    );
+  }
+
+  hasAction(action: string | undefined): boolean {
+    return this.actions.some(({ name }) => name === action);
+  }
+
+  value({ entry }: CompiledFormula, previous: State | undefined, state: State): Value {
+    setStates(this.#functions, previous ?? state, state);
+    return this.#functions[entry]!() as Value;
+  }
+
+  holds(formula: CompiledFormula, previous: State | undefined, state: State): boolean {
+    return truth(this.value(formula, previous, state));
+  }
+
+  falsePart(
+    { causeEntry }: CompiledProperty,
+    previous: State | undefined,
+    state: State,
+  ): FalsePart | undefined {
+    let found: FalsePart | undefined;
+    const fail = (index: number, values: readonly (() => Value)[]): void => {
+      const part = this.data.propertyParts[index]!;
+      found = { text: part.text, span: part.span, ...probeValues(part, values) };
+    };
+    this.#functions['setListener']!({ fail });
+    setStates(this.#functions, previous ?? state, state);
+    this.#functions[causeEntry]!();
+    return found;
+  }
+
+  /** The properties that apply to a state after `previous`, or to an initial state. */
+  propertiesAfter(previous: State | undefined): readonly CompiledProperty[] {
+    return previous === undefined ? this.data.initialProperties : this.data.actionProperties;
+  }
+
+  /** Visits the successors of `from`, or the initial states. Returns false if it was stopped. */
+  eachState(from: State | undefined, visit: Visitor<State>): boolean {
+    return this.#run(from === undefined ? 'init' : 'step', from ?? [], [], visit);
+  }
+
+  /** Like `eachState`, but slower, and with the action of each step. A step may repeat. */
+  eachStep(
+    from: State | undefined,
+    { actions, known = [], trail = new Trail() }: StepFilter,
+    visit: Visitor<Step>,
+  ): boolean {
+    if (from === undefined)
+      return this.#run('init', [], known, (state) =>
+        visit({ action: undefined, args: [], picked: [], state }),
+      );
+    this.#functions['setListener']!(trail);
+    return this.data.disjuncts
+      .filter(({ name }) => actions?.includes(name) ?? true)
+      .every(({ name: action, entry }) =>
+        this.#run(entry, from, [], (state) =>
+          visit({ action, args: trail.args, picked: [...trail.picked], state }),
+        ),
+      );
+  }
+
+  #run(entry: string, from: State, known: PartialState, visit: Visitor<State>): boolean {
+    setStates(this.#functions, from, known);
+    this.#functions['listen']!(() => {
+      spend(visitCost);
+      if (!visit([...this.#next])) throw stopSignal;
+    });
+    try {
+      this.#functions[entry]!();
+      return true;
+    } catch (error) {
+      if (error === stopSignal) return false;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,325 @@
+// Compiles a spec under a cfg into the JavaScript functions that the explorer calls. A unit is one
+// compilation: the whole model, or expressions that a user adds later.
+
+import { parameter, actionSteps } from '../../../tla/engine/actionSteps.ts';
+import {
+  readBehaviour,
+  type Behaviour,
+  type Property,
+  type Subformula,
+} from '../../../tla/engine/behaviour.ts';
+import { forEachNarrowed } from '../../../tla/engine/compile/bindings.ts';
+import type { Compiler } from '../../../tla/engine/compile/compiler.ts';
+import {
+  isTransparent,
+  Probes,
+  type Instrumentation,
+  type Operand,
+  type Search,
+} from '../../../tla/engine/compile/probes.ts';
+import { rootScope, type Scope } from '../../../tla/engine/compile/scope.ts';
+import { encodeLiterals } from '../../../tla/engine/literals.ts';
+import { UnsupportedError } from '../../../tla/engine/errors.ts';
+import { factoryText } from '../../../tla/engine/runtime.ts';
+import type { Term, TermReader } from '../../../tla/engine/term.ts';
+import { string } from '../../../tla/engine/value/value.ts';
+import { writerFor, type ProgramWriter } from '../../../tla/engine/write.ts';
+import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
+import type { Leaf } from '../../../tla/spec/nextLeaves.ts';
+import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
+import type { Span, Definition, SpecSyntax } from '../../../tla/spec/syntax.ts';
+import type { TextAt } from '../../../tla/spec/sourceText.ts';
+import { labelsOf, oneLine } from '../../../tla/transitions/explainStep.ts';
+import type {
+  CompiledFormula,
+  CompiledExpression,
+  CompiledProperty,
+  ModelData,
+  UnitData,
+} from './model.ts';
+
+const plainSpan = ({ parts: _, ...span }: Span): Span => span;
+
+function argumentsOf(c: Compiler, action: Term, scope: Scope): string[] {
+  if (action.kind !== 'call') return [];
+  return action.args.flatMap((arg, i) => {
+    if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
+    const name = c.literal(string(action.operator.params[i]!.name));
+    // Lazy, because an argument may have no value behind a false guard.
+    return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
+  });
+}
+
+/**
+ * Instruments actions so that they report their arguments, their `\E` choices and their conjuncts
+ * at run time to a listener, the `Trail` of conformance/ui/explore/model/model.ts.
+ */
+class TrailWriter implements Instrumentation {
+  readonly conjuncts: Span[] = [];
+  readonly pickedFrom = new Set<string>();
+
+  /** `actions` are the terms in Next after which steps are named. */
+  constructor(private readonly actions: ReadonlySet<Term>) {}
+
+  writeInstrumented(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
+    if (!this.actions.has(term)) return this.#writeConjunct(c, search, [term, scope], then);
+    c.code.add(`listener.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
+    this.#writeConjunct(c, search, [term, scope], then);
+    c.code.add('listener.leave();');
+  }
+
+  #writeConjunct(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
+    if (isTransparent(c, [term, scope])) return search(term, scope, then);
+    const isGuard = !c.level(term, scope).mayPrime;
+    if (!isGuard && term.kind === 'binding' && term.name === '$BoundedExists')
+      return this.#writeExists(c, term, scope, (inner) =>
+        this.writeInstrumented(c, search, [term.args[0]!, inner], then),
+      );
+    const passStatement = this.#writeReach(c, term.span);
+    const proceed = (): void => {
+      c.code.add(passStatement);
+      then();
+    };
+    if (isGuard) c.code.block(`if (${c.truth(term, scope)})`, proceed);
+    else search(term, scope, proceed);
+  }
+
+  /**
+   * Instruments an `\E`. The quantifier itself fails only if a set is empty, so its reported span
+   * ends with the last set.
+   */
+  #writeExists(
+    c: Compiler,
+    { binders, span }: Extract<Term, { kind: 'binding' }>,
+    scope: Scope,
+    body: (scope: Scope) => void,
+  ): void {
+    const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
+    const passStatement = this.#writeReach(c, { ...span, endLine, endColumn });
+    const params = binders.flatMap((binder) => binder.params);
+    for (const { domain } of binders)
+      if (domain?.kind === 'variable') this.pickedFrom.add(domain.name);
+    const write = (inner: Scope): void => {
+      c.code.add(passStatement);
+      for (const param of params) {
+        const value = c.value(parameter(param, span), inner);
+        c.code.add(`listener.pick(${c.literal(string(param.name))}, ${value});`);
+      }
+      body(inner);
+      c.code.add(`listener.unpick(${params.length});`);
+    };
+    forEachNarrowed(c, binders, scope, {
+      narrowItems: (_, items) => c.reorderChoices(items),
+      write,
+    });
+  }
+
+  /**
+   * Writes the report that a conjunct is reached, and returns the statement that reports its
+   * success.
+   */
+  #writeReach(c: Compiler, span: Span): string {
+    const number = this.conjuncts.push(plainSpan(span)) - 1;
+    c.code.add(`listener.reach(${number});`);
+    return `listener.pass(${number});`;
+  }
+}
+
+export interface Source<Data> {
+  readonly data: Data;
+  /** A JavaScript expression for the `Factory`. */
+  readonly code: string;
+}
+
+export interface NamedDisjunct {
+  readonly leaf: Leaf;
+  readonly action: string;
+  /** Undefined for PlusCal's `Terminating`, if the binding omits it. */
+  readonly params: readonly string[] | undefined;
+}
+
+export interface ModelParts {
+  /** Undefined if Next cannot be split into disjuncts, in which case it is one action. */
+  readonly disjuncts: readonly NamedDisjunct[] | undefined;
+  /** The spec's ASSUMEs. */
+  readonly assumed: readonly Definition[];
+  /** The definitions to offer as expressions. Those that the engine cannot compile are left out. */
+  readonly definitions: readonly Definition[];
+  readonly text: TextAt;
+}
+
+const withinInstances = ({ term, instances }: Subformula): Term =>
+  instances.reduceRight((body, instance): Term => ({ ...instance, body }), term);
+
+class UnitWriter {
+  readonly reader: TermReader;
+  readonly writer: ProgramWriter;
+  readonly exported: string[] = [];
+  readonly probes = new Probes();
+  readonly #variables: readonly string[];
+
+  constructor(syntax: SpecSyntax, cfg: Cfg) {
+    ({
+      reader: this.reader,
+      writer: this.writer,
+      variables: this.#variables,
+    } = writerFor(syntax, cfg));
+    // `hasHost` defers errors to run time, so that an unavailable operator such as TLCGet fails
+    // only the formula that evaluates it.
+    this.writer.c.hasHost = true;
+    this.writer.c.reorderChoices = (items) => `host.ascending(${items})`;
+  }
+
+  /**
+   * Compiles a formula. A state formula is evaluated in the next state, so that it applies to the
+   * result of a step.
+   */
+  formula(name: string, term: Term, isAction: boolean): CompiledFormula {
+    const { c } = this.writer;
+    const scope = { ...rootScope, isNext: !isAction };
+    const entry = this.writer.defineExpression(c.code.fresh('formula'), () => c.value(term, scope));
+    this.exported.push(entry);
+    return { name, entry, span: plainSpan(term.span) };
+  }
+
+  property(property: Property, isAction: boolean): CompiledProperty {
+    const { c } = this.writer;
+    const { name } = property;
+    const term = withinInstances(property);
+    const causeEntry = c.code.fresh('cause');
+    c.code.defineFunction(causeEntry, [], () =>
+      this.probes.writeCause(c, [term, { ...rootScope, isNext: !isAction }], name),
+    );
+    this.exported.push(causeEntry);
+    const span = plainSpan(property.term.span);
+    return { ...this.formula(name, term, isAction), span, causeEntry };
+  }
+
+  expression(definition: Definition, name = definition.name): CompiledExpression {
+    const { id, kind, span, level } = definition;
+    const term: Term =
+      kind === 'variable' || kind === 'constant'
+        ? { kind, id, name, args: [], span }
+        : { kind: 'call', operator: this.reader.operator(definition), args: [], span };
+    // In TLA+, level 0 is that of constants, 1 of state expressions, and 2 of actions.
+    const isAction = level === 2;
+    return { ...this.formula(name, term, isAction), isAction };
+  }
+
+  finish(expressions: readonly CompiledExpression[]): Source<UnitData> {
+    const { text, ...literals } = this.writer.finish(this.exported);
+    const data = { ...encodeLiterals(literals), variables: this.#variables, expressions };
+    return { code: factoryText(text), data };
+  }
+}
+
+/** `definitions` are keyed by the text that the user typed. */
+export function writeExpressions(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  definitions: ReadonlyMap<string, Definition>,
+): Source<UnitData> {
+  const unit = new UnitWriter(syntax, cfg);
+  return unit.finish([...definitions].map(([text, each]) => unit.expression(each, text)));
+}
+
+function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
+  // The explorer shows actual states, so the cfg's VIEW and SYMMETRY, which merge states, are
+  // dropped.
+  const cfgWithoutMerging = withoutSearchSections(cfg);
+  try {
+    return readBehaviour(reader, cfgWithoutMerging, writer.c.declared, true);
+  } catch (error) {
+    if (!(error instanceof UnsupportedError)) throw error;
+    // By default, `readBehaviour` does not look for safety conjuncts inside temporal properties,
+    // and so accepts more specs.
+    return readBehaviour(reader, cfgWithoutMerging, writer.c.declared);
+  }
+}
+
+function writeDisjuncts(
+  { reader, writer, exported }: UnitWriter,
+  next: Subformula,
+  namedDisjuncts: ModelParts['disjuncts'],
+): Pick<ModelData, 'disjuncts' | 'conjuncts' | 'pickedFrom' | 'parameterNames'> {
+  const terms = namedDisjuncts?.map(({ leaf }) => reader.term(leaf.expression)) ?? [
+    withinInstances(next),
+  ];
+  const steps = terms.map((term, i) => {
+    if (namedDisjuncts === undefined) return { filters: [], term };
+    // The trail recognizes an action by the identity of its term.
+    const routes = [{ ...namedDisjuncts[i]!.leaf, buildTerm: () => term }];
+    return actionSteps(reader, { name: namedDisjuncts[i]!.action, params: [], routes }, i);
+  });
+  const trail = new TrailWriter(new Set(terms));
+  const entries = writer.defineActions(steps, undefined, trail);
+  exported.push(...entries);
+  return {
+    disjuncts: terms.map((term, i) => ({
+      name: namedDisjuncts?.[i]?.action ?? 'Next',
+      span: plainSpan(term.kind === 'call' ? term.operator.span : term.span),
+      entry: entries[i]!,
+    })),
+    conjuncts: trail.conjuncts,
+    pickedFrom: [...trail.pickedFrom],
+    parameterNames: Object.fromEntries(
+      namedDisjuncts?.flatMap(({ action, params }) => (params ? [[action, params]] : [])) ?? [
+        ['Next', []],
+      ],
+    ),
+  };
+}
+
+/** Throws `UnsupportedError` for a construct that the engine does not support. */
+export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Source<ModelData> {
+  const unit = new UnitWriter(syntax, cfg);
+  const expressions: CompiledExpression[] = [];
+  for (const definition of parts.definitions) {
+    try {
+      expressions.push(unit.expression(definition));
+    } catch (error) {
+      if (!(error instanceof UnsupportedError)) throw error;
+      // The compiler has registered functions that it did not finish, so start again.
+      const definitions = parts.definitions.filter((each) => each !== definition);
+      return writeModel(syntax, cfg, { ...parts, definitions });
+    }
+  }
+  const { initial, next, ...behaviour } = behaviourOf(unit, cfg);
+  if (next === undefined)
+    throw new UnsupportedError('a specification without a next-state relation');
+  unit.writer.defineSearch('init', initial, true, 'writeCompletions');
+  unit.writer.defineSearch('step', [next], false);
+  unit.exported.push('init', 'step');
+  const compileConstraints = (all: readonly Property[], isAction = false): CompiledFormula[] =>
+    all.map((property) => ({
+      ...unit.formula(property.name, withinInstances(property), isAction),
+      span: plainSpan(property.term.span),
+    }));
+  const { term: init } = initial[0]!;
+  const model = {
+    ...writeDisjuncts(unit, next, parts.disjuncts),
+    init: plainSpan(init.kind === 'call' ? init.operator.span : init.span),
+    constants: cfg.constants
+      .flatMap(({ name }) => syntax.named(name) ?? [])
+      .filter(({ arity, level }) => arity === 0 && level === 0)
+      .map((each) => unit.expression(each)),
+    assumptions: parts.assumed.flatMap(({ name, body }) =>
+      body ? [unit.formula(name, unit.reader.term(body), false)] : [],
+    ),
+    invariants: behaviour.invariants.map((each) => unit.property(each, false)),
+    initialProperties: behaviour.initialProperties.map((each) => unit.property(each, false)),
+    actionProperties: behaviour.steps.map((each) => unit.property(each, true)),
+    propertyParts: unit.probes.definitions.map((probe) => ({
+      ...labelsOf(parts.text, probe),
+      text: oneLine(parts.text(probe.span)),
+      span: plainSpan(probe.span),
+    })),
+    constraints: compileConstraints(behaviour.constraints),
+    actionConstraints: compileConstraints(behaviour.stepConstraints, true),
+    temporalProperties: [...new Set(behaviour.temporal.map(({ name }) => name))],
+    restriction: findExtraSafetyConjunct(syntax, cfg),
+    checksDeadlock: cfg.checkDeadlock !== false,
+  };
+  const { code, data } = unit.finish(expressions);
+  return { code, data: { ...data, ...model } };
+}

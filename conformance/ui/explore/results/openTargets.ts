@@ -1,0 +1,211 @@
+// Resolves the arguments of `bisim explore [SPEC | BINDING] [RESULT…]` to a target (the spec or
+// binding to load) and scenarios (saved lists of steps, usually failures, read from the result
+// files).
+//
+// A result file never causes code to run by itself. Without a spec or binding on the command line,
+// only the current project's config and the bindings that it lists are loaded.
+
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { loadConfig } from '../../../config.ts';
+import { readItf } from '../../../tla/graph/traces/itf.ts';
+import { bindingFiles } from '../../../project/config/bindingFiles.ts';
+import { projectRoot, specFiles } from '../../../project/config/specFiles.ts';
+import { parseSavedFailure } from '../../../checks/replay/savedFailure.ts';
+import type { FuzzReport } from '../../../report/schemas/fuzzReport.ts';
+import type { SavedScenario } from '../../../report/schemas/scenario.ts';
+import { traceToBehaviourView } from '../../../report/views/behaviourView.ts';
+import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
+import { configNames } from '../../../base/io/configNames.ts';
+import { shellWord } from '../../../base/text/shellWord.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { parseCfg } from '../../../tla/spec/cfg.ts';
+import { readCfgText } from '../../../tla/tlc/cfgText.ts';
+import { modelValuesIn } from '../../../checks/validate/loadModel.ts';
+import { readResultFile } from './readResultFile.ts';
+import { unpackSteps } from './savedSteps.ts';
+import type { Scenario, Target } from './target.ts';
+
+export interface OpenOptions {
+  readonly cwd: string;
+  readonly config?: string | undefined;
+  readonly library?: readonly string[] | undefined;
+  readonly exec?: string | undefined;
+}
+
+interface ScenarioSource {
+  readonly file: string;
+  /** The directory to which the scenario's paths are relative. */
+  readonly directory: string;
+  /** The spec or binding on the command line. */
+  readonly explicitTarget: Target | undefined;
+}
+
+const usage = 'Run bisim explore [SPEC | BINDING] [RESULT…].';
+const isSpecOrBinding = (path: string): boolean => /\.(?:tla|[cm]?[jt]sx?)$/.test(path);
+
+/** Returns the report if the only argument is the failure of a cluster, which has no model. */
+export function openCluster(args: readonly string[], cwd: string): FuzzReport | undefined {
+  const [file = ''] = args;
+  if (args.length !== 1 || !file.endsWith('.json')) return undefined;
+  const result = readResultFile(file, cwd);
+  return 'cluster' in result ? result.cluster : undefined;
+}
+
+export async function openTargets(
+  args: readonly string[],
+  options: OpenOptions,
+): Promise<{ target: Target; scenarios: Scenario[] }> {
+  const { cwd, config: cfg, library: libraries = [], exec } = options;
+  const paths = args.map((path) =>
+    existsSync(resolve(cwd, `${path}.tla`)) ? `${path}.tla` : path,
+  );
+  const cfgArgument = paths.find((path) => path.endsWith('.cfg'));
+  if (cfgArgument !== undefined)
+    throw new UsageError(
+      'arguments',
+      `${cfgArgument} is a model configuration`,
+      `Pass it as --config ${cfgArgument}.`,
+    );
+  const [model, secondModel] = paths.filter(isSpecOrBinding);
+  if (secondModel !== undefined)
+    throw new UsageError(
+      'arguments',
+      `${model} and ${secondModel} cannot be opened together`,
+      usage,
+    );
+  const explicitTarget = model ? { path: resolve(cwd, model), cfg, libraries, exec } : undefined;
+  const scenarios: Scenario[] = [];
+  for (const file of paths.filter((path) => !isSpecOrBinding(path)))
+    scenarios.push(...(await readScenarios(file, explicitTarget, options)));
+  const target = scenarios[0]?.target ?? explicitTarget;
+  if (target === undefined) throw new UsageError('arguments', 'there is nothing to open', usage);
+  return { target, scenarios };
+}
+
+async function readScenarios(
+  file: string,
+  explicitTarget: Target | undefined,
+  options: OpenOptions,
+): Promise<Scenario[]> {
+  const { cwd } = options;
+  const result = readResultFile(file, cwd);
+  if ('cluster' in result) {
+    const message = `${file} is the failure of a cluster, which opens without a spec or other results`;
+    throw new UsageError('arguments', message, `Run bisim explore ${shellWord(file)}.`);
+  }
+  if ('itf' in result) {
+    if (explicitTarget !== undefined)
+      return [await scenarioFromItf(result.itf, { file, target: explicitTarget, cwd })];
+    throw new UsageError('no-spec', `${file} is a trace, which needs a spec or binding`, usage);
+  }
+  const source = { file, explicitTarget, directory: result.directory };
+  const scenarios: Scenario[] = [];
+  for (const saved of result.scenarios) scenarios.push(await openScenario(saved, source, options));
+  return scenarios;
+}
+
+async function openScenario(
+  { title, description, model, watches = [], steps, lasso, schedule }: SavedScenario,
+  { file, directory, explicitTarget }: ScenarioSource,
+  { cwd, config, library = [], exec }: OpenOptions,
+): Promise<Scenario> {
+  const { spec, cfg, binding, libraries = [], ...settings } = model;
+  const toAbsolutePath = (path: string): string => resolve(directory, path);
+  const savedPaths = {
+    spec: toAbsolutePath(spec),
+    binding: binding && !exec ? toAbsolutePath(binding) : undefined,
+  };
+  const path = explicitTarget?.path ?? (await trustedPath(savedPaths, { file, cwd }));
+  const isSpec = path.endsWith('.tla');
+  // With a binding, the root module is looked up next to the saved cfg, so the cfg's project must
+  // be trusted too.
+  if (!isSpec && config === undefined)
+    requireTrustedProject(toAbsolutePath(cfg), { file, cwd, trusted: [cwd, dirname(path)] });
+  const target = {
+    ...settings,
+    path,
+    cfg: config ?? toAbsolutePath(cfg),
+    // A result from another machine may name directories in that machine's cache.
+    libraries: [...library, ...libraries.map(toAbsolutePath).filter((each) => existsSync(each))],
+    exec,
+  };
+  const note =
+    explicitTarget === undefined && savedPaths.binding !== undefined && isSpec
+      ? `To see the code too, add ${binding} to the command.\n`
+      : '';
+  const behaviour = { steps: unpackSteps(steps), lasso, ...(schedule && { schedule }) };
+  return { title, description: note + description, target, watches, ...behaviour };
+}
+
+async function scenarioFromItf(
+  text: string,
+  { file, target, cwd }: { file: string; target: Target; cwd: string },
+): Promise<Scenario> {
+  const { path } = target;
+  const lookupOptions = { from: cwd, ...(target.cfg !== undefined && { cfg: target.cfg }) };
+  const { cfg } = path.endsWith('.tla')
+    ? await specFiles({ ...lookupOptions, spec: path })
+    : (await bindingFiles({ ...lookupOptions, path })).files;
+  // ITF writes model values as strings.
+  const modelValues = modelValuesIn(parseCfg(readCfgText(cfg), cfg));
+  const trace = readItf(text, { file, modelValues });
+  const title = basename(file);
+  // `facts` holds the trace file's metadata.
+  const description = trace.facts['description'] ?? '';
+  const view = traceToBehaviourView(trace, { title, reason: description });
+  const isFailure = parseSavedFailure(trace.facts) !== undefined;
+  const steps = view.steps.map(({ action, args, state }, i) => ({
+    action,
+    args,
+    state,
+    ...(isFailure && i === trace.length - 1 && { problem: `Saved failure: ${description}.` }),
+  }));
+  return { title, description, target, watches: [], steps, lasso: view.lasso };
+}
+
+function findProjectConfig(folder: string): string | undefined {
+  const root = projectRoot(folder);
+  return configNames.map((name) => join(root, name)).find((path) => existsSync(path));
+}
+
+async function isListedInConfig(binding: string, configPath: string | undefined): Promise<boolean> {
+  if (configPath === undefined) return false;
+  const { root, config } = await loadConfig(configPath, cacheFolder('transpiled'));
+  // `rooms` is the config's list of spec directories.
+  const listedBindings = config.rooms.flatMap((specDirectory) => specDirectory.binding ?? []);
+  return listedBindings.some((path) => resolve(root, path) === binding);
+}
+
+/**
+ * Returns the path that is safe to open: the binding if the current project's config lists it, and
+ * otherwise the spec.
+ */
+async function trustedPath(
+  { spec, binding }: { spec: string; binding: string | undefined },
+  { file, cwd }: { file: string; cwd: string },
+): Promise<string> {
+  const projectConfig = findProjectConfig(cwd);
+  if (binding !== undefined && (await isListedInConfig(binding, projectConfig))) return binding;
+  requireTrustedProject(spec, { file, cwd, trusted: [cwd] });
+  return spec;
+}
+
+/**
+ * Throws if `path` belongs to a project other than those of the `trusted` directories, because
+ * opening a module executes its project's config file.
+ */
+function requireTrustedProject(
+  path: string,
+  { file, cwd, trusted }: { file: string; cwd: string; trusted: readonly string[] },
+): void {
+  const config = findProjectConfig(dirname(path));
+  if (config === undefined || trusted.some((folder) => findProjectConfig(folder) === config))
+    return;
+  const flag = path.endsWith('.tla') ? '' : '--config ';
+  throw new UsageError(
+    'untrusted-result',
+    `${file} refers to another project, and opening it would run ${config}`,
+    `If you trust that project, add ${flag}${shellWord(relative(cwd, path))} to the command.`,
+  );
+}

@@ -1,0 +1,181 @@
+// Loads a model for the explorer, together with the code to compare it with, if any. The code is
+// attached by a binding (a TypeScript module) or by an adapter (the external program that `--exec`
+// starts). The explorer loads the model again whenever its files change.
+
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type SpecFiles, requireFile, specFiles } from '../../../project/config/specFiles.ts';
+import { commandWords } from '../../../checks/replay/exec/commandWords.ts';
+import { codeClosure } from '../../../base/userCode/codeClosure.ts';
+import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { formatCfg, parseCfg } from '../../../tla/spec/cfg.ts';
+import { readCfgText } from '../../../tla/tlc/cfgText.ts';
+import { BindingProcess } from '../code/bindingProcess.ts';
+import type { BindingInfo } from '../code/hostProtocol.ts';
+import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
+import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
+import type { Target } from '../results/target.ts';
+
+export interface ModelOptions {
+  readonly cwd: string;
+  readonly signal: AbortSignal;
+  /** TLA+ expressions to evaluate in every state. */
+  readonly watches: readonly string[];
+  readonly jar?: string | undefined;
+  /** Whether to add the TLA+ Community Modules to the library path. */
+  readonly community?: boolean | undefined;
+  /** Overrides the target's seed. */
+  readonly seed?: number | undefined;
+  /** Receives what an adapter prints. */
+  readonly onOutput?: ((text: string) => void) | undefined;
+  /** Receives the source files before they are read, even if the load then fails. */
+  readonly onFiles?: (files: readonly string[]) => void;
+}
+
+export interface OpenModel {
+  readonly title: string;
+  readonly target: Target;
+  readonly files: SpecFiles;
+  readonly loaded: LoadedModel;
+  readonly code: CodeUnderTest | undefined;
+  readonly binding: BindingInfo | undefined;
+  /** Stops the processes that run the code. */
+  readonly close: () => Promise<void>;
+}
+
+/** The files of a model, and its code. `bind` attaches the code once the spec is loaded. */
+interface Sources {
+  readonly files: SpecFiles;
+  readonly binding?: BindingInfo;
+  readonly bind?: (signature: ModelSignature) => CodeUnderTest | Promise<CodeUnderTest>;
+  readonly close: () => Promise<void>;
+}
+
+export async function openModel(
+  requestedTarget: Target,
+  options: ModelOptions,
+): Promise<OpenModel> {
+  const { jar, signal, watches, seed } = options;
+  const target = { ...requestedTarget, ...(seed !== undefined && { seed }) };
+  const open = target.path.endsWith('.tla') ? openSpec : openBinding;
+  const { files, binding, bind, close } = await open(target, options);
+  try {
+    const cfgText = applyCfgOverrides(readCfgText(files.cfg), target);
+    const loaded = await loadExplorerModel({
+      ...files,
+      cfgText,
+      signal,
+      ...(jar && { jar: { jar } }),
+      ...(watches.length > 0 && { watches }),
+    });
+    const code = await bind?.(loaded.signature);
+    return { title: files.name, target, files, loaded, code, binding, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function findFiles(
+  { path, cfg, libraries }: Pick<Target, 'path' | 'cfg' | 'libraries'>,
+  { cwd, community, onFiles }: ModelOptions,
+): Promise<SpecFiles> {
+  const files = await specFiles({
+    spec: path,
+    from: cwd,
+    libraries,
+    community,
+    ...(cfg && { cfg }),
+  });
+  onFiles?.([files.cfg, ...specClosure(files.module, files.libraryPaths).files]);
+  return { ...files, libraryPaths: [...new Set(files.libraryPaths)] };
+}
+
+async function openSpec(target: Target, options: ModelOptions): Promise<Sources> {
+  const files = await findFiles(target, options);
+  const { exec: command } = target;
+  if (command === undefined) return { files, close: () => Promise.resolve() };
+  // The only known sources of an adapter are the files that its command names.
+  options.onFiles?.(
+    commandWords(command)
+      .map((word) => resolve(options.cwd, word))
+      .filter(isFile),
+  );
+  const { openAdapter } = await import('../../../checks/replay/exec/withAdapter.ts');
+  const { execCode } = await import('../code/execCode.ts');
+  const { adapter, bound, close } = await openAdapter({ ...options, command, files });
+  let code: ReturnType<typeof execCode> | undefined;
+  return {
+    files: bound.files,
+    bind: (signature) => (code = execCode(adapter, signature)),
+    close: async () => {
+      await code?.close().catch(() => undefined);
+      await close();
+    },
+  };
+}
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+async function openBinding(target: Target, options: ModelOptions): Promise<Sources> {
+  const { path, cfg, seed = 1 } = target;
+  const { cwd, signal } = options;
+  if (target.exec !== undefined)
+    throw new UsageError(
+      'exec-spec',
+      '--exec replaces a binding',
+      'Give the root .tla file instead.',
+    );
+  requireFile(path, 'binding', 'Give the file that exports what defineBinding returns.');
+  options.onFiles?.(codeClosure(path).files);
+  signal.throwIfAborted();
+  const code = new BindingProcess({ path, from: cwd, seed, ...(cfg && { cfg }) });
+  const interrupt = (): void => void code.close();
+  signal.addEventListener('abort', interrupt);
+  try {
+    const binding = await code.load();
+    const bindingFiles = binding.files;
+    const libraries = [...bindingFiles.libraryPaths, ...target.libraries];
+    const resolvedFiles = await findFiles(
+      { path: bindingFiles.module, cfg: bindingFiles.cfg, libraries },
+      options,
+    );
+    return {
+      files: { ...bindingFiles, ...resolvedFiles },
+      binding,
+      bind: (signature) => code.bind(signature).then(() => code),
+      close: () => code.close(),
+    };
+  } catch (error) {
+    await code.close();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', interrupt);
+  }
+}
+
+/**
+ * Applies the target's constants and invariants to the text of its cfg. If the target
+ * `isUnconstrained`, also removes the cfg's state and action constraints.
+ */
+function applyCfgOverrides(text: string, target: Target): string {
+  const { constants = {}, invariants, isUnconstrained } = target;
+  if (target.constants === undefined && invariants === undefined && !isUnconstrained) return text;
+  const cfg = parseCfg(text, target.cfg);
+  return formatCfg({
+    ...cfg,
+    constants: [
+      ...cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name)),
+      ...Object.entries(constants).map(([name, value]) => ({ name, kind: '=' as const, value })),
+    ],
+    ...(invariants && { invariants, properties: [] }),
+    ...(isUnconstrained && { constraints: [], actionConstraints: [] }),
+  });
+}

@@ -1,0 +1,34 @@
+// Reruns the schedule of a saved failure on the current code, like `bisim replay --trace`.
+
+import { errorText } from '../../../project/tasks/taskError.ts';
+import { warningsOf } from '../../../checks/replay/findings.ts';
+import { replay } from '../../../checks/replay/replay.ts';
+import { scheduleReplay } from '../../../checks/replay/replayBinding.ts';
+import type { SavedSchedule } from '../../../report/schemas/schedule.ts';
+import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
+import type { Rerun } from '../api.ts';
+import type { OpenModel } from './openModel.ts';
+
+const timeoutMs = 120_000;
+const memoryMb = 2_048;
+
+/** The code runs in a new worker thread, which sees every edit and can be stopped. */
+export async function rerunSchedule(
+  { seed, decisions }: SavedSchedule,
+  { files, target: { path } }: OpenModel,
+  { signal, jar }: { readonly signal: AbortSignal; readonly jar: string | undefined },
+): Promise<Rerun> {
+  try {
+    const options = { cache: cacheFolder('results'), timeoutMs, memoryMb, signal, jar };
+    const { target, settings } = await scheduleReplay(files, { seed, decisions }, options);
+    const run = await replay(target, { path, settings, signal, timeoutMs });
+    if (run.verdict === 'ok')
+      return { status: 'passes', note: warningsOf(run).join('\n') || undefined };
+    const failure = run.failures[0]?.failure;
+    if (failure?.schedule === undefined)
+      return { status: 'unknown', note: failure?.summary ?? run.reason };
+    return { status: 'fails', note: failure.summary, schedule: failure.schedule };
+  } catch (error) {
+    return { status: 'unknown', note: errorText(error) };
+  }
+}

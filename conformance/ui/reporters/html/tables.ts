@@ -1,0 +1,236 @@
+/**
+ * The sections of the HTML report that are tables or lists: models, coverage, mutants, individual
+ * checks, problems and warnings.
+ */
+import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
+import type { ReportCase } from '../../../report/outcomes/outcome.ts';
+import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
+import type { Markup } from '../../../report/viewer/markup.ts';
+import { markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
+import type { Section } from './section.ts';
+
+const messageMax = 20_000;
+/** The number of problems that start expanded. The others show their first line until opened. */
+const expandedProblemsMax = 3;
+
+/** Renders a verdict as a coloured badge. An unrecognized verdict is grey. */
+export function badge(verdict: string): Markup {
+  return markup`<span class="badge ${tone(verdict)}">${verdict}</span>`;
+}
+
+function tone(verdict: string): string {
+  const [word = ''] = verdict.split(/[ ,(]/);
+  if (['ok', 'passed', 'killed', 'conforms', 'linearizable', 'proved'].includes(word))
+    return 'good';
+  if (['violation', 'failed', 'survived', 'error', 'rejected', 'refuted'].includes(word))
+    return 'bad';
+  return ['unknown', 'interrupted', 'incomplete', 'inconclusive', 'undecided'].includes(word)
+    ? 'warn'
+    : 'dull';
+}
+
+export function table(head: readonly string[], rows: readonly Markup[], className = ''): Markup {
+  const cells = head.map((text) => markup`<th scope="col">${text}</th>`);
+  return markup`<div class="scroll" tabindex="0"><table class="${className}"><thead><tr>${cells}</tr></thead><tbody>
+${rows}</tbody></table></div>`;
+}
+
+export function factList(facts: readonly Fact[]): Markup {
+  const items = facts.map(
+    ([label, value]) => markup`<div><dt>${label}</dt><dd>${truncateText(value, 400)}</dd></div>`,
+  );
+  return items.length === 0 ? noMarkup : markup`<dl class="facts">${items}</dl>`;
+}
+
+const modelCounts = [
+  ['States', 'distinct'],
+  ['Depth', 'depth'],
+  ['Edges', 'edges'],
+  ['Replayed', 'replayed'],
+  ['Histories', 'histories'],
+] as const;
+
+export function modelSection(models: readonly ModelRow[]): Section {
+  const counts = modelCounts.filter(([, field]) => models.some((row) => row[field]));
+  const hasSearch = models.some(({ search }) => search);
+  const titles = counts.map(([title]) => title);
+  const head = ['Model', 'Verdict', ...(hasSearch ? ['Search'] : []), ...titles, 'Seconds'];
+  const pieces = models.map((row) => {
+    const search = hasSearch ? markup`<td class="why">${row.search}</td>` : noMarkup;
+    const cells = counts.map(
+      ([, field]) => markup`<td class="n">${row[field] ? formatInteger(row[field]) : '–'}</td>`,
+    );
+    return markup`<tr><th scope="row">${row.name}</th><td>${badge(row.verdict)}</td>${search}
+${cells}<td class="n">${formatSeconds(row.seconds)}</td></tr>
+`;
+  });
+  const frame = (rows: readonly Markup[]): Markup =>
+    table(head, rows, hasSearch ? 'models searches' : 'models');
+  return {
+    id: 'models',
+    title: 'Models',
+    count: models.length,
+    pieces,
+    frame,
+    pluralNoun: 'models',
+  };
+}
+
+/**
+ * Renders a fraction as a bar. It is hidden from screen readers, as the number is shown beside it.
+ */
+export function bar(part: number, total: number): Markup {
+  const share = total === 0 ? 0 : Math.min(1, part / total);
+  const tone = part < total ? 'part' : 'full';
+  return markup`<svg class="bar ${tone}" viewBox="0 0 100 6" preserveAspectRatio="none" aria-hidden="true"><rect class="whole" width="100" height="6"/><rect class="share" width="${(100 * share).toFixed(2)}" height="6"/></svg>`;
+}
+
+export function coverageSection(rows: readonly CoverageRow[]): Section {
+  const byGroup = new Map<string, CoverageRow[]>();
+  for (const row of rows) byGroup.set(row.group, [...(byGroup.get(row.group) ?? []), row]);
+  const pieces = [...byGroup].map(([group, list]) => {
+    const reached = list.filter((row) => row.reached > 0).length;
+    const lines = list.map(coverageRow);
+    return markup`<div class="group"><h3>${group} <span class="muted">${reached} of ${list.length} actions reached</span></h3>
+${table(['Action', 'Reached', 'Edges', 'Share'], lines, 'coverage')}</div>
+`;
+  });
+  const frame = (parts: readonly Markup[]): Markup => markup`<div class="groups">${parts}</div>`;
+  const count = rows.length;
+  return { id: 'coverage', title: 'Coverage', count, pieces, frame, pluralNoun: 'groups' };
+}
+
+function coverageRow({ action, edges, reached }: CoverageRow): Markup {
+  const neverBadge =
+    reached === 0 ? markup` <span class="badge bad">never reached</span>` : undefined;
+  return markup`<tr><th scope="row" class="code">${action}${neverBadge}</th><td class="n">${formatInteger(reached)}</td>
+<td class="n">${formatInteger(edges)}</td><td class="wide">${bar(reached, edges)}</td></tr>
+`;
+}
+
+export function mutantSection(mutants: readonly MutantView[]): Section {
+  const head = ['Mutant', 'Verdict', 'What it does', 'Caught by', 'Why'];
+  const worstFirst = ['survived', 'error', 'skipped', 'equivalent', 'killed'];
+  const sorted = [...mutants].sort(
+    (a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict),
+  );
+  const pieces = sorted.map(
+    (
+      row,
+    ) => markup`<tr data-verdict="${row.verdict}"><th scope="row">${row.id}</th><td>${badge(row.verdict)}</td>
+<td>${truncateText(row.description, 400)}<span class="path">${row.file}</span></td><td>${row.by}</td><td class="why">${truncateText(row.reason, 600)}</td></tr>
+`,
+  );
+  const filterButtons = worstFirst.flatMap((verdict) => {
+    const count = mutants.filter((item) => item.verdict === verdict).length;
+    if (count === 0) return [];
+    return [markup`<button type="button" data-filter="${verdict}">${verdict} ${count}</button>`];
+  });
+  const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
+  const frame = (
+    rows: readonly Markup[],
+  ): Markup => markup`<div class="filters" role="group" aria-label="Filter mutants"><button type="button" data-filter="" aria-pressed="true">all ${mutants.length}</button>${filterButtons}
+<input type="search" placeholder="Find" aria-label="Find mutants by text"></div>
+<p class="score">${bar(killed, mutants.length)}<span>${killed} of ${mutants.length} killed</span></p>
+${table(head, rows, 'mutants')}`;
+  const count = mutants.length;
+  return { id: 'mutants', title: 'Mutants', count, pieces, frame, pluralNoun: 'mutants' };
+}
+
+/**
+ * A problem whose trace is drawn above it shows only its first line, because the rest repeats that
+ * trace as text. Both begin with the name of their check.
+ */
+export function problemSection(
+  problems: readonly string[],
+  traceTitles: readonly string[],
+): Section {
+  const checkOf = (text: string): string | undefined => text.split(': ')[0];
+  const tracedChecks = new Set(traceTitles.map(checkOf));
+  const untraced = problems.filter((text) => !tracedChecks.has(checkOf(text)));
+  return textSection('problems', 'Problems', problems, untraced.slice(0, expandedProblemsMax));
+}
+
+/** Lists the warnings of TLC and SANY, which may mean that the wrong thing was checked. */
+export function warningSection(warnings: readonly string[]): Section {
+  return textSection('warnings', 'Warnings', warnings, warnings);
+}
+
+function textSection(
+  id: string,
+  title: string,
+  texts: readonly string[],
+  expanded: readonly string[],
+): Section {
+  const pieces = texts.map((text) => {
+    const [first = '', ...rest] = truncateText(text, messageMax).split('\n');
+    const open = expanded.includes(text) ? markup` open` : undefined;
+    return rest.length === 0
+      ? markup`<li><p class="first">${first}</p></li>
+`
+      : markup`<li><details${open}><summary class="first">${first}</summary><pre>${rest.join('\n')}</pre></details></li>
+`;
+  });
+  const frame = (list: readonly Markup[]): Markup => markup`<ol class="problems">${list}</ol>`;
+  return { id, title, count: texts.length, pieces, frame, pluralNoun: id };
+}
+
+export function caseSection(cases: readonly ReportCase[]): Section {
+  const order = ['failed', 'error', 'skipped', 'passed'];
+  const sorted = [...mergeSkippedCases(cases)].sort(
+    (a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict),
+  );
+  const hasMessages = sorted.some(({ message, details }) => message || details);
+  const hasSeconds = sorted.some(({ seconds }) => seconds !== undefined);
+  const pieces = sorted.map((item) => {
+    const { group, name, verdict, message, details, seconds: time } = item;
+    const detailsMarkup =
+      details === undefined
+        ? undefined
+        : markup`<details><summary>Details</summary><pre>${truncateText(details, messageMax)}</pre></details>`;
+    const messageCell = markup`<td>${truncateText(message ?? '', 600)}${detailsMarkup}</td>`;
+    const secondsCell = markup`<td class="n">${time === undefined ? '' : formatSeconds(time)}</td>`;
+    return markup`<tr><td>${badge(verdict)}</td><td>${group}</td><th scope="row">${name}</th>
+${hasMessages ? messageCell : noMarkup}${hasSeconds ? secondsCell : noMarkup}</tr>
+`;
+  });
+  const head = [
+    'Verdict',
+    'Group',
+    'Check',
+    ...(hasMessages ? ['Message'] : []),
+    ...(hasSeconds ? ['Seconds'] : []),
+  ];
+  const frame = (rows: readonly Markup[]): Markup =>
+    table(head, rows, hasSeconds ? 'cases timed' : 'cases');
+  return {
+    id: 'checks',
+    title: 'Checks',
+    count: cases.length,
+    pieces,
+    frame,
+    pluralNoun: 'checks',
+  };
+}
+
+const mergedCasesMin = 4;
+
+/**
+ * Merges the cases that were skipped for the same reason into one row. Otherwise a hundred
+ * unselected models would bury the few that ran.
+ */
+function mergeSkippedCases(cases: readonly ReportCase[]): ReportCase[] {
+  const byReason = new Map<string, ReportCase[]>();
+  const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
+  for (const item of skipped) {
+    const reason = item.message ?? '';
+    byReason.set(reason, [...(byReason.get(reason) ?? []), item]);
+  }
+  const rows = [...byReason].flatMap(([message, list]): ReportCase[] => {
+    if (list.length < mergedCasesMin) return list;
+    const details = list.map(({ name }) => name).join('\n');
+    const name = `${formatInteger(list.length)} checks`;
+    return [{ group: 'skipped', name, verdict: 'skipped', message, details }];
+  });
+  return [...cases.filter(({ verdict }) => verdict !== 'skipped'), ...rows];
+}

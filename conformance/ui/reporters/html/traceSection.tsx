@@ -1,0 +1,111 @@
+/**
+ * The section of the HTML report for counterexamples, failing replays and rejected traces. It
+ * reuses the trace components of the interactive explorer (`bisim explore`).
+ */
+import type { VNode } from 'preact';
+import { renderToString } from 'preact-render-to-string';
+import { JsonData } from '../../../report/viewer/pageShell.tsx';
+import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
+import { afterInitialState } from '../../../report/viewer/scheduleLayout.ts';
+import { stepTitle } from '../../../report/text/behaviourText.ts';
+import { falseConjunctLines, logRejectionLines } from '../../../report/text/conjunctText.ts';
+import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
+import { LassoNote } from '../../../report/viewer/stepper.tsx';
+import type { TraceData } from '../../../report/viewer/traceViewer.tsx';
+import { StaticTrace } from '../../../report/viewer/traceViewer.tsx';
+import { Markup, truncateText } from '../../../report/viewer/markup.ts';
+import type { Section } from './section.ts';
+
+const valueMax = 4_000;
+const changesMax = 20;
+
+export function traceSection(behaviours: readonly BehaviourView[], scope = ''): Section {
+  return {
+    id: 'counterexamples',
+    title: 'Counterexamples',
+    count: behaviours.length,
+    pieces: behaviours.map((behaviour, index) =>
+      Markup.trusted(renderToString(article(behaviour, `${scope}b${index}`))),
+    ),
+    pluralNoun: 'counterexamples',
+  };
+}
+
+/**
+ * Truncates every string in a step. It keeps the list of changes only for truncated variables,
+ * whose changes might otherwise be invisible.
+ */
+function truncateStep(step: StepView): StepView {
+  const changes = step.changes
+    ?.filter(({ variable }) => (step.state[variable] ?? '').length > valueMax)
+    .slice(0, changesMax);
+  const shorten = (_: string, value: unknown): unknown =>
+    typeof value === 'string' ? truncateText(value, valueMax) : value;
+  return JSON.parse(JSON.stringify({ ...step, changes }, shorten)) as StepView;
+}
+
+function article(behaviour: BehaviourView, id: string): VNode {
+  const {
+    title,
+    reason,
+    steps,
+    lasso,
+    back: loopStep,
+    repeat: repeatCommand,
+    explore: exploreCommand,
+  } = behaviour;
+  const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
+  const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
+  const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
+  const { falseConjunct, rejection } = behaviour;
+  const causeLines = [
+    ...(falseConjunct ? falseConjunctLines(falseConjunct) : []),
+    ...(rejection ? logRejectionLines(rejection) : []),
+  ];
+  return (
+    <article class="behaviour" aria-label={title}>
+      <h3>{title}</h3>
+      {!isInTitle && <p class="reason">{summary}</p>}
+      {rest.length > 0 && (
+        <details class="more">
+          <summary>In full</summary>
+          <pre>{rest.join('\n')}</pre>
+        </details>
+      )}
+      {causeLines.length > 0 && (
+        <pre class="cause" tabIndex={0}>
+          {causeLines.join('\n')}
+        </pre>
+      )}
+      {behaviour.schedule && (
+        <>
+          <h4>Schedule</h4>
+          <ScheduleLanes
+            schedule={
+              behaviour.fuzzReport ? behaviour.schedule : afterInitialState(behaviour.schedule)
+            }
+          />
+          <h4>Trace</h4>
+        </>
+      )}
+      <div class="trace" id={id}>
+        <StaticTrace {...data} />
+      </div>
+      <JsonData id={`${id}-data`} value={data} />
+      <LassoNote
+        lasso={lasso}
+        loopAction={loopStep?.action && truncateText(stepTitle(loopStep), valueMax)}
+      />
+      {repeatCommand !== undefined && (
+        <p class="repeat">
+          Repeat: <code>{repeatCommand}</code>
+        </p>
+      )}
+      {exploreCommand !== undefined && (
+        <p class="repeat">
+          Explore: <code>{exploreCommand}</code>
+        </p>
+      )}
+    </article>
+  );
+}

@@ -1,0 +1,148 @@
+/**
+ * Sends a command's outcome to its reporters (output formats): one on stdout, and any number that
+ * write files. Under GitHub Actions, annotations go to stderr, which the runner also reads, so that
+ * stdout has the same content as anywhere else.
+ *
+ * Invariants:
+ * - At most one reporter writes to stdout.
+ * - A file that cannot be written does not stop the other reporters.
+ */
+import { resolve } from 'node:path';
+import { UsageError } from '../../base/errors/usageError.ts';
+import type { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { Outcome } from '../../report/outcomes/outcome.ts';
+import { terminalText } from '../../report/text/terminalText.ts';
+
+const reporterKinds = ['text', 'json', 'junit', 'github', 'html'] as const;
+
+export interface Reporter {
+  readonly kind: (typeof reporterKinds)[number];
+  /** If absent, the reporter writes to stdout. */
+  readonly file?: string;
+}
+
+/** Parses `kind` or `kind=FILE`. */
+export function parseReporter(text: string): Reporter {
+  const [kind = '', ...rest] = text.split('=');
+  const knownKind = reporterKinds.find((name) => name === kind);
+  const advice = `Use one of ${reporterKinds.join(', ')}.`;
+  if (knownKind === undefined) {
+    throw new UsageError('no-reporter', `unknown reporter ${kind}`, advice);
+  }
+  if (rest.length === 0) return { kind: knownKind };
+  const file = rest.join('=');
+  if (file === '') {
+    const fileAdvice = `Use --reporter ${knownKind}=FILE.`;
+    throw new UsageError('no-file', `${text} is missing a file name`, fileAdvice);
+  }
+  return { kind: knownKind, file };
+}
+
+/**
+ * Rejects reporters with conflicting destinations. Call it before the run, so that it fails fast.
+ */
+export function checkReporters(reporters: readonly Reporter[]): void {
+  const stdoutReporters = reporters.filter(({ file }) => file === undefined);
+  if (stdoutReporters.length > 1) {
+    throw new UsageError(
+      'reporters',
+      `${stdoutReporters.map(({ kind }) => kind).join(' and ')} would both print on stdout`,
+      'Give all but one a file: --reporter junit=FILE.',
+    );
+  }
+  const files = reporters.flatMap(({ file }) => (file === undefined ? [] : [resolve(file)]));
+  const duplicate = files.find((file, index) => files.indexOf(file) < index);
+  if (duplicate === undefined) return;
+  throw new UsageError(
+    'reporters',
+    `two reporters would write ${duplicate}`,
+    'Use a different file for each reporter.',
+  );
+}
+
+interface Sink {
+  write(text: string): unknown;
+}
+
+export interface Sinks {
+  readonly stdout: Sink;
+  readonly stderr?: Sink;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+}
+
+/** Returns the outcome's exit code, or 3 if the run passed but a file could not be written. */
+export async function printOutcome(
+  outcome: Outcome,
+  reporters: readonly Reporter[],
+  { stdout, stderr, environment = {} }: Sinks,
+): Promise<number> {
+  checkReporters(reporters);
+  const stdoutKind = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
+  stdout.write(await render(outcome, stdoutKind, environment));
+  const failures: EnvironmentError[] = [];
+  const tryWrite = async (write: () => void | Promise<void>): Promise<void> => {
+    try {
+      await write();
+    } catch (error) {
+      const environmentError = await import('../../base/errors/environmentError.ts');
+      if (!(error instanceof environmentError.EnvironmentError)) throw error;
+      failures.push(error);
+    }
+  };
+  for (const { kind, file } of reporters) {
+    if (file === undefined) continue;
+    await tryWrite(async () => {
+      const { writeReport } = await import('../../report/reportFile.ts');
+      writeReport(file, await render(outcome, kind, environment));
+    });
+  }
+  await tryWrite(() => reportToGithubActions(outcome, reporters, { stderr, environment }));
+  for (const { message, next } of failures) stderr?.write(`bisim: ${message}\nnext: ${next}\n`);
+  const passed = outcome.exitCode === exitCodes.ok;
+  return failures.length > 0 && passed ? exitCodes.environment : outcome.exitCode;
+}
+
+/**
+ * Writes the annotations and job summary of GitHub Actions, even if the user did not request them.
+ */
+async function reportToGithubActions(
+  outcome: Outcome,
+  reporters: readonly Reporter[],
+  {
+    stderr,
+    environment,
+  }: { stderr: Sink | undefined; environment: NonNullable<Sinks['environment']> },
+): Promise<void> {
+  const isRequested = reporters.some(({ kind }) => kind === 'github');
+  const inActions = environment['GITHUB_ACTIONS'] === 'true';
+  if (inActions && !isRequested) stderr?.write(await render(outcome, 'github', environment));
+  const summary = environment['GITHUB_STEP_SUMMARY'] ?? '';
+  if (summary === '' || (!inActions && !isRequested)) return;
+  const { githubSummary } = await import('./github.ts');
+  const { appendReport } = await import('../../report/reportFile.ts');
+  appendReport(summary, githubSummary(outcome));
+}
+
+// Each reporter is loaded on demand, because most runs only print text.
+async function render(
+  outcome: Outcome,
+  kind: Reporter['kind'],
+  environment: NonNullable<Sinks['environment']>,
+): Promise<string> {
+  switch (kind) {
+    case 'text':
+      return terminalText(outcome.text);
+    case 'json':
+      return `${JSON.stringify(outcome.report)}\n`;
+    case 'junit':
+      return (await import('./junit.ts')).formatJunit(outcome);
+    case 'github':
+      return (await import('./github.ts')).githubAnnotations(outcome, {
+        cwd: process.cwd(),
+        environment,
+      });
+    case 'html':
+      return (await import('./html/htmlReport.ts')).htmlReport(outcome);
+  }
+}

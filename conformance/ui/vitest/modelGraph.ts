@@ -1,0 +1,128 @@
+/**
+ * Provides the state graph that a test checks a binding against. The graph comes from the model
+ * checker, from the cache of an earlier run or, without Java, from a recording.
+ *
+ * Invariants:
+ * - A model that fails its own check is never replayed.
+ * - If the model could not be explored, the result gives the reason.
+ */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
+import {
+  exploreFiles,
+  type GraphSettings,
+  type ModelCheckResult,
+} from '../../checks/modelCheck/modelGraph.ts';
+import { configSchema, findConfig, loadConfig, type Config } from '../../config.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import { boundModel } from '../../project/config/bindingFiles.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { configNames } from '../../base/io/configNames.ts';
+import type { Findings } from '../../base/verdict/findings.ts';
+import { ConformanceError } from './conformanceError.ts';
+
+export interface ModelGraph {
+  /** The cfg's file name without its extension. */
+  readonly name: string;
+  readonly files: SpecFiles;
+  /**
+   * The result of the model check. If the check could not run, this is absent and `missing` gives
+   * the reason.
+   */
+  readonly facts?: ModelCheckResult;
+  /** Present only if the model check passed. */
+  readonly graph?: StateGraph;
+  readonly missing?: string;
+  /** The claims and gaps of the model's own check. */
+  readonly findings: Findings;
+  /** True if the graph was loaded from a recording, and TLC did not run. */
+  readonly recorded: boolean;
+  /** The name of the model checker, for test titles. */
+  readonly checker: string;
+}
+
+interface ModelGraphRequest extends Pick<GraphSettings, 'checker'> {
+  readonly binding: AnyBinding | AnyRunningBinding;
+  /** The test file. The binding's paths are relative to the project that contains it. */
+  readonly from: string;
+  /** A cfg other than the binding's own, relative to the test file. */
+  readonly model?: string;
+}
+
+const modelGraphCache = new Map<string, Promise<ModelGraph>>();
+
+/** Explores a model once for all suites of a test file. Later runs load it from the cache. */
+export async function modelGraph({
+  binding,
+  from,
+  model,
+  checker,
+}: ModelGraphRequest): Promise<ModelGraph> {
+  const { files } = await boundModel(binding, {
+    path: from,
+    from: dirname(from),
+    ...(model !== undefined && { cfg: model }),
+  });
+  const key = `${checker} ${files.module} ${files.cfg} ${(files.bound ?? []).join(' ')}`;
+  const result = modelGraphCache.get(key) ?? exploreModel(files, checker);
+  modelGraphCache.set(key, result);
+  return result;
+}
+
+async function exploreModel(
+  files: SpecFiles,
+  checker: GraphSettings['checker'],
+): Promise<ModelGraph> {
+  const { timeoutMs, memoryMb, seed } = await loadProjectConfig(files.root);
+  const exploration = await exploreFiles(files, {
+    timeoutMs,
+    memoryMb,
+    seed,
+    cache: cacheFolder('results'),
+    signal: new AbortController().signal,
+    checker,
+  });
+  const { findings } = exploration;
+  for (const warning of otherThanGaps(exploration.facts?.warnings ?? [], findings.gaps))
+    process.stderr.write(`warning: ${files.name}: ${warning}\n`);
+  const { facts: checkResult, missing: missingReason, source, isStale } = exploration;
+  // A stale recorded graph is an error, because skipping would silently disable checks that the
+  // user relies on.
+  if (isStale) throw new ConformanceError(`${files.name}: ${missingReason}`);
+  const graph = await exploration.graph();
+  return {
+    name: files.name,
+    files,
+    findings,
+    recorded: source === 'recording',
+    checker: exploration.decidedBy === 'engine' ? 'the engine' : 'TLC',
+    ...(checkResult && { facts: checkResult }),
+    ...(graph && { graph }),
+    ...(missingReason !== undefined && { missing: missingReason }),
+  };
+}
+
+async function loadProjectConfig(root: string): Promise<Config> {
+  const hasConfigFile = configNames.some((name) => existsSync(join(root, name)));
+  if (hasConfigFile) return (await loadConfig(findConfig(root))).config;
+  return configSchema.parse({ rooms: [{ specs: '.' }] });
+}
+
+/** The title of the test that reports the verdict on the model itself. */
+export function modelTitle({
+  name,
+  facts: checkResult,
+  recorded: isRecorded,
+  checker,
+}: ModelGraph): string {
+  if (checkResult?.verdict !== 'ok') return `${name}: ${checker} finds nothing wrong`;
+  const states = `${checkResult.distinct.toLocaleString('en-US')} states`;
+  return `${name}: ${isRecorded ? 'recorded graph of' : `${checker} finds nothing wrong in`} ${states}`;
+}
+
+export function assertModelPassed({ verdict, message }: ModelCheckResult): void {
+  if (verdict !== 'ok') throw new ConformanceError(message ?? verdict);
+}

@@ -1,0 +1,437 @@
+/**
+ * Presents `replay`, which runs code along the steps of a model, as Vitest tests: one per action,
+ * or one per tour and strategy.
+ *
+ * Tours are paths that together cover every edge of the state graph. A strategy is a way to choose
+ * paths, such as tours or random walks, and a part is the share of a replay that one test runs. In
+ * a result, `knownBad` holds the negative controls: corrupted graphs that replay must reject.
+ */
+import { afterAll, it, type TestContext } from 'vitest';
+import type { ModelFacts } from '../../checks/modelCheck/modelGraph.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import type { Path } from '../../tla/graph/tour.ts';
+import { checkLinearizable } from '../../checks/linearize/linearizability.ts';
+import { historyOf, type HistoryEvent } from '../../project/binding/operation.ts';
+import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { errorText } from '../../project/tasks/taskError.ts';
+import { groupByCause } from '../../checks/replay/causes.ts';
+import { EdgeCoverage, labelText } from '../../checks/replay/coverage.ts';
+import { capabilitiesOf, type CodeBinding } from '../../checks/replay/driver.ts';
+import { withModelFindings } from '../../checks/replay/findings.ts';
+import { unreachedGoalsReason } from '../../checks/replay/goals.ts';
+import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
+import { timeoutAfterBudget, walkLimits } from '../../checks/replay/guided/walkLimits.ts';
+import { corruptedGraphs } from '../../checks/replay/negativeControls.ts';
+import { mergeResults, replay } from '../../checks/replay/replay.ts';
+import type { ReplayRequest, ReplayRun, ReplayTarget } from '../../checks/replay/replay.ts';
+import { closeBinding } from '../../checks/replay/running/instance.ts';
+import type { ReplayPart } from '../../checks/replay/shards/runShard.ts';
+import { replaySettings, type ReplaySettings } from '../../checks/replay/shards/shard.ts';
+import {
+  negativeControlStrategy,
+  skippedResult,
+  strategiesFor,
+  tourStrategy,
+} from '../../checks/replay/strategies.ts';
+import { toursOf } from '../../checks/replay/tours.ts';
+import { withUncheckedProperties } from '../../checks/replay/uncheckedProperties.ts';
+import { guidedSummary } from '../../report/text/guidedText.ts';
+import { scheduleCoverageLine } from '../../report/text/scheduleText.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { conclude, hasEvidence } from '../../base/verdict/conclude.ts';
+import { gap, type Findings, type Gap } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { assertConcluded } from './conclusion.ts';
+import { ConformanceError } from './conformanceError.ts';
+import type { SuiteOptions } from './conformanceSuite.ts';
+import { historyModelOf, historyText } from './histories.ts';
+
+interface ReplaySubject {
+  readonly binding: CodeBinding;
+  /** The spec's files, which are used to find the false guard of a failure. */
+  readonly files?: SpecFiles | undefined;
+  readonly timeoutMs: number;
+}
+
+interface ConfiguredReplay extends ReplaySubject {
+  readonly options: SuiteOptions;
+  readonly goals?: ReplaySettings['goals'];
+}
+
+export interface Suite extends ConfiguredReplay {
+  readonly policy: GapPolicy;
+  /** What is known before the replay: the model's findings, and the gaps of the options. */
+  readonly findings: Findings;
+}
+
+type GraphTarget = ReplayTarget & { readonly graph: StateGraph; readonly facts: ModelFacts };
+
+/** Enough to keep the first failures of every action. */
+const edgeFailuresMax = 1_000;
+const tourTestsMax = 100;
+const memoryMb = 2_048;
+
+/**
+ * Returns the timeout for Vitest. Replay enforces the suite's limit itself, so Vitest's must be
+ * longer, to give replay time to report which call blocked.
+ */
+export const testTimeout = (timeoutMs: number): number =>
+  timeoutAfterBudget({ budgetMs: 60_000 }, timeoutMs);
+
+const specOf = (files: Suite['files']): Pick<ReplayRequest, 'spec'> =>
+  files ? { spec: { files, cache: cacheFolder('results') } } : {};
+
+/**
+ * Runs a replay in this thread, because a test's binding is an object that a worker cannot load.
+ */
+export function replayInThisThread(
+  target: ReplayTarget,
+  { binding, files, timeoutMs }: ReplaySubject,
+  request: Partial<ReplayRequest> & Pick<ReplayRequest, 'settings'>,
+): Promise<ReplayRun> {
+  const { signal } = new AbortController();
+  const onSlowStart = (text: string): void => void process.stderr.write(`${text}\n`);
+  // Each goal has a test of its own.
+  const defaults = { binding, timeoutMs, signal, onSlowStart, defersGoals: true };
+  return replay(target, { ...defaults, ...specOf(files), ...request });
+}
+
+export function suiteSettings({
+  binding,
+  options,
+  goals,
+  timeoutMs,
+}: ConfiguredReplay): ReplaySettings {
+  const { seed, steps, mode = 'edges' } = options;
+  if (mode === 'edges' && capabilitiesOf(binding).hasImmutableStates)
+    return replaySettings({ mode, goals, maxFailures: edgeFailuresMax });
+  const budgetMs = steps === undefined ? Math.min(20_000, timeoutMs / 3) : undefined;
+  const replayMode = mode === 'edges' ? undefined : mode;
+  return replaySettings({ mode: replayMode, seed, steps, budgetMs, goals, maxFailures: 1 });
+}
+
+/**
+ * Formats the first failure of each cause, for the actions that the filter accepts. Returns an
+ * empty string if there is none.
+ */
+export function failureText(
+  { failures, counts }: ReplayRun,
+  includesAction: (action: string | undefined) => boolean = () => true,
+): string {
+  const causes = groupByCause(
+    failures.map(({ failure }) => failure).filter((f) => includesAction(f.action)),
+  );
+  const count = counts.reduce(
+    (sum, each) => sum + (includesAction(each.action) ? each.count : 0),
+    0,
+  );
+  const otherCount = count - causes.length;
+  const rest =
+    otherCount > 0
+      ? [`and ${otherCount} more ${otherCount === 1 ? 'failure' : 'failures'} like these`]
+      : [];
+  return [...causes.map(({ first }) => first.text), ...rest].join('\n\n');
+}
+
+export function assertPassed(run: ReplayRun, hint?: string): void {
+  if (run.verdict === 'ok') return;
+  failIfAny([failureText(run) || (run.reason ?? 'undecided'), hint ?? []].flat().join('\n'));
+}
+
+function failIfAny(text: string): void {
+  if (text !== '') throw new ConformanceError(text);
+}
+
+const neverEnabled: GapId = 'unchecked-action';
+const neverTaken: GapId = 'untaken-action';
+const coverageGaps: readonly GapId[] = [neverEnabled, neverTaken, 'untaken-edges'];
+
+/**
+ * Concludes a replay that found no failure. A suite runs unattended, so the `required` gaps fail it
+ * even in a project that is not strict, unless they are accepted or listed in `mayMiss`.
+ */
+function assertCovered(
+  run: ReplayRun,
+  { binding, options: { mayMiss = [] }, policy, findings: known }: Suite,
+  required: readonly GapId[],
+  extra: readonly Gap[] = [],
+): void {
+  const { claims, gaps } = withModelFindings(run.findings, known);
+  const withWaiver = (each: Gap): Gap =>
+    coverageGaps.includes(each.id) && mayMiss.includes(each.name!)
+      ? { ...each, accepted: 'listed in `mayMiss`' }
+      : each;
+  const findings = { claims, gaps: [...gaps, ...extra].map(withWaiver) };
+  const problems = conclude(findings, policy)
+    .gaps.filter(({ id, accepted }) => required.includes(id) && accepted === undefined)
+    .map(({ text }) => `${text}; if that is intended, list it in mayMiss`);
+  failIfAny(problems.join('\n'));
+  assertConcluded(binding.name, findings, policy);
+}
+
+export function asTestError(error: unknown): ConformanceError {
+  return new ConformanceError(errorText(error));
+}
+
+type Check = (run: ReplayRun, context: TestContext) => unknown;
+
+/**
+ * Returns a function that registers tests that share one replay. The first test to run starts it.
+ */
+function sharedRunTests(
+  start: (context: TestContext) => Promise<ReplayRun>,
+  timeoutMs: number,
+): (title: string, check: Check) => void {
+  let run: Promise<ReplayRun> | undefined;
+  return (title, check) =>
+    it(
+      title,
+      async (context) => check(await (run ??= start(context)), context),
+      testTimeout(timeoutMs),
+    );
+}
+
+function registerGoalTests(
+  test: ReturnType<typeof sharedRunTests>,
+  settings: ReplaySettings,
+): void {
+  for (const name of settings.goals?.names ?? []) {
+    test(`the code reaches ${name}`, ({ goals }, { skip }) => {
+      if (goals === undefined) skip('another test of this suite has failed');
+      const goal = goals!.filter((each) => each.name === name);
+      failIfAny(unreachedGoalsReason(goal, settings) ?? '');
+    });
+  }
+}
+
+/** Returns a function that prints each warning of a suite once. */
+function createWarningPrinter(): (run: ReplayRun) => ReplayRun {
+  const printed = new Set<string>();
+  return (run) => {
+    for (const warning of run.warning) {
+      if (!printed.has(warning)) process.stderr.write(`warning: ${warning}\n`);
+      printed.add(warning);
+    }
+    return run;
+  };
+}
+
+export function registerReplayTests(target: GraphTarget, suite: Suite): void {
+  const settings = suiteSettings(suite);
+  if (settings.mode === 'edges') registerEdgeTests(target, suite, settings);
+  else registerStrategyTests(target, suite, settings);
+}
+
+/** Every failure of the replay fails exactly one of these tests. */
+function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySettings): void {
+  const { graph, facts: modelInfo } = target;
+  const { binding, timeoutMs } = suite;
+  const test = sharedRunTests(
+    () => replayInThisThread(target, suite, { settings }).then(createWarningPrinter()),
+    timeoutMs,
+  );
+  const actions = new EdgeCoverage(graph, binding.ignored)
+    .actions(Object.keys(modelInfo.parameterNames))
+    .filter(({ ignored }) => ignored !== true);
+  for (const { action, edges } of actions) {
+    const parameters = modelInfo.parameterNames[action] ?? [];
+    const name = parameters.length === 0 ? action : `${action}(${parameters.join(', ')})`;
+    test(`${name}: ${edges.toLocaleString('en-US')} ${edges === 1 ? 'edge' : 'edges'}`, (run, {
+      skip,
+    }) => {
+      failIfAny(failureText(run, (each) => each === action));
+      if (run.verdict === 'unknown') skip('the replay did not finish');
+      const replayed = run.actions.find((each) => each.action === action)?.replayed ?? 0;
+      if (run.verdict !== 'ok' && replayed < edges)
+        skip(`another test of this suite has failed, and only ${replayed} edges were reached`);
+    });
+  }
+  test('matches the initial states and the variables of the model', (run) => {
+    failIfAny(failureText(run, (each) => !actions.some(({ action }) => action === each)));
+    if (run.failures.length === 0) assertPassed(run);
+  });
+  test('takes every edge, and the model enables every action', (run, { skip }) => {
+    if (run.verdict !== 'ok') skip('another test of this suite has failed');
+    assertCovered(run, suite, coverageGaps);
+  });
+  registerGoalTests(test, settings);
+  for (const [i, { what: description }] of corruptedGraphs(
+    graph,
+    binding,
+    modelInfo.boundedLeaves,
+  ).entries()) {
+    test(`rejects the model ${description.replace('edge', 'step')}`, ({
+      knownBad: negativeControls,
+    }, { skip }) => {
+      if (negativeControls[i] === undefined) skip('another test of this suite has failed');
+      if (!negativeControls[i]!.rejected) failIfAny(`accepted ${negativeControls[i]!.what}`);
+    });
+  }
+}
+
+/**
+ * Registers one test for each part of the replay, and two final tests that check the combined
+ * result.
+ */
+function registerStrategyTests(target: GraphTarget, suite: Suite, settings: ReplaySettings): void {
+  const { graph } = target;
+  const { binding, options, timeoutMs } = suite;
+  const coverage = new EdgeCoverage(graph, binding.ignored);
+  const warn = createWarningPrinter();
+  let hasTimedOut = false;
+  const historyCheck = new SuiteHistories(options.histories);
+  const runPart = async (part: Omit<ReplayPart, 'coverage'>, { signal, skip }: TestContext) => {
+    if (hasTimedOut) skip('an earlier test of this suite did not finish');
+    // `keepsOpen` leaves the binding open for the next test. `afterAll` closes it.
+    const request = { settings, signal, keepsOpen: true, part: { ...part, coverage } };
+    const run = warn(await replayInThisThread(target, suite, request));
+    if (run.taken !== undefined) coverage.merge(run.taken);
+    hasTimedOut ||= run.timedOut === true;
+    return run;
+  };
+  const partRunners: ((context: TestContext) => Promise<ReplayRun>)[] = [];
+  const registerPartTest = (title: string, part: Omit<ReplayPart, 'coverage'>): void => {
+    let result: Promise<ReplayRun> | undefined;
+    const check = async (context: TestContext): Promise<ReplayRun> => {
+      const histories: (readonly HistoryEvent[])[] = [];
+      const onPath: ReplayPart['onPath'] = (_, { verdict, events }) =>
+        void (verdict === 'ok' && histories.push(events));
+      const run = await runPart({ ...part, ...(part.paths && { onPath }) }, context);
+      assertPassed(run, `seed: ${settings.seed}`);
+      for (const events of histories) historyCheck.add(events);
+      return run;
+    };
+    // The two final tests depend on this part, so they run it themselves if a name filter skips its
+    // test.
+    partRunners.push((context) => (result ??= check(context)));
+    const body = async (context: TestContext): Promise<void> => {
+      const { skipped, shards, paths, diverged, schedules } = await (result = check(context));
+      if (schedules !== undefined) await context.annotate(scheduleCoverageLine(schedules));
+      if (skipped === true) context.skip(shards[0]!.gaps?.at(-1)?.text);
+      if (paths === 0) context.skip(`there is no ${part.strategy.name} to run`);
+      if (diverged === paths)
+        context.skip('the code left the planned path, which hidden variables allow');
+    };
+    it(title, body, testTimeout(timeoutMs));
+  };
+  const selected = strategiesFor(binding, settings);
+  const strategies = selected.filter((each) => each.appliesTo?.(binding) !== false);
+  const { refines, hasImmutableStates } = capabilitiesOf(binding);
+  // Code that only refines the spec can deviate from planned tours, so its tours cannot be listed
+  // in advance.
+  const isPlanned = strategies.includes(tourStrategy) && !refines;
+  // Marks the states in which a tour has already checked that the code refuses disabled actions.
+  const offered = new Uint8Array(graph.nodeCount);
+  for (const strategy of strategies) {
+    if (strategy !== tourStrategy || !isPlanned) registerPartTest(strategy.title, { strategy });
+    else {
+      const groups = tourGroups(graph, [...toursOf(graph, binding.ignored, settings)]);
+      for (const { title, paths } of groups) registerPartTest(title, { strategy, paths, offered });
+    }
+  }
+  const test = sharedRunTests(async (context) => {
+    const runs: ReplayRun[] = [];
+    for (const part of partRunners)
+      runs.push(
+        await part(context).catch(() => context.skip('another test of this suite has failed')),
+      );
+    runs.push(await runPart({ strategy: negativeControlStrategy }, context));
+    const results = runs.flatMap(({ shards }) => shards);
+    if (strategies.length < selected.length) results.push(skippedResult(binding));
+    const request = { settings, binding, defersGoals: true, ...specOf(suite.files) };
+    return warn(await withUncheckedProperties(mergeResults(results, target, request), request));
+  }, timeoutMs);
+  const title = 'the tours take every edge, and the model enables every action';
+  test(isPlanned ? title : 'the code takes every action', (run, { skip }) => {
+    failIfAny(failureText(run));
+    const required = hasImmutableStates ? [neverEnabled] : [neverEnabled, neverTaken];
+    if (run.verdict === 'ok') assertCovered(run, suite, required, historyCheck.gaps);
+    const untakenEdges = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
+    if (isPlanned && untakenEdges > 0)
+      skip(`${untakenEdges} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
+  });
+  registerGoalTests(test, settings);
+  test(negativeControlStrategy.title, (run) => assertPassed(run));
+  afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
+}
+
+/** Checks the client history of each tour. One tour may compare no result, but not all of them. */
+class SuiteHistories {
+  #hasEvidence = false;
+  readonly #gaps = new Map<string, Gap>();
+
+  constructor(private readonly model: SuiteOptions['histories']) {}
+
+  get gaps(): Gap[] {
+    if (this.model === undefined || this.#hasEvidence) return [...this.#gaps.values()];
+    const next = "Return each call and its result from the binding's `history`.";
+    return [gap('unchecked-history', 'no result of a client operation was compared', { next })];
+  }
+
+  add(events: readonly HistoryEvent[]): void {
+    if (this.model === undefined) return;
+    const result = checkLinearizable(historyOf(events), historyModelOf(this.model));
+    if (result.verdict !== 'ok') failIfAny(historyText(result));
+    this.#hasEvidence ||= result.claims.some(hasEvidence);
+    // A tour may well end before an operation returns.
+    for (const each of result.gaps)
+      if (!each.isFatal && each.id !== 'unchecked-operation') this.#gaps.set(each.text, each);
+  }
+}
+
+const titleStepsMax = 3;
+const titleStepLengthMax = 40;
+
+/**
+ * Groups the tours into tests, with titles such as `tour 2: Prepare("rm1") → Abort → … (30 steps)`.
+ */
+function tourGroups(graph: StateGraph, tours: readonly Path[]): { title: string; paths: Path[] }[] {
+  const size = Math.ceil(tours.length / tourTestsMax) || 1;
+  return Array.from({ length: Math.ceil(tours.length / size) }, (_, i) => {
+    const first = i * size;
+    const paths = tours.slice(first, first + size);
+    const { edges } = paths[0]!;
+    const steps = Array.from(edges.subarray(0, titleStepsMax), (edge) => {
+      const text = labelText(graph, graph.edgeLabel[edge]!);
+      return text.length <= titleStepLengthMax ? text : `${text.slice(0, titleStepLengthMax - 1)}…`;
+    });
+    if (edges.length > titleStepsMax) steps.push(`… (${edges.length} steps)`);
+    const number = size === 1 ? `tour ${first + 1}` : `tours ${first + 1}–${first + paths.length}`;
+    return { title: `${number}: ${steps.join(' → ') || 'nothing happens'}`, paths };
+  });
+}
+
+export function registerGuidedTests(suite: Suite & { readonly files: SpecFiles }): void {
+  const { files, options, goals, timeoutMs } = suite;
+  const limits = walkLimits(options.guided ?? {});
+  const settings = replaySettings({ mode: 'guided', seed: options.seed, goals, ...limits });
+  const walk = async ({ signal }: TestContext): Promise<ReplayRun> => {
+    try {
+      const cache = cacheFolder('results');
+      const guided = await loadGuidedModel(files, { cache, signal, timeoutMs, memoryMb });
+      return createWarningPrinter()(
+        await replayInThisThread({ facts: guided.facts, guided }, suite, { settings, signal }),
+      );
+    } catch (error) {
+      throw asTestError(error);
+    }
+  };
+  const test = sharedRunTests(walk, timeoutAfterBudget(limits, timeoutMs));
+  const endedEarly = ({ verdict, failures }: ReplayRun): boolean =>
+    verdict === 'unknown' || failures.length > 0;
+  test('guided walks find no mismatch (not exhaustive)', (run, { annotate }) => {
+    const reproductionHint = `again: seed ${settings.seed}, with guided: { steps: ${run.steps + 1} }`;
+    if (endedEarly(run)) assertPassed(run, reproductionHint);
+    return annotate(`${run.steps} steps, ${guidedSummary(run.guided!)}`);
+  });
+  test('the walks take every action', (run, { skip }) => {
+    if (endedEarly(run)) skip('the walks ended early');
+    if (run.verdict === 'ok') assertCovered(run, suite, coverageGaps);
+  });
+  registerGoalTests(test, settings);
+  test('the walks reject a corrupted model', (run, { skip }) => {
+    if (endedEarly(run)) skip('the walks ended early');
+    assertPassed(run);
+  });
+}

@@ -1,0 +1,547 @@
+// Tests the package as a user gets it: packed, installed in another folder, and run with the
+// guide's exact commands.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
+import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
+import { packedLinks, publicExports } from './packedDocs.ts';
+import { hasJava } from '../toolkit/tlcPresent.ts';
+import { assertBuildIsFresh } from '../toolkit/toyProject.ts';
+
+const repository = fileURLToPath(new URL('../..', import.meta.url));
+const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
+const installTimeoutMs = 300_000;
+/**
+ * The guide's commands start Node and npm about forty times, which takes minutes on a shared
+ * machine.
+ */
+const guideTimeoutMs = 900_000;
+
+let folder = '';
+let tarball = '';
+/** A project in which the package is installed without dev dependencies. */
+let productionProject = '';
+
+/** Keeps npm quiet, and makes it use cached packages instead of fetching them again. */
+const npmEnvironment = {
+  ...{ CI: '1', NO_COLOR: '1', npm_config_prefer_offline: 'true' },
+  ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false' },
+};
+
+interface ProcessResult {
+  readonly exit: number | null;
+  readonly out: string;
+  readonly err: string;
+}
+
+/**
+ * A shell function that gives extra certificates to `npm install` only, because they slow every
+ * start of Node; see vitest.config.ts.
+ */
+const npmInstallWrapper = `npm() {
+  if [ "$1" = install ]; then NODE_EXTRA_CA_CERTS=$BISIM_EXTRA_CA_CERTS command npm "$@"
+  else command npm "$@"; fi
+}`;
+
+function run(command: string, args: readonly string[], cwd: string): ProcessResult {
+  const { status, stdout, stderr } = spawnSync(command, args, {
+    cwd,
+    env: { ...process.env, ...npmEnvironment },
+    encoding: 'utf8',
+  });
+  return { exit: status, out: stdout, err: stderr };
+}
+
+const bisim = (...args: string[]): ProcessResult =>
+  run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
+
+function megabytes(path: string): number {
+  const bytes = (entryPath: string): number => {
+    const stats = statSync(entryPath, { throwIfNoEntry: false });
+    if (stats?.isDirectory() !== true) return stats?.size ?? 0;
+    return readdirSync(entryPath).reduce((sum, name) => sum + bytes(join(entryPath, name)), 0);
+  };
+  return bytes(path) / 2 ** 20;
+}
+
+/**
+ * Copies one of the repository's examples into a standalone project, which imports `bisim` as a
+ * package.
+ */
+function copyExample(name: string, target: string): void {
+  mkdirSync(target);
+  const from = join(repository, 'test/toolkit/examples', name);
+  for (const file of readdirSync(from)) {
+    if (file.endsWith('.test.ts') || !/\.(ts|tla|cfg|json)$/.test(file)) continue;
+    cpSync(join(from, file), join(target, file));
+  }
+}
+
+/** Whether the compiled modules are newer than the bundle of them in dist/bundle. */
+function isBundleStale(): boolean {
+  const dist = join(repository, 'dist');
+  const modifiedMs = (path: string): number =>
+    statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const projects = readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'));
+  return ['conformance', 'src', ...projects.map((name) => `src/${name}`)].some(
+    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('quick/index.js'),
+  );
+}
+
+beforeAll(() => {
+  assertBuildIsFresh();
+  folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
+  // `npm test` has already built the bundle, and concurrent tests run it, so rebuild only a stale
+  // one.
+  if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
+  // Keep the existing API pages, because concurrent tests of `bisim init` pack them too.
+  execFileSync(bin('typedoc'), ['--cleanOutputDir', 'false'], { cwd: repository });
+  const packed = execFileSync(
+    'npm',
+    ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],
+    { cwd: repository, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] },
+  );
+  const [{ filename }] = JSON.parse(packed) as [{ filename: string }];
+  tarball = join(folder, filename);
+  productionProject = join(folder, 'production install');
+  mkdirSync(productionProject);
+  writeFileSync(join(productionProject, 'package.json'), '{"name":"stranger","private":true}');
+  const script = `${npmInstallWrapper}\nnpm install --omit=dev "$0"`;
+  const installed = run('bash', ['-c', script, tarball], productionProject);
+  expect(installed.exit, installed.err).toBe(0);
+  copyExample('twoPhase', join(productionProject, 'twoPhase'));
+}, installTimeoutMs);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+
+describe('the packed package', () => {
+  it('is at most 60 MB, and contains no sources, source maps or build info', () => {
+    expect(megabytes(join(productionProject, 'node_modules'))).toBeLessThanOrEqual(60);
+    const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
+    const allowedPaths = [
+      /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
+      /^docs\/([\w/-]+\.(md|png|svg)|triad\/operating\/[\w@.-]+)$/,
+      /^dist\/(browser|conformance|quick|src)\/.*\.(js|d\.ts)$/,
+      /^dist\/quick-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
+      /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
+      /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
+    ];
+    const unexpected = listed
+      .map((path) => path.slice('package/'.length))
+      .filter((path) => !allowedPaths.some((pattern) => pattern.test(path)));
+    expect(unexpected).toEqual([]);
+  });
+
+  it('has no dead link in its documentation', () => {
+    const links = packedLinks(join(productionProject, 'node_modules/bisim'));
+    expect(links.map(({ page }) => page)).toEqual(
+      expect.arrayContaining(['README.md', 'docs/api/bisim.md']),
+    );
+    // The README's first screen is about a clone, and tidy.test.ts checks its links to sources there.
+    const packed = links.filter(
+      ({ page, link }) => page !== 'README.md' || !/^(src|test)\//.test(link),
+    );
+    expect(packed.filter(({ resolves }) => !resolves)).toEqual([]);
+  });
+
+  it('has every public export in its API reference', () => {
+    const exported = publicExports(join(productionProject, 'node_modules/bisim'));
+    expect(exported.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['defineBinding', 'Model', 'connect']),
+    );
+    expect(exported.filter(({ documented }) => !documented)).toEqual([]);
+  });
+
+  it('passes publint and attw', () => {
+    const lint = run(bin('publint'), ['run', '--strict', tarball], repository);
+    expect(lint.exit, lint.out + lint.err).toBe(0);
+    const types = run(
+      bin('attw'),
+      ['--profile', 'esm-only', '--no-emoji', '--no-color', tarball],
+      repository,
+    );
+    expect(types.exit, types.out + types.err).toBe(0);
+  }, 120_000);
+
+  it('recognizes instances of its classes across the bundle (dist/bundle) and the unbundled modules', () => {
+    const script = `
+      const both = (name) => Promise.all([import('bisim/' + name), import('./node_modules/bisim/dist/bundle/' + name + '.js')]);
+      const [[a, b], [c, d]] = [await both('recorder'), await both('history')];
+      const error = new c.HistoryError();
+      console.log([a.change() instanceof b.Change, error instanceof d.HistoryError, error instanceof d.HistoryFileError].join());`;
+    const { out } = run(process.execPath, ['--input-type=module', '-e', script], productionProject);
+    expect(out.trim()).toBe('true,true,false');
+  });
+
+  it('runs without dev dependencies: help, version, schemas, and every entry point except vitest', () => {
+    expect(bisim('--help').out).toContain('verify');
+    expect(bisim('--version').out.trim()).toBe('0.2.0');
+    expect(JSON.parse(bisim('schema').out)).toHaveProperty('$schema');
+    const importEntriesScript =
+      "Promise.all(['bisim', 'bisim/client', 'bisim/history', 'bisim/recorder'].map((name) => import(name))).then((all) => console.log(all.map((entry) => Object.keys(entry).length > 3).join()))";
+    expect(
+      run(
+        process.execPath,
+        ['--input-type=module', '-e', importEntriesScript],
+        productionProject,
+      ).out.trim(),
+    ).toBe('true,true,true,true');
+    const availabilityScript =
+      "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
+    expect(run(process.execPath, ['-e', availabilityScript], productionProject).out).toContain(
+      'reportAvailability',
+    );
+    // Most of triad is shipped only as bundles, but `triad validate` loads this module by its path.
+    const regionBinding = './node_modules/bisim/dist/src/recorded/membershipTrace/binding.js';
+    const loaded = run(process.execPath, ['-e', `import('${regionBinding}')`], productionProject);
+    expect(loaded.exit, loaded.err).toBe(0);
+    // The process must also exit by itself once the server is closed.
+    const testServerScript =
+      "import('bisim/triad').then((triad) => triad.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
+    expect(run(process.execPath, ['-e', testServerScript], productionProject).out).toContain(
+      'http://127.0.0.1:',
+    );
+    const triad = join(productionProject, 'node_modules/.bin/triad');
+    expect(run(triad, ['--help'], productionProject).out).toContain('Run a complete region');
+  });
+
+  it.skipIf(!hasJava)(
+    'includes the specs that `triad node --held` checks its steps against',
+    () => {
+      const script = `import { createOracle } from 'bisim';
+      import { validationTargets } from './node_modules/bisim/dist/src/recorded/validationTargets.js';
+      for (const { name, spec } of validationTargets) {
+        await createOracle({ ...spec, view: (state) => state });
+        console.log(name);
+      }`;
+      const { out, err } = run(
+        process.execPath,
+        ['--input-type=module', '-e', script],
+        productionProject,
+      );
+      expect(out, err).toBe('Membership\nReplication\n');
+    },
+  );
+
+  it.skipIf(!hasJava)('starts the engine’s worker threads from the bundle', () => {
+    // Threads start only in a search that takes a while.
+    const spec = [
+      '---- MODULE Cube ----',
+      'EXTENDS Naturals',
+      'VARIABLE c',
+      'Init == c = <<0, 0, 0>>',
+      "Next == \\E i \\in 1..3 : c' = [c EXCEPT ![i] = (@ + 1) % 70]",
+      '====',
+    ];
+    writeFileSync(join(productionProject, 'Cube.tla'), spec.join('\n'));
+    writeFileSync(join(productionProject, 'Cube.cfg'), 'INIT Init NEXT Next');
+    const { out, err } = bisim(
+      'check',
+      'Cube.tla',
+      '--checker',
+      'engine',
+      '--workers',
+      '2',
+      '--json',
+    );
+    expect(JSON.parse(out), err).toMatchObject({
+      verdict: 'ok',
+      distinct: 70 ** 3,
+      workers: 2,
+      warnings: [],
+    });
+  });
+
+  it.skipIf(!hasJava)(
+    'lets a binding that imports bisim use the same bundle as the command line',
+    () => {
+      const binding = readFileSync(join(productionProject, 'twoPhase/binding.ts'), 'utf8');
+      writeFileSync(
+        join(productionProject, 'twoPhase/throws.ts'),
+        binding
+          .replace('{ defineBinding }', '{ defineBinding, readItf }')
+          .replace("code.decide(s, 'abort')", "readItf('not a trace')"),
+      );
+      const { exit, out } = bisim('replay', 'twoPhase/throws.ts', '--json');
+      expect(exit).toBe(1);
+      expect(out).toMatch(/thrown by \S+ \([^)]*dist\/quick\//);
+    },
+  );
+
+  it('loads at most ten files to check a short history, and still explains a bad one', () => {
+    const put = '{"process":1,"op":"put","key":"k","value":1,"invoke":0,"return":1,"status":"ok"}';
+    const get = '{"process":1,"op":"get","key":"k","result":2,"invoke":2,"return":3,"status":"ok"}';
+    writeFileSync(
+      join(productionProject, 'good.jsonl'),
+      `${put}\n${get.replace('"result":2', '"result":1')}\n`,
+    );
+    writeFileSync(join(productionProject, 'bad.jsonl'), `${put}\n${get}\n`);
+    const loadLogger = `import { register } from 'node:module';
+      const hooks = "import { writeSync } from 'node:fs'; export const load = (url, context, next) =>" +
+        "(url.startsWith('file:') && writeSync(2, 'loads ' + url + '\\\\n'), next(url, context));";
+      register('data:text/javascript,' + encodeURIComponent(hooks));`;
+    const hook = `data:text/javascript,${encodeURIComponent(loadLogger)}`;
+    const cli = join(productionProject, 'node_modules/bisim/dist/conformance/cli.js');
+    const good = run(
+      process.execPath,
+      ['--import', hook, cli, 'linearize', 'good.jsonl'],
+      productionProject,
+    );
+    expect(good.out).toContain('good.jsonl: ok');
+    const loaded = good.err.split('\n').filter((line) => line.startsWith('loads '));
+    expect(loaded.length).toBeGreaterThan(2);
+    expect(loaded.length, good.err).toBeLessThanOrEqual(10);
+    const bad = bisim('linearize', 'bad.jsonl', '--html', 'bad.html');
+    expect([bad.exit, bad.out]).toEqual([1, expect.stringContaining('nothing ever wrote 2')]);
+    expect(bisim('linearize', 'package.json').exit).toBe(2);
+  });
+
+  it.skipIf(!hasJava)(
+    'verifies an installed example, and explains what code mutation requires',
+    () => {
+      const verified = bisim('verify', '--config', 'twoPhase/bisim.config.ts', '--json');
+      expect(JSON.parse(verified.out), verified.err).toMatchObject({ verdict: 'ok' });
+      const mutated = bisim('mutate', 'twoPhase/binding.ts', '--code');
+      expect([mutated.exit, mutated.err]).toEqual([
+        2,
+        expect.stringMatching(/has none\nnext: npm install --save-dev typescript@6, or/),
+      ]);
+    },
+    120_000,
+  );
+});
+
+describe.skipIf(!hasJava)('every subcommand of the installed package, with every reporter', () => {
+  const spec = 'twoPhase/TwoPhase.tla';
+  const binding = 'twoPhase/binding.ts';
+  /** The subcommand, its arguments and its exit code. `explain` reads the report of `check`. */
+  const commands: [string, string[], number][] = [
+    ['check', [spec], 0],
+    ['explain', ['check.json'], 0],
+    ['simulate', [spec, '--num', '1', '--depth', '3'], 0],
+    ['graph', [spec], 0],
+    ['types', [spec, '--out', 'types.ts'], 0],
+    ['replay', [binding], 0],
+    ['fuzz', ['idle.mjs', '--rules', 'raft', '--steps', '20'], 4],
+    ['explore', [spec, '--out', 'explorer.html'], 0],
+    ['coverage', [binding], 0],
+    ['mutate', [binding, '--spec', '--max', '1', '--seed', '1'], 0],
+    ['validate', [spec, 'early-commit.ndjson'], 1],
+    ['verify', ['--config', 'twoPhase/bisim.config.ts'], 0],
+    ['linearize', ['phantom-read.jsonl'], 1],
+    ['fetch', [], 0],
+    ['schema', ['--list'], 0],
+    ['init', ['reported'], 0],
+    ['doctor', ['--offline'], 0],
+  ];
+
+  beforeAll(() => {
+    const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 0, return: 1, status: 'ok' };
+    const get = { process: 1, op: 'get', key: 'k', result: 2, invoke: 2, return: 3, status: 'ok' };
+    writeFileSync(
+      join(productionProject, 'phantom-read.jsonl'),
+      `${JSON.stringify(put)}\n${JSON.stringify(get)}\n`,
+    );
+    // It never applies a write, so it misses a goal of the shipped rules.
+    writeFileSync(
+      join(productionProject, 'idle.mjs'),
+      "export default { name: 'idle', start: () => ({}), receive() {}, view: () => ({ applied: [] }) };",
+    );
+    writeFileSync(
+      join(productionProject, 'early-commit.ndjson'),
+      '{"bisim":"trace","version":1,"process":"tm"}\n{"action":"Commit"}\n',
+    );
+  });
+
+  /** One run writes all the reports. */
+  function expectReports(name: string, args: readonly string[], exitCode: number): void {
+    const flags = ['json', 'junit', 'github', 'html'].flatMap((kind) => [
+      '--reporter',
+      `${kind}=${name}.${kind}`,
+    ]);
+    const { exit, out, err } = bisim(name, ...args, '--reporter', 'text', ...flags);
+    const report = (kind: string): string =>
+      readFileSync(join(productionProject, `${name}.${kind}`), 'utf8');
+    expect(exit, out + err).toBe(exitCode);
+    expect(out).not.toBe('');
+    expect(JSON.parse(report('json'))).toHaveProperty(
+      'schema',
+      expect.stringContaining(`bisim.${name}`),
+    );
+    expect(report('junit')).toContain('<testsuites');
+    expect(report('html')).toMatch(/^<!doctype html>[^]*<\/html>/i);
+    expect(report('github').includes('::error')).toBe(exitCode !== 0);
+  }
+
+  it('is listed here', async () => {
+    const tested = [...commands.map(([name]) => name), 'prove', 'worker', 'completion'];
+    expect(tested.sort()).toEqual(Object.keys(await subcommandsFor(undefined)).sort());
+  });
+
+  it.each(commands)('%s', expectReports);
+
+  it('prove, once the optional solver is installed in the project of the spec', () => {
+    const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
+    const project = join(productionProject, 'proof');
+    copyExample('twoPhase', project);
+    const { exit, err } = bisim('prove', ...args);
+    const manifest = readFileSync(join(repository, 'package.json'), 'utf8');
+    const version = /"z3-solver": "(.*)"/.exec(manifest)?.[1];
+    expect([exit, err]).toEqual([3, expect.stringContaining(`--save-exact z3-solver@${version}`)]);
+    writeFileSync(join(project, 'package.json'), '{}');
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(
+      join(repository, 'node_modules/z3-solver'),
+      join(project, 'node_modules/z3-solver'),
+    );
+    expectReports('prove', args, 0);
+  });
+
+  it('worker, whose server does not answer', async () => {
+    const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    // The command runs synchronously, so the server accepts nothing until it has timed out.
+    expectReports('worker', ['127.0.0.1', '--port', `${port}`, '--timeout', '1'], 4);
+  });
+
+  it('completion, which has no reporters', () => {
+    expect(bisim('completion', 'bash').out).toContain('__complete');
+  });
+});
+
+describe('the tarball that init adds to a project', () => {
+  function unpack(input: Buffer): string {
+    const target = mkdtempSync(join(folder, 'unpacked-'));
+    execFileSync('tar', ['-xzf', '-', '-C', target], { input });
+    return target;
+  }
+
+  it('has the same contents as npm pack, from a clone and from an installed package', () => {
+    const expected = unpack(readFileSync(tarball));
+    for (const root of [repository, join(productionProject, 'node_modules/bisim')]) {
+      const difference = run('diff', ['-rq', expected, unpack(packTarball(root))], folder);
+      expect(difference).toEqual({ exit: 0, out: '', err: '' });
+    }
+  });
+});
+
+describe('the guide', () => {
+  const shellBlocks = (page: string): string =>
+    [
+      ...readFileSync(join(repository, 'docs/bisim', page), 'utf8').matchAll(
+        /^```sh\n([^]*?)^```/gm,
+      ),
+    ]
+      .map(([, text]) => text)
+      .join('\n');
+
+  it.skipIf(!hasJava)(
+    'works from an empty folder with the tarball, with each command as written',
+    () => {
+      const project = join(folder, 'my-protocol');
+      mkdirSync(project);
+      cpSync(tarball, join(project, 'bisim-0.2.0.tgz'));
+      const script = `set -euo pipefail\n${npmInstallWrapper}\n${shellBlocks('ten-minutes.md')}\n${shellBlocks('rejected-trace.md')}`;
+      const { exit, out, err } = run('bash', ['-c', script], project);
+      expect(exit, `${out}\n${err}`).toBe(0);
+      expect(out).toContain('nothing is missing (exit 0)');
+      expect(out).toContain('the bug is found');
+      expect(err).toContain(
+        "forbidden: the code's Grant reaches a state that the model's does not",
+      );
+      expect(out).toMatch(/Mutants +2 of 2 killed/);
+      expect(out).toContain('false guard of Grant: holder = Nobody');
+      expect(out.trim().endsWith('rejected')).toBe(true);
+      expect(out).toContain('16 of 16 mutants');
+      expect(out).toContain('specs/Lock.types.ts: 2 constants, 2 variables, 3 actions');
+      expectStaleTypesDetected(project);
+    },
+    guideTimeoutMs,
+  );
+
+  /**
+   * In the project that the guide created, checks that the suite and `doctor` both detect stale
+   * generated types.
+   */
+  function expectStaleTypesDetected(project: string): void {
+    const types = join(project, 'specs/Lock.types.ts');
+    const generated = readFileSync(types, 'utf8');
+    writeFileSync(types, `${generated}export const more = 1;\n`);
+    const tests = run('npx', ['vitest', 'run'], project);
+    expect(tests.err).toMatch(/specs\/Lock\.types\.ts is up to date with the spec/);
+    expect(tests.err).toContain(
+      'regenerate it: bisim types specs/Lock.tla --config specs/Lock.cfg',
+    );
+    const doctor = run('npx', ['bisim', 'doctor', '--offline'], project);
+    const stale: unknown = expect.stringMatching(/STALE +specs\/Lock\.types/);
+    expect([doctor.exit, doctor.out]).toEqual([1, stale]);
+    writeFileSync(types, generated);
+  }
+
+  it.skipIf(!hasJava)(
+    'has CI commands that run successfully, as does the workflow that init writes',
+    () => {
+      const project = join(folder, 'my-protocol');
+      const pages = [
+        readFileSync(join(repository, 'docs/bisim/ci.md'), 'utf8'),
+        readFileSync(join(project, '.github/workflows/conformance.yml'), 'utf8'),
+      ].join('\n');
+      const pagesWithoutInlineCommands = pages.replaceAll(/`npx[^`\n]*`/g, '');
+      const documented = [...pagesWithoutInlineCommands.matchAll(/npx bisim [^#`\n]*/g)].map(
+        ([text]) => text.trim(),
+      );
+      const commands = [...new Set(documented)].map((text) =>
+        text.replace('${{ matrix.shard }}', '1'),
+      );
+      expect(commands.length).toBeGreaterThan(3);
+      const script = ['export GITHUB_ACTIONS=true', ...commands].join('\n');
+      const { exit, out, err } = run('bash', ['-euc', script], project);
+      expect([exit, err, out]).toEqual([
+        0,
+        expect.any(String),
+        expect.stringContaining('conforms'),
+      ]);
+      for (const report of ['reports/bisim.xml', 'reports/bisim.html'])
+        expect(statSync(join(project, report)).size).toBeGreaterThan(100);
+    },
+    guideTimeoutMs,
+  );
+});
+
+describe('the examples', () => {
+  const linesOf = (path: string): number =>
+    readFileSync(join(repository, 'test/toolkit/examples', path), 'utf8')
+      .trimEnd()
+      .split('\n').length;
+
+  it('have at most 25 lines of binding and 150 lines of code', () => {
+    const code = {
+      twoPhase: ['twoPhase.ts'],
+      termination: ['termination.ts'],
+      lock: ['lockServer.ts', 'lockClient.ts'],
+    };
+    for (const [name, files] of Object.entries(code)) {
+      expect(linesOf(`${name}/binding.ts`), name).toBeLessThanOrEqual(25);
+      const total = files.reduce((sum, file) => sum + linesOf(`${name}/${file}`), 0);
+      expect(total, name).toBeLessThanOrEqual(150);
+    }
+  });
+});

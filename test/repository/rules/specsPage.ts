@@ -1,0 +1,185 @@
+/**
+ * Generates specs/README.md from the specs, their cfgs and models.json: how each property is
+ * checked, and within which bounds. `npx vitest run test/repository/tidy.test.ts -u` updates the page.
+ */
+import { basename, dirname, join } from 'node:path/posix';
+import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
+import type { FileSet } from './fileSet.ts';
+import type { ModelInstance } from './modelBounds.ts';
+import { boundsOf, sizeOf } from './modelBounds.ts';
+import { lowerFirst } from './specNaming.ts';
+import { moduleOf } from './specs.ts';
+
+interface ModelRow {
+  readonly model: string;
+  readonly module?: string;
+  readonly cfg: string;
+  readonly mode: string;
+  readonly replay?: boolean;
+  readonly expect?: { readonly verdict?: string; readonly distinct?: number };
+}
+
+interface ProofRow {
+  readonly name: string;
+  readonly module: string;
+  readonly cfg: string;
+  readonly properties?: readonly string[];
+  /** The constants for which the proof holds with any value. */
+  readonly any: readonly string[];
+}
+
+interface LoadedRow<Row> extends ModelInstance {
+  readonly row: Row;
+  /** The path of the spec: the root module or, for an MC module, the first that it extends. */
+  readonly spec: string;
+}
+
+const introduction = `# The specifications
+
+In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
+bugs that they must catch. \`npx vitest run test/repository/tidy.test.ts -u\` generates this page.`;
+
+const proofsIntroduction = `## Proved
+
+[\`bisim prove\`](../docs/bisim/reference/prove.md) proves these properties under each module's assumptions.
+That Replication refines its cores is only model-checked. [PaxosCore](replication/PaxosCore.tla) omits
+unsynced writes, log transfer, leases, clients, membership changes and disk loss.
+[LeaseCore](replication/LeaseCore.tla) assumes fixed members, bounded drift per lease, and that a suspended
+leader steps down. The admission proofs assume no drift.`;
+
+const modelsIntroduction = `## Model-checked and replayed
+
+TLC checks every state of these models, some in the long tier. A property is _replayed_ if the code also
+runs every transition of a model that checks it. Bounds give each constant's largest value or set size in
+any model, so a given property may be checked within smaller ones. Random walks are not counted.`;
+
+export function specsPage(files: FileSet): string {
+  const models: LoadedRow<ModelRow>[] = [];
+  const proofs: LoadedRow<ProofRow>[] = [];
+  for (const [path, text] of files) {
+    if (!/^specs\/.+\/models\.json$/.test(path)) continue;
+    const folder = dirname(path);
+    const rows = JSON.parse(text) as { models: ModelRow[]; proofs?: ProofRow[] };
+    for (const row of rows.models.filter(({ mode }) => mode === 'check' || mode === 'liveness'))
+      models.push(loadDeclaration(files, moduleOf(files, folder, row), row));
+    for (const row of rows.proofs ?? [])
+      proofs.push(loadDeclaration(files, join(folder, `${row.module}.tla`), row));
+  }
+  const specs = [...new Set(models.map(({ spec }) => spec))].sort();
+  const sections = [
+    introduction,
+    proofsIntroduction,
+    formatTable(
+      ['proof', 'properties', 'for any', 'fixed (value or set size)'],
+      proofs.map(proofCells),
+    ),
+    modelsIntroduction,
+    formatTable(
+      ['module', 'replayed', 'only model-checked', 'bounds', 'code'],
+      specs.map((spec) => modelCells(files, spec, models)),
+    ),
+  ];
+  return `${sections.join('\n\n')}\n`;
+}
+
+function loadDeclaration<Row extends { readonly cfg: string }>(
+  files: FileSet,
+  root: string,
+  row: Row,
+): LoadedRow<Row> {
+  const modules = moduleAndExtendedPaths(files, root);
+  return {
+    row,
+    spec: modules.find((path) => !basename(path).startsWith('MC')) ?? root,
+    cfg: parseCfg(files.get(join(dirname(root), row.cfg)) ?? ''),
+    definitions: modules.map((path) => files.get(path)).join('\n'),
+  };
+}
+
+function moduleAndExtendedPaths(files: FileSet, path: string): string[] {
+  const names = /^EXTENDS (.*)/m.exec(files.get(path) ?? '')?.[1]?.split(/, */) ?? [];
+  return [
+    path,
+    ...pathsOf(files, names).flatMap((extended) => moduleAndExtendedPaths(files, extended)),
+  ];
+}
+
+/** Returns the paths of these modules, omitting standard modules, which are not in specs/. */
+function pathsOf(files: FileSet, names: readonly string[]): string[] {
+  const specs = [...files.keys()].filter((path) => path.startsWith('specs/'));
+  return names.flatMap((name) => specs.filter((path) => path.endsWith(`/${name}.tla`)));
+}
+
+function proofCells({ row, spec, cfg, definitions }: LoadedRow<ProofRow>): string[] {
+  const fixed = cfg.constants
+    .filter(({ name }) => !row.any.includes(name))
+    .map((constant) => {
+      const size = sizeOf(constant, definitions);
+      return size === undefined ? constant.name : `${constant.name}=${size}`;
+    });
+  return [
+    formatLink(spec, row.name),
+    formatList(row.properties ?? cfg.invariants),
+    formatList(row.any),
+    formatList(fixed),
+  ];
+}
+
+function modelCells(
+  files: FileSet,
+  spec: string,
+  allModels: readonly LoadedRow<ModelRow>[],
+): string[] {
+  const models = allModels.filter((model) => model.spec === spec);
+  const passing = models.filter(({ row }) => row.expect?.verdict !== 'violation');
+  const violations = models
+    .filter((model) => !passing.includes(model))
+    .map(({ row }) => `${row.model} (expected violation)`);
+  const replayed = passing.filter(({ row }) => row.replay).flatMap(propertiesOf);
+  const checked = passing.flatMap(propertiesOf).filter((name) => !replayed.includes(name));
+  const states = Math.max(0, ...passing.map(({ row }) => row.expect?.distinct ?? 0));
+  const instantiated = files.get(spec)?.match(/(?<=^\w+ == *INSTANCE )\w+/gm) ?? [];
+  const refined = pathsOf(files, instantiated).map((path) => formatLink(path));
+  return [
+    formatLink(spec) + (refined.length === 0 ? '' : ` refines ${formatList(refined)}`),
+    formatList(replayed),
+    formatList([...checked, ...violations]),
+    formatList([
+      ...boundsOf(passing),
+      ...(states > 0 ? [`states≤${states.toLocaleString('en')}`] : []),
+    ]),
+    codeOf(files, spec),
+  ];
+}
+
+/**
+ * The code that is replayed against each spec that has no file of the same name in src/protocol.
+ */
+const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
+  ChildPlacement: ['src/services/metadata/childGroups.ts'],
+  IndexBackfill: ['src/api/indexes/'],
+  IndexFeed: ['src/api/indexes/'],
+  IndexSplit: ['src/api/indexes/'],
+  ItemCommit: ['src/storage/items/itemStore.ts'],
+  PointInTime: ['src/services/backup/tableHistory.ts'],
+};
+
+function codeOf(files: FileSet, spec: string): string {
+  const listed = codeElsewhere[basename(spec, '.tla')];
+  if (listed !== undefined) return formatList(listed.map((path) => `\`${path}\``));
+  const stem = `src/protocol/${lowerFirst(basename(spec, '.tla'))}`;
+  if (files.has(`${stem}.ts`)) return `\`${stem}.ts\``;
+  return [...files.keys()].some((file) => file.startsWith(`${stem}/`)) ? `\`${stem}/\`` : '–';
+}
+
+const propertiesOf = ({ cfg }: ModelInstance): string[] => [...cfg.invariants, ...cfg.properties];
+
+const formatList = (items: readonly string[]): string => [...new Set(items)].join(', ') || '–';
+
+const formatLink = (path: string, text = basename(path, '.tla')): string =>
+  `[${text}](${path.replace(/^specs\//, '')})`;
+
+function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = [header, header.map(() => '---'), ...rows];
+  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+}

@@ -1,0 +1,108 @@
+/**
+ * Tests that the first tier and the rest, which `.ci/run` runs in turn, together make exactly the
+ * checks of `npm run verify:all`, and those of `npm run test:all` but its long files.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { loadConfig } from '../../conformance/config.ts';
+import { loadProject, type Project } from '../../conformance/project/config/project.ts';
+import type { TierSelection } from '../../conformance/base/limits/tiers.ts';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
+import { plan } from '../../conformance/suites/verify/plan.ts';
+import type { Task } from '../../conformance/suites/verify/task.ts';
+import vitestConfig from '../../vitest.config.ts';
+import { longTierFiles, namedFiles } from './testTiers.ts';
+
+const root = join(import.meta.dirname, '../..');
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+
+describe('the test files', () => {
+  const allFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.test.ts') && !path.includes('node_modules'))
+    .map((path) => `test/${path}`)
+    .sort();
+
+  function filesOf(mode: string): string[] {
+    const projects = vitestConfig({ mode, command: 'serve' }).test?.projects;
+    return (projects as { test: { include: string[] } }[]).flatMap(({ test }) => test.include);
+  }
+
+  it('each belong to one of the first tier, the rest and the long tier', () => {
+    expect([...filesOf('first'), ...filesOf('rest'), ...longTierFiles].sort()).toEqual(allFiles);
+    expect(filesOf('test').sort()).toEqual(allFiles);
+  });
+
+  it('include every subcommand in the first tier', () => {
+    expect(filesOf('first')).toEqual(
+      expect.arrayContaining([
+        'test/triad/process/subcommands.test.ts',
+        'test/toolkit/subcommands.test.ts',
+      ]),
+    );
+  });
+
+  it('exist if the first tier names them', () => {
+    expect(namedFiles.filter((path) => !allFiles.includes(path))).toEqual([]);
+  });
+});
+
+describe('the checks of verify', () => {
+  let project: Project;
+  beforeAll(async () => {
+    const cache = cacheFolder('transpiled');
+    project = await loadProject(await loadConfig(join(root, 'bisim.config.ts'), cache), cache);
+  });
+
+  const tasksOf = (tier: TierSelection): Task[] =>
+    plan(project, { tier, java: true }).tasks.map(({ task }) => task);
+
+  /** Every run has its own negative controls, and a harness divides its runs between the tiers. */
+  function checksOf(task: Task): string[] {
+    if (task.kind === 'known-bad' || task.kind === 'harness') return [];
+    if (task.kind === 'proof') return [task.name, ...task.mutants.map((m) => JSON.stringify(m))];
+    return 'mutants' in task ? task.mutants.map(({ row }) => JSON.stringify(row)) : [task.name];
+  }
+
+  it('each run once, in either the first tier or the rest', () => {
+    const checks = (tier: TierSelection): string[] => tasksOf(tier).flatMap(checksOf);
+    expect([...checks('first'), ...checks('rest')].sort()).toEqual(checks('fast').sort());
+  });
+
+  it('divide the runs of every harness between the tiers', () => {
+    const harnesses = (tier: TierSelection): object[] =>
+      tasksOf(tier).flatMap((task) => (task.kind === 'harness' ? { ...task, tier: '' } : []));
+    expect(harnesses('fast')).toHaveLength(project.harnesses.length);
+    expect(harnesses('first')).toEqual(harnesses('fast'));
+    expect(harnesses('rest')).toEqual(harnesses('fast'));
+  });
+
+  // The run itself fails unless its models reach every action of the specs that they replay.
+  it('replay all specs of the three main protocols in the first tier, and kill both kinds of mutant', () => {
+    for (const room of ['specs/replication', 'specs/membership', 'specs/admission']) {
+      const models = project.models.filter((model) => model.room === room);
+      const first = models.filter(({ row }) => row.tier === 'first');
+      const specsOf = (list: typeof models): Set<string> =>
+        new Set(list.flatMap(({ row, binding }) => (row.replay && binding?.spec) || []));
+      expect(specsOf(first.filter(({ row }) => row.mode === 'check'))).toEqual(specsOf(models));
+      const mutants = project.mutants.filter(({ model }) => first.includes(model));
+      expect(new Set(mutants.map(({ kind }) => kind)), room).toEqual(new Set(['spec', 'code']));
+    }
+    expect(project.models.some(({ row }) => row.tier === 'first' && row.tours)).toBe(true);
+  });
+});
+
+it('CI runs the first tier and the rest of both commands, and lint', () => {
+  const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
+  const commands = [...read('.ci/run').matchAll(/^ *run '(.*)'$/gm)].map(([, command]) => command);
+  expect(commands).toEqual([
+    'npm run lint',
+    'npm ci && npm run verify',
+    'npm test',
+    'npm run verify:rest',
+    'npm run test:rest',
+  ]);
+  const tierOf = (name: string): unknown => /--(?:tier|mode) (\w+)/.exec(scripts[name]!)?.[1];
+  for (const name of ['verify', 'test'])
+    expect([name, `${name}:rest`, `${name}:all`].map(tierOf)).toEqual(['first', 'rest', undefined]);
+});

@@ -1,0 +1,56 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { gapKinds, type GapKind } from '../../../../conformance/base/verdict/gapKinds.ts';
+import type { GapKindTable } from '../../../../conformance/base/verdict/gaps/gapKind.ts';
+import { readRepository } from '../../../repository/rules/fileSet.ts';
+
+const root = join(import.meta.dirname, '../../../..');
+const folder = 'conformance/base/verdict/gaps';
+
+const titles = {
+  general: 'Any command',
+  check: 'Model checking',
+  prove: 'Proofs',
+  replay: 'Replay',
+  mutate: 'Mutation testing',
+  validate: 'Trace validation',
+  history: 'Client histories',
+  fuzz: 'Fuzzing a cluster',
+  harness: 'Whole systems',
+  verify: 'A project',
+};
+
+const tables = await Promise.all(
+  Object.entries(titles).map(async ([area, title]) => {
+    const module = (await import(join(root, folder, `${area}.ts`))) as Record<string, GapKindTable>;
+    return { title, kinds: Object.entries(module[`${area}Gaps`]!) };
+  }),
+);
+
+it('declares each gap once', () => {
+  expect(readdirSync(join(root, folder))).toHaveLength(tables.length + 1);
+  const ids = tables.flatMap(({ kinds }) => kinds.map(([id]) => id));
+  expect(ids.toSorted()).toEqual(Object.keys(gapKinds).toSorted());
+});
+
+it('declares no gap that nothing reports', () => {
+  const sources = [...readRepository(root)]
+    .filter(([path]) => path.startsWith('conformance/') && !path.startsWith(folder))
+    .map(([, text]) => text)
+    .join('\n');
+  expect(Object.keys(gapKinds).filter((id) => !sources.includes(`'${id}'`))).toEqual([]);
+});
+
+it('lists every gap in the manual (update it with -u)', async () => {
+  const row = ([id, { meaning, isFatal }]: [string, GapKind]): string =>
+    `| \`${id}\`${isFatal ? ' (fatal)' : ''} | ${meaning.replace(/[|<[]/g, '\\$&')} |`;
+  const sections = tables.map(({ title, kinds }) =>
+    [`## ${title}`, '', '| Id | Meaning |', '| --- | --- |', ...kinds.map(row)].join('\n'),
+  );
+  const introduction =
+    '# Gap ids\n\nA project may [accept](../gaps.md#accepting-a-gap) any gap that is not fatal. This page is generated\nfrom `conformance/base/verdict/gaps/`.';
+  await expect(`${[introduction, ...sections].join('\n\n')}\n`).toMatchFileSnapshot(
+    join(root, 'docs/bisim/reference/gap-ids.md'),
+  );
+});

@@ -1,0 +1,187 @@
+// Tests the guards around a user-defined model (a sequential specification against which histories
+// are checked). A model that is malformed, throws or hangs must never produce a wrong verdict. The
+// command exits with 1 for a violation, 4 if undecided and 130 after SIGINT.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../conformance/history.ts';
+import type { Model, Operation } from '../../../../conformance/history.ts';
+import { modelFor } from '../../../../conformance/checks/linearize/userModel.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-models-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const history: Operation[] = [
+  { ...{ process: 1, op: 'push', value: 1, invoke: 0, return: 1 }, status: 'ok' },
+  { ...{ process: 1, op: 'push', value: 2, invoke: 2, return: 3 }, status: 'ok' },
+  { ...{ process: 1, op: 'pop', result: 2, invoke: 4, return: 5 }, status: 'ok' },
+];
+
+const stack: Model = {
+  name: 'stack',
+  operations: ['push', 'pop'],
+  init: [],
+  step: (state, { op, value, result }) => {
+    const items = state as unknown[];
+    if (op === 'push') return [...items, value];
+    return items.at(-1) === result ? items.slice(0, -1) : undefined;
+  },
+};
+const throwError = (): never => {
+  throw new Error('boom');
+};
+
+describe('a user-defined model', () => {
+  it('is executed and determines the verdict', () => {
+    expect(checkLinearizable(history, stack).verdict).toBe('ok');
+    expect(checkLinearizable([...history, history[2] as Operation], stack).verdict).toBe(
+      'violation',
+    );
+  });
+
+  it('may be an instance of a class with private fields', () => {
+    class Stack implements Model {
+      readonly name = 'stack';
+      readonly operations = stack.operations;
+      readonly init = [];
+      readonly #base = stack;
+      step(state: unknown, operation: Operation): unknown {
+        return this.#base.step(state, operation);
+      }
+      pure({ op }: Operation): boolean {
+        return op === 'look' && this.#base.name !== '';
+      }
+      partition(): unknown {
+        return this.#base.name;
+      }
+    }
+    expect(checkLinearizable(history, new Stack()).verdict).toBe('ok');
+  });
+
+  let stepCallCount = 0;
+  it.each<[string, Partial<Model>, string]>([
+    ['throws in step', { step: throwError }, 'model stack: step fails on push 1'],
+    ['throws in partition', { partition: throwError }, 'partition fails on push 1'],
+    ['throws in hash', { hash: throwError }, 'hash fails: boom'],
+    ['throws in equal', { hash: () => 1, equal: throwError }, 'equal fails: boom'],
+    ['hashes to NaN', { hash: () => NaN }, 'hash returned NaN'],
+    ['is asynchronous', { step: () => Promise.resolve([]) }, 'returned a promise'],
+    [
+      'mutates its input state',
+      { step: (state, { value }) => ((state as unknown[]).push(value), state) },
+      'step mutates its input state',
+    ],
+    [
+      'mutates its input map',
+      {
+        init: new Map(),
+        step: (state, { value }) => new Map((state as Map<unknown, unknown>).set(value, 1)),
+      },
+      'step mutates its input state',
+    ],
+    ['is nondeterministic', { step: () => (stepCallCount += 1) }, 'step is nondeterministic'],
+  ])('that %s causes an error instead of a verdict', (_name, overrides, message) => {
+    expect(() => checkLinearizable(history, { ...stack, ...overrides })).toThrow(message);
+  });
+
+  it.each([
+    ['no object', '5', 'is not an object'],
+    ['no name', '{}', 'name is not a string'],
+    ['no operations', "{ name: 's', operations: [] }", 'operations are not a list'],
+    ['no initial state', "{ name: 's', operations: ['a'] }", 'without init'],
+    [
+      'a function as initial state',
+      "{ name: 's', operations: ['a'], init() {} }",
+      'init is a func',
+    ],
+    ['no step', "{ name: 's', operations: ['a'], init: 0 }", 'without a function step'],
+    [
+      'a hash that is not a function',
+      "{ name: 's', operations: ['a'], init: 0, step() {}, hash: 1 }",
+      'hash',
+    ],
+  ])('with %s is rejected when it is loaded', async (name, text, message) => {
+    const file = `${name.replaceAll(' ', '-')}.ts`;
+    writeFileSync(join(folder, file), `export const model = ${text};`);
+    await expect(modelFor(`./${file}`, folder)).rejects.toThrow(message);
+  });
+
+  /** Starts `bisim linearize` with a model whose step prints "stepping" and then loops forever. */
+  function spawnHangingCheck(...flags: string[]) {
+    writeFileSync(
+      join(folder, 'endless.ts'),
+      `import { writeSync } from 'node:fs';
+       export const model = { name: 's', operations: ['push', 'pop'], init: 0,
+         step() { writeSync(1, 'stepping'); for (;;); } };`,
+    );
+    writeFileSync(
+      join(folder, 'h.jsonl'),
+      history.map((operation) => `${JSON.stringify({ key: null, ...operation })}\n`).join(''),
+    );
+    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+    const args = [cli, 'linearize', 'h.jsonl', '--model', './endless.ts', ...flags];
+    return spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
+  }
+
+  it('that never returns is stopped by the first signal', async () => {
+    const child = spawnHangingCheck();
+    await once(child.stdout, 'data');
+    child.kill('SIGINT');
+
+    expect(await once(child, 'close')).toEqual([130, null]);
+  });
+
+  it('that exceeds the time limit leaves the history undecided', async () => {
+    const child = spawnHangingCheck('--limit', '50ms');
+    child.stdout.resume();
+
+    expect(await once(child, 'close')).toEqual([4, null]);
+  });
+
+  it('that hangs on one history does not hide a violation in another', async () => {
+    writeFileSync(
+      join(folder, 'sometimes.ts'),
+      `export const model = { name: 's', operations: ['push', 'pop'], init: 0,
+         step(state, { value }) { if (value === 9) for (;;); return undefined; } };`,
+    );
+    const line = (value: number): string =>
+      JSON.stringify({ history: [{ key: null, ...history[0], value, result: null }] });
+    writeFileSync(join(folder, 'two.jsonl'), `${line(1)}\n${line(9)}\n`);
+    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+    const args = [cli, 'linearize', 'two.jsonl', '--model', './sometimes.ts', '--limit', '1s'];
+    const child = spawn(process.execPath, args, { cwd: folder, stdio: 'ignore' });
+
+    expect(await once(child, 'close')).toEqual([1, null]);
+  });
+
+  it('that is interrupted in one file does not hide the violation in another', async () => {
+    writeFileSync(
+      join(folder, 'late.ts'),
+      `import { writeSync } from 'node:fs';
+       export const model = { name: 's', operations: ['push', 'pop'], init: 0,
+         step(state, { value }) { if (value === 9) { writeSync(2, 'hangs'); for (;;); } } };`,
+    );
+    for (const value of [1, 9]) {
+      const line = JSON.stringify({ key: null, ...history[0], value, result: null });
+      writeFileSync(join(folder, `${value}.jsonl`), `${line}\n`);
+    }
+    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+    const flags = ['--model', './late.ts', '--workers', '1', '--json'];
+    const args = [cli, 'linearize', '1.jsonl', '9.jsonl', '9.jsonl', ...flags];
+    const child = spawn(process.execPath, args, { cwd: folder });
+    const report = json(child.stdout);
+    await once(child.stderr, 'data');
+    child.kill('SIGINT');
+
+    expect(await once(child, 'close')).toEqual([130, null]);
+    expect(await report).toMatchObject({
+      files: [{ verdict: 'violation' }, { verdict: 'unknown' }, { verdict: 'unknown' }],
+    });
+  });
+});

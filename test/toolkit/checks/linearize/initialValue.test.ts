@@ -1,0 +1,84 @@
+// Tests the `init` setting of the history checker: the value of a key that was never written.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { linearizeFiles } from '../../../../conformance/history.ts';
+import type { Operation } from '../../../../conformance/history.ts';
+import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-first-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+type Settings = Parameters<typeof linearizeFiles>[1];
+
+async function verdictOf(history: readonly object[], settings: Settings): Promise<string> {
+  const file = join(folder, 'h.jsonl');
+  writeFileSync(file, history.map((each) => JSON.stringify(each)).join('\n'));
+  const { files } = await linearizeFiles([file], settings);
+  return files[0]?.verdict as string;
+}
+
+/** The same history as seen on a store that returns 0 instead of null for a missing key. */
+function withZeros(history: readonly Operation[]): Operation[] {
+  const zeroIfMissing = (value: unknown): unknown => value ?? 0;
+  return history.map((operation) => {
+    if (operation.op === 'get') return { ...operation, result: zeroIfMissing(operation.result) };
+    return operation.op === 'cas'
+      ? { ...operation, value: (operation.value as unknown[]).map(zeroIfMissing) }
+      : operation;
+  });
+}
+
+describe('a store that reads missing keys as 0', () => {
+  it('gets the same verdict at every level as a store that reads them as null', async () => {
+    const seed = Date.now() & 0x7fffffff;
+    const verdictCounts = { ok: 0, violation: 0 } as Record<string, number>;
+    for (let run = 0; run < 60; run += 1) {
+      const random = randomFrom(seed + run);
+      const kinds = [
+        ['get', 'put'],
+        ['get', 'get', 'put', 'delete', 'cas'],
+      ][run % 2] as string[];
+      const shape = { ...smallShape(random), operations: 9, fail: 0, unique: true, kinds };
+      const generated = generate(shape, random).map((operation) => ({
+        ...operation,
+        process: (operation.process as number) % 3,
+      }));
+      const history = run % 3 === 0 ? generated : corrupt(generated, random);
+      for (const consistency of ['linearizable', 'sequential', 'causal', 'session']) {
+        const errorName = (cause: Error): string => cause.name;
+        const expected = await verdictOf(history, { consistency }).catch(errorName);
+        const actual = await verdictOf(withZeros(history), { consistency, init: 0 }).catch(
+          errorName,
+        );
+        expect(actual, `seed ${seed + run} ${consistency} ${JSON.stringify(history)}`).toBe(
+          expected,
+        );
+        verdictCounts[expected] = (verdictCounts[expected] ?? 0) + 1;
+      }
+    }
+    expect(
+      Math.min(verdictCounts['ok'] as number, verdictCounts['violation'] as number),
+    ).toBeGreaterThan(10);
+  });
+
+  it('is checked against the initial value even if the history is a single read', async () => {
+    const read = { process: 1, op: 'read', status: 'ok', result: 0, invoke: 1, return: 2 };
+    expect(await verdictOf([read], { init: 0 })).toBe('ok');
+    expect(await verdictOf([read], { init: '0' })).toBe('violation');
+  });
+
+  it('may have keys that were prefilled with 0 and read null once deleted', async () => {
+    const get = { process: 1, op: 'get', key: 'a', status: 'ok' };
+    const deletion = { process: 1, op: 'delete', key: 'a', status: 'ok', invoke: 3, return: 4 };
+    const initialRead = { ...get, result: 0, invoke: 1, return: 2 };
+    const readAfterDelete = { ...get, result: null, invoke: 5, return: 6 };
+    const staleRead = { ...get, result: 0, invoke: 7, return: 8 };
+    expect(await verdictOf([initialRead, deletion, readAfterDelete], { init: 0 })).toBe('ok');
+    expect(await verdictOf([initialRead, deletion, readAfterDelete, staleRead], { init: 0 })).toBe(
+      'violation',
+    );
+  });
+});

@@ -1,0 +1,211 @@
+// Tests the verdicts and reports of inductive proofs, on a token bucket spec. The exit code is 0 if
+// the proof succeeds, 1 if it is refuted and 4 if it is inconclusive.
+
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
+import { prove } from '../../../../conformance/checks/prove/prove.ts';
+import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
+import type { ProofTools } from '../../../../conformance/checks/prove/run.ts';
+import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
+import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
+import { proveReportSchema } from '../../../../conformance/report/schemas/proveReport.ts';
+import { Cache } from '../../../../conformance/base/cache/cache.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
+import { bucketCfg, bucketSpec } from './bucketSpec.ts';
+
+const project = new ToyProject({ 'Bucket.tla': bucketSpec });
+const solver = await openSolver();
+const cache = new Cache({ folder: project.cache });
+afterAll(() => {
+  solver.close();
+  project.remove();
+});
+
+/**
+ * Runs a proof and returns the text report, after checking that the other reports agree with it.
+ */
+async function proveAndReport(
+  request: Partial<ProofRequest>,
+  cfg = bucketCfg(),
+  tools: Partial<ProofTools> = {},
+): Promise<string> {
+  project.write({ 'Bucket.cfg': cfg });
+  const files = { spec: join(project.root, 'Bucket.tla'), cfg: join(project.root, 'Bucket.cfg') };
+  const input = await loadInput({ module: files.spec }, files.cfg);
+  // A scope lists either the constants that keep their cfg values (`fixed`) or those that are
+  // arbitrary (`any`).
+  const defaults = { invariants: ['Inv'], properties: ['Bounded'], scope: { fixed: [] } };
+  const proof = await prove({ ...input, ...defaults, ...request }, { solver, cache, ...tools });
+  const { report, cases, exitCode, text } = proveOutcome(files, proof.report);
+  expect(proveReportSchema.parse(report)).toEqual(report);
+  expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(exitCode === 0);
+  return text;
+}
+
+describe.skipIf(!hasJava)('a successful proof', () => {
+  it('covers all constants, and lists the cfg entries that it ignores', async () => {
+    const text = await proveAndReport(
+      {},
+      bucketCfg({ extraEntries: 'CONSTRAINT Small PROPERTY Drains' }),
+    );
+    expect(text).toContain(
+      'Inv is inductive and implies Bounded for any Capacity, Clients that ASSUME allows\nproved',
+    );
+    expect(text).toMatch(/Not used +CONSTRAINT Small[^]*\[unproved-property\] .*PROPERTY Drains/);
+    expect(await proveAndReport({})).toContain('cached (exit 0)');
+  });
+
+  it('names a constant that had to keep its cfg value, and is inconclusive if that constant must be arbitrary', async () => {
+    const invariants = ['Inv', 'FewServed'];
+    expect(await proveAndReport({ invariants })).toMatch(
+      /Clients +fixed: \{a, b\} .*Bucket.tla:18:.*IsFiniteSet\(Clients\)[^]*for any Capacity that ASSUME allows, with Clients fixed\nproved/,
+    );
+    expect(await proveAndReport({ invariants, scope: { any: ['Clients'] } })).toContain('(exit 4)');
+  });
+
+  it('fixes a counted set if the proof for any size is undecided, unless the set must be arbitrary', async () => {
+    project.write({
+      'Pairs.tla': String.raw`---- MODULE Pairs ----
+EXTENDS Naturals, FiniteSets
+CONSTANTS Node, Limit
+ASSUME IsFiniteSet(Node) /\ Limit \in Nat
+VARIABLE links
+Init == links = {}
+Next == \E link \in Node \X Node : links' = links \cup {link}
+Inv == links \subseteq Node \X Node /\ Cardinality(links) <= Cardinality(Node) * Cardinality(Node)
+====`,
+      'Pairs.cfg': 'INIT Init NEXT Next CONSTANTS Node = {a, b} Limit = 1',
+    });
+    const module = join(project.root, 'Pairs.tla');
+    const input = await loadInput({ module }, join(project.root, 'Pairs.cfg'));
+    const request = { ...input, invariants: ['Inv'], properties: [], rlimit: 200_000 };
+    const proveFor = (scope: ProofRequest['scope']) =>
+      prove({ ...request, scope, mayFixCountedSets: true }, { solver, cache });
+    const { verdict, scope, report } = await proveFor({ fixed: [] });
+    expect([verdict, scope?.open]).toEqual(['proved', ['Limit']]);
+    expect(report.constants[0]?.reason).toBe('counting it for any size is undecided');
+    expect(report.otherInstances).toHaveLength(7);
+    expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
+  });
+
+  it('has a gap for an action that is never enabled', async () => {
+    expect(await proveAndReport({}, bucketCfg({ next: 'NextOrOverflow' }))).toMatch(
+      /\[action-never-taken\] .*Overflow is never enabled[^]*exit 0/,
+    );
+  });
+
+  it.each([false, true])(
+    'has a gap if the assumptions exclude the cfg’s constants (skipInstance: %s)',
+    async (skipInstance) => {
+      expect(await proveAndReport({ skipInstance }, bucketCfg({ capacity: 0 }))).toMatch(
+        /\[cfg-outside-proof\] .*violate an ASSUME/,
+      );
+    },
+  );
+
+  it('claims inductiveness only together with the type invariant that it added', async () => {
+    expect(await proveAndReport({ invariants: ['Conserved'] })).toContain(
+      'TypeOK /\\ Conserved is inductive',
+    );
+  });
+
+  it('keeps a cfg override that does not merely bound the model', async () => {
+    const text = await proveAndReport({}, bucketCfg({ extraEntries: 'Bounded <- Small' }));
+    expect(text).toMatch(/Bounded +fixed: Small[^]*exit 1/);
+  });
+
+  it('is not prevented by a counterexample that exists only with the cfg’s override', async () => {
+    const text = await proveAndReport(
+      { scope: { any: ['Count'] } },
+      bucketCfg({ extraEntries: 'Count <- Bit' }),
+    );
+    expect(text).toMatch(/not with the cfg’s overrides[^]*with the original Count[^]*exit 0/);
+  });
+});
+
+describe.skipIf(!hasJava)('a refuted proof', () => {
+  it('prefers a counterexample with the constants of the cfg', async () => {
+    const text = await proveAndReport({ invariants: ['Weak'] });
+    expect(text).toMatch(/Refill does not preserve Bounded[^]*Capacity = 3[^]*exit 1/);
+    expect(text).not.toContain('ASSUME');
+  });
+
+  it('finds a bug that needs larger constants, and says how to exclude them', async () => {
+    const properties = ['Small'];
+    expect(await proveAndReport({ properties })).toMatch(
+      /Capacity = \d{4}[^]*ASSUME or pass --fixed Capacity[^]*exit 1/,
+    );
+    expect(await proveAndReport({ properties, scope: { fixed: ['Capacity'] } })).toContain(
+      '(exit 0)',
+    );
+  });
+
+  it('reports an undefined expression', async () => {
+    expect(await proveAndReport({}, bucketCfg({ next: 'Outside' }))).toMatch(
+      /Outside is not always defined[^]*exit 1/,
+    );
+  });
+});
+
+describe.skipIf(!hasJava)('nothing is proved', () => {
+  it.each<[string, Partial<ProofRequest>, Parameters<typeof bucketCfg>[0], RegExp]>([
+    [
+      'false assumptions',
+      { scope: { any: [] } },
+      { capacity: 0 },
+      /Bucket.tla:4:.*no constants that satisfy/,
+    ],
+    ['no initial state', {}, { init: 'NoInit' }, /Bucket.tla:26:.*no initial states/],
+    ['no enabled action', {}, { next: 'Overflow' }, /no enabled actions/],
+    ['recursion', { properties: ['Recursive'] }, {}, /Bucket.tla:2\d:.*Sum/],
+    ['a low resource limit', { rlimit: 1 }, {}, /--rlimit/],
+    [
+      'a model beyond the engine’s integers',
+      { properties: ['Fits'], scope: { any: ['Capacity'] } },
+      {},
+      /not confirmed by the engine/,
+    ],
+    ['only some obligations tried', { focus: 'Conserved' }, {}, /skipped/],
+  ])('with %s', async (_, request, cfg, reason) => {
+    const text = await proveAndReport(request, bucketCfg(cfg));
+    expect(text).toMatch(reason);
+    expect(text).toContain('(exit 4)');
+  });
+
+  it.each([
+    [bucketCfg({ next: 'Typo' }), 'NEXT names Typo'],
+    ['SPECIFICATION Typo', 'SPECIFICATION names Typo'],
+    ['INIT Init NEXT Next', 'gives no value to Capacity, Clients'],
+  ])('with invalid cfg %#', async (cfg, message) => {
+    await expect(proveAndReport({}, cfg)).rejects.toThrow(message);
+  });
+
+  it('if the property holds only for small sets', async () => {
+    expect(await proveAndReport({ properties: ['NotFive'] })).toMatch(/exit [14]/);
+  });
+
+  it('after a timeout, even if only the satisfiability checks remain', async () => {
+    const controller = new AbortController();
+    const text = await proveAndReport({ skipInstance: true }, bucketCfg(), {
+      signal: controller.signal,
+      onProgress({ proved, total }) {
+        if (proved === total) controller.abort(new DOMException('', 'TimeoutError'));
+      },
+    });
+    expect(text).toMatch(/the time limit was reached[^]*exit 4/);
+  });
+
+  it.each<[Partial<ProofRequest>, string]>([
+    [{ invariants: ['Typo'] }, 'Bucket does not define "Typo"'],
+    [{ invariants: ['Refill'] }, 'Refill is not a state predicate'],
+    [{ properties: ['Sum'] }, 'Sum takes arguments'],
+    [{ scope: { fixed: ['Typo'] } }, '"Typo" is not a constant'],
+    // `uses` maps a proof obligation to the lemmas to try first as hypotheses.
+    [{ uses: { 'Typo/Conserved': [] } }, '"Typo" is not an action'],
+    [{ uses: { Conserved: ['Bounded'] } }, '"Bounded" is not a lemma'],
+  ])('with %j', async (request, message) => {
+    await expect(proveAndReport(request)).rejects.toThrow(message);
+  });
+});

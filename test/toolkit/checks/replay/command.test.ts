@@ -1,0 +1,350 @@
+/**
+ * Tests `bisim replay` through the built CLI: modes, saved failures, exit codes and bad input. A
+ * pure binding is a set of functions on immutable states, and a running binding drives a live,
+ * mutable instance. A `missing` failure is a model step that the code cannot take, and a
+ * `forbidden` failure is a step of the code that the model does not allow.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../../conformance/checks/replay/replayBinding.ts';
+import {
+  type ReplayReport,
+  replayReportSchema,
+} from '../../../../conformance/report/schemas/replayReport.ts';
+import { taskError } from '../../../../conformance/project/tasks/taskError.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
+
+const runningBindingSource = `import { answer, apply, invoke } from '../src/register.ts';
+type Args = { c: string };
+type Subject = { state: any; answered: number };
+const step = (name: any) => async (s: Subject, { c }: Args) => {
+  const next = name(s.state, c);
+  if (next === undefined) return false;
+  s.state = next;
+  if (name === answer) s.answered += 1;
+  return true;
+};
+export const register = {
+  name: 'running-register',
+  spec: 'specs/Register.tla',
+  model: 'specs/MCRegister.cfg',
+  stepMs: 300,
+  start: async ({ Clients }: { Clients: ReadonlySet<string> }): Promise<Subject> => ({
+    state: { value: 'none', call: Object.fromEntries([...Clients].map((c) => [c, 'idle'])) },
+    answered: 0,
+  }),
+  observe: async (s: Subject) => s.state,
+  stop: async () => {},
+  actions: { Invoke: step(invoke), Apply: step(apply), Answer: step(answer) },
+};
+`;
+const pureBindingSource = toyFiles['test/register.ts'].replace(
+  "spec: 'specs/Register.tla',",
+  "spec: 'specs/Register.tla', model: 'specs/MCRegister.cfg',",
+);
+const registerSource = toyFiles['src/register.ts'];
+/** A running binding with a seeded bug: it refuses Apply once it has answered twice. */
+const failsAfterTwoAnswers = runningBindingSource.replace(
+  'if (next === undefined) return false;',
+  'if (next === undefined || (name === apply && s.answered > 1)) return false;',
+);
+
+let project: ToyProject;
+beforeAll(async () => {
+  assertBuildIsFresh();
+  project = new ToyProject({
+    'test/register.ts': pureBindingSource,
+    'test/running.ts': runningBindingSource,
+    'test/failsAfterTwoAnswers.ts': failsAfterTwoAnswers,
+    // Apply loses the written value.
+    'src/lossy.ts': registerSource.replace(', value: c }', ' }'),
+    'test/lossy.ts': pureBindingSource.replaceAll('register.ts', 'lossy.ts'),
+    // Answer has too weak a guard.
+    'src/lax.ts': registerSource.replace("s.call[c] === 'applied' ?", "s.call[c] !== 'open' ?"),
+    'test/lax.ts': pureBindingSource.replaceAll('register.ts', 'lax.ts'),
+    'test/laxRunning.ts': runningBindingSource
+      .replaceAll('register.ts', 'lax.ts')
+      .replace(
+        'name(s.state, c);',
+        "name(s.state, c); if (name === answer && s.state.call[c] === 'idle') { s.state = { ...s.state, value: 'none' }; return true; }",
+      ),
+  });
+  // Without this, the separate cache would download the TLC jar again.
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+  vi.stubEnv('BISIM_CACHE', project.cache);
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+  project.remove();
+});
+
+/**
+ * Replays in this process, because starting the CLI takes longer than most runs. `here: true` also
+ * keeps the code in the current thread instead of a worker.
+ */
+async function replayInProcess(
+  path: string,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayReport> {
+  const boundFiles = await bindingFiles({ path, from: project.root });
+  const { report } = await replayBinding(boundFiles, {
+    from: project.root,
+    here: true,
+    ...options,
+  });
+  return replayReportSchema.parse(report);
+}
+
+async function replayWithCli(...args: string[]): Promise<CliResult & { report: ReplayReport }> {
+  const result = await project.run(['replay', '--json', ...args]);
+  expect(result.stderr).not.toMatch(/^\s+at /m);
+  const json: unknown = JSON.parse(result.stdout);
+  return { ...result, report: replayReportSchema.parse(json) };
+}
+
+describe.skipIf(!hasJava)('bisim replay', () => {
+  it('replays every edge of pure code, and uses the cached result until the code changes', async () => {
+    const first = await replayWithCli('test/register.ts');
+    expect(first.report).toMatchObject({ verdict: 'ok', mode: 'edges', subject: 'pure' });
+    expect(first.exitCode).toBe(0);
+    expect(first.report.edges).toBeGreaterThan(20);
+    expect(first.report.replayed).toBe(first.report.edges);
+    // Known-bad cases are deliberately corrupted models that replay must reject.
+    expect(first.report.knownBad.length).toBe(2);
+    expect((await replayWithCli('test/register.ts')).report.cached).toBe(true);
+    project.write({ 'src/register.ts': `${registerSource}// changed\n` });
+    expect(await replayInProcess('test/register.ts')).toMatchObject({
+      cached: false,
+      verdict: 'ok',
+    });
+    expect(await replayInProcess('test/register.ts')).toMatchObject({ cached: true });
+    expect(await replayInProcess('test/register.ts', { maxFailures: 3 })).toMatchObject({
+      cached: false,
+    });
+    project.write({ 'src/register.ts': registerSource });
+  });
+
+  for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
+    it(`runs mode ${mode} on pure and on running code`, async () => {
+      for (const binding of ['test/register.ts', 'test/running.ts']) {
+        const report = await replayInProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
+        expect([report.verdict, report.reason]).toEqual(['ok', null]);
+        expect(report.paths).toBeGreaterThan(0);
+        expect(report.knownBad.length).toBeGreaterThan(0);
+        expect(report.knownBad.every(({ rejected }) => rejected)).toBe(true);
+        if (mode === 'tours') expect(report.replayed).toBe(report.edges);
+        if (mode === 'simulate') expect(report.mode).toBe('simulation');
+      }
+    });
+  }
+
+  it('splits tours into shards and threads that together cover every edge', async () => {
+    const unsharded = (await replayWithCli('test/running.ts', '--mode', 'tours', '--parallel', '2'))
+      .report;
+    expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
+    const boundFiles = await bindingFiles({ path: 'test/running.ts', from: project.root });
+    const coveredEdges = new Set<number>();
+    let paths = 0;
+    for (const index of [0, 1, 2]) {
+      const shard = { index, count: 3 };
+      const shardOutcome = await replayBinding(boundFiles, {
+        from: project.root,
+        here: true,
+        mode: 'tours',
+        shard,
+      });
+      // The outcome has one flag per edge, which is 1 if this shard replayed the edge.
+      shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
+      paths += shardOutcome.report.paths;
+    }
+    expect([paths, coveredEdges.size]).toEqual([unsharded.paths, unsharded.edges]);
+    const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
+    expect(await replayInProcess('test/running.ts', emptyShard)).toMatchObject({
+      verdict: 'violation',
+      failures: [{ kind: 'empty' }],
+    });
+  });
+
+  for (const [name, binding, kind] of [
+    ['a lost update', 'test/lossy.ts', 'missing'],
+    ['a missing guard', 'test/lax.ts', 'forbidden'],
+    ['a missing guard in running code', 'test/laxRunning.ts', 'forbidden'],
+    ['a bug that appears only after two answers', 'test/failsAfterTwoAnswers.ts', 'missing'],
+  ] as const) {
+    it(`finds ${name}, and saves a trace that reproduces the failure`, async () => {
+      const report = await replayInProcess(binding, { save: `kept/${kind} 'of' ${name}` });
+      expect(report.verdict).toBe('violation');
+      const failure = report.failures.find((each) => each.kind === kind)!;
+      expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
+      // `saved` is the path of the trace file, and `repeat` is the command that replays it.
+      expect(failure.repeat).toContain('--trace');
+      expect(failure.enabled?.length).toBeGreaterThan(0);
+      // A forbidden step may leave the state unchanged, so only a missing step must have
+      // differences.
+      if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
+      if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
+        expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
+        expect(failure.text).toMatch(/guard that is false there: .* \(Register\.tla, line \d+\)/);
+      }
+      const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
+        '#meta': { format: string };
+      };
+      expect(meta.format).toBe('ITF');
+      const rerun = await replayInProcess(binding, { traces: [failure.saved!] });
+      expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
+      expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
+      const correctBinding = report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
+      const onCorrectCode = await replayInProcess(correctBinding, { traces: [failure.saved!] });
+      expect([onCorrectCode.verdict, onCorrectCode.failures]).toEqual(['ok', []]);
+    });
+  }
+
+  it.each(['test/register.ts', 'test/running.ts'])(
+    'still checks the action name of a trace step whose argument names are wrong, and warns (%s)',
+    async (binding) => {
+      const state = (c1: string) => ({ value: 'none', call: { c1, c2: 'idle' } });
+      const warnings: string[] = [];
+      const verdictOf = async (action: string, args: object): Promise<string> => {
+        project.write({
+          't.itf.json': {
+            states: [state('idle'), { '#meta': { action, args }, ...state('open') }],
+          },
+        });
+        const onWarning = (text: string): void => void warnings.push(text);
+        return (await replayInProcess(binding, { traces: ['t.itf.json'], onWarning })).verdict;
+      };
+
+      // The step is really Invoke(c). Wrong argument names are tolerated, but a wrong action is
+      // not.
+      expect(await verdictOf('Answer', { client: 'c1' })).toBe('violation');
+      expect(await verdictOf('Invoke', { client: 'c1' })).toBe('ok');
+      expect(await verdictOf('Invoke', { c: 'c1', to: 'c2' })).toBe('ok');
+      expect(await verdictOf('Invoke', {})).toBe('ok');
+      if (binding.includes('running')) expect(await verdictOf('Next', {})).toBe('ok');
+      else await expect(verdictOf('Next', {})).rejects.toThrow('Next');
+      expect(warnings.slice(1)).toEqual([
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'client'; the step is tried with every possible argument value",
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'c', 'to'; the extra arguments are ignored",
+        't.itf.json: the spec declares Invoke(c), but the trace passes no arguments; the step is tried with every possible argument value',
+        't.itf.json: Next is not an action of the spec',
+      ]);
+    },
+  );
+
+  it('reproduces a saved failure with the command that it prints', async () => {
+    const report = await replayInProcess('test/lossy.ts', { save: 'printed' });
+    // `repeat` is the command line that reproduces the failure.
+    const { kind, action, repeat } = report.failures[0]!;
+    const [command, ...words] = repeat
+      .replaceAll(relative(process.cwd(), project.root) + '/', '')
+      .split(' ')
+      .slice(1);
+    expect(command).toBe('replay');
+    const rerun = await replayWithCli(...words);
+    expect(rerun.exitCode).toBe(1);
+    expect(rerun.report.failures[0]).toMatchObject({ kind, action });
+  });
+
+  it('shrinks a failure that occurs late in a long walk', async () => {
+    const report = await replayInProcess('test/failsAfterTwoAnswers.ts', {
+      mode: 'walk',
+      depth: 200,
+    });
+    const [failure] = report.failures;
+    // `foundSteps` is the length of the failing path before it was shrunk.
+    expect(failure!.foundSteps).toBeGreaterThanOrEqual(failure!.steps!);
+    // Two complete calls of three steps each, then the third call's Invoke and its refused Apply.
+    expect(failure!.steps).toBe(8);
+    expect(failure!.path!.length).toBe(7);
+  });
+
+  it('prints what failed, what the model allows there, and how to reproduce it', async () => {
+    const { stdout, stderr, exitCode } = await project.run(['replay', 'test/lossy.ts']);
+    expect(exitCode).toBe(1);
+    expect(stdout).toContain('the code\'s Apply("c1") reaches a state that the model\'s does not');
+    expect(stdout).toMatch(/^failure 1, the shortest of \d+ similar failures$/m);
+    expect(stdout).not.toContain('failure 2');
+    expect(stdout).toContain('the model allows there: ');
+    expect(stdout).toMatch(/again: bisim replay test\/lossy\.ts --config specs\/MCRegister\.cfg/);
+    expect(stdout).toMatch(/VIOLATION: register on MCRegister/);
+    expect(stderr).not.toContain('VIOLATION');
+  });
+
+  it('stops code whose promise never settles or that loops forever, and reports uncaught errors', async () => {
+    const hang = 'if (name === answer) return new Promise(() => {});';
+    project.write({
+      'test/hang.ts': runningBindingSource.replace('const next =', `${hang} const next =`),
+      'test/loop.ts': runningBindingSource.replace('const next =', 'for (;;); const next ='),
+      'test/stray.ts': runningBindingSource.replace(
+        'const next =',
+        "void Promise.reject(new Error('stray')); const next =",
+      ),
+    });
+    const hangResult = await replayWithCli('test/hang.ts');
+    expect([hangResult.exitCode, hangResult.report.failures[0]!.kind]).toEqual([1, 'no-answer']);
+    const loopResult = await replayWithCli('test/loop.ts', '--timeout', '5');
+    expect([loopResult.exitCode, loopResult.report.verdict]).toEqual([4, 'unknown']);
+    expect(loopResult.report.reason).toMatch(
+      /was still blocking its thread .*\(last started: \w+\)$/,
+    );
+    const uncaught = await replayWithCli('test/stray.ts');
+    expect(uncaught.exitCode).toBe(1);
+    expect(uncaught.report.failures.at(-1)!.summary).toContain(
+      'uncaught exception in the code under test: stray',
+    );
+  });
+
+  it('rejects empty traces, traces of another spec, and files that are not traces', async () => {
+    const state = '{"#meta":{"index":0},"x":1}';
+    project.write({
+      'empty.itf.json': '',
+      'none.itf.json': '{"vars":["value","call"],"states":[]}',
+      'other.itf.json': `{"vars":["x"],"states":[${state},${state}]}`,
+      'noise.itf.json': '{"vars": what',
+      'folder.itf.json/x': '',
+    });
+    const badInputs = ['empty', 'none', 'other', 'noise', 'folder', 'missing'];
+    const exitKinds = badInputs.map(async (name) => {
+      const pending = replayInProcess('test/register.ts', { traces: [`${name}.itf.json`] });
+      const error = await pending.then(
+        () => undefined,
+        (thrown: unknown) => taskError('replay', thrown),
+      );
+      expect(error?.next).toBeDefined();
+      return error?.exit;
+    });
+    expect(await Promise.all(exitKinds)).toEqual([
+      ...['violation', 'violation', 'usage', 'usage', 'usage', 'usage'],
+    ]);
+  });
+
+  it('leaves no files behind except the saved failures', () => {
+    expect(readdirSync(project.temporary)).toEqual([]);
+    expect(readdirSync(join(project.root, 'kept')).length).toBe(4);
+  });
+});
+
+describe('bisim replay with bad input', () => {
+  const badInputs: readonly (readonly [string, readonly string[]])[] = [
+    ['a missing file', ['test/none.ts']],
+    ['a file without a binding', ['src/register.ts']],
+    ['a shard that is out of range', ['test/register.ts', '--shard', '3/2']],
+    ['a trace in another mode', ['test/register.ts', '--mode', 'walk', '--trace', 'x']],
+    ['a binding that throws', ['test/throws.ts']],
+  ];
+  for (const [name, args] of badInputs) {
+    it(`exits with 2 on ${name}`, async () => {
+      project.write({ 'test/throws.ts': "throw new Error('no');" });
+      const { exitCode, stdout, stderr } = await runInProcess(project, ['replay', ...args]);
+      expect([exitCode, stdout]).toEqual([2, '']);
+      expect(stderr).not.toMatch(/^\s+at /m);
+    });
+  }
+});

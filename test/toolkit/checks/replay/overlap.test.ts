@@ -1,0 +1,401 @@
+/**
+ * Tests overlapping (concurrent) calls to running code: races are found, shrunk and reproduced, and
+ * correct code raises no alarm. `turn()` waits for one turn of the event loop.
+ */
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { setImmediate as turn } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { graphOf } from '../../../../bench/modelGraph.ts';
+import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
+import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
+import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
+import type { Failure } from '../../../../conformance/checks/replay/failure.ts';
+import { searchSchedules } from '../../../../conformance/checks/replay/schedules/searchSchedules.ts';
+import { EdgeCoverage } from '../../../../conformance/checks/replay/coverage.ts';
+import { runStrategies } from '../../../../conformance/checks/replay/strategies.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { failureView } from '../../../../conformance/checks/replay/failureView.ts';
+import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
+
+interface Model {
+  readonly graph: StateGraph;
+  readonly parameterNames: Record<string, string[]>;
+}
+
+const seeds = [1, 2, 3, 4, 5];
+const labelsFor = (action: string) => ['a', 'b', 'c'].map((c) => ({ action, args: [c] }));
+
+function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<S>, seed: number) {
+  return {
+    graph,
+    binding: binding as AnyRunningBinding,
+    options: { constants: {}, parameterNames, boundedLeaves: false },
+    coverage: new EdgeCoverage(graph),
+    settings: replaySettings({ seed, steps: 600 }),
+    shard: { index: 0, count: 1 },
+  };
+}
+
+async function failureOf<S>(model: Model, binding: RunningBinding<S>, seed = 1) {
+  const { failures, paths } = await searchSchedules(contextOf(model, binding, seed));
+  expect(paths).toBeGreaterThan(0);
+  return failures[0]?.failure as Failure;
+}
+
+const lockModel: Model = {
+  parameterNames: { Acquire: ['c'], Release: ['c'] },
+  graph: graphOf({
+    initial: [{ holder: '' }],
+    labels: [...labelsFor('Acquire'), ...labelsFor('Release')],
+    next: ({ holder }, { action, args: [c] }) => {
+      if (action === 'Acquire') return holder === '' ? [{ holder: c! }] : [];
+      return holder === c ? [{ holder: '' }] : [];
+    },
+  }),
+};
+
+interface Lock {
+  holder: string;
+  contenders: number;
+  readonly runtime: Runtime;
+}
+
+const lockBinding = (
+  acquire: (s: Lock, c: string) => unknown,
+  overrides: Partial<RunningBinding<Lock>> = {},
+): RunningBinding<Lock> => ({
+  name: 'lock',
+  spec: 'Lock.tla',
+  start: (_constants, _initial, runtime) => ({ holder: '', contenders: 0, runtime }),
+  actions: {
+    Acquire: (s, { c }: { c: string }) => acquire(s, c),
+    Release: (s, { c }: { c: string }) => s.holder === c && (s.holder = ''),
+  },
+  observe: ({ holder }) => ({ holder }),
+  ...overrides,
+});
+
+async function checkThenAct(s: Lock, c: string): Promise<boolean> {
+  if (s.holder !== '') return false;
+  await turn();
+  s.holder = c;
+  return true;
+}
+
+describe('a lock', () => {
+  it('fails by default if two callers acquire it, although its final state is legal', async () => {
+    const { phases, failures } = await runStrategies(
+      contextOf(lockModel, lockBinding(checkThenAct), 1),
+    );
+    expect(phases?.map(({ name }) => name)).toEqual(['tour', 'overlap']);
+    const { failure } = failures[0]!;
+    expect(failure).toMatchObject({ kind: 'forbidden', action: 'Acquire', path: [] });
+    expect(failure.summary).toContain('no order of them in the model gives these results');
+    expect(failure.overlap?.calls.map(({ result }) => result)).toEqual(['taken', 'taken']);
+    expect(failure.text).toMatch(/Acquire\("."\), then Acquire\("."\) refused/);
+    const { steps } = failureView(failure, { title: '', repeat: '' });
+    expect(steps.at(-1)?.action).toMatch(/^Acquire\("."\) \|\| Acquire\("."\)$/);
+  });
+
+  it('gets no overlapping calls if the binding opts out', async () => {
+    for (const overlap of [false, { except: ['Acquire'] }]) {
+      const { verdict } = await runStrategies(
+        contextOf(lockModel, lockBinding(checkThenAct, { overlap }), 1),
+      );
+      expect(verdict).toBe('ok');
+    }
+    const misspelt = lockBinding(checkThenAct, { overlap: { except: ['Aquire'] } });
+    await expect(failureOf(lockModel, misspelt)).rejects.toThrow('names Aquire');
+  });
+
+  it('that opens sockets gets overlapping calls only if the binding asks for them', async () => {
+    const overSockets = (overrides = {}) =>
+      lockBinding(checkThenAct, {
+        start: async (_constants, _initial, runtime) => {
+          const server = createServer();
+          await once(server.listen(0, '127.0.0.1'), 'listening');
+          server.close();
+          return { holder: '', contenders: 0, runtime };
+        },
+        ...overrides,
+      });
+    const { verdict, gaps } = await runStrategies(contextOf(lockModel, overSockets(), 1));
+    expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'calls-not-overlapped' }]]);
+    expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
+  });
+
+  it('passes if it checks and acts atomically', async () => {
+    const atomic = lockBinding((s, c) => turn().then(() => s.holder === '' && (s.holder = c)));
+    for (const seed of seeds) expect(await failureOf(lockModel, atomic, seed)).toBeUndefined();
+  });
+
+  it('fails if both callers back off, unless the code refines the spec', async () => {
+    const backOff = async (s: Lock, c: string): Promise<unknown> => {
+      s.contenders += 1;
+      await turn();
+      const isAlone = s.contenders === 1;
+      await turn();
+      s.contenders -= 1;
+      return isAlone && s.holder === '' && (s.holder = c);
+    };
+    expect((await failureOf(lockModel, lockBinding(backOff))).kind).toBe('forbidden');
+    expect(await failureOf(lockModel, lockBinding(backOff, { refines: true }))).toBeUndefined();
+  });
+
+  it.each([
+    ['blocks', () => new Promise(() => undefined)],
+    ['throws', () => Promise.reject(new Error('already locked'))],
+  ])('passes if the caller that loses the race %s', async (_name, loseRace) => {
+    let running = 0;
+    const binding = lockBinding(
+      (s, c) =>
+        s.holder === '' && turn().then(() => (s.holder === '' ? (s.holder = c) : loseRace())),
+      { stop: () => (running -= 1) },
+    );
+    const start: typeof binding.start = (...args) => ((running += 1), binding.start(...args));
+    const { verdict } = await searchSchedules(contextOf(lockModel, { ...binding, start }, 1));
+    expect({ verdict, running }).toEqual({ verdict: 'ok', running: 0 });
+  });
+
+  it.each([
+    ['no-answer', () => new Promise(() => undefined)],
+    ['threw', () => Promise.reject(new Error('already locked'))],
+  ])('fails with %s if every caller loses the race', async (kind, loseRace) => {
+    const acquire = async (s: Lock, c: string): Promise<unknown> => {
+      if (s.holder !== '') return false;
+      s.contenders += 1;
+      await turn();
+      if (s.contenders > 1) return loseRace();
+      s.contenders = 0;
+      return (s.holder = c);
+    };
+    const binding = lockBinding(acquire, { stepMs: 500 });
+    const { failures } = await searchSchedules(contextOf(lockModel, binding, 1));
+    expect(failures[0]?.failure.kind).toBe(kind);
+    expect(failures[0]?.failure.overlap?.calls).toHaveLength(2);
+  });
+
+  it('does not expire in virtual time while the caller that lost the race waits', async () => {
+    const lease = async (s: Lock, c: string): Promise<unknown> => {
+      if (s.holder !== '') return false;
+      await Promise.resolve();
+      while (s.holder !== '') await new Promise((done) => setTimeout(done, 10));
+      setTimeout(() => (s.holder = ''), 1000);
+      return (s.holder = c);
+    };
+    const { verdict } = await searchSchedules(
+      contextOf(lockModel, lockBinding(lease, { deterministic: true }), 1),
+    );
+    expect(verdict).toBe('ok');
+  });
+
+  it('trusts a synchronous result only in strict mode', async () => {
+    const lazy = (s: Lock, c: string): boolean => {
+      if (s.holder !== '') return false;
+      queueMicrotask(() => (s.holder ||= c));
+      return true;
+    };
+    const deterministic = true;
+    expect(await failureOf(lockModel, lockBinding(lazy, { deterministic }))).toBeUndefined();
+    const strict = lockBinding(lazy, { deterministic, overlap: { strict: true } });
+    expect((await failureOf(lockModel, strict)).kind).toBe('forbidden');
+  });
+});
+
+const limit = 5;
+const counterModel = (action: string): Model => ({
+  parameterNames: { [action]: [] },
+  graph: graphOf({
+    initial: [{ n: 0 }],
+    labels: [{ action, args: [] }],
+    next: ({ n }) => (Number(n) < limit ? [{ n: Number(n) + 1 }] : []),
+  }),
+});
+
+interface Counter {
+  n: number;
+  busy: number;
+  readonly runtime: Runtime;
+}
+
+/**
+ * Returns a binding for a counter. Only the model has the limit, so the binding enforces it before
+ * it calls `increment`.
+ */
+const counterBinding = (
+  increment: (s: Counter) => unknown,
+  overrides: Partial<RunningBinding<Counter>> = {},
+  action = 'Increment',
+): RunningBinding<Counter> => ({
+  name: 'counter',
+  spec: 'Counter.tla',
+  start: (_constants, _initial, runtime) => ({ n: 0, busy: 0, runtime }),
+  actions: { [action]: (s) => s.n < limit && increment(s) },
+  observe: ({ n }) => ({ n }),
+  ...overrides,
+});
+
+async function readThenWrite(s: Counter): Promise<void> {
+  const { n } = s;
+  await turn();
+  s.n = n + 1;
+}
+
+describe('a counter', () => {
+  const model = counterModel('Increment');
+
+  it('is not pushed past a bound that the binding checks', async () => {
+    const atomic = counterBinding((s) => turn().then(() => (s.n += 1)));
+    for (const seed of seeds) expect(await failureOf(model, atomic, seed)).toBeUndefined();
+  });
+
+  it('fails with two calls in the first state where it loses an update', async () => {
+    const binding = counterBinding((s) => (s.n < 2 ? (s.n += 1) : readThenWrite(s)));
+    for (const seed of seeds) {
+      const { path, overlap, differences } = await failureOf(model, binding, seed);
+      expect(path!.length + overlap!.calls.length).toBe(4);
+      expect(differences).toMatchObject([{ variable: 'n', code: '3', model: '4' }]);
+    }
+  });
+
+  it("gets no overlapping calls if the action's name suggests that it waits, as ClockTick does", async () => {
+    const binding = counterBinding(readThenWrite, {}, 'ClockTick');
+    const result = await searchSchedules(contextOf(counterModel('ClockTick'), binding, 1));
+    expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
+  });
+
+  it('reproduces a race that depends on the schedule from its seed', async () => {
+    const binding = counterBinding(
+      async (s) => {
+        const store = s.runtime.interleave({
+          get: () => Promise.resolve(s.n),
+          set: (n: number) => Promise.resolve((s.n = n)),
+        });
+        await store.set((await store.get()) + 1);
+      },
+      { deterministic: true },
+    );
+    for (const seed of seeds) {
+      const { text } = await failureOf(model, binding, seed);
+      expect(text).not.toContain('did not reproduce');
+      expect((await failureOf(model, binding, seed)).text).toBe(text);
+    }
+  });
+
+  it('finds a race that needs the second call to start late', async () => {
+    const binding = counterBinding(async (s) => {
+      if (s.busy > 0) return (s.n += 1);
+      await turn();
+      if (s.busy > 0) return turn().then(() => turn().then(() => (s.n += 1)));
+      s.busy = 1;
+      await readThenWrite(s);
+      return (s.busy = 0);
+    });
+    expect((await failureOf(model, binding)).overlap?.gap).toMatch(/event-loop turn/);
+  });
+
+  it('finds corruption that only a later step reveals', async () => {
+    const binding = counterBinding(async (s) => {
+      if (s.busy < 0) return false;
+      const wasBusy = s.busy;
+      s.busy = 1;
+      await turn();
+      s.busy = -wasBusy;
+      return (s.n += 1);
+    });
+    const failure = await failureOf(model, binding);
+    expect(failure).toMatchObject({ kind: 'missing', step: 3, overlap: { step: 1 } });
+    expect(failure.summary).toMatch(/^after Increment and Increment overlapped/);
+  });
+
+  it('reports a deadlock and an exception', async () => {
+    const guarded = (onConflict: () => unknown) => async (s: Counter) => {
+      s.busy += 1;
+      await turn();
+      if (s.busy > 1) await onConflict();
+      s.busy -= 1;
+      s.n += 1;
+    };
+    const stuck = guarded(() => new Promise(() => undefined));
+    expect((await failureOf(model, counterBinding(stuck, { stepMs: 500 }))).kind).toBe('no-answer');
+    const throwing = counterBinding(guarded(() => Promise.reject(new Error('torn read'))));
+    expect((await failureOf(model, throwing)).summary).toContain('the action threw: torn read');
+  });
+});
+
+it('overlap checking accepts a delayed write that turns one legal result into another', async () => {
+  const model: Model = {
+    parameterNames: { Write: ['c'], Never: [] },
+    graph: graphOf({
+      initial: [{ value: '' }],
+      labels: [...labelsFor('Write').slice(0, 2), { action: 'Never', args: [] }],
+      next: (_state, { action, args: [c] }) => (action === 'Write' ? [{ value: c! }] : []),
+    }),
+  };
+  const register: RunningBinding<{ value: string; pending: string[] }> = {
+    name: 'register',
+    spec: 'Register.tla',
+    start: () => ({ value: '', pending: [] }),
+    actions: { Write: (s, { c }: { c: string }) => s.pending.push(c), Never: () => false },
+    // Applies only the latest pending write, so an earlier one takes effect on a later observation.
+    observe: (s) => ({ value: (s.value = s.pending.splice(-1)[0] ?? s.value) }),
+  };
+  const context = contextOf(model, register, 1);
+  // Few steps, because the first rounds overlap only two calls at a time.
+  const result = await searchSchedules({
+    ...context,
+    settings: { ...context.settings, steps: 40 },
+  });
+  expect(result).toMatchObject({ verdict: 'ok', failures: [] });
+  expect(result.paths).toBeGreaterThan(1);
+});
+
+describe('a ticket', () => {
+  const modelFor = (clients: number): Model => ({
+    parameterNames: { Redeem: ['c'], Cancel: [] },
+    graph: graphOf({
+      initial: [{ used: false }],
+      labels: [...labelsFor('Redeem').slice(0, clients), { action: 'Cancel', args: [] }],
+      next: ({ used }) => (used === true ? [] : [{ used: true }]),
+    }),
+  });
+  /** Creates an action that checks, awaits, acts and returns nothing. */
+  const useTicket = () => async (s: { used: boolean }) => {
+    if (s.used) return false;
+    await turn();
+    s.used = true;
+    return undefined;
+  };
+  const ticketBinding = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
+    ...{ name: 'ticket', spec: 'Ticket.tla', overlap },
+    start: () => ({ used: false }),
+    actions: { Redeem: useTicket(), Cancel: useTicket() },
+    observe: ({ used }: { used: boolean }) => ({ used }),
+  });
+
+  it('fails if it is redeemed twice, which only the results show', async () => {
+    const { overlap, differences } = await failureOf(modelFor(2), ticketBinding({}));
+    expect(overlap?.calls.map(({ label }) => label.slice(0, 6))).toEqual(['Redeem', 'Redeem']);
+    expect(differences).toEqual([]);
+  });
+
+  it('fails if, after an overlap, a refusal changes the state', async () => {
+    const redeem = async (s: { used: boolean; openCalls: number; isCorrupt: boolean }) => {
+      const isCorrupt = s.isCorrupt && s.openCalls === 0;
+      if ((s.openCalls += 1) > 1) s.isCorrupt = true;
+      await turn();
+      s.openCalls -= 1;
+      return isCorrupt ? (s.used = false) : !s.used && (s.used = true);
+    };
+    const start = () => ({ used: false, openCalls: 0, isCorrupt: false });
+    const binding = { ...ticketBinding({}), start, actions: { Redeem: redeem } };
+    const { kind, summary } = await failureOf(modelFor(2), { ...binding, ignored: ['Cancel'] });
+    expect([kind, summary]).toEqual(['mutated', expect.stringMatching(/^after Redeem/)]);
+  });
+
+  it('may report a cancellation that has no effect after an outdated check, except in strict mode', async () => {
+    expect(await failureOf(modelFor(1), ticketBinding({}))).toBeUndefined();
+    expect((await failureOf(modelFor(1), ticketBinding({ strict: true }))).kind).toBe('forbidden');
+  });
+});

@@ -1,0 +1,245 @@
+/**
+ * Tests running bindings, which drive stateful code, in a separate project: the number of subjects
+ * (live instances of the code), the phases of a replay, refinement and misbehaving code. Replay
+ * first runs tours (paths that together cover every edge of the state graph), and then random
+ * walks. A binding that `refines` its spec may implement only some of the spec's steps.
+ *
+ * The option `here: true` replays in the current thread instead of a worker, and a failure's
+ * `repeat` is the command that reproduces it.
+ */
+import { symlinkSync, mkdirSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { unknownSettings } from '../../../../conformance/project/binding/fields.ts';
+import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
+import {
+  bindingFiles,
+  type BoundModel,
+} from '../../../../conformance/project/config/bindingFiles.ts';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { waitForExit, externalToolkit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+
+const spec = String.raw`---- MODULE Seats ----
+EXTENDS Naturals
+VARIABLE taken
+Init == taken = {}
+Seat == \E n \in (1..3) \ taken : taken' = taken \cup {n}
+Clear == taken # {} /\ taken' = {}
+Next == Seat \/ Clear
+====
+`;
+
+/**
+ * Returns the source of a binding that always takes the lowest free seat. The statement `fault`
+ * runs after each seat is taken.
+ */
+const bindingSource = (fault = ''): string => `export const seats = {
+  name: 'seats', spec: 'specs/Seats.tla', model: 'specs/Seats.cfg', refines: true,
+  start: () => ({ taken: new Set(), clears: 0 }),
+  observe: (s) => ({ taken: s.taken }),
+  actions: {
+    Seat: (s) => { if (s.taken.size === 3) return false; s.taken.add(s.taken.size + 1); ${fault} },
+    Clear: (s) => s.taken.size > 0 && void (s.taken.clear(), s.clears++),
+  },
+};
+`;
+const lateBug = 'if (s.clears === 5) s.taken.add(9);';
+
+interface Hall {
+  readonly taken: Set<number>;
+}
+
+let project: ToyProject;
+let seatsModel: BoundModel;
+beforeAll(async () => {
+  assertBuildIsFresh();
+  const mutant = { id: 'overbook', title: 'a fourth seat', file: 'test/seats.ts' };
+  const patch = { find: '=== 3', replace: '=== 4', property: 'replay' };
+  project = new ToyProject({
+    'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
+    'specs/Seats.tla': spec,
+    'specs/Seats.cfg': 'INIT Init\nNEXT Next\n',
+    'specs/models.json': {
+      models: [{ model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true }],
+      mutants: 'mutants.json',
+    },
+    'specs/mutants.json': [{ ...mutant, ...patch, killedBy: 'Seats', control: 'Seats' }],
+    'test/seats.ts': bindingSource(),
+    'test/late.ts': bindingSource(lateBug),
+  });
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+  vi.stubEnv('BISIM_CACHE', project.cache);
+  seatsModel = await bindingFiles({ path: 'test/seats.ts', from: project.root });
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+  project.remove();
+});
+
+let variantCount = 0;
+async function replay(
+  overrides: Partial<RunningBinding<Hall>>,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayReport> {
+  const binding = { ...seatsModel.binding, ...overrides } as RunningBinding<unknown>;
+  const variant = { ...seatsModel, binding, hash: `variant ${(variantCount += 1)}` };
+  return (await replayBinding(variant, { here: true, steps: 100, ...options })).report;
+}
+
+const withSeat = (Seat: (hall: Hall) => unknown): Partial<RunningBinding<Hall>> => ({
+  actions: { ...(seatsModel.binding as RunningBinding<Hall>).actions, Seat },
+});
+
+async function replayWithFault(fault: string): Promise<ReplayReport & { stderr: string }> {
+  project.write({ 'test/faulty.ts': `console.log('loaded');\n${bindingSource(fault)}` });
+  const { stdout, stderr } = await project.run([
+    'replay',
+    'test/faulty.ts',
+    '--json',
+    '--steps',
+    '20',
+  ]);
+  return { ...(JSON.parse(stdout) as ReplayReport), stderr };
+}
+
+describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
+  it.each([
+    [undefined, 1],
+    [3, 3],
+  ])(
+    'with subjects set to %s has %i alive at once, and is closed once',
+    async (subjects, expected) => {
+      let [alive, maxAlive, closeCount] = [0, 0, 0];
+      const report = await replay({
+        ...(subjects !== undefined && { subjects }),
+        start: () => {
+          maxAlive = Math.max(maxAlive, (alive += 1));
+          return Promise.resolve({ taken: new Set(), clears: 0 });
+        },
+        stop: () => (alive -= 1),
+        close: () => (closeCount += 1),
+      });
+      expect([report.verdict, maxAlive, alive, closeCount]).toEqual(['ok', expected, 0, 1]);
+    },
+  );
+
+  it("may implement only some of the model's successors if it declares that it refines the spec", async () => {
+    expect(await replay({}, { mode: 'tours' })).toMatchObject({
+      verdict: 'ok',
+      replayed: 6,
+      knownBad: [{ rejected: true }],
+    });
+    expect((await replay({ refines: false })).failures[0]?.kind).toBe('missing');
+  });
+
+  it('that refines still fails for a forbidden step, a refusal that changes state, or no step at all', async () => {
+    const kindOf = async (seat: (hall: Hall) => unknown): Promise<string | undefined> =>
+      (await replay(withSeat(seat), { mode: 'tours' })).failures[0]?.kind;
+    expect(await kindOf(({ taken }) => void taken.add(taken.size + 1))).toBe('forbidden');
+    expect(await kindOf(({ taken }) => !taken.add(1))).toBe('mutated');
+    expect(await kindOf(() => false)).toBe('empty');
+  });
+
+  it('that refines cannot be checked against simulated behaviours, which it need not follow', async () => {
+    await expect(replay({}, { mode: 'simulation' })).rejects.toThrow('refines its spec');
+  });
+
+  it('reproduces a failure with the seed of its runtime, and with its trace', async () => {
+    const deterministicBuggyBinding = {
+      ...withSeat(({ taken }) => void taken.add(9)),
+      deterministic: true,
+    };
+    const [firstFailure] = (
+      await replay(deterministicBuggyBinding, { seed: 7, save: 'saved', from: project.root })
+    ).failures;
+    const [reproduced] = (
+      await replay(deterministicBuggyBinding, { seed: 7, traces: [firstFailure!.saved!] })
+    ).failures;
+    for (const { repeat } of [firstFailure!, reproduced!])
+      expect(repeat).toMatch(/--trace \S+\.itf\.json --seed 7$/);
+  });
+
+  it('gets random walks after its tours, which find a bug that appears only after five resets', async () => {
+    const lateBugBinding = await bindingFiles({ path: 'test/late.ts', from: project.root });
+    const tours = await replayBinding(lateBugBinding, { here: true, mode: 'tours' });
+    const { report } = await replayBinding(lateBugBinding, { here: true });
+    expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
+    // Whichever strategy finds a sequential bug, it is reported as a path.
+    expect(report.failures[0]).toMatchObject({ steps: 10 });
+    expect(report.failures[0]).not.toHaveProperty('schedule');
+    const walks = await replayBinding(lateBugBinding, { here: true, mode: 'walk' });
+    expect(walks.report.verdict).toBe('violation');
+  });
+
+  it('is replayed by verify, which also kills its mutants', async () => {
+    const { exitCode, report } = await project.verify();
+    expect(report).toMatchObject({ problems: [], edges: 6, mutants: { killed: 1, total: 1 } });
+    expect(exitCode).toBe(0);
+  });
+
+  it('gets random walks from verify for the number of steps in models.json', async () => {
+    const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
+    const exitCodes = [];
+    const failsAfter300Seats = 'if ((seated += 1) > 300) s.taken.add(9);';
+    project.write({ 'test/seats.ts': `let seated = 0;\n${bindingSource(failsAfter300Seats)}` });
+    for (const steps of [5, 2_000]) {
+      project.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
+      exitCodes.push((await project.verify()).exitCode);
+    }
+    project.write({ 'test/seats.ts': bindingSource() });
+    expect(exitCodes).toEqual([0, 1]);
+  });
+
+  it('has its logs sent to stderr, and a late background error traced to the steps that caused it', async () => {
+    const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
+    const { failures, stderr } = await replayWithFault(`console.log('seated'); ${fault}`);
+    expect(stderr).toMatch(/loaded[^]*seated/);
+    expect(failures[0]?.summary).toContain('uncaught exception in the code under test: late');
+    expect(failures[0]?.path?.map(({ label }) => label)).toEqual(['Seat', 'Seat']);
+  });
+
+  it('fails at the step that calls process.exit', async () => {
+    const { failures } = await replayWithFault('if (s.taken.size === 2) process.exit(0);');
+    expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
+  });
+
+  it('gets random walks in Vitest too, where an action that is never taken fails', async () => {
+    const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+    mkdirSync(join(project.root, 'node_modules'));
+    symlinkSync(repository, join(project.root, 'node_modules/bisim'));
+    symlinkSync(join(repository, 'node_modules/vitest'), join(project.root, 'node_modules/vitest'));
+    project.write({
+      'vitest.config.js': `export default { ${externalToolkit} };`,
+      'test/seats.test.ts': `import { conformanceSuite } from 'bisim/vitest';
+        import { seats } from './late.ts';
+        conformanceSuite(seats);
+        const actions = { ...seats.actions, Clear: () => false };
+        conformanceSuite({ ...seats, name: 'stuck', actions }, { steps: 20 });
+        const overlap = { except: ['Seat', 'Clear'] };
+        conformanceSuite({ ...seats, name: 'alone', overlap }, { steps: 20 });`,
+    });
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
+    const env = { ...process.env, NO_COLOR: '1' };
+    const { stdout } = await waitForExit(spawn(process.execPath, args, { cwd: project.root, env }));
+    expect(stdout).toMatch(/✓ .*seats conforms .* tours of the state graph conform/);
+    expect(stdout).toMatch(/× .*seats conforms .* random walks conform/);
+    expect(stdout).toMatch(/× .*stuck conforms .* takes every action.*\n.*Clear: never taken/);
+    expect(stdout).toMatch(/✓ .*stuck conforms .* rejects corrupted models/);
+    expect(stdout).toMatch(/↓ .*alone conforms .* overlapping calls/);
+  });
+});
+
+it('warns about fields that a binding does not have', () => {
+  const binding = { name: 'b', start: 0, observe: 0, subject: 2, decode: 0, stepMs: 1 };
+  expect(unknownSettings(binding).map(({ text }) => text)).toEqual([
+    'binding b has an unknown field `subject`, which is ignored; did you mean `subjects`?',
+    'binding b has an unknown field `decode`, which is ignored; it applies only to pure bindings',
+  ]);
+});

@@ -1,0 +1,212 @@
+/**
+ * Tests the shrinking of a failing path to a shorter one: the failure may move to another state,
+ * duplicates are reported once, and flaky failures are marked as such. A failing case is a path
+ * through the state graph, optionally followed by a call that the code must refuse.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
+import { edgeSource } from '../../../../conformance/tla/graph/graph.ts';
+import type { Binding } from '../../../../conformance/project/binding/binding.ts';
+import type {
+  AnyBinding,
+  AnyRunningBinding,
+} from '../../../../conformance/project/binding/loadBinding.ts';
+import {
+  createCaseRunner,
+  probeOf,
+  shrinkCase,
+} from '../../../../conformance/checks/replay/failingCase.ts';
+import { runShard } from '../../../../conformance/checks/replay/shards/runShard.ts';
+import type { ReplaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { runningVoting, VotingServer } from './runningVoting.ts';
+import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } from './voting.ts';
+import {
+  packGraph,
+  unpackGraph,
+} from '../../../../conformance/checks/replay/shards/packedTraces.ts';
+
+const graph = votingGraph();
+const modelOptions = { constants: {}, parameterNames, boundedLeaves: false };
+
+/** A buggy binding whose Forget also resets the promise. */
+const resetsPromise = {
+  ...voting,
+  actions: {
+    ...voting.actions,
+    Forget: (s: VotingState, { a }: { a: string }) =>
+      s.acceptors[a]!.votes.length === 0
+        ? undefined
+        : withAcceptor(s, a, { promised: 0, votes: [] }),
+  },
+} as Binding<VotingState>;
+
+function edgeFrom(node: number, action: string, arg: unknown): number {
+  for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
+    const label = graph.labels[graph.edgeLabel[edge]!]!;
+    if (label.action === action && label.args[0] === arg) return edge;
+  }
+  throw new Error(`no ${action}`);
+}
+
+function replayInOneShard(binding: unknown, mode: ReplaySettings['mode']) {
+  // `offers: true` also calls disabled actions, to check that the code refuses them. `inRow`, the
+  // number of consecutive edges to cover, matters only for path coverage.
+  const settings: ReplaySettings = {
+    ...{ mode, coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
+    ...{ offers: true, maxFailures: 10 },
+  };
+  const job = { settings, shard: { index: 0, count: 1 }, facts: modelOptions };
+  const tools = { signal: new AbortController().signal, onProgress: () => undefined };
+  return runShard(
+    { ...job, graph: unpackGraph(structuredClone(packGraph(graph))) },
+    binding as AnyBinding | AnyRunningBinding,
+    tools,
+  );
+}
+
+describe('a failing case', () => {
+  it('is shrunk to a shorter path that fails in another state', async () => {
+    const start = graph.initial[0]!;
+    const edges: number[] = [];
+    for (const [action, arg] of [
+      ['Propose', 2],
+      ['Propose', 1],
+      ['Vote', 'a1'],
+      ['Forget', 'a1'],
+    ] as const)
+      edges.push(
+        edgeFrom(edges.length === 0 ? start : graph.edgeTarget[edges.at(-1)!]!, action, arg),
+      );
+    const run = createCaseRunner({ graph, binding: resetsPromise, options: modelOptions });
+    const failure = (await run({ start, edges }))!;
+    expect(failure.summary).toContain('Forget("a1") reaches a state that the code\'s does not');
+    const shrunk = await shrinkCase(graph, { failure, failing: { start, edges } }, run);
+    const labels = shrunk!.failing.edges.map(
+      (edge) => graph.labels[graph.edgeLabel[edge]!]!.action,
+    );
+    expect(labels).toEqual(['Propose', 'Vote', 'Forget']);
+    expect(edgeSource(graph, shrunk!.failing.edges[0]!)).toBe(start);
+  });
+
+  it('is reported once, even if several failures shrink to it', async () => {
+    const { failures, failureCount } = await replayInOneShard(resetsPromise, 'edges');
+    const texts = failures.map(({ failure }) => failure.text);
+    expect(new Set(texts).size).toBe(texts.length);
+    expect(failureCount).toBeGreaterThan(texts.length);
+  });
+
+  it('shows the choice in TLA+ syntax, and the model’s successor', async () => {
+    const losesVotes = {
+      ...voting,
+      actions: {
+        ...voting.actions,
+        Vote: (s: VotingState, { a }: { a: string }, m: { bal: number }) =>
+          m.bal > s.acceptors[a]!.promised ? withAcceptor(s, a, { promised: m.bal }) : undefined,
+      },
+    };
+    const { failures } = await replayInOneShard(losesVotes, 'edges');
+    const forbidden = failures.find(({ failure }) => failure.kind === 'forbidden')!.failure;
+    expect(forbidden.choice).toBe('[bal |-> 1, type |-> "propose"]');
+    expect(forbidden.comparedWith).toBe('the nearest of its successors');
+    expect(forbidden.differences.map(({ variable }) => variable)).toEqual(['votes']);
+  });
+});
+
+describe('running or pure code whose bug is hard to reproduce', () => {
+  // In isolation, a step that reports success but changes nothing looks like a refusal.
+  it('is reported as having no effect if it answers before it acts, and reproduces in isolation', async () => {
+    const answersEarly = runningVoting(() =>
+      Object.assign(new VotingServer(), {
+        forget(this: VotingServer, a: string): Promise<boolean> {
+          if (this.votes[a]!.length === 0) return Promise.resolve(false);
+          void setImmediate().then(() => (this.votes[a] = []));
+          return Promise.resolve(true);
+        },
+      }),
+    );
+    const { failures } = await replayInOneShard(answersEarly, 'tours');
+    expect(failures[0]!.failure.summary).toContain("has no effect, but the model's does");
+    expect(failures[0]!.steps).toBe(2);
+    expect(failures[0]!.trace).toContain('"ITF"');
+  });
+
+  it('is reported as not reproducible if it fails intermittently, and no trace is saved', async () => {
+    let voteCount = 0;
+    const flaky = runningVoting(() =>
+      Object.assign(new VotingServer(), {
+        vote(this: VotingServer, ...args: Parameters<VotingServer['vote']>): Promise<boolean> {
+          const [a, { bal }] = args;
+          if (bal > this.promised[a]!) voteCount += 1;
+          // Refuses the fifth valid vote across all servers, and no other.
+          if (voteCount === 5) return Promise.resolve((voteCount += 1) < 0);
+          return VotingServer.prototype.vote.apply(this, args);
+        },
+      }),
+    );
+    const { failures } = await replayInOneShard(flaky, 'tours');
+    expect(failures[0]!.failure.text).toContain('the failure did not reproduce in isolation');
+    expect(failures[0]!.trace).toBeUndefined();
+  });
+
+  it('is reported only as unstable if it is nondeterministic, without a missing step as well', async () => {
+    const calls: Record<number, number> = { 1: 0, 2: 0 };
+    const alternatingBinding = {
+      ...voting,
+      actions: {
+        ...voting.actions,
+        Propose: (s: VotingState, args: { b: number }) => {
+          calls[args.b]! += 1;
+          return calls[args.b]! % 2 === 0
+            ? undefined
+            : voting.actions['Propose']!(s, args, undefined, {});
+        },
+      },
+    };
+    const { failures } = await replayInOneShard(alternatingBinding, 'edges');
+    expect(new Set(failures.map(({ failure }) => failure.kind))).toEqual(new Set(['unstable']));
+  });
+});
+
+describe('a failing case of running code with hidden variables', () => {
+  // Toss picks a hidden side, and Reveal shows it.
+  const coinGraph = graphOf({
+    initial: [{ side: 0, shown: 0 }],
+    labels: ['Toss', 'Reveal'].flatMap((action) => labelsOf(action)),
+    next: (s, { action }) => {
+      if (action === 'Toss') return s['side'] === 0 ? [1, 2].map((side) => ({ ...s, side })) : [];
+      return s['shown'] === s['side'] ? [] : [{ ...s, shown: s['side']! }];
+    },
+  });
+  const coinBinding = (side: number) =>
+    ({
+      name: 'coin',
+      spec: 'Coin.tla',
+      hidden: ['side'],
+      start: () => ({ shown: 0 }),
+      actions: { Toss: () => {}, Reveal: (s: { shown: number }) => void (s.shown = side) },
+      observe: (s: { shown: number }) => ({ ...s }),
+    }) as AnyRunningBinding;
+  // The probe is the label that is called after the path.
+  const probe = coinGraph.labels.findIndex(({ action }) => action === 'Reveal');
+  const failing = { start: 0, edges: [0], probe };
+  const run = (side: number) =>
+    createCaseRunner({
+      graph: coinGraph,
+      binding: coinBinding(side),
+      options: { ...modelOptions, parameterNames: { Toss: [], Reveal: [] } },
+    })(failing);
+
+  it('passes if the step is allowed in any model state with the same visible variables', async () => {
+    expect([await run(1), await run(2)]).toEqual([undefined, undefined]);
+    expect(probeOf(coinGraph, failing, coinBinding(1))!.allowed).toHaveLength(2);
+  });
+
+  it('marks changes to hidden variables as model only', async () => {
+    expect((await run(3))!.text).toContain('2. Toss\n       side = 1  (model only)\n');
+  });
+
+  it('fails if the step is allowed in no model state with the same visible variables', async () => {
+    expect(await run(3)).toMatchObject({ kind: 'forbidden', differences: [{ variable: 'shown' }] });
+  });
+});

@@ -1,0 +1,227 @@
+/** Runs the recipes of docs/bisim/stores.md on their real stores, under the deterministic runtime. */
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
+import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
+import { boundModel } from '../../../../conformance/project/config/bindingFiles.ts';
+import {
+  replayBinding,
+  type ReplayBindingOptions,
+} from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
+import { Random } from '../../../../conformance/base/runtime/random.ts';
+import { SubjectRuntime } from '../../../../conformance/base/runtime/subjectRuntime.ts';
+import { dynamodb } from '../../examples/stores/dynamodb/binding.ts';
+import * as dynamodbBugs from '../../examples/stores/dynamodb/bugs.ts';
+import { postgres } from '../../examples/stores/postgres/binding.ts';
+import * as postgresBugs from '../../examples/stores/postgres/bugs.ts';
+import { pooled } from '../../examples/stores/postgres/poolBinding.ts';
+import * as pooledSeats from '../../examples/stores/postgres/pooledSeats.ts';
+import { sqlite } from '../../examples/stores/sqlite/binding.ts';
+import * as sqliteBugs from '../../examples/stores/sqlite/bugs.ts';
+import { hasJava } from '../../tlcPresent.ts';
+
+const folder = join(import.meta.dirname, '../../examples/stores');
+const realTimeout = setTimeout;
+
+type Book<Db> = (db: Db, client: string) => Promise<boolean>;
+
+async function replay<S>(
+  binding: RunningBinding<S>,
+  options: ReplayBindingOptions = {},
+): Promise<ReplayReport> {
+  // Opening a store costs more than a test, so it is closed only after the last one.
+  const open = { ...binding, close: () => undefined } as AnyRunningBinding;
+  const bound = await boundModel(open, { path: join(folder, 'bisim.config.ts'), from: folder });
+  // All variants have the same path, so their results must not be cached.
+  const closure = { ...bound.closure, opaque: 'the binding is built by a test' };
+  const settings = { here: true, mode: 'overlap', steps: 150, ...options } as const;
+  return (await replayBinding({ ...bound, closure }, settings)).report;
+}
+
+/** The events of the failing schedule, each with the text of its source line. */
+function failureOf({ verdict, failures }: ReplayReport) {
+  expect(verdict).toBe('violation');
+  const { lanes, events } = failures[0]!.schedule!;
+  const codeAt = (source: string): string => {
+    const [, file, line] = /^(.*):(\d+)$/.exec(source)!;
+    return readFileSync(resolve(file!), 'utf8').split('\n')[Number(line) - 1]!;
+  };
+  return { lanes, events: events.map((e) => ({ ...e, code: e.source && codeAt(e.source) })) };
+}
+
+function describeRecipe<Db, S extends { db: Db }>(
+  title: string,
+  binding: RunningBinding<S>,
+  bugs: { racyBook: Book<Db>; tornBook: Book<Db> },
+  statements: { read: string; ticket: string },
+): void {
+  const withBook = (book: Book<Db>): RunningBinding<S> => ({
+    ...binding,
+    actions: { ...binding.actions, Book: ({ db }, { c }: { c: string }) => book(db, c) },
+  });
+
+  describe.skipIf(!hasJava)(title, () => {
+    it('finds a check that is separate from its write, and shows both reads', async () => {
+      const { lanes, events } = failureOf(await replay(withBook(bugs.racyBook)));
+      expect(lanes.map(({ result }) => result)).toEqual(['taken', 'taken']);
+      const reads = events.filter(({ text }) => text.includes(statements.read));
+      expect(reads.map(({ lane }) => lane).sort()).toEqual([0, 1]);
+      for (const { code } of reads) expect(code).toContain(statements.read);
+      expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toEqual([]);
+    });
+
+    it('finds a write outside its transaction by injecting a fault', async () => {
+      const { lanes, events } = failureOf(await replay(withBook(bugs.tornBook)));
+      expect(lanes).toHaveLength(1);
+      expect(events.filter(({ kind }) => ['fault', 'crash'].includes(kind))).toHaveLength(1);
+      const executed = events.filter(({ kind }) => kind === 'store');
+      expect(executed.length).toBeGreaterThan(0);
+      expect(executed.filter(({ text }) => text.includes(statements.ticket))).toEqual([]);
+    });
+
+    it('accepts the correct code, and checks the end of every schedule', async () => {
+      const report = await replay(binding);
+      expect(report).toMatchObject({ verdict: 'ok', warnings: [], schedules: { hasPauses: true } });
+      expect(report.schedules!.notExhaustive).toBeUndefined();
+    });
+  });
+}
+
+const sql = { read: 'SELECT 1 FROM seat', ticket: 'INSERT INTO tickets' };
+
+afterAll(async () => {
+  for (const binding of [postgres, sqlite, dynamodb]) await binding.close!();
+});
+
+describeRecipe('PostgreSQL', postgres, postgresBugs, sql);
+describeRecipe('PostgreSQL with a pool', pooled, pooledSeats, sql);
+describeRecipe('SQLite', sqlite, sqliteBugs, sql);
+describeRecipe('DynamoDB', dynamodb, dynamodbBugs, {
+  read: 'GetItemCommand',
+  ticket: 'PutItemCommand',
+});
+
+describe('the pool', () => {
+  it.skipIf(!hasJava)('is needed: correct code fails if clients just share PGlite', async () => {
+    const report = await replay({
+      ...pooled,
+      async start(constants, initial, runtime) {
+        const subject = await pooled.start(constants, initial, runtime);
+        const { query } = runtime.interleave({
+          async query(text: string, values?: unknown[]) {
+            const { rows, affectedRows = 0 } = await subject.direct.query(text, values);
+            return { rows, rowCount: affectedRows };
+          },
+        });
+        return { ...subject, db: { query, connect: async () => ({ query, release() {} }) } };
+      },
+      stop: ({ direct }) => direct.exec('ROLLBACK'),
+    });
+    expect(report.verdict).toBe('violation');
+  });
+
+  it('keeps a transaction open at a savepoint, and rolls it back on release', async () => {
+    const runtime = new SubjectRuntime(new Random(1));
+    await runtime.run(async () => {
+      const { db: pool } = await pooled.start({}, {}, runtime.api);
+      const client = await pool.connect();
+      const insert = "INSERT INTO tickets VALUES ('ann')";
+      for (const text of ['BEGIN', 'SAVEPOINT s', insert, 'ROLLBACK TO SAVEPOINT s', insert])
+        await client.query(text);
+      client.release();
+      expect((await pool.query('SELECT * FROM tickets')).rowCount).toBe(0);
+      await expect(pool.query('BEGIN')).rejects.toThrow('pool.connect()');
+    });
+    runtime.close();
+  });
+});
+
+describe.skipIf(!hasJava)('an external store', () => {
+  const realDelay = (ms: number): Promise<void> => new Promise((done) => realTimeout(done, ms));
+
+  /** A seat behind a lock. `hold` runs while a caller has the lock. */
+  const lockedSeat = (
+    hold: () => Promise<unknown>,
+    onContention: () => void,
+  ): RunningBinding<{ seat: { holder: string }; move(from: string, to: string): unknown }> => ({
+    name: 'locked',
+    spec: 'Seat.tla',
+    model: 'Seat.cfg',
+    deterministic: true,
+    overlap: { caller: 'c', faults: 0 },
+    start(_constants, _initial, runtime) {
+      const seat = { holder: 'nobody' };
+      let queue: Promise<unknown> = Promise.resolve();
+      let callers = 0;
+      const withLock = (body: () => Promise<boolean>): Promise<boolean> => {
+        if ((callers += 1) > 1) onContention();
+        const result = queue.then(() => realDelay(1)).then(body);
+        queue = result;
+        return result.finally(() => (callers -= 1));
+      };
+      const store = runtime.interleave({ withLock }, { external: true });
+      const move = (from: string, to: string): Promise<boolean> =>
+        store.withLock(async () => {
+          if (seat.holder !== from) return false;
+          await Promise.all([hold(), runtime.pause()]);
+          seat.holder = to;
+          return true;
+        });
+      return { seat, move };
+    },
+    actions: {
+      Book: (s, { c }: { c: string }) => s.move('nobody', c),
+      Cancel: (s, { c }: { c: string }) => s.move(c, 'nobody'),
+    },
+    observe: ({ seat: { holder } }) => ({
+      holder,
+      tickets: new Set(holder === 'nobody' ? [] : [holder]),
+    }),
+  });
+
+  it('may block one call on the lock of another that is paused or asleep', async () => {
+    const sleep = (): Promise<void> => new Promise((done) => setTimeout(done, 5));
+    let contentions = 0;
+    const report = await replay(
+      lockedSeat(sleep, () => (contentions += 1)),
+      { steps: 60 },
+    );
+    expect(report).toMatchObject({ verdict: 'ok', warnings: [] });
+    expect(contentions).toBeGreaterThan(0);
+  });
+
+  const silent = (onCall: () => void, stepMs: number): RunningBinding<{ call(): unknown }> => ({
+    name: 'silent',
+    spec: 'Seat.tla',
+    model: 'Seat.cfg',
+    deterministic: true,
+    stepMs,
+    start: (_constants, _initial, runtime) =>
+      runtime.interleave({ call: () => new Promise(onCall) }, { external: true }),
+    actions: { Book: (store) => store.call(), Cancel: () => false },
+    observe: () => ({ holder: 'nobody', tickets: new Set() }),
+  });
+
+  it('is reported with the waiting call if it never answers', async () => {
+    const { failures } = await replay(silent(() => {}, 100));
+    expect(failures[0]!.text).toMatch(/Book\(.*\) waits and never returns/);
+  });
+
+  it('does not delay an interruption, which gives no verdict', async () => {
+    const interrupt = new AbortController();
+    const binding = silent(() => realTimeout(() => interrupt.abort(), 10), 3_600_000);
+    expect((await replay(binding, { signal: interrupt.signal })).verdict).toBe('unknown');
+  });
+});
+
+it('docs/bisim/stores.md shows the files that these tests run', () => {
+  const page = readFileSync(join(folder, '../../../../docs/bisim/stores.md'), 'utf8');
+  const blocks = [...page.matchAll(/^```(?:ts|tla)(.*)\n([^]*?)^```/gm)];
+  expect(blocks.length).toBeGreaterThan(5);
+  for (const [, info, code] of blocks) {
+    const [, file] = /^ title="(.+)"$/.exec(info!) ?? [];
+    expect(code).toBe(readFileSync(join(folder, file!), 'utf8'));
+  }
+});

@@ -1,0 +1,169 @@
+/**
+ * Tests that the library's functions enforce their time limit, although they run the code in the
+ * caller's thread.
+ */
+import { spawn } from 'node:child_process';
+import { beforeAll, describe, expect, it } from 'vitest';
+import {
+  edgeTours,
+  replayGraph,
+  replayRunning,
+  walkRunning,
+} from '../../../../conformance/index.ts';
+import { waitForExit, assertBuildIsFresh } from '../../toyProject.ts';
+import { runningVoting } from './runningVoting.ts';
+import { parameterNames, voting, votingGraph } from './voting.ts';
+
+const libraryUrl = new URL('../../../../dist/conformance/index.js', import.meta.url);
+
+/**
+ * Returns a script that evaluates `call` on a toy switch three times, and prints each result. In
+ * the second run the Off action calls the blocking function `off`. The other two runs are correct.
+ */
+const switchScript = (
+  call: string,
+  off: string,
+): string => `import * as bisim from '${libraryUrl.href}';
+  const values = new bisim.ValueTable();
+  const labels = ['On', 'Off'].map((action) => ({ action, args: [] }));
+  const ints = (...all) => Int32Array.from(all);
+  const graph = {
+    variables: ['on'], values, labels, nodeCount: 2, edgeCount: 2, rawEdgeCount: 2,
+    states: ints(values.intern(false), values.intern(true)), initial: ints(0),
+    edgeOffset: ints(0, 1, 2), edgeTarget: ints(1, 0), edgeLabel: ints(0, 1),
+  };
+  const paths = [{ start: 0, edges: ints(0, 1) }];
+  const spin = () => { for (;;); };
+  const correct = [() => {}, 60_000];
+  for (const [off, timeoutMs] of [correct, [${off}, 1_000], correct]) {
+    const pure = {
+      name: 'pure', spec: 'Switch.tla', init: () => ({ on: false }), view: (s) => s,
+      actions: {
+        On: (s) => (s.on ? undefined : { on: true }),
+        Off: (s) => (s.on ? (off(), { on: false }) : undefined),
+      },
+    };
+    const running = {
+      name: 'running', spec: 'Switch.tla', start: () => ({ on: false }), observe: (s) => s,
+      actions: {
+        On: (s) => !s.on && (s.on = true),
+        Off: (s) => s.on && ((s.on = false), off()),
+      },
+    };
+    const parameterNames = { On: [], Off: [] };
+    const options = { constants: {}, parameterNames, paths, seed: 1, steps: 20, timeoutMs };
+    try {
+      const { verdict, reason = '' } = await bisim.${call};
+      console.log(verdict, reason);
+    } catch ({ name, message }) {
+      console.log(name, message);
+    }
+  }`;
+
+describe('code that blocks the calling thread', () => {
+  beforeAll(assertBuildIsFresh);
+
+  const afterAwait = 'async () => { await new Promise((resolve) => setTimeout(resolve)); spin(); }';
+  it.concurrent.each([
+    ['replayGraph(graph, pure, options)', 'spin', 'unknown'],
+    ['runBehaviour(bisim.traceOf(graph, paths[0]), pure, options)', 'spin', 'TimeLimitError'],
+    ['replayRunning(graph, running, options)', 'spin', 'unknown'],
+    ['replayRunning(graph, { ...running, deterministic: true }, options)', 'spin', 'unknown'],
+    [
+      'walkRunning(graph, running, options)',
+      '() => new Promise(() => setTimeout(spin))',
+      'unknown',
+    ],
+    ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
+  ])(
+    'is stopped by %s, which names the blocked action, and the next call works',
+    async (call, off, result) => {
+      const args = ['--input-type=module', '--eval', switchScript(call, off)];
+      const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
+      const { stdout, stderr, exitCode } = await waitForExit(child);
+      expect([exitCode, stdout], stderr).toEqual([
+        0,
+        `ok \n${result} the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
+      ]);
+    },
+  );
+});
+
+describe('a script whose binding loops in the callback of a timer', () => {
+  beforeAll(assertBuildIsFresh);
+
+  const runScript = (loop: string, prelude = ''): ReturnType<typeof waitForExit> => {
+    // Without top-level await, because Node reports an unfinished one by itself.
+    const source = `import * as bisim from '${libraryUrl.href}';
+      import { AsyncResource } from 'node:async_hooks';
+      ${prelude}
+      const values = new bisim.ValueTable();
+      const ints = (...all) => Int32Array.from(all);
+      const graph = {
+        variables: ['x'], values, labels: [{ action: 'Inc', args: [] }],
+        nodeCount: 2, edgeCount: 1, rawEdgeCount: 1,
+        states: ints(values.intern(0), values.intern(1)), initial: ints(0),
+        edgeOffset: ints(0, 1, 1), edgeTarget: ints(1), edgeLabel: ints(0),
+      };
+      const spin = () => { for (;;); };
+      const binding = {
+        name: 'b', spec: 'S.tla', start: () => ({ x: 0 }), observe: (s) => s, stop() {},
+        actions: { Inc: () => new Promise(() => ${loop}) },
+      };
+      const paths = [{ start: 0, edges: ints(0) }];
+      const options = { constants: {}, parameterNames: { Inc: [] }, offers: false, timeoutMs: 200, paths };
+      bisim.replayRunning(graph, binding, options).then(async ({ reason }) => {
+        console.log(reason);
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        console.log('finished');
+      });`;
+    const args = ['--input-type=module', '--eval', source];
+    return waitForExit(spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' }));
+  };
+
+  it.concurrent.each([
+    'setTimeout(spin, 5)',
+    'setInterval(spin, 5)',
+    "setTimeout(() => new AsyncResource('inner').runInAsyncScope(spin), 5)",
+  ])('continues after %s, with one diagnosis and no warning', async (loop) => {
+    const { stdout, stderr, exitCode } = await runScript(loop);
+    expect(stdout).toMatch(/\(last started: Inc\)\nfinished\n$/);
+    expect(stderr).toBe('bisim: interrupting blocked code (last started: Inc)\n');
+    expect(exitCode).toBe(0);
+  });
+
+  it.concurrent(
+    "fails if the interruption broke Node's timers and they cannot be repaired",
+    async () => {
+      const withoutResources = `const hooks = process.binding('async_wrap');
+      process.binding = () => ({ clearAsyncIdStack: () => hooks.clearAsyncIdStack() });`;
+      const { stderr, exitCode } = await runScript('setTimeout(spin, 5)', withoutResources);
+      expect(stderr).toContain('an interruption broke its timers');
+      expect(exitCode).toBe(1);
+    },
+  );
+});
+
+describe('code that is merely slow', () => {
+  const graph = votingGraph();
+  const options = { constants: {}, parameterNames, boundedLeaves: false, seed: 1, timeoutMs: 20 };
+  const timedOut = { verdict: 'unknown', reason: 'the time limit of 0.02 s was exceeded' };
+  const after10Ms = <T>(result: T): T => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    return result;
+  };
+
+  it.each([false, true])('ends edge replay without a verdict (pairs: %s)', (pairs) => {
+    const view: typeof voting.view = (state) => after10Ms(voting.view(state));
+    expect(replayGraph(graph, { ...voting, view }, { ...options, pairs })).toMatchObject(timedOut);
+  });
+
+  it('ends tours and walks without a verdict', async () => {
+    const { observe } = runningVoting();
+    const binding = runningVoting(undefined, { observe: (server) => after10Ms(observe(server)) });
+    const paths = edgeTours(graph, { maxLength: 30 });
+    expect(await replayRunning(graph, binding, { ...options, paths })).toMatchObject(timedOut);
+    expect(await walkRunning(graph, binding, options)).toMatchObject(timedOut);
+  });
+});

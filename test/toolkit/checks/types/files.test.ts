@@ -1,0 +1,217 @@
+/**
+ * Tests the files that `bisim types` generates. They are written next to the spec, become stale
+ * when the spec, the cfg or the file itself changes, and never overwrite a user's file. Also tests
+ * the warnings for a spec that declares no types.
+ */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { format } from 'prettier';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
+import { typesReportSchema } from '../../../../conformance/report/schemas/typesReport.ts';
+import { findGeneratedFiles, staleTypes } from '../../../../conformance/checks/types/staleTypes.ts';
+import { renderDoc } from '../../../../conformance/checks/types/layout.ts';
+import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
+import { typeDoc } from '../../../../conformance/checks/types/typeText.ts';
+import { writeTypes } from '../../../../conformance/checks/types/writeTypes.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const root = mkdtempSync(join(tmpdir(), 'bisim-types-files-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+const path = (name: string): string => join(root, name);
+const read = (name: string): string => readFileSync(path(name), 'utf8');
+const runTypes = (check: boolean, spec = 'MCVoting.tla') =>
+  writeTypes({ spec, check, cwd: root, signal: new AbortController().signal });
+
+beforeAll(async () => {
+  writeFileSync(path('package.json'), '{"name":"toy","type":"module"}');
+  for (const name of ['MCVoting.tla', 'MCVoting.cfg', 'Voting.tla']) {
+    cpSync(join(repository, 'test/toolkit/specs', name), path(name));
+  }
+  await runTypes(false);
+});
+
+/** Replaces the content of a file while the callback runs, and then restores it. */
+async function withFileContent<T>(
+  name: string,
+  content: string,
+  callback: () => Promise<T>,
+): Promise<T> {
+  const old = read(name);
+  writeFileSync(path(name), content);
+  try {
+    return await callback();
+  } finally {
+    writeFileSync(path(name), old);
+  }
+}
+
+describe('a generated file', () => {
+  it('is current after generation, even if it is reformatted', async () => {
+    expect(await staleTypes(root)).toEqual([]);
+    expect(await findGeneratedFiles(root)).toEqual([path('MCVoting.types.ts')]);
+    const { exitCode, report } = await runTypes(true);
+    expect([exitCode, typesReportSchema.parse(report).state]).toEqual([0, 'current']);
+    const reformatted = await format(read('MCVoting.types.ts'), {
+      parser: 'typescript',
+      printWidth: 60,
+    });
+    expect(await withFileContent('MCVoting.types.ts', reformatted, () => staleTypes(root))).toEqual(
+      [],
+    );
+  });
+
+  it.each([
+    ['Voting.tla', (text: string) => text.replace('"answer"}', '"answer", "nack"}')],
+    ['MCVoting.tla', (text: string) => text.replace('{1, 2}', '{1, 2, 3}')],
+    ['MCVoting.cfg', (text: string) => text.replace('{s1, s2}', '{"s1", "s2"}')],
+    ['MCVoting.types.ts', (text: string) => text.replace("'ask'", "'asks'")],
+  ])(
+    'is stale after %s changes, and the report says how to regenerate it',
+    async (name, change) => {
+      const text = change(read(name));
+      expect(text).not.toBe(read(name));
+      const [stale, checked] = await withFileContent(name, text, async () => [
+        await staleTypes(root),
+        await runTypes(true),
+      ]);
+      // `repeat` is the command that regenerates the file.
+      expect(stale.map(({ repeat }) => repeat)).toEqual([
+        'bisim types MCVoting.tla --config MCVoting.cfg --out MCVoting.types.ts',
+      ]);
+      expect([checked.exitCode, checked.report.verdict]).toEqual([1, 'violation']);
+      expect(checked.text).toContain('is stale');
+    },
+  );
+
+  it('stays current if only comments change, or if it has the hash format of the first release', async () => {
+    const addComments = (text: string): string =>
+      `A remark.\n${text.replace('EXTENDS', '\\* "Why\nEXTENDS')}`;
+    const checkStaleness = async () => [await staleTypes(root), (await runTypes(true)).exitCode];
+    expect(
+      await withFileContent('Voting.tla', addComments(read('Voting.tla')), checkStaleness),
+    ).toEqual([[], 0]);
+    // In the file's header, `made` is a hash, and `form` is the version of its format.
+    const old = read('MCVoting.types.ts')
+      .replace(/"made":"\w+"/, `"made":"${'0'.repeat(64)}"`)
+      .replace(',"form":2', '');
+    expect(await withFileContent('MCVoting.types.ts', old, () => runTypes(true))).toMatchObject({
+      exitCode: 0,
+    });
+  });
+
+  it("stays current if it requires PlusCal's Terminating action, as in the first release", async () => {
+    const body = [
+      'VARIABLES x, pc\nvars == <<x, pc>>\nInit == x = 0 /\\ pc = "Up"',
+      'Up == pc = "Up" /\\ x\' = 1 /\\ pc\' = "Done"',
+      'Terminating == pc = "Done" /\\ UNCHANGED vars\nNext == Up \\/ Terminating',
+    ].join('\n');
+    writeFileSync(path('Ends.tla'), `---- MODULE Ends ----\n${body}\n====\n`);
+    writeFileSync(path('Ends.cfg'), 'INIT Init\nNEXT Next\n');
+    await runTypes(false, 'Ends.tla');
+    const current = read('Ends.types.ts');
+    const old = current.replace('Terminating?:', 'Terminating:').replace(',"form":2', '');
+    expect(old).not.toBe(current);
+    expect(
+      await withFileContent('Ends.types.ts', old, () => runTypes(true, 'Ends.tla')),
+    ).toMatchObject({
+      exitCode: 0,
+    });
+  });
+
+  it('never overwrites a file that the user wrote', async () => {
+    await withFileContent('MCVoting.types.ts', 'export const mine = 1;\n', async () => {
+      await expect(runTypes(false)).rejects.toThrow(/was not generated by bisim types/);
+      expect(read('MCVoting.types.ts')).toBe('export const mine = 1;\n');
+    });
+  });
+
+  it('is not generated for a missing spec or a mismatched cfg, and the error says why', async () => {
+    await expect(runTypes(false, 'None.tla')).rejects.toThrow(/there is no TLA\+ module/);
+    writeFileSync(path('Other.cfg'), 'SPECIFICATION Spec\nCONSTANT Frogs = 3\n');
+    const other = { spec: 'MCVoting.tla', cfg: 'Other.cfg', check: false, cwd: root };
+    await expect(writeTypes({ ...other, signal: new AbortController().signal })).rejects.toThrow(
+      /gives no value to .*, but sets Frogs, which MCVoting does not declare/,
+    );
+  });
+});
+
+const queueModule = `---- MODULE Queue ----
+EXTENDS Naturals, Sequences
+CONSTANT Names, Nil
+VARIABLES queue, held, table, pair, odd, tree
+vars == <<queue, held, table, pair, odd, tree>>
+Pick == CHOOSE x : x \\notin Names
+Init == /\\ queue = <<>> /\\ held = Nil /\\ table = [x \\in 0..2 |-> {}]
+        /\\ pair \\in Names \\X BOOLEAN /\\ odd = Pick /\\ tree = [left |-> 1]
+Push(x, k) ==
+  /\\ queue' = Append(queue, [name |-> x, at |-> Len(queue)])
+  /\\ held' = x
+  /\\ table' = [table EXCEPT ![k] = @ \\cup {x}]
+  /\\ UNCHANGED <<pair, odd, tree>>
+Next == \\E x \\in Names, k \\in {0, 2} : Push(x, k)
+Spec == Init /\\ [][Next]_vars
+====
+`;
+
+describe('a spec without TypeOK', () => {
+  it('is typed from the assignments in Init and the actions, and falls back to TlaValue with a reason', async () => {
+    writeFileSync(path('Queue.tla'), queueModule);
+    writeFileSync(
+      path('Queue.cfg'),
+      'SPECIFICATION Spec\nCONSTANTS Names = {"a", "b"} Nil = Nil\n',
+    );
+    const types = await inferTypes(await specFiles({ spec: 'Queue.tla', from: root }));
+    const typeTexts = types.variables.map(({ name, type }) => [
+      name,
+      renderDoc(typeDoc(type), 0, -Infinity),
+    ]);
+    expect(Object.fromEntries(typeTexts)).toEqual({
+      queue: 'ReadonlyArray<{ readonly name: string; readonly at: number }>',
+      held: 'ModelValue | string',
+      table: 'ReadonlyMap<number, ReadonlySet<string>>',
+      pair: 'readonly [string, boolean]',
+      odd: 'TlaValue',
+      tree: '{ readonly left: number }',
+    });
+    expect(types.unknown).toEqual([
+      expect.stringMatching(/^odd: Queue.tla line 6: CHOOSE without a set/),
+    ]);
+    const { args } = types.actions[0]!;
+    expect(args).toMatchObject({ x: { kind: 'string' }, k: { kind: 'integer', min: 0, max: 2 } });
+    const { text } = await runTypes(false, 'Queue.tla');
+    expect(text).toContain(
+      'warning: no TypeOK constrains queue, held, table, pair, tree; inferred',
+    );
+    expect(text).toContain('odd: Queue.tla line 6');
+  });
+});
+
+describe('a spec whose behaviours cannot be read', () => {
+  it('still gets types, with a warning that explains why it has no actions', async () => {
+    writeFileSync(
+      path('Loose.tla'),
+      `---- MODULE Loose ----
+EXTENDS Naturals
+VARIABLE n
+TypeOK == n \\in 0..3
+Always == n = 0 /\\ [](n = 0)
+====
+`,
+    );
+    writeFileSync(path('Loose.cfg'), 'SPECIFICATION Always\nINVARIANT TypeOK\n');
+    const { exitCode, text } = await runTypes(false, 'Loose.tla');
+    expect(exitCode).toBe(0);
+    expect(text).toContain('0 constants, 1 variables, 0 actions');
+    expect(text).toContain('warning: no actions: Loose.tla:5:1: Always has no [][Next]_vars');
+  });
+});
+
+describe('this repository', () => {
+  it('has no stale generated types', async () => {
+    expect(await staleTypes(repository)).toEqual([]);
+  });
+});

@@ -1,0 +1,324 @@
+// Whatever an accepted recording leaves unchecked is a gap, and a complete recording has none.
+
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
+import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
+import { SkippedLines } from '../../../../conformance/project/recording/skippedLines.ts';
+import { validateReportSchema } from '../../../../conformance/report/schemas/validateReport.ts';
+import { Cache } from '../../../../conformance/base/cache/cache.ts';
+import { integerType } from '../../../../conformance/checks/types/tlaType.ts';
+import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
+import { RunModel } from '../../../../conformance/checks/validate/runModel.ts';
+import {
+  validateTraces,
+  type ValidateOptions,
+  type ValidateOutcome,
+} from '../../../../conformance/checks/validate/validateTraces.ts';
+import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { header, Recordings, type Line } from './voting.ts';
+
+const recordings = new Recordings();
+afterAll(() => recordings.remove());
+const from = recordings.folder;
+const cache = new Cache({ folder: recordings.path('cache') });
+
+writeFileSync(
+  recordings.path('Held.tla'),
+  `---- MODULE Held ----
+CONSTANT Spare
+VARIABLE holder
+Init == holder = "nobody"
+Take(c) == holder = "nobody" /\\ holder' = c
+Release == holder # "nobody" /\\ holder' = "nobody"
+Next == (\\E c \\in {"ann", "bob"} : Take(c)) \\/ Release
+NotBob == holder # "bob"
+Known == holder \\in {"nobody", "ann", "bob"}
+====
+`,
+);
+const cfgText = 'INIT Init NEXT Next INVARIANT Known CONSTANT Spare = 2';
+writeFileSync(recordings.path('Held.cfg'), cfgText);
+writeFileSync(recordings.path('Bounded.cfg'), `${cfgText} CONSTRAINT NotBob`);
+
+async function validate(
+  paths: readonly string[],
+  {
+    silent = [],
+    cfg = 'Held.cfg',
+    ...options
+  }: ValidateOptions & { silent?: string[]; cfg?: string } = {},
+): Promise<ValidateOutcome> {
+  const files = await specFiles({ spec: recordings.path('Held.tla'), from });
+  const target = { files: { ...files, cfg: recordings.path(cfg) }, silent };
+  return validateTraces(target, paths, { from, cache, ...options });
+}
+
+const run = (...lines: Line[]): string[] => [recordings.write('run', [header, ...lines])];
+const openGaps = ({ gaps }: ValidateOutcome): string[] =>
+  gaps.filter(({ accepted }) => accepted === undefined).map(({ id }) => id);
+
+const take = { action: 'Take', args: { c: 'ann' }, changed: { holder: 'ann' } };
+const release = { action: 'Release', changed: { holder: 'nobody' } };
+
+it.each([
+  ['10:02 health check passed', false],
+  ['10:02 bob Acquired it', true],
+  ['10:02 ann acquired it', true],
+  ['10:02 bob acquired it -1', true],
+  ['10:02 bob pinged it', false],
+])('decides whether skipping "%s" is suspect', (text, isSuspect) => {
+  const lines = new SkippedLines();
+  lines.noteMapped('10:01 ann acquired it');
+  lines.noteSkipped(text, 2);
+  expect(
+    lines
+      .gaps('log', 'missing', () => new Set(['ann', 'bob']))
+      .map(({ accepted }) => accepted === undefined),
+  ).toEqual([isSuspect]);
+});
+
+it.each<[TlaValue, boolean]>([
+  [[1, 2], false],
+  [[1, 1], true],
+  [[{ a: 1 }, { a: 2 }], false],
+  [[{ a: 1 }, { a: 1 }], true],
+])('notices whether %j loses an element as a set', (array, expected) => {
+  const decoder = new TypedDecoder(new Set(), () => false);
+  decoder.decode(array, { kind: 'set', of: integerType });
+  expect(decoder.hasMergedElements).toBe(expected);
+});
+
+describe.skipIf(!hasJava)('an accepted run', () => {
+  it('establishes its trace, properties and actions, also from the cache', async () => {
+    for (const cached of [false, true]) {
+      const outcome = await validate(run(take, release), { gaps: { strict: true } });
+      expect(outcome).toMatchObject({ verdict: 'ok', gaps: [], cached });
+      expect(outcome.claims.map(({ name, evidence }) => `${name} ${evidence}`)).toEqual([
+        'run 2',
+        'corrupted copies 1',
+        'Known 2',
+        'Take 1',
+        'Release 1',
+      ]);
+    }
+  });
+
+  const still = { changed: { holder: 'nobody' } };
+  it.each<[string, Line[], string[]?]>([
+    ['unchecked-action', [take]],
+    ['ignored-field', [{ ...take, holder: 'bob' }, release]],
+    ['unrecorded-variable', [{ action: 'Take', args: { c: 'ann' } }, { action: 'Release' }]],
+    ['unrecorded-argument', [{ action: 'Take', partial: true }, release]],
+    ['incomplete-event', [take, release, { ...take, args: {} }]],
+    ['incomplete-event', [take, release, take, { action: 'Release' }]],
+    ['incomplete-event', [take, { action: 'Release' }]],
+    ['incomplete-event', [take, { action: 'Release', changed: {}, partial: true }]],
+    [
+      'reordered-process',
+      [
+        { ...take, process: 'a', begin: 10, end: 11 },
+        { ...release, process: 'a', begin: 40, end: 41 },
+        { ...take, process: 'b', begin: 20, end: 60 },
+        { ...release, process: 'b', begin: 30, end: 70 },
+      ],
+    ],
+    [
+      'mixed-clocks',
+      [
+        { ...take, process: 'a', begin: 2e9, end: 2e12 },
+        { ...release, process: 'b', begin: 2e9 + 1, end: 2e12 + 1000 },
+      ],
+    ],
+    ['unconstrained-event', [take, {}, take]],
+    ['constant-state', [still, still]],
+    ['silent-action', [take, release, release], ['Take']],
+    [
+      'truncated-recording',
+      [take, release, { bisim: 'stopped', reason: 'the recording reached its limit of 9 bytes' }],
+    ],
+    [
+      'reordered-process',
+      [
+        { ...release, begin: 5, end: 15 },
+        { ...take, begin: 7, end: 17 },
+      ],
+    ],
+  ])('has the gap %s, which a strict policy refuses', async (id, lines, silent = []) => {
+    const outcome = await validate(run(...lines), { silent });
+    expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
+    expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  });
+
+  it.each([
+    [2, []],
+    [5, ['overridden-constant']],
+  ])('names the constant %d of its header as its bounds', async (Spare, expected) => {
+    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+    const outcome = await validate([file]);
+    expect([outcome.claims[0]!.bounds, openGaps(outcome)]).toEqual([`Spare = ${Spare}`, expected]);
+  });
+
+  it.each([
+    ['ann', []],
+    ['bob', [['beyond-graph', 4]]],
+  ])('has a gap only if %s takes it beyond a constraint', async (c, expected) => {
+    const files = run(take, release, { ...take, args: { c }, changed: { holder: c } });
+    const { gaps } = await validate(files, { cfg: 'Bounded.cfg' });
+    expect(gaps.map(({ id, location }) => [id, location?.line])).toEqual(expected);
+  });
+
+  it.each([
+    [1, []],
+    [0, ['unordered-processes']],
+  ])('has a gap only if no event has the clock %d that it heard', async (p0, expected) => {
+    const files = [take, { ...release, clock: 2, heardFrom: { p0 } }].map((line, i) =>
+      recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
+    );
+    expect(openGaps(await validate(files, { merge: true }))).toEqual(expected);
+  });
+
+  it.each([
+    [['ann', 'eve'], ['overridden-constant']],
+    [['ann'], []],
+    [['bob', 'eve'], []],
+  ])('with the set %j in its header has the gaps %j', async (Spare, expected) => {
+    writeFileSync(recordings.path('Named.cfg'), cfgText.replace('2', '{"ann"}'));
+    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+    expect(openGaps(await validate([file], { cfg: 'Named.cfg' }))).toEqual(expected);
+  });
+
+  it('has a gap once another file of the run lies beside it', async () => {
+    const write = (process: string, run: string): string =>
+      recordings.write(process, [{ ...header, process, run }, take, release]);
+    const given = [write('east', 'monday')];
+    write('west', 'tuesday');
+    expect(openGaps(await validate(given))).toEqual([]);
+    write('west', 'monday');
+    expect(openGaps(await validate(given))).toEqual(['isolated-processes']);
+  });
+
+  it('has a gap if a set is only compared with #has', async () => {
+    const spec = recordings.path('Grow.tla');
+    writeFileSync(
+      spec,
+      `---- MODULE Grow ----
+VARIABLE s
+Init == s = {}
+Add == s' = s \\cup {1}
+Next == Add
+====`,
+    );
+    writeFileSync(recordings.path('Grow.cfg'), 'INIT Init NEXT Next');
+    const target = { files: await specFiles({ spec, from }) };
+    const add = (s: unknown): Line => ({ action: 'Add', changed: { s } });
+    for (const [last, expected] of [
+      [{ '#has': [1] }, ['unrecorded-variable']],
+      [{ '#size': 1 }, []],
+    ]) {
+      const files = run(add({ '#has': [1] }), add(last));
+      expect(openGaps(await validateTraces(target, files, { from, cache }))).toEqual(expected);
+    }
+  });
+
+  it('has a gap if nothing orders its files', async () => {
+    const files = [release, take].map((line, i) =>
+      recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
+    );
+    expect(openGaps(await validate(files, { merge: true }))).toEqual(['unordered-processes']);
+  });
+
+  it.each<[string, Line[], boolean]>([
+    ['empty-recording', [], true],
+    ['isolated-processes', [take, release], false],
+  ])('has the gap %s because of its second file', async (id, lines, merge) => {
+    const files = [[take, release], lines].map((events, i) =>
+      recordings.write(`f${i}`, [{ ...header, process: `p${i}`, run: `r${i}` }, ...events]),
+    );
+    expect(openGaps(await validate(files, { merge }))).toEqual([id]);
+  });
+
+  it('lists the lines that a mapping skips, as an open gap if it may hold an event', async () => {
+    const log = recordings.write('held', [{ noise: 1 }, take, release]);
+    const map = recordings.path('held.mjs');
+    for (const isHeld of [false, true]) {
+      const event = `{ ...JSON.parse(t), line: line - ${Number(isHeld)} }`;
+      writeFileSync(map, `export default (t, { line }) => line === 1 ? null : ${event};`);
+      const { gaps } = await validate([log], { map });
+      expect(gaps.map(({ id, accepted }) => [id, accepted === undefined])).toEqual([
+        ['skipped-lines', isHeld],
+      ]);
+    }
+  });
+
+  it('lists what was explicitly left out as accepted', async () => {
+    const options = { silent: ['Release'], skipProperties: ['Known'], gaps: { strict: true } };
+    const { verdict, gaps } = await validate(run(take, take), options);
+    expect([verdict, gaps.map(({ id }) => id)]).toEqual([
+      'ok',
+      ['skipped-property', 'silent-action'],
+    ]);
+  });
+
+  it.each([
+    ['undefined', '', ['unmapped-lines']],
+    ['null', '', []],
+    ['null', 'export const flush = () => [];', ['ignored-field']],
+  ])('of a log whose mapping skips with %s %s', async (skip, rest, expected) => {
+    const log = recordings.write('log', [take, { noise: 1 }, release]);
+    const map = recordings.path('map.mjs');
+    writeFileSync(
+      map,
+      `export default (t) => t.includes('noise') ? ${skip} : JSON.parse(t);${rest}`,
+    );
+    expect(openGaps(await validate([log], { map }))).toEqual(expected);
+  });
+
+  it('that is rejected is reported although a later one is interrupted', async () => {
+    const controller = new AbortController();
+    const starts = Reflect.get(RunModel.prototype, 'starts');
+    const spy = vi.spyOn(RunModel.prototype, 'starts');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (this: RunModel, recorded) {
+      if (spy.mock.calls.length > 1) controller.abort();
+      controller.signal.throwIfAborted();
+      return starts.call(this, recorded);
+    });
+    const files = [...run(take, take), recordings.write('later', [header, take, release])];
+    const context = { signal: controller.signal, cwd: from, progress: { write: () => true } };
+    const flags = { cache: false, merge: false };
+    const { exitCode, cases } = await runValidate('Held.tla', files, flags, context);
+    expect([exitCode, cases.map(({ verdict }) => verdict)]).toEqual([130, ['failed', 'skipped']]);
+  });
+
+  it.each(['events', 'states'])('whose %s do not fit in the heap is inconclusive', (format) => {
+    const events = Array.from({ length: 60_000 }, (_, i) => (i % 2 === 0 ? take : release));
+    const log = recordings.write('large', [header, ...events]);
+    const states = [...events, ...events, ...events].map(({ changed }) => changed);
+    if (format === 'states') writeFileSync(log, JSON.stringify({ vars: ['holder'], states }));
+    const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+    const args = ['--max-old-space-size=48', cli, 'validate', 'Held.tla', log];
+    const { status, stderr } = spawnSync(process.execPath, args, { cwd: from, encoding: 'utf8' });
+    expect([status, stderr]).toEqual([4, expect.stringContaining('memory limit reached')]);
+  });
+
+  it('is reported with each gap once', async () => {
+    const context = {
+      signal: new AbortController().signal,
+      cwd: from,
+      progress: { write: () => true },
+    };
+    const files = run({ ...take, extra: 1 }, release);
+    const { text, report } = await runValidate(
+      'Held.tla',
+      files,
+      { cache: false, merge: false },
+      context,
+    );
+    expect(text.split('`extra`')).toHaveLength(2);
+    expect(validateReportSchema.parse(report).gaps).toHaveLength(1);
+  });
+});

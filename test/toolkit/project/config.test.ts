@@ -1,0 +1,209 @@
+/**
+ * Tests loading bisim.config.ts and the manifests (models.json and mutants.json), and that invalid
+ * ones are refused with a next step. The config key `rooms` lists the spec directories. A binding
+ * maps a spec to code, and a mutant is a seeded bug.
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { configSchema, findConfig, loadConfig } from '../../../conformance/config.ts';
+import { loadProject } from '../../../conformance/project/config/project.ts';
+import { modelRow } from '../../../conformance/project/config/manifests.ts';
+
+let root = '';
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'bisim-config-'));
+});
+afterEach(() => rmSync(root, { recursive: true, force: true }));
+
+function write(files: Record<string, unknown>): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    const text = typeof content === 'string' ? content : JSON.stringify(content);
+    writeFileSync(join(root, path), text);
+  }
+}
+
+const configText = (rooms: unknown): string => `export default ${JSON.stringify({ rooms })};\n`;
+const binding = `export const lock = { name: 'lock', spec: 'specs/Lock.tla', init: () => 0, view: () => ({}), actions: {} };\n`;
+const model = { model: 'MCLock', cfg: 'MCLock.cfg', mode: 'check', replay: true };
+
+const projectFiles: Record<string, unknown> = {
+  'bisim.config.ts': configText([{ specs: 'specs', binding: 'lock.ts' }]),
+  'lock.ts': binding,
+  'specs/Lock.tla': '---- MODULE Lock ----\n====\n',
+  'specs/MCLock.tla': '---- MODULE MCLock ----\nEXTENDS Lock\n====\n',
+  'specs/MCLock.cfg': 'SPECIFICATION Spec\n',
+  'specs/models.json': { models: [model], mutants: 'mutants.json' },
+  'specs/mutants.json': [
+    {
+      id: 'M1',
+      title: 'no guard',
+      file: 'lock.ts',
+      find: '=> 0',
+      replace: '=> 1',
+      killedBy: 'MCLock',
+      property: 'replay',
+      control: 'MCLock',
+    },
+  ],
+};
+
+const load = async (overrides: Record<string, unknown> = {}) => {
+  write({ ...projectFiles, ...overrides });
+  return loadProject(await loadConfig(findConfig(root)));
+};
+
+describe('a project', () => {
+  it('does not treat a spec as part of a model just because a comment mentions it', async () => {
+    const { models } = await load({
+      'bisim.config.ts': configText([{ specs: 'specs', binding: ['lock.ts', 'queue.ts'] }]),
+      'queue.ts': binding.replaceAll('lock', 'queue').replace('Lock', 'Queue'),
+      'specs/Queue.tla': '---- MODULE Queue ----\n====\n',
+      'specs/Lock.tla': '---- MODULE Lock ----\n(* Unlike Queue it is not fair. *)\n====\n',
+    });
+    expect(models[0]?.binding?.path).toBe(join(root, 'lock.ts'));
+  });
+
+  it('links models to their bindings and mutants to their models', async () => {
+    const { models, mutants } = await load();
+    expect(models.map(({ name, binding: modelBinding }) => [name, modelBinding?.path])).toEqual([
+      ['MCLock', join(root, 'lock.ts')],
+    ]);
+    expect(
+      mutants.map(({ row, kind, model: killingModel }) => [row.id, kind, killingModel.name]),
+    ).toEqual([['M1', 'code', 'MCLock']]);
+  });
+
+  it('is found from a subfolder', async () => {
+    await load();
+    expect(findConfig(join(root, 'specs'))).toBe(join(root, 'bisim.config.ts'));
+  });
+
+  it('changes the hash of a model when its cfg or a module that it extends changes', async () => {
+    const hashOf = async (overrides: Record<string, unknown>): Promise<string | undefined> =>
+      (await load(overrides)).models[0]?.hash;
+    const before = await hashOf({});
+    const spec = { 'specs/Lock.tla': '---- MODULE Lock ----\nVARIABLE x\n====\n' };
+    const unrelated = { 'specs/Unrelated.tla': '---- MODULE Unrelated ----\n====\n' };
+    expect(await hashOf(unrelated)).toBe(before);
+    expect(await hashOf(spec)).not.toBe(before);
+    expect(await hashOf({ 'specs/MCLock.cfg': 'SPECIFICATION Spec \n' })).not.toBe(before);
+  });
+
+  it('changes the hash of a binding when a file that it imports changes', async () => {
+    const importing = { 'lock.ts': `import './code.ts';\n${binding}` };
+    const hashOf = async (code: string): Promise<string | undefined> =>
+      (await load({ ...importing, 'code.ts': code })).models[0]?.binding?.hash;
+    expect(await hashOf('export const a = 1;')).not.toBe(await hashOf('export const a = 2;'));
+  });
+
+  it('detects code that may read files other than its imports', async () => {
+    const { models } = await load({ 'lock.ts': `import 'node:fs';\n${binding}` });
+    // `opaque` gives the reason why the code's imports may not be all that it depends on.
+    expect(models[0]?.binding?.closure.opaque).toContain('node:fs');
+  });
+});
+
+const invalidProjects: [string, Record<string, unknown>, string][] = [
+  ['the key rooms is missing', { 'bisim.config.ts': 'export default {};\n' }, 'rooms'],
+  ['a key is misspelt', { 'bisim.config.ts': configText([{ spec: 'specs' }]) }, 'spec'],
+  ['the config does not parse', { 'bisim.config.ts': 'export default {{;\n' }, 'cannot be loaded'],
+  ['a manifest is not valid JSON', { 'specs/models.json': '{' }, 'models.json'],
+  ['a manifest has no models', { 'specs/models.json': { models: [] } }, 'models'],
+  [
+    'a cfg is missing',
+    { 'specs/models.json': { models: [{ ...model, cfg: 'No.cfg' }] } },
+    'No.cfg',
+  ],
+  [
+    'a module is missing',
+    { 'specs/models.json': { models: [{ ...model, model: 'No' }] } },
+    'No.tla',
+  ],
+  ['two models have the same name', { 'specs/models.json': { models: [model, model] } }, 'MCLock'],
+  [
+    'a binding names a missing spec',
+    { 'lock.ts': binding.replace('Lock.tla', 'Gone.tla') },
+    'Gone.tla',
+  ],
+  ['a module exports no binding', { 'lock.ts': 'export const a = 1;\n' }, '0 bindings'],
+  [
+    'a replayed model has no binding',
+    { 'bisim.config.ts': configText([{ specs: 'specs' }]) },
+    'MCLock',
+  ],
+  [
+    'a mutant names an unknown model',
+    {
+      'specs/mutants.json': [
+        { ...(projectFiles['specs/mutants.json'] as object[])[0], killedBy: 'No' },
+      ],
+    },
+    'M1 names No',
+  ],
+  [
+    'a mutant of code names a model that is only simulated',
+    { 'specs/models.json': { models: [{ ...model, mode: 'simulate' }], mutants: 'mutants.json' } },
+    'M1 cannot be killed by MCLock',
+  ],
+];
+
+describe('a project is refused, with a next step, if', () => {
+  for (const [title, overrides, message] of invalidProjects) {
+    it(title, async () => {
+      const error: unknown = await load(overrides).then(
+        () => undefined,
+        (thrown: unknown) => thrown,
+      );
+      expect(error).toMatchObject({ name: 'UsageError', next: expect.any(String) as string });
+      expect((error as Error).message).toContain(message);
+    });
+  }
+
+  it('there is no config', () => {
+    expect(() => findConfig(root)).toThrow(/there is no bisim.config.ts/);
+  });
+});
+
+describe('docs/bisim/reference/config.md', () => {
+  const page = readFileSync(
+    new URL('../../../docs/bisim/reference/config.md', import.meta.url),
+    'utf8',
+  );
+  /**
+   * Maps each field to its documented default: the last cell of its row in the table with this
+   * heading.
+   */
+  const documentedDefaults = (heading: string): Record<string, string> => {
+    const [, table = ''] = page.split(new RegExp(`^\\| ${heading} .*$`, 'm'));
+    const lines = table.split('\n\n')[0]!.matchAll(/^\| `(\w+)` .*\| (.*?) +\|$/gm);
+    return Object.fromEntries([...lines].map(([, name, defaultText]) => [name!, defaultText!]));
+  };
+
+  it.each([
+    // The fields without the rule that rooms and clusters cannot both be empty.
+    ['Field', z.object(configSchema.shape), {}],
+    ['Entry field', configSchema.shape.rooms.unwrap().element, { specs: 'specs' }],
+    ['Cluster field', z.object(configSchema.shape.clusters.unwrap().element.shape), { name: 'x' }],
+    ['Model field', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
+  ])('lists each %s with its default', (heading, schema, requiredFields) => {
+    const documented = documentedDefaults(heading);
+    expect(Object.keys(documented).sort()).toEqual(Object.keys(schema.shape).sort());
+    const parsed = schema.parse(requiredFields) as Record<string, unknown>;
+    for (const [name, defaultText] of Object.entries(documented)) {
+      if (name in requiredFields) expect(defaultText, name).toBe('required');
+      else if (name in parsed)
+        expect(defaultText, name).toBe(`\`${JSON.stringify(parsed[name])}\``);
+      else expect(defaultText, name).not.toBe('required');
+    }
+  });
+
+  it('shows a valid config', () => {
+    const [, text = ''] = /```ts\n([^]*?)```/.exec(page) ?? [];
+    const example: unknown = new Function(`return ${/defineConfig\(([^]*)\);/.exec(text)?.[1]}`)();
+    expect(configSchema.safeParse(example).error).toBeUndefined();
+  });
+});

@@ -1,0 +1,307 @@
+/**
+ * Tests the models that `verify` generates from combinations of constants, to cover what the models
+ * listed in models.json miss. The spec has a bug that needs a retry, a second server and a lost
+ * reply together.
+ *
+ * In a `combinations` entry, `vary` lists the alternative values of each constant, and `exclude`
+ * forbids combinations of them. The report counts the pairs and triples of alternatives that no
+ * listed model covers.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { checkCombinations } from '../../../../conformance/suites/combinations/checkCombinations.ts';
+import { combinationsFindings } from '../../../../conformance/suites/combinations/combinationsFindings.ts';
+import { loadConfig } from '../../../../conformance/config.ts';
+import { loadProject } from '../../../../conformance/project/config/project.ts';
+import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
+import { combinationsWarnings } from '../../../../conformance/report/text/combinationsText.ts';
+import type { CombinationsReport } from '../../../../conformance/report/schemas/combinationsReport.ts';
+import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
+import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { waitForExit, assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
+
+const spec = String.raw`---- MODULE Payment ----
+EXTENDS Naturals, FiniteSets, TLC
+CONSTANTS Retries, Servers, Lossy, Ticks
+ASSUME Retries <= 2
+VARIABLES sent, pending, charged, clock
+vars == <<sent, pending, charged, clock>>
+Init == sent = 1 /\ pending = TRUE /\ charged = {} /\ clock = 0
+\* The bug: each server recognizes only the requests that it has charged itself.
+Charge(s) == pending /\ pending' = FALSE /\ charged' = charged \cup {s} /\ UNCHANGED <<sent, clock>>
+Retry(lost) == /\ lost /\ ~pending /\ sent <= Retries
+               /\ sent' = sent + 1 /\ pending' = TRUE /\ UNCHANGED <<charged, clock>>
+Tick == clock < Ticks /\ clock' = clock + 1 /\ UNCHANGED <<sent, pending, charged>>
+Next == (\E s \in Servers : Charge(s)) \/ (\E lost \in {Lossy} : Retry(lost)) \/ Tick
+Spec == Init /\ [][Next]_vars
+ChargedOnce == Cardinality(charged) <= 1
+Early == clock < 5000
+Eventually == <>(charged # {})
+Alike == Permutations(Servers)
+FirstOnly == charged \subseteq {CHOOSE s \in Servers : TRUE}
+Never == 0
+Undefined == <<1>>[2]
+====
+`;
+
+function cfg(
+  retries: string,
+  servers: string,
+  lossy: string,
+  checks = 'INVARIANT ChargedOnce',
+): string {
+  return `SPECIFICATION Spec
+CONSTANTS Retries ${retries} Servers = ${servers} Lossy = ${lossy} Ticks = 0
+${checks}
+CHECK_DEADLOCK FALSE
+`;
+}
+
+const listedModel = (name: string, row: object = {}): object => ({
+  model: `Payment-${name}`,
+  cfg: `Payment-${name}.cfg`,
+  mode: 'check',
+  tier: 'long',
+  ...row,
+});
+/** Listed models that each have only two of the bug's three conditions. */
+const pairwiseModels = [listedModel('OneServer'), listedModel('Reliable'), listedModel('NoRetry')];
+const vary = { Retries: [0, 1], Servers: ['{s1}', '{s1, s2}'], Lossy: [false, true] };
+
+let toy: ToyProject;
+beforeAll(async () => {
+  assertBuildIsFresh();
+  toy = new ToyProject({
+    'bisim.config.ts': `export default { rooms: [{ specs: 'specs' }] };`,
+    'specs/Payment.tla': spec,
+    'specs/Payment.cfg': cfg('= 0', '{s1}', 'FALSE'),
+    'specs/Payment-OneServer.cfg': cfg('= 1', '{s1}', 'TRUE'),
+    'specs/Payment-Reliable.cfg': cfg('= 1', '{s2, s1}', 'FALSE'),
+    'specs/Payment-NoRetry.cfg': cfg('<- Never', '{s1, s2}', 'TRUE'),
+    'specs/Payment-Unchecked.cfg': cfg('= 1', '{s1, s2}', 'TRUE', 'INVARIANT Early'),
+    'specs/Payment-All.cfg': cfg('= 1', '{s1, s2}', 'TRUE'),
+    'specs/Payment-Bounded.cfg': cfg(
+      '= 1',
+      '{s1, s2}',
+      'TRUE',
+      'INVARIANT ChargedOnce CONSTRAINT Early',
+    ),
+    'specs/Alike.cfg': cfg('= 0', '{s1, s2}', 'FALSE', 'INVARIANT ChargedOnce SYMMETRY Alike'),
+    'specs/Unalike.cfg': cfg('= 0', '{s1, s2}', 'FALSE', 'INVARIANT FirstOnly SYMMETRY Alike'),
+    'specs/Misspelt.cfg': cfg('= 0', '{s1}', 'FALSE', 'INVARIANT Charged'),
+    'specs/Unset.cfg': cfg('= 0', '{s1}', 'FALSE').replace('Ticks = 0', ''),
+    'specs/Deadlock.cfg': cfg('= 0', '{s1}', 'FALSE').replace('CHECK_DEADLOCK FALSE', ''),
+    'specs/Nothing.cfg': cfg('= 0', '{s1}', 'FALSE', ''),
+  });
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+  vi.stubEnv('BISIM_CACHE', toy.cache);
+});
+afterAll(() => {
+  vi.unstubAllEnvs();
+  toy.remove();
+});
+
+function writeManifest(entry: object, models: readonly object[] = []): void {
+  const combinations = [{ name: 'Mixed', module: 'Payment', cfg: 'Payment.cfg', vary, ...entry }];
+  toy.write({ 'specs/models.json': { models, combinations } });
+}
+
+async function check(entry: object, models: readonly object[] = []): Promise<CombinationsReport> {
+  writeManifest(entry, models);
+  const project = await loadProject(await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache));
+  const context = { ...project, cache: toy.cache, temporary: toy.root } as Partial<RunContext>;
+  const tools = { signal: new AbortController().signal, detail: vi.fn(), warn: vi.fn() };
+  const request = {
+    entry: project.combinations[0]!,
+    models: project.models,
+    tier: 'fast',
+  } as const;
+  return (await checkCombinations(request, context as RunContext, tools)).report;
+}
+
+const statusByAlternatives = ({ generated }: CombinationsReport): Record<string, string> =>
+  Object.fromEntries(
+    generated.map(({ alternatives, status }) => [alternatives.join('; '), status]),
+  );
+
+describe.skipIf(!hasJava)('generated models', () => {
+  it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {
+    writeManifest({}, pairwiseModels);
+    const run = await runInProcess(toy, ['verify', '--json', '--reporter', 'html=report.html']);
+    const report = verifyReportSchema.parse(JSON.parse(run.stdout));
+    expect([run.exitCode, report.verdict]).toEqual([1, 'violation']);
+    const { pairs, triples, generated } = report.combinations![0]!;
+    expect(pairs.list).toEqual([
+      ['Retries = 0', 'Servers = {s1}'],
+      ['Retries = 0', 'Lossy = FALSE'],
+      ['Servers = {s1}', 'Lossy = FALSE'],
+    ]);
+    expect(triples).toMatchObject({ total: 8, uncovered: 5, complete: 4, partial: 0 });
+    expect(triples.list).toEqual([['Retries = 1', 'Servers = {s1, s2}', 'Lossy = TRUE']]);
+    expect(report.problems).toHaveLength(1);
+    expect(report.problems[0]).toMatch(
+      /ChargedOnce[^]*3\. Retry\(lost = TRUE\)[^]*4\. Charge\(s = s\d\)[^]*Retries = 1/,
+    );
+    const html = readFileSync(join(toy.root, 'report.html'), 'utf8');
+    expect(html).toContain('id="p0-combinations"');
+    expect(html).toContain('id="counterexamples"');
+
+    toy.write({ 'specs/Found.cfg': generated.at(-1)!.cfg! });
+    const recheck = await runInProcess(toy, [
+      'check',
+      'specs/Payment.tla',
+      '--config',
+      'specs/Found.cfg',
+    ]);
+    expect(recheck.exitCode).toBe(1);
+    expect(recheck.stdout).toContain('ChargedOnce');
+  });
+
+  it('summarize the searches in one line, and list them with --verbose', async () => {
+    writeManifest({ exclude: [{ Retries: 1, Servers: '{s1,s2}', Lossy: [true] }] }, pairwiseModels);
+    const { exitCode, stdout } = await runInProcess(toy, [
+      'verify',
+      '--only',
+      'Mixed',
+      '--verbose',
+    ]);
+    expect(exitCode).toBe(0);
+    expect(stdout).toMatch(
+      /^Combinations +3 pairs and 4 triples in no listed model; 4 generated: 4 complete$/m,
+    );
+    expect(stdout).toMatch(/complete +3 +2 +Servers = \{s1, s2\}/);
+  });
+
+  it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
+    const failing = listedModel('All', { expect: { verdict: 'violation' } });
+    const report = await check({}, [
+      ...pairwiseModels,
+      listedModel('Unchecked'),
+      listedModel('Bounded'),
+      failing,
+    ]);
+    expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
+    expect(report.verdict).toBe('violation');
+  });
+
+  it('are not needed if the listed models have every combination', async () => {
+    const entry = { cfg: 'Payment-OneServer.cfg', vary: { Retries: [0, 1] } };
+    toy.write({ 'specs/Payment-None.cfg': cfg('= 0', '{s1}', 'TRUE') });
+    const report = await check(entry, [listedModel('OneServer'), listedModel('None')]);
+    expect(report.generated).toEqual([]);
+    expect(conclude(combinationsFindings(report, parseCfg('')), { strict: true }).verdict).toBe(
+      'ok',
+    );
+  });
+
+  it('report the depth of an unfinished search, and cache it', async () => {
+    const entry = {
+      vary: { Charge: [false, null], Ticks: [0, 1e6], INVARIANT: ['Early', null] },
+      exclude: [{ INVARIANT: null }],
+      states: { fast: 5_000 },
+    };
+    const report = await check(entry);
+    expect(report).toMatchObject({ verdict: 'ok', cached: false });
+    expect(statusByAlternatives(report)).toEqual({
+      '': 'complete',
+      'Charge as defined': 'complete',
+      'Ticks = 1000000': 'partial',
+      'Charge as defined; Ticks = 1000000': 'not-searched',
+    });
+    // With Charge disabled, there is one state at each depth.
+    const { depth, distinct } = report.generated.find(({ status }) => status === 'partial')!;
+    expect(depth).toBe(distinct);
+    expect(depth).toBeGreaterThanOrEqual(3_000);
+    expect(await check(entry)).toMatchObject({ generated: report.generated, cached: true });
+  });
+
+  it('search again after the spec has changed', async () => {
+    await check({});
+    toy.write({ 'specs/Payment.tla': spec.replace(String.raw`charged \cup {s}`, '{s}') });
+    const fixed = await check({}).finally(() => toy.write({ 'specs/Payment.tla': spec }));
+    expect(fixed).toMatchObject({ verdict: 'ok', cached: false, triples: { complete: 8 } });
+  });
+
+  it('vary several settings as a group, apply constraints, and name the liveness properties that they ignore', async () => {
+    const time = { none: {}, bounded: { Ticks: 1e6, CONSTRAINT: 'Early', PROPERTY: 'Eventually' } };
+    const report = await check({ vary: { time }, states: { fast: 50_000 } });
+    expect(report.generated[1]).toMatchObject({ status: 'complete', distinct: 10_000 });
+    expect(report.unchecked).toEqual(['Eventually']);
+  });
+
+  it('reject an alternative that violates an ASSUME in all its models', async () => {
+    const report = await check({ vary: { Retries: [0, 3], Lossy: [false, true] } });
+    expect(statusByAlternatives(report)).toMatchObject({
+      'Retries = 3': 'invalid',
+      'Lossy = TRUE': 'complete',
+    });
+    expect(report.pairs).toMatchObject({ uncovered: 4, complete: 2 });
+    expect(report.verdict).toBe('error');
+    expect(report.problems).toEqual([
+      expect.stringContaining('"Retries = 3" violates the ASSUME at Payment.tla:4'),
+    ]);
+  });
+
+  it('have their deadlocks confirmed by TLC', async () => {
+    const { verdict, problems } = await check({ cfg: 'Deadlock.cfg' });
+    expect(verdict).toBe('violation');
+    expect(problems[0]).toMatch(/^in the narrowest model: .*Deadlock/);
+  });
+
+  it('exit with 2 if a generated model cannot be evaluated', async () => {
+    writeManifest({ vary: { Ticks: [0, '<- Undefined'] } });
+    const { exitCode, stdout } = await runInProcess(toy, ['verify']);
+    expect(exitCode).toBe(2);
+    expect(stdout).toContain('Mixed: in the model with Ticks <- Undefined');
+  });
+
+  it('stop on Ctrl-C, and leave no file behind', async () => {
+    writeManifest({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
+    const child = toy.start(['verify', '--json']);
+    // The negative controls run concurrently with the endless search, and report first.
+    child.stderr!.once('data', () => child.kill('SIGINT'));
+    const { exitCode, stdout } = await waitForExit(child);
+    expect([exitCode, JSON.parse(stdout).verdict]).toEqual([130, 'interrupted']);
+    expect(readdirSync(toy.temporary)).toEqual([]);
+  });
+
+  it('test their SYMMETRY, and are searched without a false one', async () => {
+    const entry = { vary: { Ticks: [0, 1] } };
+    const symmetric = await check({ ...entry, cfg: 'Alike.cfg' });
+    expect(symmetric.generated.map(({ symmetry }) => symmetry?.status)).toEqual(['holds', 'holds']);
+    expect(combinationsWarnings(symmetric)).toEqual([]);
+    const asymmetric = await check({ ...entry, cfg: 'Unalike.cfg' });
+    expect(asymmetric.verdict).toBe('violation');
+    expect(combinationsWarnings(asymmetric).join()).toContain('SYMMETRY Alike is false');
+  });
+
+  it.each<[object, string]>([
+    [{ vary: { Retrys: [0, 1] } }, 'the spec has no constant or definition Retrys'],
+    [{ vary: { clock: [0, 1] } }, 'the spec has no constant or definition clock'],
+    [{ vary: { Retries: [0, '<- Often'] } }, 'the spec does not define Often'],
+    [{ vary: { Retries: [0, '<- Charge'] } }, 'different numbers of arguments'],
+    [{ vary: { Retries: [0, '{1}'] } }, 'Retries has alternatives of different types'],
+    [{ vary: { Retries: [0, null] } }, 'the constant Retries needs a value'],
+    [{ vary: { Retries: [0, '1 + 1'] } }, '"Retries = 1 + 1" is not an assignment'],
+    [{ vary: { Retries: [0, '0'] } }, '"Retries = 0" is the same as'],
+    [{ vary: { Retries: [0, 1.5] } }, 'expected a list such as'],
+    [{ vary: { Retries: [] } }, 'list at least two alternatives'],
+    [{ vary: {} }, 'list at least one constant'],
+    [{ vary: { CONSTRAINT: [null, 'Late'] } }, 'the spec does not define Late'],
+    [{ vary: { ...vary, more: { no: {}, yes: { Retries: 2 } } } }, 'two keys of vary set Retries'],
+    [{ exclude: [{ Ticks: 0 }] }, 'exclude names Ticks'],
+    [{ exclude: [{ Retries: 2 }] }, 'exclude names "Retries = 2"'],
+    [{ exclude: [{ Retries: [0, 1] }] }, 'exclude leaves no model'],
+    [{ cfg: 'Misspelt.cfg' }, 'the spec does not define Charged'],
+    [{ cfg: 'Unset.cfg' }, 'gives the constant Ticks a value'],
+    [{ cfg: 'Nothing.cfg' }, 'would check nothing'],
+  ])('refuse %j', async (entry, message) => {
+    const refusal = check(entry);
+    await expect(refusal).rejects.toThrow(message);
+    await expect(refusal).rejects.toThrow(/specs.models\.json/);
+  });
+});

@@ -1,0 +1,229 @@
+/**
+ * Tests whole-system harnesses in `bisim verify`, on the toy register. A harness drives the
+ * complete system along tours (paths through the model's graph) and through seeded random runs. Its
+ * `controls` are runs with a seeded bug, which must fail.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { waitForExit, toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
+
+const [specMutant] = toyFiles['specs/mutants.json'];
+
+const configWith = (extraFields = ''): string =>
+  `export default { rooms: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${extraFields} };`;
+
+/**
+ * Returns the source of a harness that runs the register's code along a behaviour, and reports a
+ * deviation if its value differs from the model's.
+ */
+const harnessWith = (changes = ''): string => `
+import { answer, apply, invoke } from '../src/register.ts';
+const actions = { Invoke: invoke, Apply: apply, Answer: answer };
+export const harness = {
+  async follow({ constants, initial, steps }) {
+    let state = initial;
+    for (const [index, step] of steps.entries()) {
+      state = actions[step.action](state, ...step.args);
+      if (state.value !== step.state.value)
+        return { deviation: { step: index + 1, reason: 'the value is <' + state.value + '>' }, counts: {} };
+    }
+    return { counts: { steps: steps.length, clients: constants.Clients.size } };
+  },
+  run: async () => ({ counts: { restarts: 1 } }),
+  controls: { 'a lost write': async () => ({ failure: 'lost', counts: {} }) },
+  required: ['steps'],
+  fast: { tours: 1, seeds: 3 },
+  long: { tours: 1, seeds: 5 },
+  ${changes}
+};`;
+
+describe.skipIf(!hasJava)('a harness', () => {
+  const project = new ToyProject({ 'specs/mutants.json': [specMutant] });
+  afterAll(() => project.remove());
+
+  async function writeHarness(changes?: string, config?: string) {
+    project.write({ 'bisim.config.ts': configWith(config), 'test/whole.ts': harnessWith(changes) });
+    return { TLA2TOOLS_JAR: (await testJar()).path };
+  }
+
+  const verify = async (changes?: string, args: string[] = [], config?: string) =>
+    project.verify(args, await writeHarness(changes, config));
+
+  it("follows tours and mutants' counterexamples, and reports each deviation with its step", async () => {
+    const { report } = await verify('', ['--reporter', 'html=report.html']);
+    expect(report.exitCode).toBe(0);
+    expect(report.harnesses).toMatchObject([
+      {
+        name: 'whole',
+        verdict: 'ok',
+        tours: { run: 1, followed: 1 },
+        counterexamples: { run: 1, followed: 0 },
+        seeds: 3,
+        deviations: [{ behaviour: 'counterexample of T1', step: 2, action: 'Apply("c1")' }],
+        counts: { restarts: 3, clients: 2 },
+      },
+    ]);
+    const page = readFileSync(join(project.root, 'report.html'), 'utf8');
+    expect(page).toContain('Whole system');
+    expect(page).toContain('the value is &#60;c1');
+  });
+
+  it('divides its runs between the first tier and the rest, each with its own requirements', async () => {
+    const models = { models: [{ ...toyModel, tier: 'first' }], mutants: 'mutants.json' };
+    project.write({ 'specs/models.json': models });
+    onTestFinished(() => project.write({ 'specs/models.json': toyFiles['specs/models.json'] }));
+    const changes = "first: { tours: 1, seeds: 1, required: ['restarts'] }, required: ['steps'],";
+    const { report: first } = await verify(changes, ['--tier', 'first']);
+    expect(first).toMatchObject({
+      verdict: 'ok',
+      mutants: { killed: 1 },
+      harnesses: [{ tier: 'first', tours: { run: 1 }, counterexamples: { run: 0 }, seeds: 1 }],
+    });
+    // Only the tour counts steps, and the first tier has taken it.
+    const { report: rest } = await verify(changes, ['--tier', 'rest']);
+    expect(rest).toMatchObject({
+      models: [],
+      harnesses: [{ tours: { run: 0 }, counterexamples: { run: 1 }, seeds: 2 }],
+      problems: ['whole: no run covered steps, which is required'],
+    });
+  });
+
+  it('checks the histories that runs return, and draws one', async () => {
+    const runReading = (result: string, op = 'get'): string => `
+      run: async () => ({ counts: {}, history: [
+        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 2, status: 'ok' },
+        { process: 'bob', op: 'get', key: 'k', result: 'new', invoke: 1, return: 3, status: 'ok' },
+        { process: 'ann', op: '${op}', key: 'k', result: ${result}, invoke: 4, return: 5, status: 'ok' },
+      ] }),`;
+    const args = ['--only', 'whole', '--reporter', 'html=report.html'];
+    const readPage = (): string => readFileSync(join(project.root, 'report.html'), 'utf8');
+
+    const passed = await verify(runReading("'new'"), args);
+    expect(passed.report.harnesses).toMatchObject([{ verdict: 'ok', histories: 3 }]);
+    expect(readPage()).toMatch(/A linearizable client history[^]*from whole, run 1 /);
+
+    const ignored = await verify(runReading('false', 'delete'), args);
+    expect(ignored.report.gaps).toContainEqual(
+      expect.objectContaining({ id: 'ignored-result', subject: 'whole', name: 'delete' }),
+    );
+
+    const stale = await verify(runReading('null'), args);
+    expect([stale.exitCode, stale.report.problems[0]]).toEqual([
+      1,
+      expect.stringMatching(/^whole: run 1 \(seed \d+\): history is not linearizable/),
+    ]);
+    expect(readPage()).toMatch(/id="histories"[^]*class="tl-bar [^"]*tl-involved/);
+    expect(readPage()).not.toContain('id="sample"');
+
+    const unsupported = await verify(runReading('null', 'scan'), args);
+    expect([unsupported.exitCode, unsupported.report.problems[0]]).toEqual([
+      2,
+      expect.stringContaining('a run returned a history that cannot be checked'),
+    ]);
+  });
+
+  it("gets the same counterexample from TLC when Bisim's own evaluator is not used", async () => {
+    const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
+    uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
+    const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
+    const { report } = await uncachedProject
+      .verify(args, await writeHarness())
+      .finally(() => uncachedProject.remove());
+    expect(report.problems).toEqual([]);
+    expect(report.harnesses).toMatchObject([
+      { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
+    ]);
+  });
+
+  it.each([
+    [
+      'a run fails',
+      "run: async (seed) => ({ failure: 'a stale read', counts: {} }),",
+      /run 1 \(seed \d+\): a stale read/,
+    ],
+    [
+      'a run with a seeded bug passes',
+      'controls: { nothing: async () => ({ counts: {} }) },',
+      /did not reject .* whole with nothing/,
+    ],
+    [
+      'a run fails and a later one throws',
+      "run: async (seed) => seed % 2 === 1 ? { failure: 'a stale read', counts: {} } : null.counts,",
+      /run 1 \(seed \d+\): a stale read/,
+    ],
+  ])('fails verify if %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(1);
+    expect(report.problems.join('\n')).toMatch(problem);
+  });
+
+  it.each([
+    ['a required count is zero', "required: ['copies'],", /no run covered copies/],
+    [
+      'too few tours are followed',
+      "follow: async () => ({ deviation: { step: 1, reason: 'stuck' }, counts: { steps: 1 } }),",
+      /followed 0 of 1 tours.*\n.*step 2 \(Invoke\(.*\): stuck/,
+    ],
+    [
+      'no operation of its histories completes',
+      `run: async () => ({ counts: {}, history: [
+        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: null, status: 'info' },
+      ] }),`,
+      /history/,
+    ],
+    [
+      'its histories have only writes',
+      `run: async () => ({ counts: {}, history: [
+        { process: 'ann', op: 'put', key: 'k', value: 'new', invoke: 0, return: 1, status: 'ok' },
+      ] }),`,
+      /history/,
+    ],
+  ])('is inconclusive if %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(4);
+    expect(report.problems.join('\n')).toMatch(problem);
+  });
+
+  it.each([
+    ['throws', "run() { throw new Error('no cluster'); },", 'run 1 (seed 1000001) threw'],
+    ['has no control', 'controls: {},', 'needs a run that must fail'],
+    [
+      'misspells failure',
+      "run: async () => ({ failed: 'lost', counts: {} }),",
+      'a run returned an invalid result',
+    ],
+  ])('is a usage error if it %s', async (_, changes, problem) => {
+    const { report } = await verify(changes, ['--only', 'whole']);
+    expect(report.exitCode).toBe(2);
+    expect(report.problems.join('\n')).toContain(problem);
+  });
+
+  it('is inconclusive if a model yields no tours', async () => {
+    const environment = await writeHarness('required: [],');
+    project.write({
+      'specs/Register.tla': toyFiles['specs/Register.tla'].replace('value # "none"', 'FALSE'),
+    });
+    const { report } = await project.verify(['--only', 'whole'], environment);
+    project.write({ 'specs/Register.tla': toyFiles['specs/Register.tla'] });
+    expect(report.verdict).toBe('unknown');
+    expect(report.problems).toEqual([
+      'whole: MCRegister has no tours, because the model does not pass',
+    ]);
+  });
+
+  const endlessRun = "run() { process.stderr.write('spinning'); for (;;); },";
+
+  it('is inconclusive if a run exceeds the time limit', async () => {
+    const { report } = await verify(endlessRun, ['--only', 'whole'], 'timeoutMs: 8000');
+    expect(report.verdict).toBe('unknown');
+    expect(report.problems.join('\n')).toContain('did not end within timeoutMs');
+  });
+
+  it('is stopped by Ctrl-C', async () => {
+    const child = project.start(['verify', '--only', 'whole'], await writeHarness(endlessRun));
+    child.stderr!.on('data', (text: Buffer) => text.includes('spinning') && child.kill('SIGINT'));
+    expect((await waitForExit(child)).exitCode).toBe(130);
+  });
+});

@@ -1,0 +1,96 @@
+/**
+ * Tests the negative controls, or known-bad cases: deliberately faulty inputs that prove that a
+ * checker can fail. A run must fail if a known-bad case is accepted, or if none was run.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
+import { runTask } from '../../../../conformance/suites/verify/runTask.ts';
+import {
+  emptyReport,
+  emptyResult,
+  type TaskResult,
+} from '../../../../conformance/suites/verify/task.ts';
+import { summarize, type SummaryInput } from '../../../../conformance/suites/verify/summary.ts';
+import { mergeResults } from '../../../../conformance/checks/replay/replay.ts';
+import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { passingFindings } from '../../report/verifyReports.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+
+const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
+  typeof emptyReport
+>[0];
+const project = {
+  models: [{ ...model, module: 'M.tla' }],
+  directories: [],
+  mutants: [],
+  proofs: [],
+  combinations: [],
+  harnesses: [],
+  clusters: [],
+  seed: 1,
+};
+const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
+
+function exitCodeAndProblems(knownBad: TaskResult['knownBad']) {
+  const findings = passingFindings('M');
+  const results = [{ ...emptyResult, models: [emptyReport(model)], findings, knownBad }];
+  const flags = { skipped: [], omitted: [], complete: true, interrupted: false, seconds: 1 };
+  const input = {
+    project,
+    titles: new Map(),
+    results,
+    environment,
+    ...flags,
+  } as unknown as SummaryInput;
+  const { exitCode, problems, gaps = [] } = summarize(input);
+  return [exitCode, [...problems, ...gaps.map(({ id }) => id)].join()];
+}
+
+describe('verify', () => {
+  const staleReadCase = { check: 'history', what: 'a stale read', rejected: true };
+
+  it('passes if every known-bad case was rejected', () => {
+    expect(exitCodeAndProblems([staleReadCase])).toEqual([0, '']);
+  });
+
+  it('fails if a known-bad case was accepted or none was run', () => {
+    expect(exitCodeAndProblems([staleReadCase, { ...staleReadCase, rejected: false }])).toEqual([
+      1,
+      'history did not reject a known-bad case: a stale read',
+    ]);
+    expect(exitCodeAndProblems([])).toEqual([4, 'unchecked-control']);
+  });
+});
+
+describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
+  it('count as neither accepted nor rejected', async () => {
+    const temporary = mkdtempSync(join(tmpdir(), 'bisim-known-bad-'));
+    onTestFinished(() => rmSync(temporary, { recursive: true, force: true }));
+    const { path: jar, sha256 } = await testJar();
+    const limits = { timeoutMs: 300_000, memoryMb: 256 };
+    const tlc = { jar, sha256, version: '' };
+    const context = { temporary, cache: temporary, limits, tlc } as RunContext;
+    const tools = { signal: AbortSignal.abort(), detail: vi.fn(), warn: vi.fn() };
+
+    const result = await runTask({ kind: 'known-bad', name: 'known-bad cases' }, context, tools);
+
+    expect(result).toMatchObject({ knownBad: [], errors: [], line: 'interrupted' });
+  });
+});
+
+describe('a replay', () => {
+  const verdict = (rejected: boolean): unknown => {
+    const counts = { paths: 1, steps: 1, diverged: 0, failures: [], failureCount: 0, seconds: 1 };
+    const knownBad = [{ check: 'tours', what: 'a corrupted tour', rejected }];
+    const facts = { constants: {}, parameterNames: {}, boundedLeaves: false };
+    const settings = replaySettings({ mode: 'trace' });
+    return mergeResults([{ verdict: 'ok', ...counts, knownBad }], { facts }, { settings }).verdict;
+  };
+
+  it('fails if its corrupted case was accepted', () => {
+    expect([verdict(true), verdict(false)]).toEqual(['ok', 'violation']);
+  });
+});

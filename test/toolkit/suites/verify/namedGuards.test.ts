@@ -1,0 +1,37 @@
+/**
+ * Tests that `bisim verify --tier long` reports which guard of the spec a code mutant violates. It
+ * runs only with BISIM_LONG=1, because it starts Java several times.
+ */
+import { expect, it, onTestFinished } from 'vitest';
+import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { assertBuildIsFresh, toyFiles, ToyProject } from '../../toyProject.ts';
+
+const isLong = process.env['BISIM_LONG'] === '1';
+
+it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant', async () => {
+  assertBuildIsFresh();
+  const answersTooSoon = {
+    ...toyFiles['specs/mutants.json'][1],
+    title: 'a write is answered before it has an effect',
+    find: "s.call[c] === 'applied' ?",
+    replace: "s.call[c] !== 'idle' ?",
+  };
+  const project = new ToyProject({ 'specs/mutants.json': [answersTooSoon] });
+  onTestFinished(() => project.remove());
+  const environment = { TLA2TOOLS_JAR: (await testJar()).path };
+  const { report: fastTierReport } = await project.verify([], environment);
+  const { reason } = fastTierReport.mutants.list[0]!;
+  expect(reason).toContain('Answer');
+  expect(formatVerifyReport(fastTierReport)).not.toContain('named');
+  // The second run must not reuse the cached result of the first.
+  const { report } = await project.verify(['--tier', 'long'], environment);
+  // The guard at that location is `call[c] = "applied"`.
+  expect(report.mutants.list[0]).toMatchObject({
+    reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
+    breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },
+  });
+  expect(formatVerifyReport(report)).toMatch(
+    /Code mutants +1 of 1 explained: 1 by a false guard, 0 by/,
+  );
+});

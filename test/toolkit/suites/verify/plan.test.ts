@@ -1,0 +1,146 @@
+/**
+ * Tests the order of the tasks of `bisim verify`, and which spec mutants are sampled for a
+ * cross-check by TLC. No task is actually run. A model's `room` is its spec directory, and `row` is
+ * its entry in models.json. The task 'known-bad cases' checks that faulty inputs are rejected.
+ */
+import { describe, expect, it } from 'vitest';
+import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
+import { modelRow } from '../../../../conformance/project/config/manifests.ts';
+import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
+import { schedule } from '../../../../conformance/suites/verify/schedule.ts';
+import { isSampledForTlc } from '../../../../conformance/suites/mutate/seeded.ts';
+
+function modelOf(name: string, row: object): Model {
+  const cfg = `${name}.cfg`;
+  const parsedRow = modelRow.parse({ model: name, cfg, mode: 'check', ...row });
+  return { name, row: parsedRow, room: 'specs', module: `${name}.tla`, cfg, hash: name } as Model;
+}
+
+function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
+  return { row: { id, file: 'Lock.tla' }, kind, model, control: model } as Mutant;
+}
+
+const smallModel = modelOf('Small', { expect: { generated: 100 } });
+const largeModel = modelOf('Large', { seconds: 60 });
+const livenessModel = modelOf('Live', { mode: 'liveness', seconds: 10 });
+
+describe('the tasks of verify', () => {
+  const mutants = [
+    mutantOf('Starves', 'spec', livenessModel),
+    ...['C1', 'C2'].map((id) => mutantOf(id, 'code', largeModel)),
+    ...['L1', 'L2'].map((id) => mutantOf(id, 'spec', largeModel)),
+    mutantOf('S1', 'spec', smallModel),
+  ];
+  const project = {
+    models: [smallModel, livenessModel, largeModel],
+    mutants,
+    proofs: [],
+    combinations: [],
+    harnesses: [],
+    clusters: [],
+  } as Partial<Project> as Project;
+
+  it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
+    const { tasks } = plan(project, { tier: 'fast', java: true });
+    const started: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
+    await schedule(tasks, 1, run, new AbortController().signal);
+    expect(started).toEqual([
+      'Large',
+      'spec mutants of Large',
+      'Live',
+      'Small',
+      'spec mutants of Small',
+      'Starves in Live',
+      'code mutants of Large',
+      'known-bad cases',
+    ]);
+  });
+
+  it('follow the order of the spec directories in the config', async () => {
+    const modelInFirstDirectory = { ...smallModel, room: 'first' };
+    const twoDirectories = {
+      ...project,
+      models: [modelInFirstDirectory, largeModel],
+      mutants: [mutantOf('L1', 'spec', largeModel), mutantOf('C1', 'code', modelInFirstDirectory)],
+    };
+    const started: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
+    await schedule(
+      plan(twoDirectories, { tier: 'fast', java: true }).tasks,
+      1,
+      run,
+      new AbortController().signal,
+    );
+    expect(started).toEqual([
+      'Small',
+      'code mutants of Small',
+      'Large',
+      'spec mutants of Large',
+      'known-bad cases',
+    ]);
+  });
+
+  it('make code mutants wait for the graph of their model, even if workers are idle', async () => {
+    const { tasks } = plan(project, { tier: 'fast', java: true });
+    const events: string[] = [];
+    const run = async ({ name }: { name: string }): Promise<void> => {
+      events.push(name);
+      await new Promise(setImmediate);
+      events.push(`end of ${name}`);
+    };
+    await schedule(tasks, tasks.length, run, new AbortController().signal);
+    expect(events.slice(events.indexOf('end of Large'))).toContain('code mutants of Large');
+  });
+});
+
+describe('the spec mutants that TLC cross-checks', () => {
+  const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
+  const sampledIds = (hash: string): string[] =>
+    ids.filter((id) => isSampledForTlc(mutantOf(id, 'spec', { ...smallModel, hash }), 1));
+
+  it('are about a tenth of all mutants, and stay the same while the spec is unchanged', () => {
+    expect(sampledIds('one')).toEqual(sampledIds('one'));
+    expect(sampledIds('one').length).toBeGreaterThan(3);
+    expect(sampledIds('one').length).toBeLessThan(20);
+  });
+
+  it('eventually include every mutant as the spec changes, even with a fixed seed', () => {
+    const everSampled = new Set(
+      Array.from({ length: 80 }, (_, edit) => sampledIds(`edit ${edit}`)).flat(),
+    );
+    expect(everSampled.size).toBe(ids.length);
+  });
+});
+
+describe('--only', () => {
+  const models = [smallModel, modelOf('Huge', { tier: 'long' })];
+  const project = {
+    models,
+    mutants: [],
+    proofs: [],
+    combinations: [],
+    harnesses: [],
+    clusters: [],
+  } as Partial<Project> as Project;
+  const names = (options: Partial<PlanOptions>): string[] =>
+    plan(project, { tier: 'fast', java: false, ...options }).tasks.map(({ task }) => task.name);
+
+  it.each([
+    [{ only: 'specs' }, ['Small']],
+    [{ only: 'specs/', isTierExplicit: true }, ['Small']],
+    [{ only: 'specs', tier: 'long' }, ['Small', 'Huge']],
+    [{ only: 'Hug' }, ['Huge']],
+  ] as const)('with %j selects %j', (options, expected) => {
+    expect(names(options)).toEqual(expected);
+  });
+
+  it('is a usage error if it selects nothing', () => {
+    expect(() => names({ only: 'Smal1' })).toThrow('--only Smal1 matches no model');
+    expect(() => names({ only: 'Huge', isTierExplicit: true })).toThrow('long tier');
+  });
+});
+
+it('accepts the mode "simulation" as an alias of "simulate"', () => {
+  expect(modelOf('Walked', { mode: 'simulation' }).row.mode).toBe('simulate');
+});

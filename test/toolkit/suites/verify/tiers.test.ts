@@ -1,0 +1,252 @@
+/**
+ * Tests which checks each value of `--tier` plans, and what its report claims. No task is run. A
+ * model's `room` is its spec directory, and `row` is its entry in models.json.
+ */
+import { describe, expect, it } from 'vitest';
+import { runSlots } from '../../../../conformance/suites/harness/runHarness.ts';
+import { modelRow } from '../../../../conformance/project/config/manifests.ts';
+import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';
+import type { Tier, TierSelection } from '../../../../conformance/base/limits/tiers.ts';
+import type { VerifyReport } from '../../../../conformance/report/schemas/verifyReport.ts';
+import { formatVerifyReport } from '../../../../conformance/report/text/verifyText.ts';
+import { gap } from '../../../../conformance/base/verdict/findings.ts';
+import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
+import { summarize } from '../../../../conformance/suites/verify/summary.ts';
+import { emptyReport, emptyResult } from '../../../../conformance/suites/verify/task.ts';
+import type { Shard } from '../../../../conformance/checks/replay/shards/shard.ts';
+import { passingFindings } from '../../report/verifyReports.ts';
+
+function modelOf(name: string, tier: Tier, spec: string, room = 'locks'): Model {
+  const row = modelRow.parse({ model: name, cfg: 'M.cfg', mode: 'check', replay: true, tier });
+  const bound = ['Tick', `${spec}Step`];
+  const binding = { spec: `${spec}.tla` };
+  return { name, row, room, module: `${name}.tla`, bound, binding } as object as Model;
+}
+
+const mutantOf = (id: string, kind: Mutant['kind'], model: Model): Mutant =>
+  ({ row: { id, file: 'Lock.tla' }, kind, model, control: model }) as Mutant;
+
+const tiny = modelOf('Tiny', 'first', 'Lock');
+const usual = modelOf('Usual', 'fast', 'Lock');
+const huge = modelOf('Huge', 'long', 'Lock');
+const queue = modelOf('Queue', 'fast', 'Queue', 'queues');
+const proofMutants = [{ id: 'P1' }, { id: 'P2', tier: 'long' }];
+const project = {
+  directories: [],
+  models: [tiny, usual, huge, queue],
+  mutants: [mutantOf('T1', 'code', tiny), mutantOf('U1', 'code', usual)],
+  proofs: [{ name: 'Proof', room: 'locks', row: { tier: 'first' }, mutants: proofMutants }],
+  combinations: [{ name: 'Generated', room: 'locks', row: { states: { fast: 1, long: 2 } } }],
+  harnesses: ['locks', 'queues'].map((room) => ({ name: `${room} nodes`, room })),
+  clusters: [{ name: 'raft', tier: 'fast', shards: 1 }],
+  tierCommands: { fast: 'make verify' },
+  seed: 1,
+} as object as Project;
+
+const namesOf = (options: Omit<PlanOptions, 'java'>, of = project): string[] =>
+  plan(of, { ...options, java: true })
+    .tasks.map(({ task }) => task.name)
+    .filter((name) => name !== 'known-bad cases')
+    .sort();
+
+describe('the plan', () => {
+  it('of the first tier has the marked checks, their mutants and the harness of their directory', () => {
+    expect(namesOf({ tier: 'first' })).toEqual([
+      'Proof',
+      'Tiny',
+      'code mutants of Tiny',
+      'locks nodes',
+    ]);
+  });
+
+  it('of the rest has the other checks of the fast tier, and every harness', () => {
+    const both = [...namesOf({ tier: 'first' }), ...namesOf({ tier: 'rest' })];
+    expect(both.sort()).toEqual([...namesOf({ tier: 'fast' }), 'locks nodes'].sort());
+  });
+
+  it('of the long tier adds to the fast tier', () => {
+    expect(namesOf({ tier: 'long' })).toEqual([...namesOf({ tier: 'fast' }), 'Huge'].sort());
+  });
+
+  it('includes the control of a mutant, even from another tier', () => {
+    const mutants = [{ ...mutantOf('T1', 'code', tiny), control: usual }];
+    expect(namesOf({ tier: 'first' }, { ...project, mutants })).toContain('Usual');
+  });
+
+  it('is a usage error if the tier has nothing that was asked for', () => {
+    const unmarked = { ...project, models: [usual], mutants: [], proofs: [] };
+    expect(() => namesOf({ tier: 'first' }, unmarked)).toThrow('--tier first selects no check');
+    expect(() => namesOf({ tier: 'first', only: 'Usual', isTierExplicit: true })).toThrow(
+      '--only Usual matches only checks of the fast tier',
+    );
+  });
+});
+
+describe('the runs of a harness', () => {
+  const budgets = {
+    first: { tours: 1, seeds: 1 },
+    fast: { tours: 2, seeds: 2 },
+    long: { tours: 9, seeds: 9 },
+    follows: true,
+  };
+  const slotsOf = (tier: TierSelection, hasFirstTier = true) =>
+    runSlots(
+      { tier, hasFirstTier, models: [tiny, usual], mutants: [mutantOf('S1', 'spec', tiny)] },
+      budgets,
+      1,
+    );
+
+  it('are in the first tier if they are its first seeds, or the first tours of its models', () => {
+    expect(slotsOf('first').filter(({ tier }) => tier === 'first')).toMatchObject([
+      { kind: 'seeds', index: 0 },
+      { kind: 'tours', model: tiny, index: 0 },
+    ]);
+    expect(slotsOf('rest', false)[0]).toMatchObject({ kind: 'seeds', tier: 'fast' });
+  });
+
+  it('have the same distinct seeds, whichever part is run', () => {
+    const seeds = Array.from({ length: 7 }, (_, index) => 1_000_001 + index);
+    expect(slotsOf('fast').map(({ seed }) => seed)).toEqual(seeds);
+    expect([slotsOf('first'), slotsOf('rest')]).toEqual([slotsOf('fast'), slotsOf('fast')]);
+  });
+});
+
+/** The report of a run in which each model takes all of its actions but those in `unreached`. */
+function reportOf(
+  tier: TierSelection,
+  unreached: Readonly<Record<string, string>> = {},
+  of = project,
+  shard?: Shard,
+): VerifyReport {
+  const { tasks, skipped, omitted } = plan(of, { tier, java: true, shard });
+  const models = tasks
+    .flatMap(({ task }) => (task.kind === 'model' ? task.model : []))
+    .map((model) => ({
+      ...emptyReport(model),
+      actions: model.bound!.map((action) => {
+        const edges = Number(unreached[model.name] !== action);
+        return { action, edges, replayed: edges };
+      }),
+    }));
+  const knownBad = [{ check: 'history', what: 'a stale read', rejected: true }];
+  return summarize({
+    project: of,
+    titles: new Map(),
+    results: models.map((model) => ({
+      ...emptyResult,
+      models: [model],
+      findings: passingFindings(model.name),
+      knownBad,
+    })),
+    skipped,
+    tier,
+    omitted,
+    environment: { node: '20', java: '17', tlc: '2.18' },
+    complete: true,
+    interrupted: false,
+    seconds: 1,
+  });
+}
+
+describe('the report', () => {
+  it('warns once of a premise that holds in none of the models that check it', () => {
+    const shared = { place: 'Lock.tla:9:3', models: 2, warning: 'in neither' };
+    const partly = { place: 'Lock.tla:12:3', models: 2, warning: 'in one' };
+    const models = [
+      { ...emptyReport(tiny), falsePremises: [shared, partly] },
+      { ...emptyReport(usual), falsePremises: [shared] },
+    ];
+    const sharedGaps = models.flatMap(({ name: subject, falsePremises }) =>
+      falsePremises.map(({ place, warning }) => ({
+        gap: gap('false-premise', warning, { subject }),
+        key: place,
+        models: 2,
+        names: [tiny.name, usual.name],
+      })),
+    );
+    const report = summarize({
+      project,
+      titles: new Map(),
+      results: [{ ...emptyResult, models, sharedGaps }],
+      skipped: [],
+      tier: 'fast',
+      omitted: [],
+      environment: { node: '20', java: '17', tlc: '2.18' },
+      complete: true,
+      interrupted: false,
+      seconds: 1,
+    });
+    expect(report.models.map(({ warnings }) => warnings)).toEqual([['in neither'], undefined]);
+  });
+
+  it('of the first tier counts what it left out, and ends with the command for it', () => {
+    const report = reportOf('first');
+    expect(report).toMatchObject({
+      verdict: 'ok',
+      tier: 'first',
+      omitted: [
+        { tier: 'fast', models: 2, mutants: 1, proofs: 0, harnesses: 2, directories: ['queues'] },
+        { tier: 'long', command: 'bisim verify --tier long', models: 1, mutants: 1 },
+      ],
+    });
+    const text = formatVerifyReport(report);
+    expect(text).toMatch(/Not checked\n {2}make verify +2 models, 1 mutant, 1 set of generated/);
+    expect(text).toMatch(/\(exit 0\), first tier only; to check the rest: make verify\n$/);
+  });
+
+  it('of the rest says that it left out the first tier', () => {
+    expect(formatVerifyReport(reportOf('rest'))).toMatch(
+      /without the first tier; to check the rest: bisim verify --tier first\n$/,
+    );
+  });
+
+  it('fails if the first tier misses an action that only a larger model reaches', () => {
+    expect(reportOf('fast', { Tiny: 'Tick' }).verdict).toBe('ok');
+    expect(reportOf('first', { Tiny: 'Tick' }).problems).toEqual([
+      expect.stringContaining('Tick: never enabled in the first tier of Lock'),
+    ]);
+  });
+
+  it('fails if the first tier reaches only the action of the same name in another spec', () => {
+    const models = [...project.models, modelOf('Lease', 'first', 'Lease')];
+    expect(reportOf('first', { Lease: 'Tick' }, { ...project, models }).verdict).toBe('violation');
+  });
+
+  it('of the rest fails only for an action that is not left to the first tier', () => {
+    expect(reportOf('rest', { Usual: 'Tick' }).verdict).toBe('ok');
+    expect(reportOf('rest', { Queue: 'Tick' }).verdict).toBe('violation');
+  });
+});
+
+it('skips combinations with --checker tlc, because the engine searches them', () => {
+  const { tasks, skipped } = plan(project, { tier: 'fast', java: true, checker: 'tlc' });
+  expect(tasks.map(({ task }) => task.name)).not.toContain('Generated');
+  expect(skipped).toContainEqual({
+    what: 'Generated',
+    reason: '--checker tlc: the engine searches combinations',
+  });
+});
+
+describe('shards', () => {
+  const namesIn = (shard?: Shard): string[] =>
+    plan(project, { tier: 'long', java: true, shard })
+      .tasks.map(({ task }) => task.name)
+      .filter((name) => name !== 'known-bad cases');
+
+  it.each([2, 3])('run each task of the tier in exactly one of %i', (count) => {
+    const parts = Array.from({ length: count }, (_, index) => namesIn({ index, count }));
+    expect(parts.flat().sort()).toEqual(namesIn().sort());
+    expect(parts.every((part) => part.length > 0)).toBe(true);
+  });
+
+  it('find an action that no model of a directory reaches', () => {
+    const verdicts = [0, 1, 2].map(
+      (index) => reportOf('fast', { Queue: 'Tick' }, project, { index, count: 3 }).verdict,
+    );
+    expect(verdicts.filter((verdict) => verdict === 'violation')).toHaveLength(1);
+  });
+
+  it('cannot outnumber the checks', () => {
+    expect(() => namesIn({ index: 0, count: 99 })).toThrow('cannot be divided into 99 shards');
+  });
+});

@@ -1,0 +1,241 @@
+// Differential tests of the memo on generated protocols: however it is configured, a search must
+// find the same states in the same order, with the same counts, violations and errors, as without
+// it. The long tier (BISIM_LONG=1) tries 20 seeds.
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { EvaluationError } from '../../../../conformance/tla/engine/errors.ts';
+import { explore } from '../../../../conformance/tla/engine/explore.ts';
+import {
+  defaultMemoPolicy,
+  type MemoPolicy,
+  type MemoStatistics,
+} from '../../../../conformance/tla/engine/memo/searchMemo.ts';
+import type { Program, State } from '../../../../conformance/tla/engine/program.ts';
+import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
+import { show, type Value } from '../../../../conformance/tla/engine/value/value.ts';
+import { exportXml, readExport } from '../../../../conformance/tla/spec/loadSpec.ts';
+import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import {
+  anyPartialProtocol,
+  anyTotalProtocol,
+  moduleOfProtocols,
+  protocolConstants,
+} from './anyProtocol.ts';
+
+const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
+const seeds = Array.from(
+  { length: process.env['BISIM_LONG'] === '1' ? 20 : 1 },
+  (_, i) => firstSeed + i,
+);
+const { writeModule } = createSpecFolder();
+
+function policyWith(missesMax: number, bytesMax: number): MemoPolicy {
+  const site = { missesMax, hitsPerMiss: 1, firstPause: 2 };
+  return {
+    warmUpStates: 0,
+    bytesMax,
+    failuresMax: Infinity,
+    sites: { outer: site, inner: site, filter: site },
+  };
+}
+
+const off: MemoPolicy = { ...defaultMemoPolicy, warmUpStates: Infinity };
+const alwaysOn = policyWith(Infinity, Infinity);
+/** Sites are switched off and on all the time, and the memo often starts again. */
+const unsteady = policyWith(2, 0);
+
+const formatState = (state: State) => state.map(show).join(', ');
+
+function search(program: Program, memoPolicy: MemoPolicy) {
+  const states: string[] = [];
+  let statistics: MemoStatistics | undefined;
+  try {
+    const {
+      trace,
+      workers: _,
+      ...result
+    } = explore(program, {
+      checkDeadlock: false,
+      memoPolicy,
+      onMemo: (each) => (statistics = each),
+      onComplete: (reached) => {
+        const state: Value[] = [];
+        for (let i = 0; i < reached.size; i++) {
+          reached.read(i, state);
+          states.push(formatState(state));
+        }
+      },
+    });
+    return {
+      outcome: { ...result, states: [...states, ...trace.map(formatState)].join('\n') },
+      ...statistics!,
+    };
+  } catch (error) {
+    if (!(error instanceof EvaluationError)) throw error;
+    return { outcome: { verdict: 'error', message: error.message }, ...statistics! };
+  }
+}
+
+async function loadModule(name: string, text: string) {
+  const module = await writeModule(name, text);
+  const syntax = readExport(await exportXml({ module }));
+  const programOf = async (cfgText: string) =>
+    (await readProgram({ module, cfgText }, syntax)).program;
+  return { module, programOf };
+}
+
+const cfgEndings = [
+  'CONSTRAINT Within§ ACTION_CONSTRAINT Allowed§',
+  'INVARIANT Inv§ CONSTRAINT Within§',
+  'PROPERTY Prop§ VIEW View§',
+];
+
+describe.skipIf(!hasJava)('the memo', () => {
+  it.each(seeds)('changes no result of a search, with BISIM_SEED=%i', async (seed) => {
+    const protocols = [
+      ...fc.sample(anyTotalProtocol, { seed, numRuns: 12 }),
+      ...fc.sample(anyPartialProtocol, { seed: -seed, numRuns: 12 }),
+    ];
+    const { programOf } = await loadModule(`Protocols${seed}`, moduleOfProtocols(protocols));
+    const verdicts = new Set<string>();
+    let restarts = 0;
+    for (const [i, protocol] of protocols.entries()) {
+      for (const ending of new Set([cfgEndings[0]!, cfgEndings[i % cfgEndings.length]!])) {
+        const cfgText = `INIT Init§ NEXT Next§ ${protocolConstants} ${ending}`.replaceAll(
+          '§',
+          `${i}`,
+        );
+        const program = await programOf(cfgText);
+        const { outcome } = search(program, off);
+        verdicts.add(outcome.verdict);
+        for (const policy of [alwaysOn, unsteady]) {
+          const memoized = search(program, policy);
+          expect(memoized.outcome, `${cfgText}\n${protocol}`).toEqual(outcome);
+          restarts += memoized.restarts;
+          // Otherwise the plain program would have been compared with itself.
+          if (outcome.verdict === 'ok') expect(memoized.failures, protocol).toBe(0);
+          if (outcome.verdict === 'ok') expect(memoized.states, protocol).toBeGreaterThan(0);
+        }
+      }
+    }
+    expect([...verdicts].sort()).toEqual(['error', 'ok', 'violated']);
+    expect(restarts).toBeGreaterThan(0);
+  });
+
+  it.each(seeds)('counts the same states as TLC, with BISIM_SEED=%i', async (seed) => {
+    const protocols = fc.sample(anyTotalProtocol, { seed: seed + 1_000, numRuns: 8 });
+    const { module, programOf } = await loadModule(`Counted${seed}`, moduleOfProtocols(protocols));
+    const cfg = `INIT Init NEXT Next ${protocolConstants} CONSTRAINT Within ACTION_CONSTRAINT Allowed CHECK_DEADLOCK FALSE`;
+    const { verdict, message, distinct, generated } = await runTlc({
+      module,
+      cfg,
+      timeoutMs: 150_000,
+      memoryMb: 1_024,
+      tiny: true,
+    });
+    expect(verdict, message).toBe('ok');
+    expect(search(await programOf(cfg), alwaysOn).outcome).toMatchObject({
+      verdict,
+      distinct,
+      generated,
+    });
+  });
+
+  it('fails where the plain program does, and nowhere else', async () => {
+    const { programOf } = await loadModule(
+      'Failing',
+      String.raw`
+EXTENDS Integers, Sequences
+VARIABLES n, v
+Init == n = 0 /\ v = <<1, 2>>
+Shrink == n = 0 /\ n' = 0 /\ v # <<>> /\ v' = Tail(v)
+Discarded == v' = Tail(v) /\ n = 1 /\ n' = n
+FailsUnused == Shrink \/ Discarded
+Retype == n' = 1 /\ v' = IF n = 0 THEN {1} ELSE {"a"}
+FailsOnUnion == Retype \/ (n = 1 /\ n' = 2 /\ v' = v \cup {2} /\ FALSE)
+Wrap == n = 0 /\ n' = 1 /\ v' = {[k |-> 1]}
+FailsInField == Wrap \/ (n = 1 /\ [k |-> "a"] \notin v /\ UNCHANGED <<n, v>>)
+FailsOnRemoval == Wrap \/ (n = 1 /\ n' = n /\ v' = v \ {[k |-> "a"]})
+OutsideDomain == n < 5 /\ n' = n + 1 /\ v' = [v EXCEPT ![3] = 1 \div 0]
+`,
+    );
+    const run = async (next: string, policy: MemoPolicy) =>
+      search(await programOf(`INIT Init NEXT ${next}`), policy);
+    for (const next of ['FailsUnused', 'FailsOnUnion', 'FailsInField', 'FailsOnRemoval']) {
+      const { outcome } = await run(next, off);
+      expect(outcome.verdict).toBe('error');
+      expect((await run(next, alwaysOn)).outcome).toEqual(outcome);
+    }
+    // The memo evaluates an EXCEPT's new value even for a key outside the domain.
+    expect(await run('OutsideDomain', { ...alwaysOn, failuresMax: 2 })).toMatchObject({
+      outcome: { verdict: 'ok', distinct: 6 },
+      failures: 3,
+      states: 0,
+    });
+  });
+
+  it('sees the state and the actions that replace the constants of an INSTANCE', async () => {
+    await writeModule(
+      'Inner',
+      String.raw`
+EXTENDS Integers
+CONSTANTS Limit, Size, Bump(_)
+VARIABLES a, b
+Allowed == 0..Limit
+Slots == 1..Size
+Move == \E i \in Slots : Bump(i) /\ \E j \in Slots : a' = (a + j) % 5 /\ a \in Allowed
+`,
+    );
+    const { programOf } = await loadModule(
+      'Outer',
+      String.raw`
+EXTENDS Integers
+CONSTANTS Limit, Bump(_)
+VARIABLES a, b
+Current == b
+Add(i) == b' = (b + i) % 4
+I == INSTANCE Inner WITH Size <- 2
+Init == a = 0 /\ b = 0
+Next == I!Move
+`,
+    );
+    const direct = await loadModule(
+      'Direct',
+      String.raw`
+EXTENDS Integers
+VARIABLES a, b
+Init == a = 0 /\ b = 0
+Next == \E i \in 1..2 : b' = (b + i) % 4 /\ \E j \in 1..2 : a' = (a + j) % 5 /\ a \in 0..b
+`,
+    );
+    const cfgText = 'INIT Init NEXT Next';
+    const { states } = search(await direct.programOf(cfgText), off).outcome as { states: string };
+    for (const policy of [off, alwaysOn])
+      expect(
+        search(await programOf(`${cfgText} CONSTANTS Limit <- Current Bump <- Add`), policy),
+      ).toMatchObject({
+        outcome: { states },
+        failures: 0,
+      });
+  });
+
+  it('handles a set with more elements than its bit masks hold', async () => {
+    const { programOf } = await loadModule(
+      'Window',
+      String.raw`
+EXTENDS Integers
+VARIABLES n, msgs
+Init == n = 0 /\ msgs = {}
+Next == \/ n < 2500 /\ n' = n + 1 /\ msgs' = (msgs \ {<<n - 5>>}) \cup {<<n>>}
+        \/ \E m \in msgs : m[1] % 3 = 0 /\ UNCHANGED <<n, msgs>>
+Inv == \A m \in msgs : m[1] # 2499 \/ n < 0
+`,
+    );
+    const program = await programOf('INIT Init NEXT Next INVARIANT Inv');
+    const { outcome } = search(program, off);
+    expect(outcome).toMatchObject({ verdict: 'violated', distinct: 2_501 });
+    expect(search(program, alwaysOn)).toMatchObject({ outcome, failures: 0 });
+  });
+});

@@ -1,0 +1,71 @@
+// Tests the JVM's class data sharing archive, which Bisim caches so that TLC starts faster.
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { classArchive } from '../../../../conformance/tla/tlc/classArchive.ts';
+import { findJava } from '../../../../conformance/tla/tlc/java.ts';
+import { runTlc, type TlcOptions } from '../../../../conformance/tla/tlc/run.ts';
+import { hasJava, testJar, specs } from '../../tlcPresent.ts';
+
+const model: TlcOptions = {
+  module: join(specs, 'Kinds.tla'),
+  cfg: 'CONSTANT Limit = 3\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n',
+  timeoutMs: 120_000,
+  memoryMb: 256,
+  tiny: true,
+};
+
+describe.skipIf(!hasJava)('the class archive, with an empty cache', () => {
+  let folder: string;
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'bisim-archive-'));
+    vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+    vi.stubEnv('BISIM_CACHE', join(folder, 'cache'));
+  });
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('is tried only once with a Java that cannot write it', async () => {
+    const script = `#!/bin/sh
+case "$*" in *ArchiveClassesAtExit*) echo refused >> '${folder}/log'; exit 1;; esac
+exec '${(await findJava()).path}' "$@"`;
+    mkdirSync(join(folder, 'bin'));
+    writeFileSync(join(folder, 'bin/java'), script, { mode: 0o755 });
+    writeFileSync(join(folder, 'release'), 'JAVA_VERSION="17.0.1"');
+    vi.stubEnv('JAVA_HOME', folder);
+    expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
+    expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('refused\n');
+    const laterArchive = await classArchive({
+      jar: await testJar(),
+      java: await findJava(),
+      folder,
+      write: true,
+    });
+    expect(laterArchive.flags).toEqual([]);
+  });
+
+  it('does not prevent TLC from starting if the cache cannot be written', async () => {
+    writeFileSync(join(folder, 'cache'), 'a file');
+    expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
+  });
+
+  it('does not break a run that allows Java overrides', async () => {
+    expect(await runTlc({ ...model, allowOverrides: true })).toMatchObject({ verdict: 'ok' });
+  });
+
+  it('is used while intact and rewritten once damaged', async () => {
+    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const options = { jar: await testJar(), java, folder, write: true };
+    writeFileSync(join(folder, 'classes.jsa'), 'classes');
+    await (await classArchive(options)).saveToCache();
+    const [flag = ''] = (await classArchive(options)).flags;
+    expect(flag).toContain('-XX:SharedArchiveFile=');
+    truncateSync(flag.replace('-XX:SharedArchiveFile=', ''), 3);
+    expect((await classArchive({ ...options, write: false })).flags).toEqual([]);
+    expect((await classArchive(options)).writes).toBe(true);
+  });
+});

@@ -1,0 +1,293 @@
+// Tests the commands that a new user runs first (init, doctor and completion) through the built
+// command line.
+import { spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { doctorReportSchema } from '../../../../conformance/report/schemas/doctorReport.ts';
+import {
+  exampleFiles,
+  toolConfigFiles,
+} from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import {
+  exitCodeForFindings,
+  nodeVersion,
+} from '../../../../conformance/ui/commands/doctor/doctor.ts';
+import { packageVersion } from '../../../../conformance/base/installation/packageVersion.ts';
+import { shells } from '../../../../conformance/ui/commands/completionScript.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { assertBuildIsFresh } from '../../toyProject.ts';
+import { eachOfTier } from '../../../eachOfTier.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const cli = join(repository, 'dist/conformance/cli.js');
+const workflow = '.github/workflows/conformance.yml';
+const tarball = `vendor/bisim-${packageVersion()}.tgz`;
+let folder = '';
+
+beforeAll(() => {
+  assertBuildIsFresh();
+  folder = mkdtempSync(join(tmpdir(), 'bisim-scaffold-'));
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+
+function bisim(cwd: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+  const env = { ...process.env, NO_COLOR: '1', npm_config_user_agent: '', ...environment };
+  const { status, stdout, stderr } = spawnSync(process.execPath, [cli, ...args], {
+    cwd,
+    env,
+    encoding: 'utf8',
+  });
+  return { exit: status, out: stdout, err: stderr };
+}
+
+function createFolder(name: string): string {
+  const path = join(folder, name);
+  mkdirSync(path);
+  return path;
+}
+
+describe('init', () => {
+  it('writes a complete project with a package.json into a new folder, and prints the next steps', () => {
+    const { exit, out } = bisim(createFolder('a'), ['init', 'my protocol', '--json']);
+    const report = JSON.parse(out) as { written: string[]; next: string[] };
+    expect(exit).toBe(0);
+    const supportingPaths = toolConfigFiles.map(({ path }) => path);
+    expect(report.written).toEqual([
+      'package.json',
+      ...Object.keys(exampleFiles),
+      workflow,
+      tarball,
+      ...supportingPaths,
+    ]);
+    expect(report.next).toEqual([
+      'cd "my protocol"',
+      'npm install',
+      'npm test',
+      'npx bisim verify',
+    ]);
+    for (const path of report.written)
+      expect(existsSync(join(folder, 'a/my protocol', path))).toBe(true);
+    const manifest: unknown = JSON.parse(
+      readFileSync(join(folder, 'a/my protocol/package.json'), 'utf8'),
+    );
+    expect(manifest).toMatchObject({
+      name: 'my-protocol',
+      private: true,
+      type: 'module',
+      devDependencies: { bisim: `file:${tarball}` },
+    });
+  });
+
+  it('leaves an existing package.json unchanged, and prints the commands that complete it', () => {
+    const directory = createFolder('b');
+    const manifest = '{"name":"mine","scripts":{"test":"mocha"},"devDependencies":{"bisim":"*"}}';
+    writeFileSync(join(directory, 'package.json'), manifest);
+    const { exit, out } = bisim(directory, ['init']);
+    expect(exit).toBe(0);
+    expect(readFileSync(join(directory, 'package.json'), 'utf8')).toBe(manifest);
+    expect(out).toContain(`npm install --save-dev file:${tarball} vitest typescript@^6.0.0\n`);
+    expect(out).toContain('npm pkg set scripts.verify="bisim verify"');
+    expect(out).not.toContain('scripts.test');
+  });
+
+  it('writes nothing if any of its files already exists', () => {
+    const directory = createFolder('c');
+    mkdirSync(join(directory, 'specs'));
+    writeFileSync(join(directory, 'specs/Lock.tla'), 'mine');
+    mkdirSync(join(directory, 'src'));
+    symlinkSync('/nowhere', join(directory, 'src/lock.ts'));
+    const { exit, out, err } = bisim(directory, ['init']);
+    expect([exit, out]).toEqual([2, '']);
+    expect(err).toContain('has specs/Lock.tla, src/lock.ts: nothing was written');
+    expect(readdirSync(directory).sort()).toEqual(['specs', 'src']);
+    expect(readFileSync(join(directory, 'specs/Lock.tla'), 'utf8')).toBe('mine');
+  });
+
+  it('keeps existing configuration files, and explains what to add to them', () => {
+    const directory = createFolder('kept');
+    writeFileSync(join(directory, 'tsconfig.json'), '{}');
+    writeFileSync(join(directory, 'vite.config.ts'), 'export default {};');
+    const { exit, out } = bisim(directory, ['init']);
+    expect(exit).toBe(0);
+    expect(out).toMatch(/tsconfig\.json is kept: [^\n]*allowImportingTsExtensions/);
+    expect(out).toMatch(/vite\.config\.ts is kept: add bisimPlugin\(\)/);
+    expect(readFileSync(join(directory, 'tsconfig.json'), 'utf8')).toBe('{}');
+    expect(existsSync(join(directory, 'vitest.config.mts'))).toBe(false);
+    expect(existsSync(join(directory, '.gitignore'))).toBe(true);
+  });
+
+  eachOfTier([
+    [undefined, true],
+    ['file:../bisim.tgz', true],
+    ['file:bisim.tgz', false],
+  ])('given the bisim dependency %s, adds its own tarball: %s', (source, isAdded) => {
+    const directory = mkdtempSync(join(folder, 'existing-'));
+    writeFileSync(
+      join(directory, 'package.json'),
+      JSON.stringify({ devDependencies: { bisim: source } }),
+    );
+    const { out } = bisim(directory, ['init']);
+    expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
+    expect(existsSync(join(directory, tarball))).toBe(isAdded);
+  });
+
+  it('writes commands, settings and a workflow for pnpm when run by pnpm', () => {
+    const directory = createFolder('pnpm');
+    const { out } = bisim(directory, ['init'], {
+      npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?',
+    });
+    expect(out).toContain('pnpm install\n  pnpm test\n  pnpm exec bisim verify');
+    expect(readFileSync(join(directory, 'pnpm-workspace.yaml'), 'utf8')).toContain(
+      'classic-level: false',
+    );
+    expect(readFileSync(join(directory, workflow), 'utf8')).toMatch(
+      /pnpm@12\n[^]*--frozen-lockfile/,
+    );
+  });
+
+  it.skipIf(!hasJava)('with --async, writes code that conforms until the printed edit', () => {
+    const directory = createFolder('async');
+    mkdirSync(join(directory, 'node_modules'));
+    symlinkSync(repository, join(directory, 'node_modules/bisim'));
+    const { out } = bisim(directory, ['init', '--async']);
+    expect(out).toContain('\n  npx bisim replay test/leaseBinding.ts\n');
+    const replay = () => bisim(directory, ['replay', 'test/leaseBinding.ts']);
+    const correct = replay();
+    expect(correct.exit, correct.out).toBe(0);
+    expect(correct.out).toContain('schedules: exhaustive');
+
+    const [, find, replacement, file] = /To see a race, replace (.+) with (.+) in (.+)\./.exec(
+      out,
+    )!;
+    const path = join(directory, file!);
+    writeFileSync(path, readFileSync(path, 'utf8').replace(find!, replacement!));
+    const racy = replay();
+    expect(racy.exit).toBe(1);
+    for (const client of ['ann', 'bob'])
+      expect(racy.out).toMatch(new RegExp(`Acquire\\("${client}"\\): set\\(.*src/lease\\.ts:\\d+`));
+  });
+
+  it('refuses a folder that is a file', () => {
+    const directory = createFolder('d');
+    writeFileSync(join(directory, 'file'), '');
+    const { exit, err } = bisim(directory, ['init', 'file/below']);
+    expect(exit).toBe(2);
+    expect(err).toMatch(/file is not a folder\nnext: Give a folder/);
+  });
+});
+
+describe('doctor', () => {
+  const report = (out: string) => doctorReportSchema.parse(JSON.parse(out));
+  const findingState = (out: string, name: string) =>
+    report(out).findings.find((finding) => finding.name === name)?.state;
+
+  it.skipIf(!hasJava)(
+    'finds all prerequisites on this machine, and no config in an empty folder',
+    () => {
+      const { exit, out } = bisim(createFolder('e'), ['doctor', '--json']);
+      expect([exit, report(out).verdict]).toEqual([0, 'ok']);
+      expect(findingState(out, 'TLC')).toBe('ok');
+      expect(findingState(out, 'config')).toBe('absent');
+    },
+  );
+
+  it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
+    const directory = createFolder('f');
+    expect(bisim(directory, ['init', '.']).exit).toBe(0);
+    mkdirSync(join(directory, 'node_modules'));
+    symlinkSync(repository, join(directory, 'node_modules/bisim'));
+    writeFileSync(
+      join(directory, 'specs/Lock.tla'),
+      exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),
+    );
+    const { exit, out } = bisim(directory, ['doctor']);
+    expect(exit).toBe(2);
+    expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
+  });
+
+  it('reports missing Java and a missing jar, and how to install them', () => {
+    const environment = {
+      PATH: '/nowhere',
+      JAVA_HOME: '',
+      TLA2TOOLS_JAR: '',
+      BISIM_CACHE: join(folder, 'no-cache'),
+    };
+    const { exit, out } = bisim(createFolder('g'), ['doctor', '--offline'], environment);
+    expect(exit).toBe(3);
+    expect(out).toMatch(/MISSING +Java +No Java[^\n]*\n +Install Java 11 or newer/);
+    expect(out).toMatch(/MISSING +TLC jar[^]*release: skipped[^]*Download https:/);
+  });
+
+  it('reports an unwritable cache if the cache path is a file', () => {
+    const file = join(folder, 'file-as-cache');
+    writeFileSync(file, '');
+    const { exit, out } = bisim(folder, ['doctor', '--offline', '--json'], { BISIM_CACHE: file });
+    expect([exit, findingState(out, 'cache')]).toEqual([3, 'missing']);
+  });
+
+  it('refuses a Node that is too old, and ranks machine problems above project problems', () => {
+    expect(() => nodeVersion('20.18.3')).toThrow('Node 20.18.3 is too old');
+    expect(nodeVersion('22.0.0')).toBe('22.0.0');
+    const exitCodeFor = (...states: ('ok' | 'absent' | 'missing' | 'wrong' | 'stale')[]) =>
+      exitCodeForFindings(states.map((status) => ({ name: status, state: status, found: '' })));
+    expect([
+      exitCodeFor('ok', 'absent'),
+      exitCodeFor('ok', 'stale'),
+      exitCodeFor('stale', 'wrong'),
+      exitCodeFor('wrong', 'missing'),
+    ]).toEqual([0, 1, 2, 3]);
+  });
+});
+
+describe('completion', () => {
+  it('completes commands, flags and values in a real bash', () => {
+    const directory = createFolder('i');
+    writeFileSync(
+      join(directory, 'bisim'),
+      `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    );
+    const script = `
+      eval "$(bisim completion)"
+      try() { COMP_WORDS=(bisim "$@"); COMP_CWORD=$#; _bisim_complete; echo "\${COMPREPLY[*]}"; }
+      try ver; try completion f; try verify --onl; try nothing x; complete -p bisim`;
+    const env = { ...process.env, PATH: `${directory}:${process.env['PATH'] ?? ''}` };
+    const { stdout, status } = spawnSync('bash', ['-c', script], {
+      cwd: directory,
+      env,
+      encoding: 'utf8',
+    });
+    expect(stdout.split('\n')).toEqual([
+      'verify',
+      'fish',
+      '--only',
+      '',
+      'complete -o default -F _bisim_complete bisim',
+      '',
+    ]);
+    expect(status).toBe(0);
+  });
+
+  it('prints a script for each supported shell, and refuses others', () => {
+    for (const shell of shells) {
+      const { exit, out } = bisim(folder, ['completion', shell]);
+      expect([exit, out.includes('__complete')]).toEqual([0, true]);
+    }
+    const { exit, err } = bisim(folder, ['completion', 'tcsh']);
+    expect([exit, err]).toEqual([2, expect.stringContaining('unsupported shell tcsh')]);
+  });
+});

@@ -1,0 +1,125 @@
+/** Tests `bisim init --from`, from the skeleton to a binding that passes. */
+import { spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { hasJava } from '../../tlcPresent.ts';
+import { eachOfTier } from '../../../eachOfTier.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const root = mkdtempSync(join(tmpdir(), 'bisim-init-from-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+}
+
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+
+function run(project: string, script: string, args: readonly string[]) {
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [join(repository, script), ...args],
+    {
+      cwd: join(root, project),
+      env: { ...process.env, NO_COLOR: '1', npm_config_user_agent: '' },
+      encoding: 'utf8',
+    },
+  );
+  return { status, output: stdout + stderr };
+}
+
+const bisim = (project: string, ...args: string[]) => run(project, 'dist/conformance/cli.js', args);
+
+/** A project that has bisim installed, so that init need not pack it. */
+function createProject(name: string): void {
+  const manifest = { type: 'module', devDependencies: { bisim: 'file:vendor/bisim.tgz' } };
+  write(`${name}/package.json`, JSON.stringify(manifest));
+  mkdirSync(join(root, name, 'node_modules'));
+  symlinkSync(repository, join(root, name, 'node_modules/bisim'));
+  symlinkSync(join(repository, 'node_modules/vitest'), join(root, name, 'node_modules/vitest'));
+}
+
+const counter = String.raw`---- MODULE Counter ----
+EXTENDS Steps
+CONSTANT Limit
+VARIABLE count
+Init == count = 0
+Add(new) == count + new <= Limit /\ count' = count + new
+Reset == count = Limit /\ count' = 0
+Next == Reset \/ \E step \in Sizes : Add(step)
+====
+`;
+write('elsewhere/Counter.tla', counter);
+write('elsewhere/Steps.tla', '---- MODULE Steps ----\nEXTENDS Naturals\nSizes == 1..2\n====\n');
+write('elsewhere/Counter.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3\n');
+
+describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
+  it('writes a skeleton that compiles and fails, and passes once it is filled in', () => {
+    createProject('fresh');
+    expect(bisim('fresh', 'init', '--from', '../elsewhere/Counter.tla').status).toBe(0);
+    expect(read('fresh/specs/Counter.tla')).toBe(counter);
+    expect(bisim('fresh', 'types', 'specs/Counter.tla', '--check').status).toBe(0);
+    expect(run('fresh', 'node_modules/typescript7/bin/tsc', ['-p', '.'])).toEqual({
+      status: 0,
+      output: '',
+    });
+    const unfinished = bisim('fresh', 'replay', 'test/counterBinding.ts');
+    expect(unfinished.status).not.toBe(0);
+    expect(unfinished.output).toContain('init is not connected to the code yet');
+    const filled = read('fresh/test/counterBinding.ts')
+      .replace("todo('init')", '{ count: 0 }')
+      .replace("todo('Reset')", '(code.count === 3 ? { count: 0 } : undefined)')
+      .replace(
+        "todo('Add')",
+        '(code.count + args.new > 3 ? undefined : { count: code.count + args.new })',
+      );
+    write('fresh/test/counterBinding.ts', filled);
+    expect(bisim('fresh', 'verify')).toMatchObject({ status: 0 });
+  });
+
+  it('adds one row to an existing models.json, and changes nothing when run again', () => {
+    createProject('grown');
+    const before = '{ "models": [ {"model": "Old", "cfg": "Old.cfg", "mode": "check"} ] }\n';
+    write('grown/tla/models.json', before);
+    write('grown/bisim.config.ts', "export default { rooms: [{ specs: 'tla' }] };\n");
+    write('grown/tla/Counter.tla', counter);
+    write('grown/tla/Steps.tla', read('elsewhere/Steps.tla'));
+    write('grown/tla/small.cfg', 'INIT Init NEXT Next CONSTANT Limit = 3 VIEW Sizes\n');
+    const args = ['init', '--from', 'tla/Counter.tla', '--config', 'small'];
+    expect(bisim('grown', ...args).output).toContain('bisim.config.ts is kept');
+    const after = read('grown/tla/models.json');
+    expect(after).toContain(before.slice(before.indexOf('[') + 1));
+    expect(JSON.parse(after)).toMatchObject({
+      models: [{ model: 'Counter-small', cfg: 'small.cfg', mode: 'guided' }, { model: 'Old' }],
+    });
+    expect(bisim('grown', ...args)).toEqual({
+      status: 2,
+      output: expect.stringContaining('nothing was written'),
+    });
+    expect(read('grown/tla/models.json')).toBe(after);
+  });
+
+  eachOfTier([
+    [['--from', 'Missing.tla'], 'there is no TLA+ module'],
+    [['--from', '../elsewhere/Counter.tla', '--fuzz'], '--from cannot be combined with --fuzz'],
+    [['--config', 'Counter.cfg'], '--config needs --from'],
+    [['--from', '../elsewhere/Counter.tla'], 'models.json'],
+  ])('writes nothing for %j', (args, message) => {
+    write('refused/specs/models.json', '{ "models": [');
+    const { status, output } = bisim('refused', 'init', ...args);
+    expect([status, output]).toEqual([2, expect.stringContaining(message)]);
+    expect(existsSync(join(root, 'refused/package.json'))).toBe(false);
+  });
+});

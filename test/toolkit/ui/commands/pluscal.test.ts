@@ -1,0 +1,268 @@
+// Tests PlusCal from the command line: the manual's page as written, translation, and code that has
+// no program counter.
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { CheckReport } from '../../../../conformance/report/schemas/checkReport.ts';
+import { cacheFolder } from '../../../../conformance/base/cache/cache.ts';
+import { compareTranslations } from '../../../../conformance/tla/modules/pluscal.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { assertBuildIsFresh } from '../../toyProject.ts';
+import { eachOfTier } from '../../../eachOfTier.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const cli = join(repository, 'dist/conformance/cli.js');
+const longTimeoutMs = 300_000;
+let folder = '';
+
+beforeAll(async () => {
+  assertBuildIsFresh();
+  folder = mkdtempSync(join(tmpdir(), 'bisim-pluscal-'));
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
+  symlinkSync(repository, join(folder, 'node_modules/bisim'));
+  const script = `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`;
+  writeFileSync(join(folder, 'node_modules/.bin/bisim'), script, { mode: 0o755 });
+  if (hasJava) await testJar();
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+
+function run(command: string, args: readonly string[], cwd = folder) {
+  const env = { ...process.env, NO_COLOR: '1' };
+  const { status, stdout, stderr } = spawnSync(command, args, { cwd, env, encoding: 'utf8' });
+  return { exit: status, out: stdout, err: stderr };
+}
+
+async function bisim(...args: string[]) {
+  const project = { root: folder, temporary: tmpdir(), cache: cacheFolder(process.env) };
+  const { exitCode, stdout, stderr } = await runInProcess(project, args, { NO_COLOR: '1' });
+  return { exit: exitCode, out: stdout, err: stderr };
+}
+
+const countingSpec = (limit: number): string => `---- MODULE Count ----
+EXTENDS Naturals
+(* --algorithm count
+variable x = 0;
+begin
+  Up: while x < ${limit} do x := x + 1; end while;
+end algorithm; *)
+====
+`;
+
+it('a translation is stale only if both its text and its checksum differ from a new one', () => {
+  const translation = (checksum: string, variables: string, step: string): string =>
+    `\\* BEGIN TRANSLATION (chksum(pcal) = "${checksum}")\nVARIABLES ${variables}\nUp == ${step}\n\\* END TRANSLATION`;
+  const fresh = translation('1', 'x, pc', "x' = x + 1");
+  expect(compareTranslations(translation('2', 'pc, x', "x' =  x + 1"), fresh)).toBe('same');
+  expect(compareTranslations(translation('1', 'x, pc', "x' = x + 2"), fresh)).toBe('different');
+  expect(compareTranslations(translation('2', 'x, pc', "x' = x + 2"), fresh)).toBe('stale');
+});
+
+describe.skipIf(!hasJava)('the page on PlusCal', () => {
+  it(
+    'works from an empty folder, with each command as written',
+    () => {
+      // The config of `init` is strict about gaps, which the specs of the other tests have.
+      onTestFinished(() => rmSync(join(folder, 'bisim.config.ts'), { force: true }));
+      const page = readFileSync(join(repository, 'docs/bisim/pluscal.md'), 'utf8');
+      const blocks = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, text]) => text);
+      const { exit, out, err } = run('bash', ['-c', `set -euo pipefail\n${blocks.join('\n')}`]);
+      expect(exit, `${out}\n${err}`).toBe(0);
+      expect(out).toMatch(/Ask +\d+ +\d+\n +Enter +\d+ +\d+\n +Leave/);
+      expect(out).toContain('conforms: lock on Lock: 57 of 57 edges');
+      expect(out).toMatch(/violation \(invariant LineInv\)[^]*\d\. Enter\(self = "\w+"\)/);
+      expect(out).toContain('the bug is found');
+      expect(out).not.toContain('checksum');
+    },
+    longTimeoutMs,
+  );
+});
+
+describe.skipIf(!hasJava)('check --translate', () => {
+  const readSpec = (): string => readFileSync(join(folder, 'Count.tla'), 'utf8');
+
+  it(
+    'checks the current algorithm, and writes the translation to the file only on request',
+    async () => {
+      writeFileSync(join(folder, 'Count.tla'), countingSpec(3));
+      writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec\n');
+      const untranslated = await bisim('check', 'Count.tla');
+      expect([untranslated.exit, untranslated.out]).toEqual([
+        2,
+        expect.stringContaining('PlusCal algorithm that was never translated: add --translate'),
+      ]);
+      for (const command of ['graph', 'types', 'simulate']) {
+        const { exit, err } = await bisim(command, 'Count.tla');
+        expect([exit, err]).toEqual([
+          2,
+          expect.stringContaining('never translated: run bisim check'),
+        ]);
+      }
+      expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('5 distinct states');
+      expect(readSpec()).toBe(countingSpec(3));
+      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
+      expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
+      writeFileSync(
+        join(folder, 'Count.tla'),
+        readSpec().replace(/TRANSLATION \(chksum.*/, 'TRANSLATION'),
+      );
+      const gapsOfCheck = async (): Promise<unknown> =>
+        (JSON.parse((await bisim('check', 'Count.tla', '--json')).out) as CheckReport).gaps;
+      writeFileSync(join(folder, 'Count.tla'), readSpec().replace('x < 3 do', 'x < 4 do'));
+      expect(await gapsOfCheck()).toMatchObject([
+        { id: 'different-translation' },
+        { id: 'no-property' },
+      ]);
+      expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
+      expect(readSpec()).toMatch(/BEGIN TRANSLATION \(chksum/);
+      expect(await gapsOfCheck()).toMatchObject([{ id: 'no-property' }]);
+    },
+    longTimeoutMs,
+  );
+
+  it('lists a translation without a checksum as a gap of proofs and validations, if it differs', async () => {
+    const path = join(folder, 'Edited.tla');
+    const spec = countingSpec(3).replace('Count', 'Edited');
+    writeFileSync(path, spec);
+    writeFileSync(join(folder, 'Edited.cfg'), 'SPECIFICATION Spec');
+    await bisim('check', 'Edited.tla', '--checker', 'engine', '--write-translation');
+    const edited = readFileSync(path, 'utf8')
+      .replace(/TRANSLATION \(chksum.*/, 'TRANSLATION')
+      .replace('x < 3 do', 'x < 4 do')
+      .replace(/^====/m, 'TypeOK == x \\in 0..3 /\\ pc \\in {"Up", "Done"}\n====');
+    writeFileSync(path, edited);
+    const header = '{"bisim":"trace","version":1,"process":"p"}';
+    writeFileSync(join(folder, 'run.ndjson'), `${header}\n{"action":"Up","changed":{"x":1}}\n`);
+    for (const args of [
+      ['prove', 'Edited.tla', '--invariant', 'TypeOK'],
+      ['validate', 'Edited.tla', 'run.ndjson'],
+    ]) {
+      const { out, err } = await bisim(...args, '--json');
+      const { gaps = [] } = JSON.parse(out) as CheckReport;
+      expect(
+        gaps.map(({ id }) => id),
+        out + err,
+      ).toContain('different-translation');
+    }
+  }, 120_000);
+
+  it('checks an edited algorithm as it is now, even of an extended module and with a warm cache', async () => {
+    const inner = join(folder, 'Inner.tla');
+    writeFileSync(inner, countingSpec(3).replace('Count', 'Inner'));
+    writeFileSync(
+      join(folder, 'Outer.tla'),
+      '---- MODULE Outer ----\nEXTENDS Inner\nLow == x < 4\n====',
+    );
+    writeFileSync(join(folder, 'Outer.cfg'), 'SPECIFICATION Spec INVARIANT Low');
+    const check = ['check', 'Outer.tla', '--checker', 'engine'];
+    expect((await bisim(...check, '--write-translation')).exit).toBe(0);
+    expect((await bisim('types', 'Outer.tla')).exit).toBe(0);
+    const edited = readFileSync(inner, 'utf8').replace('x < 3 do', 'x < 5 do');
+    writeFileSync(inner, edited);
+    // Another process has translated nothing yet, and finds the caches as this one leaves them.
+    const exitOfProcess = (...args: string[]) => run(process.execPath, [cli, ...args]).exit;
+    expect((await bisim(...check)).exit).toBe(1);
+    expect((await bisim('simulate', 'Outer.tla')).exit).toBe(1);
+
+    writeFileSync(join(folder, 'Inner.cfg'), 'SPECIFICATION Spec');
+    const header = '{"bisim":"trace","version":1,"process":"p"}';
+    const steps = [1, 2, 3, 4].map((x) => `{"action":"Up","changed":{"x":${x}}}`);
+    writeFileSync(join(folder, 'four.ndjson'), `${[header, ...steps].join('\n')}\n`);
+    const validate = ['validate', 'Inner.tla', 'four.ndjson'];
+    expect([(await bisim(...validate)).exit, exitOfProcess(...validate)]).toEqual([0, 0]);
+    expect(readFileSync(inner, 'utf8')).toBe(edited);
+
+    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(0);
+    writeFileSync(inner, edited.replace('variable x = 0;', 'variables x = 0, y = 0;'));
+    expect((await bisim('types', 'Outer.tla', '--check')).exit).toBe(1);
+  }, 120_000);
+
+  it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
+    const cfg = join(folder, 'Unset.cfg');
+    const text = countingSpec(3)
+      .replace('Count', 'Unset')
+      .replace('variable x = 0;', 'variables x = 0; y;');
+    writeFileSync(join(folder, 'Unset.tla'), text);
+    writeFileSync(cfg, 'SPECIFICATION Spec');
+    expect((await bisim('check', 'Unset.tla', '--translate')).exit).toBe(0);
+    expect(readFileSync(cfg, 'utf8')).toBe('SPECIFICATION Spec');
+    expect((await bisim('check', 'Unset.tla', '--write-translation')).exit).toBe(0);
+    const line = 'CONSTANT defaultInitValue = defaultInitValue';
+    expect(readFileSync(cfg, 'utf8')).toBe(`SPECIFICATION Spec\n${line}\n`);
+    expect((await bisim('check', 'Unset.tla')).exit).toBe(0);
+    writeFileSync(cfg, 'SPECIFICATION Spec');
+    expect((await bisim('check', 'Unset.tla')).out).toContain(
+      `next: Add a line to the cfg: ${line}\n`,
+    );
+    expect((await bisim('types', 'Unset.tla')).err).toContain(
+      `next: Add a line to the cfg: ${line}\n`,
+    );
+  }, 120_000);
+
+  it('reports a translator error with its location, and a module without an algorithm', async () => {
+    writeFileSync(
+      join(folder, 'Bad.tla'),
+      countingSpec(3).replace('Count', 'Bad').replace(' do ', ' '),
+    );
+    writeFileSync(join(folder, 'Bad.cfg'), 'SPECIFICATION Spec\n');
+    const { exit, err } = await bisim('check', 'Bad.tla', '--translate');
+    expect([exit, err]).toEqual([2, expect.stringMatching(/Bad\.tla:6:\d+: .*"do".*\n {2}6 \| /)]);
+    writeFileSync(join(folder, 'Bad.tla'), '---- MODULE Bad ----\n====\n');
+    const noAlgorithm = await bisim('check', 'Bad.tla', '--translate');
+    expect([noAlgorithm.exit, noAlgorithm.err]).toEqual([
+      2,
+      expect.stringContaining('no PlusCal algorithm'),
+    ]);
+  }, 60_000);
+});
+
+describe.skipIf(!hasJava)('code without a program counter', () => {
+  const commonFields = "name: 'count', spec: 'Ends.tla', hidden: ['pc'], ";
+  const pureBinding = `import { defineBinding } from 'bisim';
+export default defineBinding<{ x: number }>({ ${commonFields}
+  init: () => ({ x: 0 }),
+  view: (s) => s,
+  actions: { Up: (s) => (s.x < 3 ? { x: s.x + 1 } : undefined) },
+});
+`;
+  const runningBinding = `import { defineRunningBinding } from 'bisim';
+export default defineRunningBinding<{ x: number }>({ ${commonFields}
+  start: () => ({ x: 0 }),
+  observe: ({ x }) => ({ x }),
+  stop: () => undefined,
+  actions: { Up: (s) => s.x < 3 && (s.x += 1) > 0 },
+});
+`;
+
+  beforeAll(async () => {
+    writeFileSync(join(folder, 'Ends.tla'), countingSpec(3).replace('Count', 'Ends'));
+    writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
+    expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
+  });
+
+  eachOfTier([
+    ['pure', pureBinding, 'edges'],
+    ['pure', pureBinding, 'tours'],
+    ['pure', pureBinding, 'simulation'],
+    ['running', runningBinding, 'tours'],
+    ['running', runningBinding, 'walk'],
+  ])(
+    'conforms if the last step of the model changes only pc: %s',
+    async (name, binding, mode) => {
+      const flags = ['--mode', mode, ...(mode === 'simulation' ? ['--num', '10'] : [])];
+      writeFileSync(join(folder, `${name}.ts`), binding);
+      const ok = await bisim('replay', `${name}.ts`, ...flags);
+      expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);
+      writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
+      const stoppedEarly = await bisim('replay', `${name}.ts`, ...flags);
+      expect([stoppedEarly.exit, stoppedEarly.err + stoppedEarly.out]).toEqual([
+        1,
+        expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),
+      ]);
+    },
+    longTimeoutMs,
+  );
+});

@@ -1,0 +1,262 @@
+// Tests how the results of the engine (Bisim's own TLA+ evaluator) and TLC are compared. Most
+// disagreements here come from real bugs in TLC 1.7.
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
+import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
+import {
+  checkModel,
+  type CheckOptions,
+} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import {
+  asModule,
+  checkWithTlc,
+  seededVerdict,
+} from '../../../../conformance/suites/mutate/judge/spec.ts';
+import { checkReportSchema } from '../../../../conformance/report/schemas/checkReport.ts';
+import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
+import { createSpecFolder } from '../../tla/spec/specFolder.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { toyFiles, ToyProject } from '../../toyProject.ts';
+
+const { folder, writeModule } = createSpecFolder();
+const { signal } = new AbortController();
+/** Whether the jar is the stable TLC 1.7, and not a rolling build of 1.8. */
+const hasKnownBugs = hasJava && !(await testJar()).rolling;
+
+/** Evaluates to 9, but TLC 1.7 computes 0 (tlaplus/tlaplus#1145). */
+const miscomputedNine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
+const modelBody = String.raw`EXTENDS Naturals, Sequences, TLC, CSV, SequencesExt
+VARIABLE n
+Init == n = 0
+Count == n' = (n + 1) % 7
+Jump == n' = ${miscomputedNine}
+Low == n < 5
+Moves == n # 0 \/ ${miscomputedNine} = 9
+Asserted == Assert(Low, "high")
+Random == RandomElement({1}) = 1
+Alike == CSVRead(<<"n">>, ",", "a.csv") = CSVRead(<<"n">>, ",", "b.csv") \/ n < 0
+Sorted == SetToSeq(1..12)[n + 1] = n + 1
+Spec == Init /\ [][Count]_n /\ WF_n(Count)
+Leads(p, q) == LET now == n IN (now = p) ~> (now = q)
+Vacuous == (FALSE ~> n = 9) /\ \A k \in 0..5 : Leads(k, k + 1)
+Starved == Leads(3, 9)`;
+
+async function writeModel() {
+  await writeModule('CSV', 'CSVRead(columns, delimiter, file) ==\n  (* In Java. *)\n  TRUE');
+  await writeModule(
+    'SequencesExt',
+    String.raw`EXTENDS Naturals, FiniteSets, Sequences
+IsInjective(f) == \A i, j \in DOMAIN f : f[i] = f[j] => i = j
+SetToSeq(S) == CHOOSE f \in [1..Cardinality(S) -> S] : IsInjective(f)`,
+  );
+  return writeModule('Model', modelBody);
+}
+
+async function check(cfg: string, flags: Partial<CheckFlags> = {}) {
+  await writeModel();
+  await writeFile(join(folder, 'Model.cfg'), cfg);
+  const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
+  const { report, text } = await runCheck(
+    'Model.tla',
+    { continue: false, allowOverrides: false, cache: false, ...flags },
+    context,
+  );
+  return { ...checkReportSchema.parse(report), text };
+}
+
+const modelOptions = async (cfg: string) => ({
+  module: await writeModel(),
+  cfg,
+  timeoutMs: 120_000,
+  memoryMb: 512,
+  signal,
+});
+
+const checkBoth = (
+  { module, cfg, ...limits }: Awaited<ReturnType<typeof modelOptions>>,
+  options?: Partial<CheckOptions>,
+) => checkModel({ module, cfg, libraryPaths: [] }, { ...limits, ...options });
+
+describe.skipIf(!hasJava)('check', () => {
+  it('reports that both evaluators agree', async () => {
+    const report = await check('INIT Init NEXT Count INVARIANT Sorted');
+    expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
+    expect(report.text).toContain('TLC and the engine agree');
+  });
+
+  it('agrees on an override in one module, and on a subexpression', async () => {
+    await writeModule(
+      'Bounded',
+      "EXTENDS Naturals\nVARIABLE m\nMax == 9\nUp == m < Max /\\ m' = m + 1",
+    );
+    const module = await writeModule(
+      'Scoped',
+      'VARIABLE n\nB == INSTANCE Bounded WITH m <- n\nTwo == 2\nBoth == n = 0 /\\ FALSE\nInit == Both!1\nNext == B!Up',
+    );
+    const model = {
+      ...(await modelOptions(
+        'INIT Init NEXT Next CONSTANT Max <- [Bounded] Two CHECK_DEADLOCK FALSE',
+      )),
+      module,
+    };
+    const { secondOpinion: opinion } = await checkBoth(model);
+    expect(opinion).toMatchObject({ status: 'agreed', distinct: 3 });
+  });
+
+  it('names the unsupported operator that prevents a second opinion', async () => {
+    const { secondOpinion: opinion } = await checkBoth(
+      await modelOptions('INIT Init NEXT Count INVARIANT Random'),
+    );
+    expect(opinion).toMatchObject({
+      status: 'unavailable',
+      reason: expect.stringContaining('RandomElement of module TLC (Model.tla:10)'),
+    });
+  });
+
+  it('leaves ENABLED to TLC where an INSTANCE merges two variables', async () => {
+    await writeModule('Pair', "VARIABLES a, b\nCan == (ENABLED (a' = 0 /\\ b' = 1)) \\in BOOLEAN");
+    const module = await writeModule(
+      'Merged',
+      "VARIABLE n\nINSTANCE Pair WITH a <- n, b <- n\nInit == n = 0\nNext == n' = n",
+    );
+    const { secondOpinion: opinion } = await checkBoth({
+      ...(await modelOptions('INIT Init NEXT Next INVARIANT Can')),
+      module,
+    });
+    expect(opinion).toMatchObject({
+      status: 'unavailable',
+      reason: expect.stringMatching(/ENABLED.*Pair.tla:3/),
+    });
+  });
+
+  it('reports a violation that TLC first missed and then confirms, as after a fingerprint collision', async () => {
+    const disagreement = await checkBoth(await modelOptions('INIT Init NEXT Count INVARIANT Low'), {
+      run: (options) => runTlc({ ...options, cfg: 'INIT Init NEXT Count' }),
+    });
+    expect(disagreement).toMatchObject({
+      verdict: 'violation',
+      kind: 'invariant',
+      property: 'Low',
+      secondOpinion: { status: 'disagreed' },
+    });
+    expect(disagreement.trace).toHaveLength(6);
+  });
+
+  it('never evaluates the placeholder definition of an operator that is implemented in Java', async () => {
+    expect(await runTlc(await modelOptions('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
+      verdict: 'unknown',
+      kind: 'unsupported',
+      message: expect.stringContaining('CSVRead of module CSV'),
+    });
+  });
+
+  it('keeps a real liveness violation', async () => {
+    expect(await check('SPECIFICATION Spec PROPERTY Starved')).toMatchObject({
+      exitCode: 1,
+      kind: 'liveness',
+    });
+  });
+});
+
+describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
+  it('makes check inconclusive, with the expression and the trace', async () => {
+    const report = await check('INIT Init NEXT Jump INVARIANT Low');
+    expect(report).toMatchObject({
+      exitCode: 4,
+      kind: 'disagreement',
+      property: 'Low',
+      trace: [{ state: { n: '0' } }, { state: { n: '9' } }],
+    });
+    expect(report.text).toContain(miscomputedNine);
+  });
+
+  it('goes unnoticed with --no-second-opinion, and the result records that it was off', async () => {
+    const report = await check('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
+    expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
+  });
+
+  it.each(['', 'INVARIANT Asserted'])(
+    'is detected through the state count or an Assert: %s',
+    async (line) => {
+      const result = await checkBoth(await modelOptions(`INIT Init NEXT Jump ${line}`));
+      expect([result.verdict, result.secondOpinion?.status]).toEqual(['unknown', 'disagreed']);
+    },
+  );
+
+  it('is detected when TLC applies a substitution to an operator from outside the INSTANCE', async () => {
+    await writeModule(
+      'Lib',
+      'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
+    );
+    const module = await writeModule(
+      'Twice',
+      `EXTENDS Lib
+VARIABLE n
+Same(a) == a
+I == INSTANCE Lib WITH K <- 5, Op <- Add
+Init == n = <<I!At(Add), I!Own>>
+Next == UNCHANGED n
+Wrong == n[1] = 5 \\/ n[2] = 5`,
+    );
+    const model = {
+      ...(await modelOptions('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
+      module,
+    };
+    expect((await runTlc(model)).verdict).toBe('ok');
+    expect(await checkBoth(model)).toMatchObject({ kind: 'disagreement', property: 'Wrong' });
+  });
+
+  it('is named in a warning if only TLC finds a violation', async () => {
+    const { exitCode, warnings } = await check('INIT Init NEXT Count INVARIANT Moves');
+    expect([exitCode, warnings]).toEqual([1, [expect.stringContaining('TLC finds Moves false')]]);
+  });
+
+  it('is not reported as a liveness violation', async () => {
+    expect(await check('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
+      exitCode: 4,
+      kind: 'disagreement',
+    });
+  });
+
+  it('is detected in a graph that has the right number of states but wrong values', async () => {
+    const module = await writeModule(
+      'Shifted',
+      `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${miscomputedNine}`,
+    );
+    const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
+    const { secondOpinion } = await checkBoth(model, { output: 'graph' });
+    expect(secondOpinion).toMatchObject({
+      status: 'disagreed',
+      reason: 'their state graphs differ',
+    });
+  });
+
+  it('does not count as the detection of a seeded bug if it is a false liveness violation', async () => {
+    const model = await modelOptions('SPECIFICATION Spec PROPERTY Starved');
+    const text = (await readFile(model.module, 'utf8')).replace('Leads(3, 9)', 'FALSE ~> n = 9');
+    const tlc = await checkWithTlc({ ...model, modules: asModule(model.module, text) });
+    const verdict = seededVerdict(tlc, 'Starved');
+    expect(verdict).toMatchObject({
+      verdict: 'error',
+      reason: expect.stringContaining('disagreement'),
+    });
+  });
+
+  it('fails verify, and stops the engine from deciding the seeded bugs (mutants) of that model', async () => {
+    const [mutant] = toyFiles['specs/mutants.json'];
+    const toy = new ToyProject({
+      'specs/Register.tla': toyFiles['specs/Register.tla']
+        .replace('Naturals', 'Naturals, Sequences')
+        .replace('TypeOK ==', `TypeOK == ${miscomputedNine} = 0 /\\`),
+      'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
+    });
+    onTestFinished(() => toy.remove());
+    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
+    expect(report.models).toMatchObject([
+      { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
+    ]);
+    expect(report.mutants.list).toMatchObject([{ verdict: 'survived', judgedBy: 'tlc' }]);
+  });
+});

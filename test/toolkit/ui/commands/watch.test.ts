@@ -1,0 +1,121 @@
+/**
+ * Tests `bisim check --watch`, which prints the quick result of the engine (Bisim's own TLA+
+ * evaluator) and then TLC's, and repeats both whenever the spec changes.
+ */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { watchForChange, runWatch } from '../../../../conformance/ui/commands/check/runWatch.ts';
+import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
+import { createSpecFolder } from '../../tla/spec/specFolder.ts';
+import { hasJava } from '../../tlcPresent.ts';
+
+const { writeModule, folder } = createSpecFolder();
+
+const counterSpec = String.raw`
+EXTENDS Naturals
+VARIABLE n
+Init == n = 0
+Step(by) == n < 4 /\ n' = n + by
+Next == \E by \in {1, 2} : Step(by)
+Spec == Init /\ [][Next]_n
+SmallInv == n < 7
+`;
+
+const flags = { continue: false, allowOverrides: false, cache: false };
+
+/** Collects printed output, so that a test can wait until it matches a pattern. */
+class OutputCollector {
+  #text = '';
+  #waiter: { readonly text: RegExp; readonly resolve: (text: string) => void } | undefined;
+
+  readonly print = (text: string): void => {
+    this.#text += text;
+    this.#checkWaiter();
+  };
+
+  waitFor(text: RegExp): Promise<string> {
+    return new Promise((resolve) => {
+      this.#waiter = { text, resolve };
+      this.#checkWaiter();
+    });
+  }
+
+  #checkWaiter(): void {
+    if (this.#waiter?.text.test(this.#text) !== true) return;
+    const { resolve } = this.#waiter;
+    this.#waiter = undefined;
+    resolve(this.#text);
+    this.#text = '';
+  }
+}
+
+describe.skipIf(!hasJava)('check --watch', () => {
+  it('reports the result of the engine and then of TLC, and does so again after a change', async () => {
+    const module = await writeModule('Counter', counterSpec);
+    const cfg = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
+    await writeFile(join(folder, 'Counter.cfg'), cfg);
+    const controller = new AbortController();
+    const { signal } = controller;
+    const output = new OutputCollector();
+    const progress = { write: () => true };
+    const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
+    const watching = runWatch('Counter.tla', flags, context);
+    const first = await output.waitFor(/watching for changes/);
+    expect(first).toMatch(
+      /Counter.cfg: safe, according to the engine \(6 distinct.*\n\nResult:\nCounter.cfg: ok/,
+    );
+    await writeFile(module, (await readFile(module, 'utf8')).replace('n < 7', 'n < 5'));
+    const second = await output.waitFor(/watching for changes/);
+    expect(second).toMatch(
+      /violation, according to the engine[^]*Step\(2\)[^]*Result:\n.*violation \(invariant SmallInv\)/,
+    );
+    expect(first + second).not.toContain('disagree');
+    controller.abort();
+    await expect(watching).rejects.toThrow(/abort/i);
+  });
+
+  it('counts repeated steps as TLC does, and reports no disagreement over skipped properties', async () => {
+    const doubleCountedAction = String.raw`Twice == (\A i \in {1, 2} : i > 0 \/ n >= 0) /\ n' = 1 - n`;
+    await writeModule('Twice', `${counterSpec}${doubleCountedAction}\nStillProp == [][FALSE]_n\n`);
+    await writeFile(join(folder, 'Twice.cfg'), 'INIT Init\nNEXT Twice\nPROPERTY StillProp\n');
+    const controller = new AbortController();
+    const output = new OutputCollector();
+    const progress = { write: () => true };
+    const { signal } = controller;
+    const context = { signal, cwd: folder, environment: {}, progress, print: output.print };
+    const watching = runWatch('Twice.tla', { ...flags, liveness: 'off' }, context);
+    const text = await output.waitFor(/watching for changes/);
+    expect(text).toMatch(
+      /safe, according to the engine \(2 distinct states, 9 generated[^]*Twice.cfg: ok/,
+    );
+    expect(text).not.toContain('disagree');
+    controller.abort();
+    await expect(watching).rejects.toThrow(/abort/i);
+  });
+});
+
+it('a running watch survives a file that is briefly empty', async () => {
+  const module = await writeModule('Brief', counterSpec);
+  const text = await readFile(module, 'utf8');
+  await writeFile(join(folder, 'Brief.cfg'), 'SPECIFICATION Spec\n');
+  const findFiles = async () => [await specFiles({ spec: 'Brief.tla', from: folder })];
+  const { signal } = new AbortController();
+  const first = await watchForChange(findFiles, signal);
+  await writeFile(module, `${text}\n`);
+  await first.settled;
+  await writeFile(module, '');
+  await expect(watchForChange(findFiles, signal)).rejects.toThrow(/is empty/);
+  const second = await watchForChange(findFiles, signal, first);
+  await writeFile(module, text);
+  await second.settled;
+  expect(second.signal.aborted).toBe(true);
+});
+
+it('watching files that cannot be watched fails immediately', async () => {
+  const files = { module: join(folder, 'gone/No.tla'), cfg: join(folder, 'No.cfg'), name: 'No' };
+  const findFiles = () => Promise.resolve([{ ...files, libraryPaths: [], root: folder }]);
+  await expect(watchForChange(findFiles, new AbortController().signal)).rejects.toThrow(
+    /ENOENT.*gone/,
+  );
+});

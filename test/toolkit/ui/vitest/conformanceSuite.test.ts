@@ -1,0 +1,235 @@
+// Runs conformance suites under Vitest in a separate project. Tests their titles, their messages
+// for seeded bugs, reruns in watch mode, and their behaviour without Java.
+import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  exampleFiles,
+  toolConfigFiles,
+} from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import { bisimPlugin } from '../../../../conformance/vitest.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { waitForExit, externalToolkit, assertBuildIsFresh } from '../../toyProject.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const vitest = join(repository, 'node_modules/vitest/vitest.mjs');
+const cli = join(repository, 'dist/conformance/cli.js');
+let root = '';
+
+const path = (name: string): string => join(root, name);
+
+function write(name: string, text: string): void {
+  mkdirSync(dirname(path(name)), { recursive: true });
+  writeFileSync(path(name), text);
+}
+
+function replaceInFile(name: string, from: string, to: string): void {
+  const text = readFileSync(path(name), 'utf8');
+  expect(text).toContain(from);
+  write(name, text.replace(from, to));
+}
+
+beforeAll(() => {
+  assertBuildIsFresh();
+  root = mkdtempSync(join(tmpdir(), 'bisim-suite-'));
+  for (const [name, text] of Object.entries(exampleFiles)) write(name, text);
+  for (const file of toolConfigFiles) write(file.path, file.text);
+  replaceInFile('specs/models.json', '"mutants": "mutants.json"', '"mutants": "none.json"');
+  replaceInFile('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
+  write('specs/none.json', '[]');
+  // Guided walks and recorded graphs have gaps, which a strict project would have to accept.
+  replaceInFile('bisim.config.ts', 'strict: true', 'strict: false');
+  write('package.json', '{"name":"stranger","private":true,"type":"module"}');
+  mkdirSync(path('node_modules'));
+  symlinkSync(repository, path('node_modules/bisim'));
+  symlinkSync(join(repository, 'node_modules/vitest'), path('node_modules/vitest'));
+});
+
+afterAll(() => rmSync(root, { recursive: true, force: true, maxRetries: 3 }));
+
+function startVitest(args: readonly string[], environment: NodeJS.ProcessEnv = {}): ChildProcess {
+  const env = { ...process.env, NO_COLOR: '1', CI: '', ...environment };
+  return spawn(process.execPath, [vitest, '--reporter=verbose', ...args], {
+    cwd: root,
+    env,
+    stdio: ['pipe', 'pipe', 'pipe'],
+  });
+}
+
+/**
+ * Runs Vitest in watch mode. Each call of `nextRun` returns the output up to the next time that
+ * Vitest waits for changes.
+ */
+class WatchSession {
+  private readonly child: ChildProcess;
+  private output = '';
+  private onOutput = (): void => undefined;
+
+  constructor() {
+    this.child = startVitest(['--watch']);
+    const onData = (chunk: Buffer): void => {
+      this.output += chunk.toString('utf8');
+      this.onOutput();
+    };
+    this.child.stdout?.on('data', onData);
+    this.child.stderr?.on('data', onData);
+  }
+
+  nextRun(): Promise<string> {
+    return new Promise((resolve) => {
+      this.onOutput = () => {
+        if (!/(Waiting|Watching) for file changes[^]*press q to quit/.test(this.output)) return;
+        const text = this.output;
+        this.output = '';
+        this.onOutput = () => undefined;
+        resolve(text);
+      };
+      this.onOutput();
+    });
+  }
+
+  async stop(): Promise<void> {
+    const done = waitForExit(this.child);
+    this.child.kill();
+    await done;
+  }
+}
+
+describe.skipIf(!hasJava)('in watch mode', () => {
+  it('runs a suite with readable titles, and reruns it when the code or the spec changes', async () => {
+    const session = new WatchSession();
+    try {
+      const first = await session.nextRun();
+      expect(first).toContain(
+        'lock conforms to specs/Lock.tla > Lock: TLC finds nothing wrong in 31 states',
+      );
+      expect(first).toContain('> Ask(c): 27 edges');
+      expect(first).toContain('> rejects the model without one step of Ask');
+      expect(first).toMatch(/Tests +8 passed \(8\)/);
+
+      const runAfterCodeEdit = session.nextRun();
+      replaceInFile('src/lock.ts', 'line: rest', 'line: lock.line');
+      const brokenCodeOutput = await runAfterCodeEdit;
+      expect(brokenCodeOutput).toContain('RERUN  src/lock.ts');
+      expect(brokenCodeOutput).toContain(
+        "forbidden: the code's Grant reaches a state that the model's does not",
+      );
+      expect(brokenCodeOutput).toMatch(/and \d+ more failures like these/);
+      expect(brokenCodeOutput).not.toContain('replayGraph');
+
+      const runAfterRepair = session.nextRun();
+      replaceInFile('src/lock.ts', 'line: lock.line', 'line: rest');
+      expect(await runAfterRepair).toMatch(/Tests +8 passed \(8\)/);
+
+      const runAfterSpecEdit = session.nextRun();
+      replaceInFile('specs/Lock.tla', '  /\\ c # holder\n', '');
+      const brokenSpecOutput = await runAfterSpecEdit;
+      expect(brokenSpecOutput).toContain('RERUN  specs/Lock.tla');
+      expect(brokenSpecOutput).toContain('LineInv');
+      expect(brokenSpecOutput).toMatch(/Tests +1 failed \| 1 skipped/);
+    } finally {
+      await session.stop();
+      write('specs/Lock.tla', exampleFiles['specs/Lock.tla'] ?? '');
+    }
+  }, 600_000);
+});
+
+describe.skipIf(!hasJava)('if the code does not start', () => {
+  it('skips the tests of the actions instead of passing them', async () => {
+    const test = `import { conformanceSuite } from 'bisim/vitest';
+import { lock } from './lockBinding.ts';
+conformanceSuite({ ...lock, init: () => { throw new Error('unwritten'); } });
+`;
+    write('test/unstarted.test.ts', test);
+    try {
+      const { stdout } = await waitForExit(startVitest(['run', 'unstarted']));
+      expect(stdout).toMatch(/↓ .* Ask\(c\): 27 edges.*only 0 edges were reached/);
+      expect(stdout).not.toMatch(/✓ .* edges/);
+    } finally {
+      rmSync(path('test/unstarted.test.ts'));
+    }
+  }, 180_000);
+});
+
+describe.skipIf(!hasJava)('in guided mode', () => {
+  it('passes correct code as not exhaustive, and shows the shrunk failure of faulty code', async () => {
+    const test = `import { conformanceSuite } from 'bisim/vitest';
+import { lock } from './lockBinding.ts';
+const options = { mode: 'guided', guided: { steps: 100 } } as const;
+conformanceSuite(lock, options);
+conformanceSuite({ ...lock, name: 'stuck', actions: { ...lock.actions, Grant: () => undefined } }, options);
+conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', traces: ['absent.itf.json'] });
+`;
+    write('test/guided.test.ts', test);
+    try {
+      const { stdout, stderr } = await waitForExit(startVitest(['run', 'guided']));
+      expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
+      expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*path:/);
+      expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*needs planned tours/);
+      expect(stdout).toMatch(/× .* more .* trace absent.itf.json/);
+      expect(stdout).toMatch(/Tests +3 failed \| 6 passed \| 2 skipped/);
+    } finally {
+      rmSync(path('test/guided.test.ts'));
+    }
+  }, 180_000);
+});
+
+describe('without Java', () => {
+  const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
+
+  it('skips the suite with a reason if no graph is recorded', async () => {
+    const { exitCode, stdout } = await waitForExit(startVitest(['run'], noJava));
+    expect(stdout).toContain(
+      '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
+    );
+    expect(stdout).toMatch(/Tests +1 skipped \(1\)/);
+    expect(exitCode).toBe(0);
+  }, 180_000);
+
+  it.skipIf(!hasJava)(
+    'uses the recorded graph, finds a bug with it, and refuses a graph of an older spec',
+    async () => {
+      const recording = spawn(process.execPath, [cli, 'verify', '--record'], {
+        cwd: root,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      });
+      expect((await waitForExit(recording)).exitCode).toBe(0);
+      const passed = await waitForExit(startVitest(['run'], noJava));
+      expect(passed.stdout).toContain('Lock: recorded graph of 31 states');
+      expect(passed.stdout).toMatch(/Tests +8 passed \(8\)/);
+      replaceInFile('src/lock.ts', 'lock.line.includes(client)', 'false');
+      const failed = await waitForExit(startVitest(['run'], noJava));
+      expect(failed.stderr).toContain(
+        'forbidden: the code can do Ask("ann") here, the model cannot',
+      );
+      replaceInFile('specs/Lock.tla', 'ASSUME Nobody', '\\* changed\nASSUME Nobody');
+      const outdatedGraphRun = await waitForExit(startVitest(['run'], noJava));
+      expect(outdatedGraphRun.stderr).toContain('the recorded graph is of an older spec or cfg');
+      expect(outdatedGraphRun.exitCode).toBe(1);
+    },
+    600_000,
+  );
+});
+
+describe('bisimPlugin', () => {
+  const { transform } = bisimPlugin();
+  const binding = join(repository, 'test/toolkit/examples/lock/binding.ts');
+
+  it("makes a binding module depend on its spec, the spec's modules and its cfg", () => {
+    const transformed = transform(readFileSync(binding, 'utf8'), binding)?.code ?? '';
+    const added = transformed.split('\n').filter((line) => line.endsWith('?raw";'));
+    const imports = added.map((line) => /\w+\.\w+(?=\?)/.exec(line)?.[0]);
+    expect(imports).toEqual(['Lock.cfg', 'Lock.tla']);
+  });
+
+  it('leaves other modules unchanged', () => {
+    expect(transform("export const spec = 'specs/Lock.tla';", binding)).toBeUndefined();
+    expect(transform("defineBinding({ spec: 'specs/Nothing.tla' })", binding)).toBeUndefined();
+    expect(
+      transform("defineBinding({ spec: 'Lock.tla' })", '/x/node_modules/y.js'),
+    ).toBeUndefined();
+  });
+});

@@ -1,0 +1,129 @@
+/**
+ * Runs `triad validate`, which checks a region's recorded steps against the specs, as a user of the
+ * package would. It gives each replication group a verdict of its own.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { RegionReport } from '../../../src/recorded/regionReport.ts';
+import { hasJava } from '../../toolkit/tlcPresent.ts';
+import { savedRecordings, unpackRecording } from './savedRecording.ts';
+import { startProcessRegion } from './processRegion.ts';
+import { isLong } from '../../tier.ts';
+
+const main = join(import.meta.dirname, '../../../dist/src/main.js');
+const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function validate(name: string): { exit: number | null; output: string } {
+  const args = [main, 'validate', join(folder, name)];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  return { exit: status, output: stdout + stderr };
+}
+
+// gamedayRecord.test.ts validates a new recording in every tier.
+it.runIf(hasJava && isLong)(
+  'accepts what triad dev --record wrote',
+  { timeout: 300_000 },
+  async () => {
+    const record = join(folder, 'run');
+    const region = await startProcessRegion({ groups: 1, record });
+    await region.client.put('k', 'v');
+    await region.close();
+    const { exit, output } = validate('run');
+    expect(exit, output).toBe(0);
+    expect(output).toMatch(/^accepted .*group-1\.ndjson: \d+ events$/m);
+    expect(output).toMatch(/^Not checked:\n {2}- range reads/m);
+  },
+);
+
+it('explains which folder to pass if it finds no recordings', () => {
+  mkdirSync(join(folder, 'empty'));
+  const { exit, output } = validate('empty');
+  expect([exit, output]).toEqual([2, expect.stringMatching(/no recordings\. Pass the folder/)]);
+});
+
+describe.skipIf(!hasJava)(
+  'across a transaction, a split and a failover',
+  { timeout: 600_000 },
+  () => {
+    function reportOn(recording: string): RegionReport {
+      const args = [main, 'validate', '.', '--json'];
+      const { status, stdout } = spawnSync(process.execPath, args, {
+        cwd: recording,
+        encoding: 'utf8',
+      });
+      const report = JSON.parse(stdout) as RegionReport;
+      expect(status).toBe(report.exitCode);
+      return report;
+    }
+    const verdicts = ({ groups }: RegionReport): string[] => groups.map(({ verdict }) => verdict);
+
+    it('accepts a correct run, and compares every value that was read', () => {
+      const report = reportOn(unpackRecording(savedRecordings.version2));
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        0,
+        'accepted',
+        'accepted',
+        'accepted',
+      ]);
+      const [, parent, child] = report.groups;
+      expect(child).toMatchObject({ parent: parent!.group, undeterminedValues: 0 });
+      expect(report.notChecked.join()).toMatch(/expressions.*range reads/);
+    });
+
+    it('accepts a recording in the old format, and counts the read values that this format cannot verify', () => {
+      const report = reportOn(unpackRecording(savedRecordings.version1));
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        0,
+        'accepted',
+        'accepted',
+        'accepted',
+      ]);
+      expect(report.notChecked[0]).toMatch(/^\d+ values that were read: an earlier version/);
+    });
+
+    const withUnknownAction = (line: string): string =>
+      /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
+
+    it('is inconclusive if one group cannot be translated, and checks the others', () => {
+      const report = reportOn(
+        unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+      );
+      expect([report.exitCode, ...verdicts(report)]).toEqual([
+        4,
+        'unknown',
+        'accepted',
+        'accepted',
+      ]);
+      expect(report.notChecked[0]).toMatch(
+        /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
+      );
+    });
+
+    it('reports a stale read in an old recording, even if another group cannot be translated', () => {
+      const withStaleRead = (line: string): string =>
+        line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
+      const edit = (lines: string[]): string[] => lines.map(withStaleRead).map(withUnknownAction);
+      const report = reportOn(unpackRecording(savedRecordings.version1, edit));
+      expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
+        1,
+        'accepted',
+        'rejected',
+        'unknown',
+      ]);
+      const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
+      expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
+    });
+
+    it('names a member whose recording is missing instead of rejecting the run', () => {
+      const recording = unpackRecording(savedRecordings.version2);
+      rmSync(join(recording, 'n1.ndjson'));
+      const report = reportOn(recording);
+      expect(report.verdict).toBe('unknown');
+      expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
+    });
+  },
+);

@@ -1,0 +1,288 @@
+/**
+ * Tests the routers of one table and the token servers that hold its token bucket, in simulated
+ * time. Routers request tokens from the server, and spend them on client requests.
+ */
+import { describe, expect, it } from 'vitest';
+import { SimulatedClock } from '../../../../bench/lessons/simulatedClock.ts';
+import { TableBuckets } from '../../../../src/services/admission/tableBuckets.ts';
+import type {
+  TokenResponse,
+  TokenRequest,
+} from '../../../../src/services/admission/tableBuckets.ts';
+import { setupOf } from '../../../../src/services/admission/tableLimits.ts';
+import type { TableRate } from '../../../../src/services/admission/tableLimits.ts';
+import { TableTokens } from '../../../../src/services/admission/tableTokens.ts';
+import type { AdmissionResult } from '../../../../src/services/admission/tableTokens.ts';
+import { SeededRandom } from '../../../simulation/seededRandom.ts';
+import { isLong } from '../../../tier.ts';
+
+const tokensPerUnit = 1_000;
+
+class Cluster {
+  readonly clock = new SimulatedClock();
+  /** The buckets of the running server, or undefined if no server is running. */
+  server: TableBuckets | undefined = this.newServer('first');
+  /**
+   * Simulates routers of an older version, which do not report the previous server's bucket level.
+   */
+  hasOldRouters = false;
+  readonly routers: readonly TableTokens[];
+
+  constructor(rate: TableRate, routers: number) {
+    this.routers = Array.from({ length: routers }, (_, i) => {
+      const requestTokens = (request: TokenRequest): Promise<TokenResponse | undefined> =>
+        Promise.resolve(
+          this.server?.handleRequest(
+            this.hasOldRouters ? { ...request, seen: undefined } : request,
+          ),
+        );
+      const options = { bucket: 't write', router: `r${i}`, clock: this.clock, requestTokens };
+      return new TableTokens(rate, options);
+    });
+  }
+
+  newServer(run: string): TableBuckets {
+    return new TableBuckets({ run, nowMs: this.clock.nowMs });
+  }
+}
+
+const provisioned = { units: 100, isOnDemand: false };
+
+it('keeps 8 routers with a skewed load within the bound of the spec in every window', async () => {
+  // The burst capacity lasts for 150 seconds.
+  const seconds = isLong ? 600 : 200;
+  const cluster = new Cluster(provisioned, 8);
+  const { clock, routers } = cluster;
+  const random = new SeededRandom(3);
+  const stepMs = 50;
+  const admitted: number[] = [];
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
+  for (let atMs = 0; atMs < seconds * 1_000; atMs += stepMs) {
+    admitted.push(0);
+    // The load is three times the rate, and one router sends half of it.
+    for (let i = 0; i < 15; i += 1) {
+      const router = routers[random.chance(0.5) ? 0 : random.below(routers.length)]!;
+      void Promise.resolve(router.take(tokensPerUnit)).then((result) => {
+        counts[result] += 1;
+        // Count the request in the step that admits it, which may be later than the step that sent
+        // it.
+        if (result === 'admitted') admitted[admitted.length - 1]! += 1;
+      });
+    }
+    await clock.advance(stepMs);
+  }
+  expect(admitted.reduce((total, units) => total + units, 0)).toBe(counts.admitted);
+  const { rate, bucketCap, lifetime } = setupOf(provisioned);
+  const boundUnits = (bucketCap + rate * (lifetime - 1)) / tokensPerUnit;
+  // Find the largest excess over the rate in any window of whole steps.
+  let excess = 0;
+  let highestExcess = 0;
+  for (const units of admitted) {
+    excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
+    highestExcess = Math.max(highestExcess, excess);
+  }
+  expect(highestExcess).toBeLessThanOrEqual(boundUnits);
+  expect(counts.serverUnreachable).toBe(0);
+  // The table's whole capacity is served: its burst, plus its rate for the entire run.
+  const capacity = bucketCap / tokensPerUnit + seconds * rate;
+  expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
+  expect(counts.admitted).toBeLessThanOrEqual(capacity + 1);
+});
+
+it('throttles no request below the limit, whether the server stops, restarts or stays down', async () => {
+  const cluster = new Cluster(provisioned, 3);
+  const { clock, routers } = cluster;
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
+  const sendLoadFor = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds * 80; i += 1) {
+      void Promise.resolve(routers[i % 3]!.take(tokensPerUnit)).then(
+        (result) => (counts[result] += 1),
+      );
+      await clock.advance(12.5);
+    }
+  };
+  await sendLoadFor(5);
+  cluster.server = undefined;
+  await sendLoadFor(5);
+  expect(counts.serverUnreachable).toBeGreaterThan(0);
+  cluster.server = cluster.newServer('second');
+  await sendLoadFor(5);
+  cluster.server = cluster.newServer('third');
+  await sendLoadFor(5);
+  expect(counts.throttled).toBe(0);
+  expect(counts.admitted + counts.serverUnreachable).toBe(20 * 80);
+});
+
+it('grants no burst after too many server restarts, if routers do not report the bucket level', async () => {
+  const cluster = new Cluster({ units: 10, isOnDemand: false }, 1);
+  cluster.hasOldRouters = true;
+  const countAdmittedOfBurst = async (count: number): Promise<number> => {
+    const take = async (): Promise<AdmissionResult> => cluster.routers[0]!.take(tokensPerUnit);
+    const result = Array.from({ length: count }, take);
+    await cluster.clock.advance(200);
+    return (await Promise.all(result)).filter((outcome) => outcome === 'admitted').length;
+  };
+  // One extra request may be waiting for the next unit.
+  expect([3_000, 3_001]).toContain(await countAdmittedOfBurst(5_000));
+  cluster.server = cluster.newServer('second');
+  await cluster.clock.advance(5_000);
+  expect(await countAdmittedOfBurst(5_000)).toBeGreaterThanOrEqual(3_000);
+  cluster.server = cluster.newServer('third');
+  await cluster.clock.advance(5_000);
+  expect(await countAdmittedOfBurst(5_000)).toBeLessThan(100);
+});
+
+it('throttles no request below the limit even if servers repeatedly restart with no state', async () => {
+  const cluster = new Cluster({ units: 50, isOnDemand: false }, 1);
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
+  for (let i = 0; i < 60 * 30; i += 1) {
+    // Every ten seconds the server is down for two seconds, and then a new one starts.
+    const second = Math.floor(i / 30) % 10;
+    if (second === 5) cluster.server = undefined;
+    else if (second === 7) cluster.server ??= cluster.newServer(`server ${i}`);
+    void Promise.resolve(cluster.routers[0]!.take(tokensPerUnit)).then(
+      (result) => (counts[result] += 1),
+    );
+    await cluster.clock.advance(100 / 3);
+  }
+  await cluster.clock.advance(1_000);
+  expect(counts.throttled).toBe(0);
+  expect(counts.admitted).toBeGreaterThan(1_000);
+  expect(counts.admitted + counts.serverUnreachable).toBe(60 * 30);
+});
+
+it('charges a request’s extra cost before admitting the next request', async () => {
+  const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+  const [router] = cluster.routers;
+  const take = async (): Promise<AdmissionResult> => {
+    const result = router!.take(tokensPerUnit);
+    await cluster.clock.advance(100);
+    return result;
+  };
+  expect(await take()).toBe('admitted');
+  router!.addDebt(310 * tokensPerUnit);
+  expect(await take()).toBe('throttled');
+  await cluster.clock.advance(20_000);
+  expect(await take()).toBe('admitted');
+});
+
+/** Admits 100 reads at once, which each turn out to cost 100 units. Returns the units served. */
+async function readConcurrently({ clock, routers }: Cluster): Promise<number> {
+  const router = routers[0]!;
+  const payment = { paid: tokensPerUnit, credit: 0 };
+  const read = async (): Promise<number> => {
+    if ((await router.take(payment.paid)) === 'throttled') return 0;
+    await new Promise<void>((resolve) => clock.after(50, resolve));
+    if ((await router.settle(payment, 100 * tokensPerUnit)) !== 'throttled') return 100;
+    router.complete(payment, 0);
+    return 0;
+  };
+  const reads = Array.from({ length: 100 }, read);
+  await clock.advance(500);
+  return (await Promise.all(reads)).reduce((sum, units) => sum + units);
+}
+
+describe('concurrent requests whose costs are known only afterwards', () => {
+  it('overdraw a table by one request at most', async () => {
+    const served = await readConcurrently(new Cluster({ units: 1, isOnDemand: false }, 1));
+    expect(served).toBeGreaterThanOrEqual(200);
+    expect(served).toBeLessThanOrEqual(400);
+  });
+
+  it('are all served by a table that has the capacity', async () => {
+    expect(await readConcurrently(new Cluster(provisioned, 1))).toBe(10_000);
+  });
+
+  it('get one burst in all if no server responds at first', async () => {
+    const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+    cluster.server = undefined;
+    const whileDown = await readConcurrently(cluster);
+    cluster.server = cluster.newServer('second');
+    await cluster.clock.advance(2_000);
+    expect(whileDown).toBeGreaterThanOrEqual(200);
+    expect(whileDown + (await readConcurrently(cluster))).toBeLessThanOrEqual(400);
+  });
+});
+
+it('throttles at once when a large table has no tokens, and never delays a request for long', async () => {
+  const { clock, routers } = new Cluster({ units: 1_000, isOnDemand: false }, 1);
+  const router = routers[0]!;
+  // Use up the burst capacity.
+  router.addDebt(300_000 * tokensPerUnit);
+  const counts: Record<AdmissionResult, number> = {
+    admitted: 0,
+    throttled: 0,
+    serverUnreachable: 0,
+  };
+  let longestMs = 0;
+  for (let i = 0; i < 1_500; i += 1) {
+    const atMs = clock.nowMs();
+    void Promise.resolve(router.take(4 * tokensPerUnit)).then((result) => {
+      counts[result] += 1;
+      longestMs = Math.max(longestMs, clock.nowMs() - atMs);
+    });
+    await clock.advance(4 / 3);
+  }
+  await clock.advance(200);
+  expect(counts.admitted + counts.throttled).toBe(1_500);
+  // The rate allows 500, but the remainder of a grant is lost when the next grant arrives.
+  expect(counts.admitted).toBeGreaterThan(440);
+  expect(longestMs).toBeLessThanOrEqual(110);
+});
+
+describe('an on-demand table whose server restarts', () => {
+  const onDemand = { units: 4_000, isOnDemand: true };
+  const windowSeconds = 30 * 60 + 20;
+
+  /**
+   * Sends `units` per second, shared evenly by the routers, and returns how many units were
+   * throttled.
+   */
+  async function countThrottled(
+    { clock }: Cluster,
+    routers: readonly TableTokens[],
+    { units, seconds }: { readonly units: number; readonly seconds: number },
+  ): Promise<number> {
+    const unitsPerRouter = units / routers.length;
+    let throttledUnits = 0;
+    for (let second = 0; second < seconds; second += 1) {
+      for (const router of routers) {
+        void Promise.resolve(router.take(unitsPerRouter * tokensPerUnit)).then((result) => {
+          if (result === 'throttled') throttledUnits += unitsPerRouter;
+        });
+        await clock.advance(1_000 / routers.length);
+      }
+    }
+    return throttledUnits;
+  }
+
+  it('keeps the capacity that it has grown to, although a router that is unaware of the growth also requests tokens', async () => {
+    const cluster = new Cluster(onDemand, 2);
+    const { routers } = cluster;
+    await countThrottled(cluster, routers.slice(1), { units: 4_000, seconds: windowSeconds });
+    expect(routers.map(({ units }) => Math.round(units / 1_000))).toEqual([4, 8]);
+    cluster.server = cluster.newServer('second');
+    expect(await countThrottled(cluster, routers, { units: 7_500, seconds: 50 })).toBe(0);
+  });
+
+  it('serves twice the peak that the previous server had observed over half an hour', async () => {
+    const cluster = new Cluster(onDemand, 1);
+    const { routers } = cluster;
+    await countThrottled(cluster, routers, { units: 3_500, seconds: windowSeconds / 2 });
+    cluster.server = cluster.newServer('second');
+    await countThrottled(cluster, routers, { units: 3_500, seconds: windowSeconds / 2 });
+    expect(await countThrottled(cluster, routers, { units: 6_900, seconds: 50 })).toBe(0);
+  });
+});

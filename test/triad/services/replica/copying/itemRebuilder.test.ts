@@ -1,0 +1,89 @@
+/** A replica that rebuilds its items while its group commits and truncates. */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { init } from '../../../../../src/protocol/membership/state.ts';
+import { CommandLog } from '../../../../../src/protocol/replication/commandLog.ts';
+import { init as initialRange, split, type Range } from '../../../../../src/protocol/split.ts';
+import { CopySemaphore } from '../../../../../src/services/replica/copying/copySemaphore.ts';
+import { ItemRebuilder } from '../../../../../src/services/replica/copying/itemRebuilder.ts';
+import { chunkChecksum } from '../../../../../src/services/replica/copying/snapshotSender.ts';
+import { Items } from '../../../../../src/services/replica/items.ts';
+import { ItemStore } from '../../../../../src/storage/items/itemStore.ts';
+import { memoryEngine } from '../../../../../src/storage/items/memoryEngine.ts';
+import { rangeKey } from '../../../../../src/storage/placement.ts';
+import { rangeText } from '../../../../../src/storage/rangeText.ts';
+
+const members = ['a', 'b', 'c'];
+const configuration = { epoch: 1, members, storage: members };
+const base = 4;
+
+async function* noItems(): AsyncGenerator<never> {}
+
+const whole = initialRange({ table: 't', group: 1, from: '', until: null });
+const halves = split(whole, { generation: 1, at: 'm', group: 2, members })!;
+
+/** The log holds committed writes of keys or of the group's range, after the slot `base`. */
+async function startRebuild(writes: readonly (string | Range)[], leaderNode: string | undefined) {
+  const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
+  onTestFinished(() => store.close());
+  const items = new Items(store, 1, () => 0);
+  const log = CommandLog.of(
+    writes.map((write, i) => {
+      const [key, value] = typeof write === 'string' ? [write, 'v'] : [rangeKey, rangeText(write)];
+      return { kind: 'write', call: `${i}`, key, value } as const;
+    }),
+    base,
+  );
+  const identity = { id: 'a', leaseMs: 100, driftMs: 1 };
+  const state = { ...init(identity, configuration), log, commit: log.length };
+  const world = { nowMs: 0, floor: base, truncated: base, isRebuilt: false };
+  const semaphore = new CopySemaphore(1);
+  const rebuilder: ItemRebuilder = new ItemRebuilder({
+    items,
+    semaphore,
+    state: () => state,
+    nowMs: () => world.nowMs,
+    leaderNode: () => leaderNode,
+    // As in TruncationFloor, a slot that was once truncatable stays so.
+    truncatableThrough: () =>
+      (world.truncated = Math.max(world.truncated, Math.min(world.floor, rebuilder.retainAfter))),
+    sendTo: () => undefined,
+    copyFromArchive: ({ slotMin }) => items.install(slotMin, noItems()),
+    onRebuilt: () => (world.isRebuilt = true),
+  });
+  return { rebuilder, items, world, semaphore };
+}
+
+it.each([
+  { source: 'the leader', leaderNode: 'n2' },
+  { source: 'the archive', leaderNode: undefined },
+])(
+  'uses the items from $source if the floor passes them during the copy',
+  async ({ leaderNode }) => {
+    const { rebuilder, items, world } = await startRebuild(['x', 'y'], leaderNode);
+    world.nowMs = 60_000;
+    rebuilder.tick();
+    world.floor = base + 2;
+    const chunk = { after: null, items: [], sum: chunkChecksum([]), last: true, tokens: [] };
+    const from = { ...configuration, opened: 0 };
+    rebuilder.receive({ type: 'items', copy: 1, slot: base, base, from, ...chunk }, 'n2');
+    await vi.waitFor(() => expect(world.isRebuilt).toBe(true), { interval: 1, timeout: 4_000 });
+    expect([items.applied, items.get('x'), items.get('y')]).toEqual([base + 2, 'v', 'v']);
+  },
+);
+
+it('retains a split in its log while it waits for its turn to copy', async () => {
+  const { rebuilder, semaphore } = await startRebuild(['x', halves.parent], 'n2');
+  semaphore.createPermit().acquire(() => undefined);
+  rebuilder.tick();
+  expect(rebuilder.retainAfter).toBe(base + 1);
+  await rebuilder.close();
+});
+
+it('does not take other writes of the range for a split', async () => {
+  const fenced = { ...halves.parent, generation: halves.parent.generation + 1 };
+  const { rebuilder, semaphore } = await startRebuild([halves.child, fenced, halves.parent], 'n2');
+  semaphore.createPermit().acquire(() => undefined);
+  rebuilder.tick();
+  expect(rebuilder.retainAfter).toBe(base + 2);
+  await rebuilder.close();
+});

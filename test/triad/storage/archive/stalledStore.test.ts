@@ -1,0 +1,86 @@
+/** Object stores that hang. A request must either time out or be reported as stalled. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it } from 'vitest';
+import { diskStore } from '../../../../src/storage/archive/objectStore.ts';
+import type { ObjectStore } from '../../../../src/storage/archive/objectStore.ts';
+import { createRequestRunner, s3Store } from '../../../../src/storage/archive/s3Store.ts';
+import { stalledMs, watchedStore } from '../../../../src/storage/archive/watchedStore.ts';
+import { s3Buckets } from '../../../../src/storage/buckets/s3Buckets.ts';
+import { realClock } from '../../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../../src/platform/memoryDisk.ts';
+
+it('a request whose response stops halfway times out, with the reason', async () => {
+  const server = createServer((_, response) => {
+    response.writeHead(200, { 'content-length': 1_000 }).write('the beginning');
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' });
+  const store = s3Store({
+    ...{ bucket: 'some', prefix: '', forcePathStyle: true, limitMs: 200 },
+    endpoint: `http://127.0.0.1:${port}`,
+  });
+  await expect(store.get('group-0000000001-a')).rejects.toThrow(
+    /getting group-0000000001-a in the bucket some .* failed: Error: no complete response in 0\.2 s/,
+  );
+  store.close?.();
+  server.closeAllConnections();
+  server.close();
+});
+
+it('closing aborts running and later requests, but not finished ones', async () => {
+  const { runRequest, close } = createRequestRunner({
+    bucket: 'some',
+    prefix: '',
+    forcePathStyle: true,
+  });
+  const signalOf = (): Promise<AbortSignal> =>
+    runRequest('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
+  const finished = await signalOf();
+  const running = signalOf();
+  close();
+  const signals = [finished, await running, await signalOf()];
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, true, true]);
+});
+
+it('a put carries the checksum that buckets with Object Lock require', async () => {
+  const checksums: unknown[] = [];
+  const server = createServer((request, response) => {
+    checksums.push(request.headers['content-md5']);
+    request.resume().on('end', () => response.end());
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' });
+  for (const open of [s3Store, s3Buckets]) {
+    const store = open({ bucket: 'some', prefix: '', forcePathStyle: true, endpoint });
+    await store.put('name', Buffer.from('abc'));
+    store.close?.();
+  }
+  server.close();
+  expect(checksums).toEqual(Array(2).fill('kAFQmDzST7DWlj99KOF/cg=='));
+});
+
+it('a store that hangs counts as failing after a while, and as working once it responds', async () => {
+  let nowMs = 0;
+  let respond = (): void => undefined;
+  const hangingStore: ObjectStore = {
+    ...diskStore(memoryDisk()),
+    put: () => new Promise((resolve) => (respond = resolve)),
+  };
+  const store = watchedStore(hangingStore, { ...realClock, nowMs: () => nowMs });
+  const put = store.put('a', Buffer.of(1));
+  const stallErrors = [store.stalled];
+  nowMs = stalledMs + 1_500;
+  stallErrors.push(store.stalled);
+  respond();
+  await put;
+  stallErrors.push(store.stalled);
+  expect(stallErrors.map((error) => error?.message)).toEqual([
+    undefined,
+    'putting a has had no answer for 61 s',
+    undefined,
+  ]);
+});
