@@ -30,7 +30,10 @@ import {
   modulesWithCode,
 } from './rules/specNaming.ts';
 import type { SpecNames } from './rules/specNaming.ts';
-import { directoriesFollowLayers } from './rules/directoryLayers.ts';
+import {
+  directoriesFollowLayers,
+  engineIsImportedThroughEntries,
+} from './rules/directoryLayers.ts';
 import * as importRules from './rules/importRules.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './rules/runtimeImports.ts';
 import * as specs from './rules/specs.ts';
@@ -49,12 +52,14 @@ const rules: Record<string, Rule> = {
   'imports only declared packages': importRules.packagesAreDeclared,
   'has no two directories that import each other': importRules.noMutualImports,
   'has directories that import only from lower layers': directoriesFollowLayers,
+  'imports the engine only through its entry files': engineIsImportedThroughEntries,
   'has no runtime import cycle': noRuntimeCycles,
   'layers the API and the storage node': runtimeImportsFollowLayers,
   'has text on every page': style.pagesHaveText,
   'has no broken links': linksResolve,
   'has named exports only': style.noDefaultExports,
-  'has files of re-exports only at the published entry points': style.onlyEntriesAreBarrels,
+  'has files of re-exports only at the entry points of the package and the engine':
+    style.onlyEntriesAreBarrels,
   'keeps the pure directories pure': style.pureDirectoriesArePure,
   'has a header on every spec': specs.specModulesHaveHeaders,
   'has cfgs that state what they check': specs.cfgsAreExplicit,

@@ -17,8 +17,8 @@
  * - A graph or behaviours are returned only with the verdict ok.
  */
 import { randomUUID } from 'node:crypto';
-import { LimitReached } from '../../tla/engine/errors.ts';
-import type { ReachedStates } from '../../tla/engine/explore.ts';
+import { LimitReached } from '../../tla/engine/entry/values.ts';
+import type { ReachedStates } from '../../tla/engine/entry/searches.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { decodeGraph, encodeGraph } from '../../tla/graph/saved/savedGraph.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';

@@ -10,8 +10,12 @@
  *
  * `followTrace` works the other way round: it has TLC confirm a counterexample of the engine.
  */
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { budgetOf, withinBudget } from '../../tla/engine/value/budget.ts';
+import {
+  budgetOf,
+  isStackOverflow,
+  shouldFallBackToTlc,
+  withinBudget,
+} from '../../tla/engine/entry/values.ts';
 import { stateText } from '../../tla/graph/graph.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { printValueFormula, parsePrintedRecords } from '../../tla/spec/arguments.ts';
@@ -120,7 +124,7 @@ async function confirmLassoWithEngine(
   const { kind, lasso, trace = [] } = tlc;
   if (kind !== 'liveness' || options.isTlcOnly) return tlc;
   try {
-    const { readProperties } = await import('../../tla/engine/readProgram.ts');
+    const { readProperties } = await import('../../tla/engine/entry/terms.ts');
     const allPropertiesHold = await readProperties(
       { ...options, cfgText: formatCfg(options.cfg) },
       await loadSyntax(options),

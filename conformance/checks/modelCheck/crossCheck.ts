@@ -8,8 +8,8 @@
  * If the engine takes long, TLC starts beside it, so a model that suits TLC better is not held up.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AssertFailed, EvaluationError, LimitReached } from '../../tla/engine/errors.ts';
-import { loadProgram } from '../../tla/engine/loadProgram.ts';
+import { AssertFailed, EvaluationError, LimitReached } from '../../tla/engine/entry/values.ts';
+import { loadProgram } from '../../tla/engine/entry/programs.ts';
 import { sameGraph } from '../../tla/graph/sameGraph.ts';
 import { formatInteger } from '../../report/text/columns.ts';
 import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';

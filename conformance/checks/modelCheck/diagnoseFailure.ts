@@ -7,11 +7,15 @@
  * - The checker's own message is retained unless the diagnostic is about the same expression.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import { describeFormula, diagnoseEvaluation } from '../../tla/engine/mistakes/evaluationErrors.ts';
-import { expansionEvaluation, type Evaluation, type Program } from '../../tla/engine/program.ts';
-import { readProgram } from '../../tla/engine/readProgram.ts';
-import { parseState } from '../../tla/engine/tlaValues.ts';
+import { parseState, UnsupportedError } from '../../tla/engine/entry/values.ts';
+import {
+  describeFormula,
+  diagnoseEvaluation,
+  expansionEvaluation,
+  type Evaluation,
+  type Program,
+} from '../../tla/engine/entry/programs.ts';
+import { readProgram } from '../../tla/engine/entry/terms.ts';
 import { nextStep } from '../../report/text/nextStep.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import { isUntranslated } from '../../tla/modules/pluscal.ts';

@@ -2,18 +2,21 @@
 // message that reports their disagreement. It never changes a verdict and stays within the given
 // limits. If it finds no expression, the message gives the reason.
 
-import { falseAssumption, type Program } from '../../tla/engine/program.ts';
-import type { EngineSearchResult } from '../../tla/engine/explore.ts';
+import {
+  falseAssumption,
+  runYielding,
+  type Limits,
+  type Program,
+} from '../../tla/engine/entry/programs.ts';
+import type { EngineSearchResult } from '../../tla/engine/entry/searches.ts';
 import {
   divergenceAlongTrace,
   divergenceAtTraceEnd,
   divergenceInGraph,
   type Counterexample,
   type Divergence,
-} from '../../tla/engine/divergence.ts';
-import { shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { textOf } from '../../tla/engine/tlaValues.ts';
-import { runYielding, type Limits } from '../../tla/engine/runYielding.ts';
+} from '../../tla/engine/entry/terms.ts';
+import { shouldFallBackToTlc, textOf } from '../../tla/engine/entry/values.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { formatInteger } from '../../report/text/columns.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';

@@ -5,8 +5,8 @@
  *
  * Invariant: the verdict is ok only if every property of the cfg was checked.
  */
-import { LimitReached } from '../../tla/engine/errors.ts';
-import { checkCfg } from '../../tla/engine/host/checkCfg.ts';
+import { LimitReached } from '../../tla/engine/entry/values.ts';
+import { checkCfg } from '../../tla/engine/entry/hosted.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';

@@ -6,13 +6,20 @@
  * nodes, edges and labels get the same numbers too. Since both would miss an instance that is not
  * listed, the steps from each state are also compared with those of the spec's own Next.
  */
-import { leafRoute, type Action, type ArgumentFilter } from '../../tla/engine/actionSteps.ts';
-import { AssertFailed } from '../../tla/engine/errors.ts';
-import { exactly } from '../../tla/engine/filters.ts';
-import type { Program, State } from '../../tla/engine/program.ts';
-import { parseValue } from '../../tla/engine/tlaValues.ts';
-import type { Value } from '../../tla/engine/value/value.ts';
-import { ValueIds } from '../../tla/engine/valueIds.ts';
+import {
+  leafRoute,
+  type Action,
+  type ArgumentFilter,
+  type Program,
+  type State,
+} from '../../tla/engine/entry/programs.ts';
+import {
+  AssertFailed,
+  exactly,
+  parseValue,
+  ValueIds,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
 import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
 import { GraphBuilder } from '../../tla/graph/graphBuilder.ts';
 import { RowIndex } from '../../tla/graph/saved/rowIndex.ts';

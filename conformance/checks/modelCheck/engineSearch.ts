@@ -2,19 +2,28 @@
  * Runs the engine's search of a model's safety properties, and returns the result in TLC's format.
  * It does not check temporal properties, and stops at operators that need a host (hostedCheck.ts).
  */
-import { isStackOverflow, shouldFallBackToTlc, UnsupportedError } from '../../tla/engine/errors.ts';
+import {
+  formatState,
+  isStackOverflow,
+  shouldFallBackToTlc,
+  textOf,
+  UnsupportedError,
+} from '../../tla/engine/entry/values.ts';
 import {
   exploreYielding,
+  profileStates,
   SearchLimitReached,
   type ActionCounts,
   type EngineSearchResult,
   type SearchCounts,
-} from '../../tla/engine/explore.ts';
-import { loadProgram, type ModelSource } from '../../tla/engine/loadProgram.ts';
-import type { Program, State } from '../../tla/engine/program.ts';
-import type { Limits } from '../../tla/engine/runYielding.ts';
-import { formatState, textOf } from '../../tla/engine/tlaValues.ts';
-import { profileStates } from '../../tla/engine/variableProfile.ts';
+} from '../../tla/engine/entry/searches.ts';
+import {
+  loadProgram,
+  type Limits,
+  type ModelSource,
+  type Program,
+  type State,
+} from '../../tla/engine/entry/programs.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import {

@@ -3,10 +3,9 @@
  * property again at the end of the counterexample, whichever checker found that. A failure to do so
  * never changes the verdict.
  */
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import type { HostedModel } from '../../tla/engine/host/hostedModel.ts';
-import { parseState } from '../../tla/engine/tlaValues.ts';
-import { writeCauses } from '../../tla/engine/writeProbed.ts';
+import { isStackOverflow, parseState, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
+import type { HostedModel } from '../../tla/engine/entry/hosted.ts';
+import { writeCauses } from '../../tla/engine/entry/terms.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';

@@ -2,9 +2,9 @@
  * Searches a model for its goals, breadth first, until all are reached. The engine does this, since
  * TLC would need a separate run for each goal.
  */
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import { exploreYielding } from '../../tla/engine/explore.ts';
-import { loadProgram } from '../../tla/engine/loadProgram.ts';
+import { UnsupportedError } from '../../tla/engine/entry/values.ts';
+import { exploreYielding } from '../../tla/engine/entry/searches.ts';
+import { loadProgram } from '../../tla/engine/entry/programs.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { formatCfg, parseCfg } from '../../tla/spec/cfg.ts';
 import { Goals, type GoalSpec, unsupportedGoalsError } from '../../tla/transitions/goals.ts';

@@ -7,18 +7,20 @@
  * and TLCGet. A `HostedModel` is a model that is compiled to use a host.
  */
 import { relative } from 'node:path';
-import { linesOf, WriteDenied } from '../../tla/engine/host/dataFiles.ts';
-import type { Host } from '../../tla/engine/host/host.ts';
-import { HostedModel } from '../../tla/engine/host/hostedModel.ts';
-import type { Logs, TruncatedNumber } from '../../tla/engine/host/logs.ts';
 import {
+  HostedModel,
   HostedSearch,
+  linesOf,
   SearchFailure,
+  WriteDenied,
+  type Host,
+  type Logs,
   type SimulatedStep,
-} from '../../tla/engine/host/hostedSearch.ts';
-import { LimitReached, UnsupportedError } from '../../tla/engine/errors.ts';
-import { runYielding } from '../../tla/engine/runYielding.ts';
-import { profileStates } from '../../tla/engine/variableProfile.ts';
+  type TruncatedNumber,
+} from '../../tla/engine/entry/hosted.ts';
+import { LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
+import { runYielding } from '../../tla/engine/entry/programs.ts';
+import { profileStates } from '../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../report/text/columns.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';

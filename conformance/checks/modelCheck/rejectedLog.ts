@@ -6,15 +6,22 @@
  * Next reads most often in it. The log is rejected at the furthest entry that the search reached,
  * if no step leads from there to another entry.
  */
-import type { ProbeListener } from '../../tla/engine/compile/probes.ts';
-import { isSame, valueIfAny } from '../../tla/engine/filters.ts';
-import type { Functions, HostedModel } from '../../tla/engine/host/hostedModel.ts';
-import type { HostedSearch, Path } from '../../tla/engine/host/hostedSearch.ts';
-import type { State } from '../../tla/engine/program.ts';
-import { formatState } from '../../tla/engine/tlaValues.ts';
-import { budgetOf, withinBudget } from '../../tla/engine/value/budget.ts';
-import { Fcn, type Value } from '../../tla/engine/value/value.ts';
-import { writeProbedStep, type ProbedCode } from '../../tla/engine/writeProbed.ts';
+import {
+  writeProbedStep,
+  type ProbedCode,
+  type ProbeListener,
+} from '../../tla/engine/entry/terms.ts';
+import {
+  budgetOf,
+  Fcn,
+  formatState,
+  isSame,
+  valueIfAny,
+  withinBudget,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
+import type { Functions, HostedModel, HostedSearch, Path } from '../../tla/engine/entry/hosted.ts';
+import type { State } from '../../tla/engine/entry/programs.ts';
 import { entryLocation } from '../../report/text/conjunctText.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
 import type { LogEntry, LogRejection } from '../../tla/value/conjunct.ts';

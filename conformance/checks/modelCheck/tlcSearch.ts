@@ -2,7 +2,7 @@
  * Runs one TLC search, optionally producing the graph or behaviours, and then confirms and explains
  * any failure.
  */
-import { constantValues } from '../../tla/engine/constantValues.ts';
+import { constantValues } from '../../tla/engine/entry/terms.ts';
 import { readDot } from '../../tla/graph/readDot.ts';
 import { assertComplete, type StateGraph } from '../../tla/graph/graph.ts';
 import { SimulationReader } from '../../tla/graph/traces/simulation.ts';

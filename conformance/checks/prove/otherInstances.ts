@@ -2,10 +2,18 @@
 // a correct node among four nodes, but not among five. This repeats such a proof with other sizes
 // of the sets, and other values of the integers, that had to stay fixed.
 
-import { orderRules } from '../../tla/engine/readProgram.ts';
-import { parseValue, textOf } from '../../tla/engine/tlaValues.ts';
-import { elements as elementsOf } from '../../tla/engine/value/sets.ts';
-import { Atom, model, setOf, SetValue, string, type Value } from '../../tla/engine/value/value.ts';
+import { orderRules } from '../../tla/engine/entry/terms.ts';
+import {
+  Atom,
+  elements as elementsOf,
+  model,
+  parseValue,
+  setOf,
+  SetValue,
+  string,
+  textOf,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import { Untranslatable } from '../../tla/smt/translation.ts';
 import { formatCfg, type Cfg } from '../../tla/spec/cfg.ts';

@@ -4,7 +4,7 @@ import { gapsOfLints, replacedDefinitions } from '../modelCheck/lint/formulaLint
 import { conjunctsOf, isBuiltin, type SpecTerms } from '../modelCheck/lint/modelTerms.ts';
 import { staticLints, type StaticLint } from '../modelCheck/lint/staticLints.ts';
 import { repeatedConstants, type Lint } from '../modelCheck/warnings.ts';
-import { operandsOf, type Term } from '../../tla/engine/term.ts';
+import { operandsOf, type Term } from '../../tla/engine/entry/terms.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { ProofRequest } from './request.ts';

@@ -11,17 +11,15 @@
  * states every step of the model was requested.
  */
 import { dirname } from 'node:path';
-import { graphStateReader } from '../../tla/engine/divergence.ts';
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { HostedModel } from '../../tla/engine/host/hostedModel.ts';
-import type { ModelSource } from '../../tla/engine/loadProgram.ts';
-import type { Program } from '../../tla/engine/program.ts';
-import { runYielding } from '../../tla/engine/runYielding.ts';
+import { graphStateReader } from '../../tla/engine/entry/terms.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
+import { HostedModel } from '../../tla/engine/entry/hosted.ts';
+import { runYielding, type ModelSource, type Program } from '../../tla/engine/entry/programs.ts';
 import {
   fairnessConditions,
   TemporalCheck,
   type TemporalViolation,
-} from '../../tla/engine/temporal/temporalCheck.ts';
+} from '../../tla/engine/entry/searches.ts';
 import { isOnBound } from '../../tla/graph/boundedLeaves.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { edgesOf } from './compare.ts';

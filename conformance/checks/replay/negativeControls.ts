@@ -10,7 +10,7 @@
  * visible to the code.
  */
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
-import { model as modelValue } from '../../tla/engine/value/value.ts';
+import { model as modelValue } from '../../tla/engine/entry/values.ts';
 import { edgeSource, type StateGraph } from '../../tla/graph/graph.ts';
 import { type Path, shortestPath } from '../../tla/graph/tour.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';

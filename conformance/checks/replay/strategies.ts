@@ -10,7 +10,7 @@
  * - A shard is the part of the work that one thread does.
  * - A negative control (`knownBad` in results) is a corrupted model that replay must reject.
  */
-import type { ModelSource } from '../../tla/engine/loadProgram.ts';
+import type { ModelSource } from '../../tla/engine/entry/programs.ts';
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import type { Path } from '../../tla/graph/tour.ts';

@@ -4,8 +4,8 @@
  * the steps that the code takes (`liveness.ts`).
  */
 import { findTlcIfAvailable } from '../modelCheck/modelGraph.ts';
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { loadProgram, type ModelSource } from '../../tla/engine/loadProgram.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
+import { loadProgram, type ModelSource } from '../../tla/engine/entry/programs.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';

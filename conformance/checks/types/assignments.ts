@@ -3,8 +3,8 @@
 //
 // Invariant: if the search may have missed an assignment, every inferred type is unknown.
 
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import type { Term } from '../../tla/engine/term.ts';
+import { UnsupportedError } from '../../tla/engine/entry/values.ts';
+import type { Term } from '../../tla/engine/entry/terms.ts';
 import { isApplication, Scope, type Closure, type ExpressionTypes } from './expressionType.ts';
 import { areEqual, join, noType, type TlaType } from './tlaType.ts';
 

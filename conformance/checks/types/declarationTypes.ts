@@ -4,9 +4,13 @@
 //
 // Invariant: An unknown type always carries the reason why it is unknown.
 
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import type { Operator, Term, TermReader } from '../../tla/engine/term.ts';
-import { overriddenDefinitions } from '../../tla/engine/write.ts';
+import { UnsupportedError } from '../../tla/engine/entry/values.ts';
+import {
+  overriddenDefinitions,
+  type Operator,
+  type Term,
+  type TermReader,
+} from '../../tla/engine/entry/terms.ts';
 import { readNext, type NextOptions } from '../../tla/spec/actions.ts';
 import type { Cfg, CfgConstant } from '../../tla/spec/cfg.ts';
 import { nextLeaves, type Leaf } from '../../tla/spec/nextLeaves.ts';

@@ -7,8 +7,8 @@
 // - Inference ends: nesting, work and the size of types are limited. Beyond a limit, the type is
 //   `unknown`, with its location and the reason.
 
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import type { Binder, Operator, Term } from '../../tla/engine/term.ts';
+import { UnsupportedError } from '../../tla/engine/entry/values.ts';
+import type { Binder, Operator, Term } from '../../tla/engine/entry/terms.ts';
 import { spanLocation, type Span } from '../../tla/spec/syntax.ts';
 import { isStandardOperator, oldValueId, typeAt, typeByRule } from './operatorRules.ts';
 import {

@@ -5,7 +5,7 @@
 // - Where TLC fails, as for a missing field, there is no value, and the type is `none`. It must not
 //   be `unknown`: the operand may gain the field in a later round, but `unknown` is final.
 
-import { operandsOf, type Binder, type Operator, type Term } from '../../tla/engine/term.ts';
+import { operandsOf, type Binder, type Operator, type Term } from '../../tla/engine/entry/terms.ts';
 import type { ExpressionTypes, Scope } from './expressionType.ts';
 import {
   areEqual,

@@ -12,7 +12,7 @@
 //   types.
 
 import { basename } from 'node:path';
-import { TermReader } from '../../tla/engine/term.ts';
+import { TermReader } from '../../tla/engine/entry/terms.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import {
   behaviourSpec,

@@ -3,15 +3,22 @@
 
 import { readFile } from 'node:fs/promises';
 import type { CodeView } from '../../project/binding/binding.ts';
-import { fromTla } from '../../tla/engine/fromTla.ts';
-import { loadProgram } from '../../tla/engine/loadProgram.ts';
-import { Oracle, type Refusal } from '../../tla/engine/oracle.ts';
-import { falseAssumption, type Program } from '../../tla/engine/program.ts';
-import { UnsupportedError } from '../../tla/engine/errors.ts';
-import { textOf, toTla } from '../../tla/engine/tlaValues.ts';
-import { runYielding } from '../../tla/engine/runYielding.ts';
-import { withinLazyBudget } from '../../tla/engine/value/budget.ts';
-import { equal, type Value } from '../../tla/engine/value/value.ts';
+import {
+  equal,
+  fromTla,
+  textOf,
+  toTla,
+  UnsupportedError,
+  withinLazyBudget,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
+import {
+  falseAssumption,
+  loadProgram,
+  runYielding,
+  type Program,
+} from '../../tla/engine/entry/programs.ts';
+import { Oracle, type Refusal } from '../../tla/engine/entry/searches.ts';
 import { modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

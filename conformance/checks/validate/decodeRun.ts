@@ -1,7 +1,7 @@
 // Decodes the values of one recorded run by the types that the spec has under that run's constants.
 // Types are inferred on first use, so a run of plain numbers and strings does not pay for them.
 
-import { TermReader } from '../../tla/engine/term.ts';
+import { TermReader } from '../../tla/engine/entry/terms.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import { BadValueError } from '../../project/recording/decodeValue.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';

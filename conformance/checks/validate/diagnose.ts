@@ -14,7 +14,7 @@
 // first. A diagnosis never changes a verdict, and one that fails still reports its partial
 // findings.
 
-import { fromTla } from '../../tla/engine/fromTla.ts';
+import { fromTla } from '../../tla/engine/entry/values.ts';
 import { patternOf } from '../../project/recording/pattern.ts';
 import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import { bodyInRoot } from '../../tla/spec/instanceBody.ts';

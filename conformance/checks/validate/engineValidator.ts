@@ -7,8 +7,12 @@
 // - A trace (`PlannedTrace`) has the recordings of one run, merged in clock order: by timestamp, as
 //   far as causality permits. Clocks can disagree, so that need not be the real order.
 
-import { isStackOverflow, shouldFallBackToTlc, LimitReached } from '../../tla/engine/errors.ts';
-import { runYielding, type Limits } from '../../tla/engine/runYielding.ts';
+import {
+  isStackOverflow,
+  LimitReached,
+  shouldFallBackToTlc,
+} from '../../tla/engine/entry/values.ts';
+import { runYielding, type Limits } from '../../tla/engine/entry/programs.ts';
 import { HeapLimit, noteRetained } from '../../base/limits/heapLimit.ts';
 import { causesOf } from '../../project/recording/causes.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';

@@ -5,12 +5,19 @@
 // An event may consist of several steps. A position is a state within an event, and its `base` is
 // the state before the event's first step. A column is the index of a variable.
 
-import { ifEvaluable } from '../../tla/engine/filters.ts';
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { formatState, textOf, toTla } from '../../tla/engine/tlaValues.ts';
-import { budgetOf, withinBudget } from '../../tla/engine/value/budget.ts';
-import { elements } from '../../tla/engine/value/sets.ts';
-import { string, type Value } from '../../tla/engine/value/value.ts';
+import {
+  budgetOf,
+  elements,
+  formatState,
+  ifEvaluable,
+  isStackOverflow,
+  shouldFallBackToTlc,
+  string,
+  textOf,
+  toTla,
+  withinBudget,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
 import { patternOf, type Pattern } from '../../project/recording/pattern.ts';
 import type { RecordedStart } from '../../project/recording/recording.ts';
 import type {

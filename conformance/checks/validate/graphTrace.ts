@@ -1,8 +1,7 @@
 // Matches traces against a stored state graph. This needs no Java, and follows the same rules as
 // matching by evaluating the spec. A silent action is one that may happen without being recorded.
 
-import { isSame } from '../../tla/engine/filters.ts';
-import { textOf } from '../../tla/engine/tlaValues.ts';
+import { isSame, textOf } from '../../tla/engine/entry/values.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import { patternOf } from '../../project/recording/pattern.ts';

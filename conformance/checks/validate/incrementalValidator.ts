@@ -2,10 +2,8 @@
 // states that the spec can be in now (the candidates), so its memory does not grow with the length
 // of the run. A column is the index of a variable.
 
-import { isSame } from '../../tla/engine/filters.ts';
-import { LimitReached } from '../../tla/engine/errors.ts';
-import type { Limits } from '../../tla/engine/runYielding.ts';
-import { withinLazyBudget } from '../../tla/engine/value/budget.ts';
+import { isSame, LimitReached, withinLazyBudget } from '../../tla/engine/entry/values.ts';
+import type { Limits } from '../../tla/engine/entry/programs.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';

@@ -9,11 +9,14 @@
 // traces that arrive event by event. A trace is rejected only after every order of its events, every
 // hidden state and every sequence of silent steps has been tried.
 
-import { isSame } from '../../tla/engine/filters.ts';
-import { StateTable } from '../../tla/engine/stateTable.ts';
-import { spend } from '../../tla/engine/value/budget.ts';
-import { mix } from '../../tla/engine/value/hash.ts';
-import { hashOf, type Value } from '../../tla/engine/value/value.ts';
+import {
+  hashOf,
+  isSame,
+  mix,
+  spend,
+  StateTable,
+  type Value,
+} from '../../tla/engine/entry/values.ts';
 import type { Cause } from '../../project/recording/causes.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
 import { FailedAssertion, type Call, type State } from '../../tla/transitions/transitionSystem.ts';

@@ -3,20 +3,28 @@
 // (`has`) or some entries. It may also give partial updates (`parts`) to apply to a variable's old
 // value.
 
-import type { ArgumentFilter } from '../../tla/engine/actionSteps.ts';
-import { exactly, isSame, matching, valueIfAny } from '../../tla/engine/filters.ts';
-import { fromTla } from '../../tla/engine/fromTla.ts';
-import { textOf, toTla } from '../../tla/engine/tlaValues.ts';
+import type { ArgumentFilter } from '../../tla/engine/entry/programs.ts';
 import {
   asFunction,
+  Composite,
   concat,
+  elements,
+  exactly,
+  FcnLike,
   fromPairs,
+  fromTla,
+  intersectOrSubtract,
+  isSame,
+  matching,
   mergeFunctions,
   subSequence,
+  textOf,
+  toTla,
+  union,
+  valueIfAny,
   withValueAt,
-} from '../../tla/engine/value/functions.ts';
-import { elements, intersectOrSubtract, union } from '../../tla/engine/value/sets.ts';
-import { Composite, FcnLike, type Value } from '../../tla/engine/value/value.ts';
+  type Value,
+} from '../../tla/engine/entry/values.ts';
 import type { PartChange } from '../../project/recording/change.ts';
 import { patternOf, type Pattern } from '../../project/recording/pattern.ts';
 import type { RecordedChange } from '../../project/recording/recording.ts';

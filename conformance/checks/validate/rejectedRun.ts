@@ -1,8 +1,7 @@
 // Collects the data that the explorer (an interactive view of a spec's states) needs to show why a
 // recorded run was rejected: the run's constants and the steps that led to the rejection.
 
-import { ifEvaluable } from '../../tla/engine/filters.ts';
-import { parseValue, textOf } from '../../tla/engine/tlaValues.ts';
+import { ifEvaluable, parseValue, textOf } from '../../tla/engine/entry/values.ts';
 import { patternOf } from '../../project/recording/pattern.ts';
 import type { Values } from '../../project/recording/recording.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';

@@ -4,12 +4,8 @@
 // A run starts in an initial state, or from a snapshot, a recorded state that need not satisfy
 // Init. A column is the index of a variable.
 
-import { falseAssumption } from '../../tla/engine/program.ts';
-import { valueIfAny } from '../../tla/engine/filters.ts';
-import { fromTla } from '../../tla/engine/fromTla.ts';
-import { runYielding, type Limits } from '../../tla/engine/runYielding.ts';
-import type { Value } from '../../tla/engine/value/value.ts';
-import { variableBit } from '../../tla/engine/variableBit.ts';
+import { falseAssumption, runYielding, type Limits } from '../../tla/engine/entry/programs.ts';
+import { fromTla, valueIfAny, variableBit, type Value } from '../../tla/engine/entry/values.ts';
 import { patternOf, type Pattern } from '../../project/recording/pattern.ts';
 import type { RecordedStart, Values } from '../../project/recording/recording.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

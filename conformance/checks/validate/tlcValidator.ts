@@ -2,7 +2,7 @@
 // decide. Many traces share one JVM, together with corrupted copies of some of them, which serve as
 // negative controls. A run may start from a snapshot, a recorded state that replaces Init.
 
-import { LimitReached } from '../../tla/engine/errors.ts';
+import { LimitReached } from '../../tla/engine/entry/values.ts';
 import { locationPrefix } from '../../base/errors/diagnostic.ts';
 import { ActionError } from '../../tla/transitions/transitionSystem.ts';
 import { limitAdvice } from '../../tla/tlc/limitAdvice.ts';

@@ -10,7 +10,7 @@ import { HeapLimit } from '../../base/limits/heapLimit.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import type { RecordedSpec } from '../../project/binding/recordedSpec.ts';
-import type { Allowance } from '../../tla/engine/value/budget.ts';
+import type { Allowance } from '../../tla/engine/entry/values.ts';
 import type { BoundModel } from '../../project/config/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
 import { reorderedLines } from '../../project/recording/lanes.ts';

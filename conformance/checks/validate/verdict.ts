@@ -4,7 +4,7 @@
  * Invariant: The verdict is `ok` only if at least one event was checked, every trace was accepted,
  * and every corrupted copy was rejected.
  */
-import type { EvaluationError } from '../../tla/engine/errors.ts';
+import type { EvaluationError } from '../../tla/engine/entry/values.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { exceptionMessage, type Diagnostic } from '../../base/errors/diagnostic.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

@@ -1,8 +1,7 @@
 // The worker thread of `watchSteps`. It checks one step at a time, each with its own time limit.
 
 import { workerData } from 'node:worker_threads';
-import { shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { withinBudget } from '../../tla/engine/value/budget.ts';
+import { shouldFallBackToTlc, withinBudget } from '../../tla/engine/entry/values.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import { decodeValue } from '../../project/recording/decodeValue.ts';
 import type { JsonValue } from '../../project/recording/encodeValue.ts';

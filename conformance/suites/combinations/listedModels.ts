@@ -4,10 +4,15 @@
  * counts as not covered: that only costs a search, whereas the opposite mistake would leave a
  * combination unchecked.
  */
-import { readConstants } from '../../tla/engine/readProgram.ts';
-import { isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { parseValue, textOf } from '../../tla/engine/tlaValues.ts';
-import { budgetOf, withinBudget } from '../../tla/engine/value/budget.ts';
+import { readConstants } from '../../tla/engine/entry/terms.ts';
+import {
+  budgetOf,
+  isStackOverflow,
+  parseValue,
+  shouldFallBackToTlc,
+  textOf,
+  withinBudget,
+} from '../../tla/engine/entry/values.ts';
 import type { Model } from '../../project/config/project.ts';
 import { includesModule } from '../../tla/modules/specClosure.ts';
 import { formatCfg, parseCfg, type Cfg, type CfgConstant } from '../../tla/spec/cfg.ts';

@@ -8,20 +8,24 @@ import { join } from 'node:path';
 import { checkModel, type VisitedStates } from '../../checks/modelCheck/checkModel.ts';
 import { ModelTerms } from '../../checks/modelCheck/lint/modelTerms.ts';
 import { testSymmetry } from '../../checks/modelCheck/lint/symmetry.ts';
-import { falseAssumption, type Program } from '../../tla/engine/program.ts';
+import {
+  falseAssumption,
+  runYielding,
+  type Limits,
+  type Program,
+} from '../../tla/engine/entry/programs.ts';
 import {
   exploreYielding,
   type EngineSearchResult,
   type ReachedStates,
-} from '../../tla/engine/explore.ts';
-import { readProgram } from '../../tla/engine/readProgram.ts';
+} from '../../tla/engine/entry/searches.ts';
+import { readProgram } from '../../tla/engine/entry/terms.ts';
 import {
+  EvaluationError,
   isStackOverflow,
   LimitReached,
-  EvaluationError,
   UnsupportedError,
-} from '../../tla/engine/errors.ts';
-import { runYielding, type Limits } from '../../tla/engine/runYielding.ts';
+} from '../../tla/engine/entry/values.ts';
 import { followTrace } from '../../checks/modelCheck/counterexample.ts';
 import { isModelProblem, toFinding, type Finding } from '../../checks/modelCheck/engineSearch.ts';
 import { emptyInitMessage } from '../../checks/modelCheck/warnings.ts';

@@ -6,10 +6,8 @@
 // Three kinds of failure concern a step: the code took a step that the spec forbids (`forbidden`),
 // declined one that the spec allows (`missing`), or threw (`threw`).
 
-import { exactly, isSame } from '../../tla/engine/filters.ts';
-import type { ModelSource } from '../../tla/engine/loadProgram.ts';
-import { shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { parseValue } from '../../tla/engine/tlaValues.ts';
+import { exactly, isSame, parseValue, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
+import type { ModelSource } from '../../tla/engine/entry/programs.ts';
 import type { FailureReport } from '../../checks/replay/failure.ts';
 import type { Breach } from '../../report/schemas/verifyReport.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';

@@ -6,11 +6,9 @@
 import type { ModelBehaviour } from '../../project/binding/harness.ts';
 import type { TlcRequest } from '../../checks/modelCheck/divergence.ts';
 import { addStepArguments } from '../../checks/modelCheck/tlcFailureDetails.ts';
-import { constantValues } from '../../tla/engine/constantValues.ts';
-import type { EngineSearchResult } from '../../tla/engine/explore.ts';
-import { isSame } from '../../tla/engine/filters.ts';
-import { shouldFallBackToTlc } from '../../tla/engine/errors.ts';
-import { textOf } from '../../tla/engine/tlaValues.ts';
+import { constantValues } from '../../tla/engine/entry/terms.ts';
+import type { EngineSearchResult } from '../../tla/engine/entry/searches.ts';
+import { isSame, shouldFallBackToTlc, textOf } from '../../tla/engine/entry/values.ts';
 import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { readBehaviour, readSpec } from '../../tla/spec/declarations.ts';
 import { RecordableActions } from '../../tla/spec/recordableActions.ts';

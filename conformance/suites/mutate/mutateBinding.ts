@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { capabilitiesOf } from '../../checks/replay/driver.ts';
-import { Variants } from '../../tla/engine/variants.ts';
+import { Variants } from '../../tla/engine/entry/searches.ts';
 import { type BoundModel, isUnchanged } from '../../project/config/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../../checks/modelCheck/modelGraph.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';

@@ -9,11 +9,14 @@
  */
 import { basename, resolve } from 'node:path';
 import type { ModelBehaviour } from '../../project/binding/harness.ts';
-import type { EngineSearchResult } from '../../tla/engine/explore.ts';
+import {
+  Variants,
+  type EngineSearchResult,
+  type Variant,
+} from '../../tla/engine/entry/searches.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { refreshTranslations } from '../../tla/tlc/currentTranslation.ts';
 import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
-import { Variants, type Variant } from '../../tla/engine/variants.ts';
 import { isUnchanged } from '../../project/config/bindingFiles.ts';
 import type { Exploration } from '../../checks/modelCheck/modelGraph.ts';
 import type { TlcRequest } from '../../checks/modelCheck/divergence.ts';

@@ -4,10 +4,8 @@
 // generalized from its value in the cfg, which is called its sample. Strings and model values are
 // called atoms.
 
-import { UnsupportedError } from '../engine/errors.ts';
-import { TermReader, type Term } from '../engine/term.ts';
-import { toTla } from '../engine/tlaValues.ts';
-import { declaredIn } from '../engine/write.ts';
+import { toTla, UnsupportedError } from '../engine/entry/values.ts';
+import { declaredIn, TermReader, type Term } from '../engine/entry/terms.ts';
 import type { Cfg, CfgConstant } from '../spec/cfg.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 import { binderRules } from './evaluate/binders.ts';

@@ -2,7 +2,7 @@
 // among them, such as `x \in S`, give variables and open (arbitrary) constants their symbolic
 // values for the SMT solver. A `Closure` is a term together with the scope of its names.
 
-import type { TermReader } from '../engine/term.ts';
+import type { TermReader } from '../engine/entry/terms.ts';
 import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure, type NameResolver } from './evaluate/scope.ts';
 import { arbitrary, FreeUnknowns, Slot } from './symbolic/arbitrary.ts';

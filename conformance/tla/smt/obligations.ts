@@ -8,7 +8,7 @@
 // step. For any other lemma, definedness is proved only once, for all representable states that
 // satisfy the lemmas before it.
 
-import type { Behaviour } from '../engine/behaviour.ts';
+import type { Behaviour } from '../engine/entry/terms.ts';
 import type { Span } from '../spec/syntax.ts';
 import type { Constants } from './constants.ts';
 import {

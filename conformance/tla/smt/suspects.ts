@@ -9,7 +9,7 @@
 // are inferred: two terms have the same sort if they are compared, or are the same argument of a
 // function.
 
-import type { Term } from '../engine/term.ts';
+import type { Term } from '../engine/entry/terms.ts';
 import type { Span } from '../spec/syntax.ts';
 import { isQuantifier, type Expr } from './logic/expr.ts';
 import { isNonlinear, originOf } from './logic/origins.ts';

@@ -1,8 +1,14 @@
 // Translates a spec and a candidate inductive invariant into SMT queries.
 
-import { isTemporal, readBehaviour, type Behaviour, type Subformula } from '../engine/behaviour.ts';
-import { isStackOverflow, UnsupportedError } from '../engine/errors.ts';
-import { TermReader, type Term } from '../engine/term.ts';
+import {
+  isTemporal,
+  readBehaviour,
+  TermReader,
+  type Behaviour,
+  type Subformula,
+  type Term,
+} from '../engine/entry/terms.ts';
+import { isStackOverflow, UnsupportedError } from '../engine/entry/values.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { assumptionFailure, Constants, openableEntries } from './constants.ts';

@@ -2,26 +2,31 @@
 // `Program`. Actions are compiled on demand, because a log that is still being written may name a
 // new action at any time. The caller sets the time and memory limits.
 
-import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
-import { anyValue, exactly, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
-import type { ModelSource } from '../engine/loadProgram.ts';
-import { diagnoseEvaluation } from '../engine/mistakes/evaluationErrors.ts';
 import {
+  diagnoseEvaluation,
   locateError,
   withErrorPosition,
+  type Action,
+  type ArgumentFilter,
   type Evaluation,
+  type ModelSource,
   type Program,
-} from '../engine/program.ts';
-import { orderRules, readProgram, type ProgramWithSource } from '../engine/readProgram.ts';
+} from '../engine/entry/programs.ts';
 import {
+  anyValue,
   AssertFailed,
+  EvaluationError,
+  exactly,
+  ifEvaluable,
   isEvaluationFailure,
+  isSame,
   LimitReached,
   NotComputable,
-  EvaluationError,
   UnsupportedError,
-} from '../engine/errors.ts';
-import type { Value } from '../engine/value/value.ts';
+  valueIfAny,
+  type Value,
+} from '../engine/entry/values.ts';
+import { orderRules, readProgram, type ProgramWithSource } from '../engine/entry/terms.ts';
 import { formatCfg, parseCfg, withoutChecks, withoutSearchSections } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { ModelContext } from '../spec/mistakes/modelContext.ts';

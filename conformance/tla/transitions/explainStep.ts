@@ -2,13 +2,20 @@
 // report when each conjunct or argument check passes or fails. The reason is the conjunct that
 // fails after the evaluation has got furthest.
 
-import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
-import { Probes, type Probe, type ProbeListener } from '../engine/compile/probes.ts';
-import { anyValue, ifEvaluable } from '../engine/filters.ts';
-import type { Program } from '../engine/program.ts';
-import type { ProgramWithSource } from '../engine/readProgram.ts';
-import { probeValues, type ProbeLabels } from '../engine/probeValues.ts';
-import type { Value } from '../engine/value/value.ts';
+import type { Action, ArgumentFilter, Program } from '../engine/entry/programs.ts';
+import {
+  Probes,
+  type Probe,
+  type ProbeListener,
+  type ProgramWithSource,
+} from '../engine/entry/terms.ts';
+import {
+  anyValue,
+  ifEvaluable,
+  probeValues,
+  type ProbeLabels,
+  type Value,
+} from '../engine/entry/values.ts';
 import type { TextAt } from '../spec/sourceText.ts';
 import { spanLocation, type Span } from '../spec/syntax.ts';
 import type { QuotedConjunct } from '../value/conjunct.ts';

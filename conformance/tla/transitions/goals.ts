@@ -3,12 +3,15 @@
  * count. A check reports the states and steps that it has covered, and `Goals` records which goals
  * hold in any of them.
  */
-import { graphStateReader } from '../engine/divergence.ts';
-import { isEvaluationFailure, shouldFallBackToTlc, UnsupportedError } from '../engine/errors.ts';
-import { locateError, type Program, type State } from '../engine/program.ts';
-import { readProgram } from '../engine/readProgram.ts';
-import { withinLazyBudget } from '../engine/value/budget.ts';
-import { variableBit } from '../engine/variableBit.ts';
+import { graphStateReader, readProgram } from '../engine/entry/terms.ts';
+import {
+  isEvaluationFailure,
+  shouldFallBackToTlc,
+  UnsupportedError,
+  variableBit,
+  withinLazyBudget,
+} from '../engine/entry/values.ts';
+import { locateError, type Program, type State } from '../engine/entry/programs.ts';
 import type { StateGraph, StateRows } from '../graph/graph.ts';
 import type { GoalResult } from './goalSchema.ts';
 import { UsageError } from '../../base/errors/usageError.ts';

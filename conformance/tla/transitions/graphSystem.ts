@@ -1,9 +1,6 @@
 // A stored state graph as a transition system. Its states are converted only when they are visited.
 
-import { isSame } from '../engine/filters.ts';
-import { StateTable } from '../engine/stateTable.ts';
-import { setOf, type Value } from '../engine/value/value.ts';
-import { ValueIds } from '../engine/valueIds.ts';
+import { isSame, setOf, StateTable, ValueIds, type Value } from '../engine/entry/values.ts';
 import { rowOf, type StateGraph } from '../graph/graph.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import type { TlaValue } from '../value/value.ts';

@@ -5,12 +5,16 @@
 // are the combinations of values that its picks range over, whether or not they enable the action.
 // A guard is a conjunct that does not refer to the next state.
 
-import { accepts, builtin, parameter, leafRoute } from '../engine/actionSteps.ts';
-import type { Action, ActionRoute } from '../engine/actionSteps.ts';
-import { EvaluationError } from '../engine/errors.ts';
-import { TermReader, type Operator, type Parameter, type Term } from '../engine/term.ts';
-import { asFunction } from '../engine/value/functions.ts';
-import type { Value } from '../engine/value/value.ts';
+import {
+  accepts,
+  builtin,
+  leafRoute,
+  parameter,
+  type Action,
+  type ActionRoute,
+} from '../engine/entry/programs.ts';
+import { asFunction, EvaluationError, type Value } from '../engine/entry/values.ts';
+import { TermReader, type Operator, type Parameter, type Term } from '../engine/entry/terms.ts';
 import { formatCfg, withoutChecks } from '../spec/cfg.ts';
 import { leavesOf, readBehaviour, type BehaviourSource } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';

@@ -2,10 +2,8 @@
 // and the reason why a step is not allowed. `GraphSystem` answers from a stored state graph and
 // needs no Java. `EngineSystem` evaluates the spec, and is not limited by the bounds of a model.
 
-import type { ArgumentFilter } from '../engine/actionSteps.ts';
-import type { PartialState, State } from '../engine/program.ts';
-import { EvaluationError } from '../engine/errors.ts';
-import type { Value } from '../engine/value/value.ts';
+import type { ArgumentFilter, PartialState, State } from '../engine/entry/programs.ts';
+import { EvaluationError, type Value } from '../engine/entry/values.ts';
 import type { Conjunct } from '../value/conjunct.ts';
 
 export type { Conjunct, PartialState, State };

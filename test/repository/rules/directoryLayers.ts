@@ -86,3 +86,20 @@ function subdirectoryOf(folder: string, path: string): string | undefined {
   const [directory, rest] = path.slice(folder.length).split('/');
   return rest === undefined ? undefined : directory;
 }
+
+const engine = 'conformance/tla/engine/';
+export const engineEntries = `${engine}entry/`;
+
+/** The rest of the engine can then change without touching the code that is built on it. */
+export function engineIsImportedThroughEntries(files: FileSet): Violation[] {
+  return [...files]
+    .filter(([path]) => path.startsWith('conformance/') && !path.startsWith(engine) && isCode(path))
+    .flatMap(([path, text]) =>
+      importsOf(path, text)
+        .filter(({ target }) => target.startsWith(engine) && !target.startsWith(engineEntries))
+        .map(({ target }) => ({
+          path,
+          message: `imports ${target}; use a file of ${engineEntries}`,
+        })),
+    );
+}

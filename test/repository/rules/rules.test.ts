@@ -8,7 +8,7 @@ import type { FileSet, Rule } from './fileSet.ts';
 import { hardRulesNameTests } from './hardRules.ts';
 import { linksResolve } from './links.ts';
 import * as specNaming from './specNaming.ts';
-import { directoriesFollowLayers } from './directoryLayers.ts';
+import { directoriesFollowLayers, engineIsImportedThroughEntries } from './directoryLayers.ts';
 import * as importRules from './importRules.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './runtimeImports.ts';
 import * as specs from './specs.ts';
@@ -174,6 +174,16 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
         'src/services/requests/x.ts': "import { a } from '../replica/y.ts';\n",
       }),
       'a directory in no layer': repository({ 'conformance/tricks/x.ts': '' }),
+    },
+  ],
+  [
+    'engineIsImportedThroughEntries',
+    engineIsImportedThroughEntries,
+    {
+      'a check that imports the compiler': repository({
+        'conformance/checks/prove/x.ts':
+          "import type { A } from '../../tla/engine/compile/y.ts';\n",
+      }),
     },
   ],
   [

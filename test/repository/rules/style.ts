@@ -3,6 +3,7 @@
  * compiler's `lib` setting cannot enforce it.
  */
 import ts from 'typescript';
+import { engineEntries } from './directoryLayers.ts';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, isCode, parse } from './fileSet.ts';
 import { directoryOf } from './importRules.ts';
@@ -15,13 +16,17 @@ export function pagesHaveText(files: FileSet): Violation[] {
 }
 
 /**
- * Only named exports are allowed, except in root config files, whose tools require a default
+ * Only named exports are allowed, except in config files and scripts, whose tools require a default
  * export.
  */
 export function noDefaultExports(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
-    if (!isCode(path) || /^(test\/released\/project\/)?[^/]+\.config\.[jt]s$/.test(path)) continue;
+    if (
+      !isCode(path) ||
+      /^(scripts\/|(test\/released\/project\/)?[^/]+\.config\.[jt]s$)/.test(path)
+    )
+      continue;
     if (exportsOf(path, text).some(({ name }) => name === 'default')) {
       violations.push({ path, message: 'has a default export' });
     }
@@ -34,7 +39,7 @@ export function onlyEntriesAreBarrels(files: FileSet): Violation[] {
   const entries = publishedEntries(files);
   const violations: Violation[] = [];
   for (const [path, text] of files) {
-    if (!isCode(path) || entries.has(path)) continue;
+    if (!isCode(path) || entries.has(path) || path.startsWith(engineEntries)) continue;
     if (/(^|\/)index\.[jt]s$/.test(path)) {
       violations.push({ path, message: 'is an index file; only conformance/index.ts is one' });
       continue;

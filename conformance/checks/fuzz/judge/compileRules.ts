@@ -1,10 +1,14 @@
 /** Compiles the rules, goals and history variables of a property spec that the views can support. */
-import { readBehaviour, type Subformula } from '../../../tla/engine/behaviour.ts';
-import { rootScope } from '../../../tla/engine/compile/scope.ts';
-import { instantiateCode } from '../../../tla/engine/program.ts';
-import type { Operator, Term } from '../../../tla/engine/term.ts';
-import type { TlcOrder, Value } from '../../../tla/engine/value/value.ts';
-import { writerFor } from '../../../tla/engine/write.ts';
+import {
+  readBehaviour,
+  rootScope,
+  writerFor,
+  type Operator,
+  type Subformula,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
+import { instantiateCode } from '../../../tla/engine/entry/programs.ts';
+import type { TlcOrder, Value } from '../../../tla/engine/entry/values.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Definition, Span, SpecSyntax } from '../../../tla/spec/syntax.ts';

@@ -3,8 +3,7 @@
  * LETs, quantifiers and collections, so that `s.term` counts if `s` is a view but not if it is a
  * log entry.
  */
-import { isStandard } from '../../../tla/engine/compile/standard.ts';
-import type { Operator, Term } from '../../../tla/engine/term.ts';
+import { isStandard, type Operator, type Term } from '../../../tla/engine/entry/terms.ts';
 import { shippedModules } from './views.ts';
 
 /** What an expression holds: 0 for no view, 1 for a view, 2 for a collection of views, and so on. */

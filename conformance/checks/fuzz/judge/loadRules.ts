@@ -2,9 +2,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { checkedAssumptions, orderRules } from '../../../tla/engine/readProgram.ts';
-import { FirstSeenOrder } from '../../../tla/engine/value/tlcOrder.ts';
+import { FirstSeenOrder, UnsupportedError } from '../../../tla/engine/entry/values.ts';
+import { checkedAssumptions, orderRules } from '../../../tla/engine/entry/terms.ts';
 import { specFiles } from '../../../project/config/specFiles.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { formatCfg, namesIn, readCfg, type Cfg, type CfgConstant } from '../../../tla/spec/cfg.ts';

@@ -1,20 +1,18 @@
 /** Evaluates a compiled property spec along runs. It retains only the latest state of the current run. */
 import {
+  emptySet,
   evaluationErrorMessage,
+  Fcn,
+  fromTla,
   isEvaluationFailure,
   LimitReached,
-  UnsupportedError,
-} from '../../../tla/engine/errors.ts';
-import { fromTla } from '../../../tla/engine/fromTla.ts';
-import { withinLazyBudget } from '../../../tla/engine/value/budget.ts';
-import {
-  emptySet,
-  Fcn,
   setOf,
   string,
+  UnsupportedError,
+  withinLazyBudget,
   type SetValue,
   type Value,
-} from '../../../tla/engine/value/value.ts';
+} from '../../../tla/engine/entry/values.ts';
 import { integerMax } from '../../../project/recording/decodeValue.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';

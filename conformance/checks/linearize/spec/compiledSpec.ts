@@ -8,8 +8,8 @@ import {
   leafRoute,
   type Action,
   type ActionRoute,
-} from '../../../tla/engine/actionSteps.ts';
-import type { Term } from '../../../tla/engine/term.ts';
+} from '../../../tla/engine/entry/programs.ts';
+import type { Term } from '../../../tla/engine/entry/terms.ts';
 import { parseCfg, type Cfg } from '../../../tla/spec/cfg.ts';
 import { checkConstants } from '../../../tla/spec/checkCfg.ts';
 import { declarationsOf, leavesOf } from '../../../tla/spec/declarations.ts';

@@ -4,20 +4,23 @@
  * (internal steps that no operation records).
  */
 
-import { exactly, ifEvaluable } from '../../../tla/engine/filters.ts';
-import { LimitReached } from '../../../tla/engine/errors.ts';
-import { parseValue, textOf } from '../../../tla/engine/tlaValues.ts';
-import { spend } from '../../../tla/engine/value/budget.ts';
-import { fromPairs, apply } from '../../../tla/engine/value/functions.ts';
 import {
+  apply,
+  exactly,
+  fromPairs,
+  ifEvaluable,
+  LimitReached,
   model,
-  setOf,
-  string,
-  tuple,
+  parseValue,
   SetLike,
+  setOf,
+  spend,
+  string,
+  textOf,
+  tuple,
+  ValueIds,
   type Value,
-} from '../../../tla/engine/value/value.ts';
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+} from '../../../tla/engine/entry/values.ts';
 import { sameValue, showValue } from '../interner.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { type Operation } from '../../../project/binding/operation.ts';

@@ -4,8 +4,14 @@
  * internal steps of the spec that no operation records.
  */
 import { basename } from 'node:path';
-import { isEvaluationFailure, LimitReached, UnsupportedError } from '../../../tla/engine/errors.ts';
-import { budgetOf, withinBudget, withinLazyBudget } from '../../../tla/engine/value/budget.ts';
+import {
+  budgetOf,
+  isEvaluationFailure,
+  LimitReached,
+  UnsupportedError,
+  withinBudget,
+  withinLazyBudget,
+} from '../../../tla/engine/entry/values.ts';
 import { operationsOf, type Columns } from '../columns.ts';
 import type { DerivedModel } from '../linearizeFiles.ts';
 import type { Model } from '../model.ts';

@@ -1,6 +1,10 @@
 /** Finds the properties that hold only because the specification itself demands them. */
-import { isTemporal, type Subformula } from '../../../tla/engine/behaviour.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import {
+  isTemporal,
+  operandsOf,
+  type Subformula,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
 import type { Lint } from '../warnings.ts';
 import { isBuiltin, isConjunction, keyOf, spanKey, type SpecTerms } from './modelTerms.ts';
 

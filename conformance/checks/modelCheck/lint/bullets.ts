@@ -6,7 +6,7 @@
  * extend as far as they can. A misplaced bullet is reported only if aligning it would change the
  * formula's meaning, and not if parentheses or a bound variable show that the nesting is intended.
  */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Lint } from '../warnings.ts';
 import { descendants, isBuiltin, subterms, type SpecTerms } from './modelTerms.ts';

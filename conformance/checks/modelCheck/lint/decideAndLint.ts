@@ -9,10 +9,8 @@
  *   steps is not replayed.
  * - If the engine cannot evaluate a lint's part of the spec, the lint is silent.
  */
-import { runYielding } from '../../../tla/engine/runYielding.ts';
-import { loadProgram } from '../../../tla/engine/loadProgram.ts';
-import type { Program } from '../../../tla/engine/program.ts';
-import { budgetOf, withinBudget } from '../../../tla/engine/value/budget.ts';
+import { loadProgram, runYielding, type Program } from '../../../tla/engine/entry/programs.ts';
+import { budgetOf, withinBudget } from '../../../tla/engine/entry/values.ts';
 import { nextStep } from '../../../report/text/nextStep.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';

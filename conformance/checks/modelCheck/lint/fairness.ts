@@ -2,10 +2,9 @@
  * Explains a liveness counterexample that ends by stuttering although an action is enabled. The
  * counterexample satisfies the spec's fairness conditions, so none of them covers that action.
  */
-import type { Program } from '../../../tla/engine/program.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { parseState } from '../../../tla/engine/tlaValues.ts';
-import { order } from '../../../tla/engine/value/value.ts';
+import type { Program } from '../../../tla/engine/entry/programs.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { order, parseState } from '../../../tla/engine/entry/values.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
 import type { Lint } from '../warnings.ts';
 import { descendants, isBuiltin, type ModelTerms } from './modelTerms.ts';

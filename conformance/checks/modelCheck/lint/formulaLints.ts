@@ -1,6 +1,6 @@
 /** The lints that need no states, and so apply to model checks, proofs and the rules of clusters. */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { variableBit } from '../../../tla/engine/variableBit.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { CfgConstant } from '../../../tla/spec/cfg.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';

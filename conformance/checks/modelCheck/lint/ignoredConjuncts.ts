@@ -3,11 +3,9 @@
  * visits behaviours that the specification excludes. The properties of a pass stay true, but a
  * counterexample counts only if it satisfies the conjunct, and so does a graph for replay.
  */
-import { extractNestedSafety } from '../../../tla/engine/behaviour.ts';
-import { fromTla } from '../../../tla/engine/fromTla.ts';
-import type { State } from '../../../tla/engine/program.ts';
-import { parseState } from '../../../tla/engine/tlaValues.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
+import { extractNestedSafety } from '../../../tla/engine/entry/terms.ts';
+import { fromTla, parseState, type Value } from '../../../tla/engine/entry/values.ts';
+import type { State } from '../../../tla/engine/entry/programs.ts';
 import { edgeSource, rowOf, type StateGraph, type StateRows } from '../../../tla/graph/graph.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { findExtraSafetyConjunct, requirementsOf } from '../../../tla/spec/requirements.ts';

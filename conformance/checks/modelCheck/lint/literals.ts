@@ -2,8 +2,8 @@
  * Finds misspelt strings and field names. Comparing with a string that nothing produces is no error,
  * and neither is an EXCEPT of a field that no record has.
  */
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import type { Lint } from '../warnings.ts';
 import { descendants, isBuiltin, type PropertyTerms, type SpecTerms } from './modelTerms.ts';

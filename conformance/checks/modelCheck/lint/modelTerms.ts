@@ -1,17 +1,31 @@
 /** The expressions and the source text of a model, as the lints read and evaluate them. */
 import { basename } from 'node:path';
-import { readBehaviour, type Behaviour, type Subformula } from '../../../tla/engine/behaviour.ts';
-import type { Analysis } from '../../../tla/engine/compile/analysis.ts';
-import type { Declared } from '../../../tla/engine/compile/compiler.ts';
-import { isStandard } from '../../../tla/engine/compile/standard.ts';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import type { ModelSource } from '../../../tla/engine/loadProgram.ts';
-import { instantiateCode, type State } from '../../../tla/engine/program.ts';
-import { orderRules } from '../../../tla/engine/readProgram.ts';
-import { operandsOf, type Operator, type Term, type TermReader } from '../../../tla/engine/term.ts';
-import { FirstSeenOrder, type OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
-import { writerFor, writeTerm } from '../../../tla/engine/write.ts';
+import {
+  isStandard,
+  operandsOf,
+  orderRules,
+  readBehaviour,
+  writerFor,
+  writeTerm,
+  type Analysis,
+  type Behaviour,
+  type Declared,
+  type Operator,
+  type Subformula,
+  type Term,
+  type TermReader,
+} from '../../../tla/engine/entry/terms.ts';
+import {
+  FirstSeenOrder,
+  UnsupportedError,
+  type OrderRules,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
+import {
+  instantiateCode,
+  type ModelSource,
+  type State,
+} from '../../../tla/engine/entry/programs.ts';
 import { expandTabs } from '../../../base/errors/diagnostic.ts';
 import { readModule } from '../../../tla/modules/readModule.ts';
 import { blankComments } from '../../../tla/modules/specText.ts';

@@ -7,10 +7,14 @@
  * the spec compares or assigns them, and only a pair within one group is reported. A set, sequence
  * or function is identified with its elements.
  */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { asFunction } from '../../../tla/engine/value/functions.ts';
-import { elements } from '../../../tla/engine/value/sets.ts';
-import { Atom, FcnLike, type Value } from '../../../tla/engine/value/value.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  asFunction,
+  Atom,
+  elements,
+  FcnLike,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import type { Lint } from '../warnings.ts';
 import { mayMakeStrings } from './literals.ts';

@@ -1,6 +1,6 @@
 /** Finds an action that is defined among the others, but is missing from the next-state relation. */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { variableBit } from '../../../tla/engine/variableBit.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
 import type { XmlElement } from '../../../tla/spec/xml.ts';
 import type { Lint } from '../warnings.ts';

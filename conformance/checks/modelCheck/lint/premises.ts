@@ -6,14 +6,16 @@
  * the enclosing quantifiers. A witness that was true once is not evaluated again, so the scan of a
  * correct spec usually ends after a few states.
  */
-import { builtin } from '../../../tla/engine/actionSteps.ts';
-import { isTemporal } from '../../../tla/engine/behaviour.ts';
-import { isEvaluationFailure, UnsupportedError } from '../../../tla/engine/errors.ts';
-import type { ReachedStates } from '../../../tla/engine/explore.ts';
-import type { Program, State } from '../../../tla/engine/program.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { elements } from '../../../tla/engine/value/sets.ts';
-import { SetValue, type Value } from '../../../tla/engine/value/value.ts';
+import { builtin, type Program, type State } from '../../../tla/engine/entry/programs.ts';
+import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  elements,
+  isEvaluationFailure,
+  SetValue,
+  UnsupportedError,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
+import type { ReachedStates } from '../../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../../report/text/columns.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Lint } from '../warnings.ts';

@@ -1,10 +1,8 @@
 /** Finds the temporal properties that every initial state already satisfies, whatever follows it. */
-import { builtin } from '../../../tla/engine/actionSteps.ts';
-import { isTemporal } from '../../../tla/engine/behaviour.ts';
-import type { ReachedStates } from '../../../tla/engine/explore.ts';
-import type { Program } from '../../../tla/engine/program.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
+import { builtin, type Program } from '../../../tla/engine/entry/programs.ts';
+import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import type { ReachedStates } from '../../../tla/engine/entry/searches.ts';
+import type { Value } from '../../../tla/engine/entry/values.ts';
 import type { Lint } from '../warnings.ts';
 import { isBuiltin, isConjunction, withinInstances, type ModelTerms } from './modelTerms.ts';
 

@@ -5,15 +5,23 @@
  * a small model is tested completely. Of a larger one, a sample is tested. Its constants must then
  * be symmetric too, because one that is not may matter only in a few states.
  */
-import type { Subformula } from '../../../tla/engine/behaviour.ts';
-import { EvaluationError, isStackOverflow, UnsupportedError } from '../../../tla/engine/errors.ts';
-import type { ReachedStates } from '../../../tla/engine/explore.ts';
-import type { Program } from '../../../tla/engine/program.ts';
-import type { Permutation } from '../../../tla/engine/search/symmetry.ts';
-import { SymmetryTest, type Asymmetry } from '../../../tla/engine/symmetryTest.ts';
-import type { Term } from '../../../tla/engine/term.ts';
-import { textOf } from '../../../tla/engine/tlaValues.ts';
-import { SetLike, SetValue, type Value } from '../../../tla/engine/value/value.ts';
+import type { Subformula, Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  EvaluationError,
+  isStackOverflow,
+  SetLike,
+  SetValue,
+  textOf,
+  UnsupportedError,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
+import {
+  SymmetryTest,
+  type Asymmetry,
+  type Permutation,
+  type ReachedStates,
+} from '../../../tla/engine/entry/searches.ts';
+import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { formatInteger } from '../../../report/text/columns.ts';
 import type { SymmetryResult } from '../../../report/schemas/symmetry.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';

@@ -1,6 +1,6 @@
 /** Finds the parts of properties whose value follows from their form, such as `x >= x`. */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { volatileBit } from '../../../tla/engine/variableBit.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { volatileBit } from '../../../tla/engine/entry/values.ts';
 import type { Lint } from '../warnings.ts';
 import { isBuiltin, keyOf, subterms, type PropertyTerms, type SpecTerms } from './modelTerms.ts';
 

@@ -1,6 +1,5 @@
 /** Finds the invariants and properties that say little or nothing about what the system does. */
-import { isTemporal } from '../../../tla/engine/behaviour.ts';
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { resolveOverride } from '../../../tla/spec/behaviourSpec.ts';
 import type { Lint } from '../warnings.ts';
 import {

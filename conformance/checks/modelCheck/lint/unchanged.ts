@@ -5,7 +5,7 @@
  * Both must be written in one definition, because `Action /\ UNCHANGED x` is a common way to
  * restrict another action on purpose.
  */
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Lint } from '../warnings.ts';
 import {
   conjunctsOf,

@@ -6,18 +6,31 @@
 // An obligation fails in one of two ways: its goal (a lemma or a property) is false, or an
 // expression is undefined, such as a function applied outside its domain.
 
-import { builtin } from '../../../tla/engine/actionSteps.ts';
-import { isTemporal } from '../../../tla/engine/behaviour.ts';
-import { fromTla } from '../../../tla/engine/fromTla.ts';
-import { orderRules } from '../../../tla/engine/readProgram.ts';
-import { EvaluationError, LimitReached } from '../../../tla/engine/errors.ts';
-import type { Parameter, Term } from '../../../tla/engine/term.ts';
-import { formatState, textOf } from '../../../tla/engine/tlaValues.ts';
-import { budgetOf, spend, withinBudget } from '../../../tla/engine/value/budget.ts';
-import { asFunction } from '../../../tla/engine/value/functions.ts';
-import { elements, isIn } from '../../../tla/engine/value/sets.ts';
-import type { OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
-import { equal, FcnLike, SetValue, type Value } from '../../../tla/engine/value/value.ts';
+import { builtin } from '../../../tla/engine/entry/programs.ts';
+import {
+  isTemporal,
+  orderRules,
+  type Parameter,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
+import {
+  asFunction,
+  budgetOf,
+  elements,
+  equal,
+  EvaluationError,
+  FcnLike,
+  formatState,
+  fromTla,
+  isIn,
+  LimitReached,
+  SetValue,
+  spend,
+  textOf,
+  withinBudget,
+  type OrderRules,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import type { ProofCounterexample } from '../../../report/schemas/proveReport.ts';
 import { assumptionScript } from '../../../tla/smt/translate.ts';
 import {

@@ -1,22 +1,30 @@
 // Evaluates individual terms of a spec with the engine, Bisim's own TLA+ evaluator, independently
 // of the SMT translation.
 
-import { builtin } from '../../../tla/engine/actionSteps.ts';
-import { readBehaviour, type Behaviour, type Subformula } from '../../../tla/engine/behaviour.ts';
-import type { Declared } from '../../../tla/engine/compile/compiler.ts';
-import { isStandard } from '../../../tla/engine/compile/standard.ts';
-import { fromTla } from '../../../tla/engine/fromTla.ts';
-import { instantiateCode } from '../../../tla/engine/program.ts';
+import { builtin, instantiateCode } from '../../../tla/engine/entry/programs.ts';
 import {
-  shouldFallBackToTlc,
-  NotComputable,
+  declaredIn,
+  isStandard,
+  readBehaviour,
+  TermReader,
+  writeTerm,
+  type Behaviour,
+  type Declared,
+  type Operator,
+  type Subformula,
+  type Term,
+  type TermOptions,
+} from '../../../tla/engine/entry/terms.ts';
+import {
   EvaluationError,
+  FirstSeenOrder,
+  fromTla,
+  NotComputable,
+  shouldFallBackToTlc,
   UnsupportedError,
-} from '../../../tla/engine/errors.ts';
-import { TermReader, type Operator, type Term } from '../../../tla/engine/term.ts';
-import { FirstSeenOrder, type OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
-import { declaredIn, writeTerm, type TermOptions } from '../../../tla/engine/write.ts';
+  type OrderRules,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import type { State } from '../../../tla/smt/translation.ts';
 import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';

@@ -1,6 +1,6 @@
 // Selects one action of a next-state relation, or one lemma of an invariant.
 
-import type { Operator, Term } from '../../../tla/engine/term.ts';
+import type { Operator, Term } from '../../../tla/engine/entry/terms.ts';
 import type { Named } from '../../../tla/smt/translation.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Evaluator } from './evaluator.ts';

@@ -1,8 +1,7 @@
 // A bounded breadth-first search of a spec's reachable states. Like a proof, it ignores the cfg's
 // constraints, symmetry and views.
 
-import { StateTable } from '../../../tla/engine/stateTable.ts';
-import { spend } from '../../../tla/engine/value/budget.ts';
+import { spend, StateTable } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine, type Evaluator, type StateVector } from './evaluator.ts';
 
 export interface Reachable {

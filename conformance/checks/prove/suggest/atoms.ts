@@ -5,8 +5,8 @@
 // may quantify over. A "pattern" is a term over such quantified variables that denotes the values
 // of a shape, such as `[type |-> "yes", from |-> m]`.
 
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { SetValue } from '../../../tla/engine/value/value.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { SetValue } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine } from '../counterexample/evaluator.ts';
 import { isAnd, isNot, isOr } from '../counterexample/formulaParts.ts';
 import { headOf } from './printTerm.ts';

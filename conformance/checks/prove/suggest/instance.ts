@@ -2,12 +2,20 @@
 // reachable states, and with random states near them. A "sort" is a small constant set that lemmas
 // may quantify over, and a "shape" is the structure of a variable's type.
 
-import { Analysis } from '../../../tla/engine/compile/analysis.ts';
-import { StateTable } from '../../../tla/engine/stateTable.ts';
-import type { Term } from '../../../tla/engine/term.ts';
-import { budgetOf, spend, withinBudget } from '../../../tla/engine/value/budget.ts';
-import { fromPairs } from '../../../tla/engine/value/functions.ts';
-import { equal, Fcn, setOf, SetValue, tuple, type Value } from '../../../tla/engine/value/value.ts';
+import { Analysis, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  budgetOf,
+  equal,
+  Fcn,
+  fromPairs,
+  setOf,
+  SetValue,
+  spend,
+  StateTable,
+  tuple,
+  withinBudget,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine, type Evaluator, type StateVector } from '../counterexample/evaluator.ts';
 import { conjunctsOf } from '../counterexample/formulaParts.ts';
 import { reachableStates, type Reachable } from '../counterexample/reachable.ts';

@@ -1,15 +1,16 @@
 // Derives the constants of a larger instance from those of the cfg.
 
-import { parseValue, textOf } from '../../../tla/engine/tlaValues.ts';
-import type { OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
 import {
   Atom,
   model,
+  parseValue,
   setOf,
   SetValue,
   string,
+  textOf,
+  type OrderRules,
   type Value,
-} from '../../../tla/engine/value/value.ts';
+} from '../../../tla/engine/entry/values.ts';
 import type { Cfg, CfgConstant } from '../../../tla/spec/cfg.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { Evaluator, tryWithEngine } from '../counterexample/evaluator.ts';

@@ -10,9 +10,8 @@
 //   column for each way to apply an atom to them.
 // - A sample is a state together with its instance (the spec under one choice of constants).
 
-import { operandsOf, type Term } from '../../../tla/engine/term.ts';
-import { spend } from '../../../tla/engine/value/budget.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
+import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { spend, type Value } from '../../../tla/engine/entry/values.ts';
 import type { Atom } from './atoms.ts';
 import type { Instance, Sample } from './instance.ts';
 import { headOf } from './printTerm.ts';

@@ -7,11 +7,8 @@
 // instance. A sample is "allowed" if no lemma may exclude it, for example because it is reachable.
 // The generators yield regularly, so that the caller can enforce its limits.
 
-import { isTemporal } from '../../../tla/engine/behaviour.ts';
-import { StateTable } from '../../../tla/engine/stateTable.ts';
-import type { Term } from '../../../tla/engine/term.ts';
-import { parseValue } from '../../../tla/engine/tlaValues.ts';
-import type { OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
+import { isTemporal, type Term } from '../../../tla/engine/entry/terms.ts';
+import { parseValue, StateTable, type OrderRules } from '../../../tla/engine/entry/values.ts';
 import type { ProofCounterexample } from '../../../report/schemas/proveReport.ts';
 import type { Suggestion } from '../../../report/schemas/suggestion.ts';
 import type { TranslationInput } from '../../../tla/smt/translation.ts';

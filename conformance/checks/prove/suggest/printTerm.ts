@@ -1,7 +1,7 @@
 // Prints the terms that lemmas are made of as TLA+, on one line.
 
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/term.ts';
+import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
+import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
 import { formatString } from '../../../tla/value/format.ts';
 
 const infixSpellings: ReadonlyMap<string, string> = new Map([

@@ -2,9 +2,8 @@
 // structure of each type as a `Shape`. The lemma search uses shapes to propose predicates and to
 // generate random states.
 
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/term.ts';
-import { elements } from '../../../tla/engine/value/sets.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
+import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
+import { elements, type Value } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine, type Evaluator } from '../counterexample/evaluator.ts';
 import { isAnd } from '../counterexample/formulaParts.ts';
 import { headOf } from './printTerm.ts';

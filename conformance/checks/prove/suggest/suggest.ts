@@ -3,9 +3,9 @@
 // them with the SMT solver. The solver checks exactly the text that is printed, in a copy of the
 // spec.
 
-import { orderRules } from '../../../tla/engine/readProgram.ts';
-import { LimitReached } from '../../../tla/engine/errors.ts';
-import { runYielding } from '../../../tla/engine/runYielding.ts';
+import { orderRules } from '../../../tla/engine/entry/terms.ts';
+import { LimitReached } from '../../../tla/engine/entry/values.ts';
+import { runYielding } from '../../../tla/engine/entry/programs.ts';
 import {
   definitionsText,
   failedObligations,

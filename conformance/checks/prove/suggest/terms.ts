@@ -1,10 +1,9 @@
 // Builds and rewrites the terms (TLA+ expressions) of suggested lemmas. A lemma is appended to the
 // root module, so its terms may use only names that are visible there.
 
-import { builtin, parameter } from '../../../tla/engine/actionSteps.ts';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/term.ts';
-import { spend } from '../../../tla/engine/value/budget.ts';
+import { builtin, parameter } from '../../../tla/engine/entry/programs.ts';
+import { spend, UnsupportedError } from '../../../tla/engine/entry/values.ts';
+import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
 import { tryWithEngine, noSpan, type Evaluator } from '../counterexample/evaluator.ts';
 import { isNot } from '../counterexample/formulaParts.ts';
 import { headOf, printTerm } from './printTerm.ts';

@@ -9,7 +9,7 @@
 import type { ActionArguments, Constants, ModelState } from '../../../project/binding/binding.ts';
 import type { RunningAction, RunningBinding } from '../../../project/binding/runningBinding.ts';
 import { type Picks, unpickableArgumentsAdvice } from '../../../tla/transitions/picks.ts';
-import { shouldFallBackToTlc, isStackOverflow } from '../../../tla/engine/errors.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../../../tla/engine/entry/values.ts';
 import type { EdgeLabel } from '../../../tla/graph/graph.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { withPickedNames } from '../../../tla/spec/parameterNames.ts';

@@ -7,8 +7,7 @@
 import { type BoundedLeaves, isOnBound } from '../../../tla/graph/boundedLeaves.ts';
 import { setImmediate } from 'node:timers/promises';
 import { type Picks, unpickableArgumentsAdvice } from '../../../tla/transitions/picks.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import { ValueIds, type Value } from '../../../tla/engine/entry/values.ts';
 import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { ModelUndecided } from '../../../base/errors/modelUndecided.ts';

@@ -8,7 +8,7 @@
  * edge. A node has no outgoing edges until the walk "enters" it, that is, moves to its state and
  * adds the steps from there.
  */
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import { ValueIds } from '../../../tla/engine/entry/values.ts';
 import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';

@@ -6,8 +6,8 @@
 import { gapsOfLints } from '../../modelCheck/lint/formulaLints.ts';
 import { staticLints } from '../../modelCheck/lint/staticLints.ts';
 import { repeatedConstants } from '../../modelCheck/warnings.ts';
-import { constantValues } from '../../../tla/engine/constantValues.ts';
-import type { Allowance } from '../../../tla/engine/value/budget.ts';
+import { constantValues } from '../../../tla/engine/entry/terms.ts';
+import type { Allowance } from '../../../tla/engine/entry/values.ts';
 import {
   type GraphSettings,
   type ModelFacts,

@@ -8,8 +8,12 @@
 // last step of a path, which the model may forbid.
 
 import { isRunning } from '../../../project/binding/loadBinding.ts';
-import { EvaluationError, LimitReached, UnsupportedError } from '../../../tla/engine/errors.ts';
-import { hashOf } from '../../../tla/engine/value/value.ts';
+import {
+  EvaluationError,
+  hashOf,
+  LimitReached,
+  UnsupportedError,
+} from '../../../tla/engine/entry/values.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { exceptionMessage } from '../../../base/errors/diagnostic.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';

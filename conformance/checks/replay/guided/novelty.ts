@@ -7,8 +7,7 @@
 // step's target state in advance, to learn which guards a visit there would exercise. A `Visit` is
 // a state together with the step that led to it.
 
-import { mix } from '../../../tla/engine/value/hash.ts';
-import { Fcn, hashOf, SetValue, type Domain } from '../../../tla/engine/value/value.ts';
+import { Fcn, hashOf, mix, SetValue, type Domain } from '../../../tla/engine/entry/values.ts';
 import type { Random } from '../../../base/runtime/random.ts';
 import type { Preview, SteppedModel, Successors, Visit } from './steppedModel.ts';
 import { uniformStrategy, type Strategy } from './strategy.ts';

@@ -5,14 +5,26 @@
  * outcome is whether it was true. The steps of a state are exactly the edges that TLC's graph would
  * have there.
  */
-import { leafRoute, type Action } from '../../../tla/engine/actionSteps.ts';
-import type { Branch } from '../../../tla/engine/compile/probes.ts';
-import type { Evaluation, Program, State } from '../../../tla/engine/program.ts';
-import { shouldFallBackToTlc, LimitReached, UnsupportedError } from '../../../tla/engine/errors.ts';
-import { parseValue } from '../../../tla/engine/tlaValues.ts';
-import { type Allowance, withinLazyBudget } from '../../../tla/engine/value/budget.ts';
-import { mix } from '../../../tla/engine/value/hash.ts';
-import { hashOf, order, type Value } from '../../../tla/engine/value/value.ts';
+import {
+  leafRoute,
+  type Action,
+  type Evaluation,
+  type Program,
+  type State,
+} from '../../../tla/engine/entry/programs.ts';
+import type { Branch } from '../../../tla/engine/entry/terms.ts';
+import {
+  hashOf,
+  LimitReached,
+  mix,
+  order,
+  parseValue,
+  shouldFallBackToTlc,
+  UnsupportedError,
+  withinLazyBudget,
+  type Allowance,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import { leavesOf } from '../../../tla/spec/declarations.ts';
 import type { ActionInstance } from '../../../tla/spec/instances.ts';

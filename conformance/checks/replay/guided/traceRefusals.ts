@@ -3,8 +3,11 @@
  * what else the model allows, so each one is walked again with the engine, which does.
  */
 import { isRunning } from '../../../project/binding/loadBinding.ts';
-import { isStackOverflow, shouldFallBackToTlc } from '../../../tla/engine/errors.ts';
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import {
+  isStackOverflow,
+  shouldFallBackToTlc,
+  ValueIds,
+} from '../../../tla/engine/entry/values.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';

@@ -6,7 +6,7 @@
  * Pure code consists of functions from state to state, and running code is stateful. Tours are
  * planned paths that together cover the state graph, and walks are random paths.
  */
-import type { ModelSource } from '../../../tla/engine/loadProgram.ts';
+import type { ModelSource } from '../../../tla/engine/entry/programs.ts';
 import type { TourCoverage } from '../../../tla/graph/coverTours.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { mergeCoverage } from '../guided/walkCoverage.ts';

@@ -13,12 +13,18 @@
  *   to be `equivalent` or `outside` the model (never evaluated).
  */
 import { basename } from 'node:path';
-import { exploreYielding, type EngineSearchResult } from '../../../tla/engine/explore.ts';
-import { loadProgram, type ModelSource } from '../../../tla/engine/loadProgram.ts';
-import type { Program } from '../../../tla/engine/program.ts';
-import { shouldFallBackToTlc } from '../../../tla/engine/errors.ts';
-import type { Limits } from '../../../tla/engine/runYielding.ts';
-import type { Variants } from '../../../tla/engine/variants.ts';
+import {
+  exploreYielding,
+  type EngineSearchResult,
+  type Variants,
+} from '../../../tla/engine/entry/searches.ts';
+import {
+  loadProgram,
+  type Limits,
+  type ModelSource,
+  type Program,
+} from '../../../tla/engine/entry/programs.ts';
+import { shouldFallBackToTlc } from '../../../tla/engine/entry/values.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { sameGraph } from '../../../tla/graph/sameGraph.ts';
 import {

@@ -3,7 +3,7 @@
 // A `Closure` is a term together with its scope. Each `Rule` evaluates one operator, and receives
 // the evaluator, the operands and the whole term.
 
-import type { Parameter } from '../../engine/term.ts';
+import type { Parameter } from '../../engine/entry/terms.ts';
 import { and } from '../logic/operators.ts';
 import { integer, TRUE, type Expr } from '../logic/expr.ts';
 import { firstMatch } from '../symbolic/conditional.ts';

@@ -1,7 +1,7 @@
 // Evaluates terms symbolically in one state or in a pair of states.
 
-import type { Term } from '../../engine/term.ts';
-import { toTla } from '../../engine/tlaValues.ts';
+import type { Term } from '../../engine/entry/terms.ts';
+import { toTla } from '../../engine/entry/values.ts';
 import type { Span } from '../../spec/syntax.ts';
 import { integer, TRUE, type Expr } from '../logic/expr.ts';
 import { noteOrigin } from '../logic/origins.ts';

@@ -1,10 +1,14 @@
 // Resolves names: parameters, LET, INSTANCE and the cfg's overrides. Arguments are passed by name,
 // because an operator may prime them.
 
-import type { Subformula } from '../../engine/behaviour.ts';
-import type { Declared } from '../../engine/compile/compiler.ts';
-import { isJavaOnly, isStandard } from '../../engine/compile/standard.ts';
-import type { Operator, Term } from '../../engine/term.ts';
+import {
+  isJavaOnly,
+  isStandard,
+  type Declared,
+  type Operator,
+  type Subformula,
+  type Term,
+} from '../../engine/entry/terms.ts';
 import { countStep } from '../logic/expr.ts';
 import type { Value } from '../symbolic/value.ts';
 

@@ -11,7 +11,7 @@
 // This covers RECURSIVE operators and recursive functions, and so the folds of the
 // CommunityModules, which are defined by them. Any other recursion is unrolled.
 
-import type { Operator, Term } from '../../engine/term.ts';
+import type { Operator, Term } from '../../engine/entry/terms.ts';
 import { freshVariable, integer, TRUE, booleanLiteral, type Expr } from '../logic/expr.ts';
 import { ite, minus, plus } from '../logic/operators.ts';
 import { isSubset } from '../symbolic/sets.ts';

@@ -1,7 +1,7 @@
 // Remembers where in the spec the quantifiers and nonlinear terms of a formula come from, so that a
 // report can point at them. Origins never affect a query.
 
-import type { Term } from '../../engine/term.ts';
+import type { Term } from '../../engine/entry/terms.ts';
 import { isQuantifier, type Expr } from './expr.ts';
 
 const origins = new WeakMap<Expr, Term>();

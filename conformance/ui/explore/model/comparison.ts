@@ -2,7 +2,7 @@
 // The code is called once per node, and never concurrently. A `Pattern` is a partly known step,
 // which is matched against the spec's steps.
 
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import { ValueIds } from '../../../tla/engine/entry/values.ts';
 import { forbiddenStep, missingStep } from '../../../checks/replay/compare.ts';
 import { extraInitialState, missingInitialState } from '../../../checks/replay/failure.ts';
 import type { StepView } from '../../../report/views/reportPage.ts';

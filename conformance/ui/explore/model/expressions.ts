@@ -1,6 +1,6 @@
 // The TLA+ expressions that a user of the explorer watches or searches for, compiled on first use.
 
-import type { Value } from '../../../tla/engine/value/value.ts';
+import type { Value } from '../../../tla/engine/entry/values.ts';
 import { instantiate, setStates, type Compiled, type State, type Model } from './model.ts';
 
 export interface Expression {

@@ -1,8 +1,13 @@
 // Time and memory limits. Every evaluation has them, because it blocks the page or the server while
 // it runs.
 
-import { isStackOverflow, shouldFallBackToTlc, LimitReached } from '../../../tla/engine/errors.ts';
-import { withinLazyBudget, type Allowance } from '../../../tla/engine/value/budget.ts';
+import {
+  isStackOverflow,
+  LimitReached,
+  shouldFallBackToTlc,
+  withinLazyBudget,
+  type Allowance,
+} from '../../../tla/engine/entry/values.ts';
 import { ValueError } from '../../../tla/value/valueError.ts';
 
 export const evaluationLimits: Allowance = { timeoutMs: 5_000, memoryMb: 1_024 };

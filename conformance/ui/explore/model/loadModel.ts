@@ -3,10 +3,9 @@
 import { basename, dirname } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { referencedEnvironmentVariables } from '../../../checks/modelCheck/tlcInputs.ts';
-import { checkCfg } from '../../../tla/engine/host/checkCfg.ts';
-import { checkedAssumptions, orderRules } from '../../../tla/engine/readProgram.ts';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { textOf } from '../../../tla/engine/tlaValues.ts';
+import { checkCfg } from '../../../tla/engine/entry/hosted.ts';
+import { checkedAssumptions, orderRules } from '../../../tla/engine/entry/terms.ts';
+import { textOf, UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import { withDefinitions } from '../../../tla/modules/withDefinitions.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { readNext } from '../../../tla/spec/actions.ts';

@@ -2,24 +2,28 @@
 // is JSON, and its code contains no text of the spec. The compiled code holds one step at a time,
 // so a visitor callback must not call back into the model.
 
-import { tlcText } from '../../../tla/engine/host/tlcText.ts';
-import { decodeLiterals, type PlainLiterals } from '../../../tla/engine/literals.ts';
-import type { PartialState, State } from '../../../tla/engine/program.ts';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { probeValues, type ProbeLabels } from '../../../tla/engine/probeValues.ts';
-import { runtime } from '../../../tla/engine/runtime.ts';
-import { spend } from '../../../tla/engine/value/budget.ts';
-import { falseOnError, truth } from '../../../tla/engine/value/logic.ts';
-import { fromPairs } from '../../../tla/engine/value/functions.ts';
-import { atoi } from '../../../tla/engine/value/tlcModule.ts';
-import { FirstSeenOrder, type OrderRules } from '../../../tla/engine/value/tlcOrder.ts';
 import {
-  string,
-  hashOf,
+  atoi,
   compareByHash,
-  type Value,
+  decodeLiterals,
+  falseOnError,
+  FirstSeenOrder,
+  fromPairs,
+  hashOf,
+  probeValues,
+  runtime,
+  spend,
+  string,
+  tlcText,
+  truth,
+  UnsupportedError,
   type Atom,
-} from '../../../tla/engine/value/value.ts';
+  type OrderRules,
+  type PlainLiterals,
+  type ProbeLabels,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
+import type { PartialState, State } from '../../../tla/engine/entry/programs.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { FalsePart } from '../api.ts';
 

@@ -1,8 +1,7 @@
 // Writes an explorer path in ITF, the Informal Trace Format. Each step is labelled with the
 // arguments that the code receives, so that `bisim replay` can run it.
 
-import { formatState, textOf } from '../../../tla/engine/tlaValues.ts';
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+import { formatState, textOf, ValueIds } from '../../../tla/engine/entry/values.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';
 import type { SavedFailureInfo } from '../../../checks/replay/savedFailure.ts';
 import { ValueTable } from '../../../tla/value/table.ts';

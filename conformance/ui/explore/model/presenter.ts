@@ -1,15 +1,15 @@
 // Converts between the engine's values and the text that the page shows.
 
-import { fromTla } from '../../../tla/engine/fromTla.ts';
 import {
+  Atom,
   Fcn,
+  fromTla,
   isRecord,
   SetValue,
   tuple,
-  Atom,
+  ValueIds,
   type Value,
-} from '../../../tla/engine/value/value.ts';
-import { ValueIds } from '../../../tla/engine/valueIds.ts';
+} from '../../../tla/engine/entry/values.ts';
 import type { StepView } from '../../../report/views/reportPage.ts';
 import {
   inferProcessIdKind,

@@ -2,11 +2,15 @@
 // that it does not block the page or the server. It reports `exhausted` only if it skipped no
 // state.
 
-import { LimitReached, EvaluationError } from '../../../tla/engine/errors.ts';
-import { StateTable } from '../../../tla/engine/stateTable.ts';
-import { budgetOf, withinBudget } from '../../../tla/engine/value/budget.ts';
-import { truth } from '../../../tla/engine/value/logic.ts';
-import type { Value } from '../../../tla/engine/value/value.ts';
+import {
+  budgetOf,
+  EvaluationError,
+  LimitReached,
+  StateTable,
+  truth,
+  withinBudget,
+  type Value,
+} from '../../../tla/engine/entry/values.ts';
 import type { CompiledFormula, State, Model } from './model.ts';
 import type { Expression } from './expressions.ts';
 import { evaluationLimits, evaluationError } from './limits.ts';

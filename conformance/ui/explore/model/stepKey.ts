@@ -2,15 +2,16 @@
 // action's name, of its arguments and `\E` choices, and of the result. The first two still find a
 // step after an edit of the spec has changed the states.
 
-import { hashText, mix } from '../../../tla/engine/value/hash.ts';
-import { elements } from '../../../tla/engine/value/sets.ts';
 import {
   Atom,
+  elements,
   FcnLike,
   hashOf,
+  hashText,
+  mix,
   type Composite,
   type Value,
-} from '../../../tla/engine/value/value.ts';
+} from '../../../tla/engine/entry/values.ts';
 import type { StepKey } from '../api.ts';
 import type { State, Model, Step, NamedValue } from './model.ts';
 

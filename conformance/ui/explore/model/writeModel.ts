@@ -1,29 +1,32 @@
 // Compiles a spec under a cfg into the JavaScript functions that the explorer calls. A unit is one
 // compilation: the whole model, or expressions that a user adds later.
 
-import { parameter, actionSteps } from '../../../tla/engine/actionSteps.ts';
+import { actionSteps, parameter } from '../../../tla/engine/entry/programs.ts';
 import {
-  readBehaviour,
-  type Behaviour,
-  type Property,
-  type Subformula,
-} from '../../../tla/engine/behaviour.ts';
-import { forEachNarrowed } from '../../../tla/engine/compile/bindings.ts';
-import type { Compiler } from '../../../tla/engine/compile/compiler.ts';
-import {
+  forEachNarrowed,
   isTransparent,
   Probes,
+  readBehaviour,
+  rootScope,
+  writerFor,
+  type Behaviour,
+  type Compiler,
   type Instrumentation,
   type Operand,
+  type ProgramWriter,
+  type Property,
+  type Scope,
   type Search,
-} from '../../../tla/engine/compile/probes.ts';
-import { rootScope, type Scope } from '../../../tla/engine/compile/scope.ts';
-import { encodeLiterals } from '../../../tla/engine/literals.ts';
-import { UnsupportedError } from '../../../tla/engine/errors.ts';
-import { factoryText } from '../../../tla/engine/runtime.ts';
-import type { Term, TermReader } from '../../../tla/engine/term.ts';
-import { string } from '../../../tla/engine/value/value.ts';
-import { writerFor, type ProgramWriter } from '../../../tla/engine/write.ts';
+  type Subformula,
+  type Term,
+  type TermReader,
+} from '../../../tla/engine/entry/terms.ts';
+import {
+  encodeLiterals,
+  factoryText,
+  string,
+  UnsupportedError,
+} from '../../../tla/engine/entry/values.ts';
 import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import type { Leaf } from '../../../tla/spec/nextLeaves.ts';
 import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';

@@ -1,0 +1,19 @@
+/** Searches and checks that run a compiled model. */
+export {
+  exploreYielding,
+  SearchLimitReached,
+  type ActionCounts,
+  type EngineSearchResult,
+  type ReachedStates,
+  type SearchCounts,
+} from '../explore.ts';
+export { Oracle, type Refusal } from '../oracle.ts';
+export type { Permutation } from '../search/symmetry.ts';
+export { SymmetryTest, type Asymmetry } from '../symmetryTest.ts';
+export {
+  fairnessConditions,
+  TemporalCheck,
+  type TemporalViolation,
+} from '../temporal/temporalCheck.ts';
+export { profileStates } from '../variableProfile.ts';
+export { Variants, type Variant } from '../variants.ts';

@@ -1,0 +1,58 @@
+/** A model as terms, and the compiler that turns terms into JavaScript. */
+export {
+  extractNestedSafety,
+  isTemporal,
+  readBehaviour,
+  type Behaviour,
+  type Property,
+  type Subformula,
+} from '../behaviour.ts';
+export { Analysis } from '../compile/analysis.ts';
+export { forEachNarrowed } from '../compile/bindings.ts';
+export type { Compiler, Declared } from '../compile/compiler.ts';
+export {
+  isTransparent,
+  Probes,
+  type Branch,
+  type Instrumentation,
+  type Operand,
+  type Probe,
+  type ProbeListener,
+  type Search,
+} from '../compile/probes.ts';
+export { rootScope, type Scope } from '../compile/scope.ts';
+export { isJavaOnly, isStandard } from '../compile/standard.ts';
+export { constantValues } from '../constantValues.ts';
+export {
+  divergenceAlongTrace,
+  divergenceAtTraceEnd,
+  divergenceInGraph,
+  graphStateReader,
+  type Counterexample,
+  type Divergence,
+} from '../divergence.ts';
+export {
+  checkedAssumptions,
+  orderRules,
+  readConstants,
+  readProgram,
+  readProperties,
+  type ProgramWithSource,
+} from '../readProgram.ts';
+export {
+  operandsOf,
+  TermReader,
+  type Binder,
+  type Operator,
+  type Parameter,
+  type Term,
+} from '../term.ts';
+export {
+  declaredIn,
+  overriddenDefinitions,
+  writerFor,
+  writeTerm,
+  type ProgramWriter,
+  type TermOptions,
+} from '../write.ts';
+export { writeCauses, writeProbedStep, type ProbedCode } from '../writeProbed.ts';
