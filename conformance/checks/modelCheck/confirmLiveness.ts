@@ -5,7 +5,7 @@
 import { formatInteger } from '../../report/text/columns.ts';
 import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
 import { gap } from '../../base/verdict/findings.ts';
-import type { CheckContext, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { hostedCheck } from './hostedCheck.ts';
 
 /** The engine keeps every step in memory for this check, and takes seconds for this many. */

@@ -17,7 +17,7 @@ import { secondOpinionText } from '../../report/text/secondOpinionText.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
 import { isStopped, type TlcResult } from '../../tla/tlc/result.ts';
 import { gap } from '../../base/verdict/findings.ts';
-import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { followTrace } from './counterexample.ts';
 import { describeDivergence, type TlcFinding } from './divergence.ts';
 import {

@@ -17,7 +17,7 @@ import { compositionProperty } from '../../tla/tlc/features.ts';
 import { resultWithoutTlc, type TlcResult } from '../../tla/tlc/result.ts';
 import { hasIoCode } from '../../tla/tlc/sideEffects.ts';
 import { gap } from '../../base/verdict/findings.ts';
-import type { CheckContext, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
 import { engineAloneNote } from './warnings.ts';
 

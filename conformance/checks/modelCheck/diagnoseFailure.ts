@@ -32,7 +32,7 @@ import { cfgName } from '../../tla/tlc/cfgText.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import type { CheckContext } from './checkModel.ts';
+import type { CheckContext } from './checkTypes.ts';
 
 /** The number of initial states that are expanded if TLC gives no trace. */
 const initialStatesMax = 100;

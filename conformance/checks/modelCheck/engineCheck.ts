@@ -13,7 +13,7 @@ import { withoutComments } from '../../tla/modules/specText.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { resultWithoutTlc, type TlcResult } from '../../tla/tlc/result.ts';
-import type { CheckContext, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import {
   isModelProblem,
   loadEngineSearch,

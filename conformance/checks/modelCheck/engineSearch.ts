@@ -37,7 +37,7 @@ import {
   type TlcTraceStep,
 } from '../../tla/tlc/result.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import type { CheckContext, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 
 export type Counts = Pick<TlcOutput, keyof ReturnType<typeof zeroCounts> | 'coverage' | 'profile'>;
 

@@ -8,7 +8,7 @@ import { loadProgram } from '../../tla/engine/entry/programs.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { formatCfg, parseCfg } from '../../tla/spec/cfg.ts';
 import { Goals, type GoalSpec, unsupportedGoalsError } from '../../tla/transitions/goals.ts';
-import type { CheckOptions } from './checkModel.ts';
+import type { CheckOptions } from './checkTypes.ts';
 
 const allReachedSignal = new Error('all goals were reached');
 

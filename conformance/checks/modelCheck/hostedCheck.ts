@@ -31,7 +31,7 @@ import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../../tla/tlc/
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { gap } from '../../base/verdict/findings.ts';
-import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { progressReporter, toCoverage } from './engineSearch.ts';
 import { isBeyondEngine, withFalseConjuncts } from './falseConjunct.ts';
 import { explainRejectedLog, uncheckedEventGaps } from './rejectedLog.ts';

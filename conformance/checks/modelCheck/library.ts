@@ -7,7 +7,8 @@ import type { GraphOptions, GraphResult, SimulationResult } from '../../tla/spec
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { checkModel, type CheckOptions } from './checkModel.ts';
+import { checkModel } from './checkModel.ts';
+import type { CheckOptions } from './checkTypes.ts';
 
 interface GapOptions {
   /** Which gaps make the `verdict` unknown. Default: only those that no project can accept. */

@@ -15,7 +15,7 @@ import {
   type Gap,
   type Scope,
 } from '../../base/verdict/findings.ts';
-import type { CheckContext } from './checkModel.ts';
+import type { CheckContext } from './checkTypes.ts';
 import type { ModelFiles } from './modelInput.ts';
 import { hasNoBehaviour, isRandom } from './warnings.ts';
 

@@ -37,7 +37,8 @@ import { jarFor } from '../../tla/tlc/jar.ts';
 import { findJava } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
-import { checkModel, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
+import { checkModel, isCached } from './checkModel.ts';
+import type { CheckOptions, ModelResult } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {

@@ -15,7 +15,7 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { terminatingName } from '../../tla/spec/terminating.ts';
 import type { TlcCoverage } from '../../tla/tlc/result.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import type { CheckContext } from './checkModel.ts';
+import type { CheckContext } from './checkTypes.ts';
 
 export interface SharedGap {
   readonly gap: Gap;

@@ -13,7 +13,7 @@ import { withKnownCases } from '../../tla/tlc/placeholders.ts';
 import { importedCode, usedOperator } from '../../tla/tlc/sideEffects.ts';
 import { makeStage } from '../../tla/tlc/stage.ts';
 import { moduleTexts } from '../../tla/tlc/stringOrder/specOrder.ts';
-import type { ModelCheck } from './checkModel.ts';
+import type { ModelCheck } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
 
 /**

@@ -26,7 +26,7 @@ import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { getJar } from '../../tla/tlc/jar.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { runTlc, type TlcOptions } from '../../tla/tlc/run.ts';
-import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
 import { openCheckpoints } from './checkpoints.ts';
 import { confirmCounterexample, traceToWalk, type RepeatedSimulation } from './counterexample.ts';
 import { locateEvaluationError, addStepArguments } from './tlcFailureDetails.ts';

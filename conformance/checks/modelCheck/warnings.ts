@@ -23,7 +23,7 @@ import type { TlcResult } from '../../tla/tlc/result.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
-import type { CheckContext } from './checkModel.ts';
+import type { CheckContext } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
 
 /** A gap if a pass covers less than the user asked for, and otherwise a remark. */

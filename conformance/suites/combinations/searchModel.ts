@@ -5,7 +5,8 @@
  */
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { checkModel, type VisitedStates } from '../../checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../checks/modelCheck/checkModel.ts';
+import type { VisitedStates } from '../../checks/modelCheck/checkTypes.ts';
 import { ModelTerms } from '../../checks/modelCheck/lint/modelTerms.ts';
 import { testSymmetry } from '../../checks/modelCheck/lint/symmetry.ts';
 import {

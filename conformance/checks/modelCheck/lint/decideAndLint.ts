@@ -15,7 +15,7 @@ import { nextStep } from '../../../report/text/nextStep.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { CheckContext, SearchOutcome, VisitedStates } from '../checkModel.ts';
+import type { CheckContext, SearchOutcome, VisitedStates } from '../checkTypes.ts';
 import { decideModel } from '../decide.ts';
 import { isModelProblem, modelSource } from '../engineSearch.ts';
 import type { Lint } from '../warnings.ts';

@@ -2,7 +2,7 @@
 import type { ModelReport } from '../../../report/schemas/verifyReport.ts';
 import { locationPrefix, type Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { CheckContext } from '../checkModel.ts';
+import type { CheckContext } from '../checkTypes.ts';
 import { sharedPremise, type SharedGap } from '../sharedGaps.ts';
 import { lintDiagnostic, lintText, type Lint } from '../warnings.ts';
 

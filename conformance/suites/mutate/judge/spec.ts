@@ -27,11 +27,8 @@ import {
 import { shouldFallBackToTlc } from '../../../tla/engine/entry/values.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { sameGraph } from '../../../tla/graph/sameGraph.ts';
-import {
-  checkModel,
-  type CheckOptions,
-  type ModelResult,
-} from '../../../checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
+import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { followTrace } from '../../../checks/modelCheck/counterexample.ts';
 import { toFinding, type Finding } from '../../../checks/modelCheck/engineSearch.ts';
 import { describeDivergence, type TlcRequest } from '../../../checks/modelCheck/divergence.ts';

@@ -18,7 +18,7 @@ import { readModule } from '../../../tla/modules/readModule.ts';
 import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
 import { isUntranslated } from '../../../tla/modules/pluscal.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
-import type { ModelResult } from '../../../checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 
 const expressionsMax = 400;
 /**

@@ -3,11 +3,8 @@
  * report cases.
  */
 import { totalmem } from 'node:os';
-import {
-  checkModel,
-  type CheckOptions,
-  type ModelResult,
-} from '../../../checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
+import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { specFiles, type SpecFiles } from '../../../project/config/specFiles.ts';
 import { otherThanGaps } from '../../../report/text/tlcOutputText.ts';
 import { conclude, type Conclusion } from '../../../base/verdict/conclude.ts';

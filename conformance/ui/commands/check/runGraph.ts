@@ -2,7 +2,7 @@
  * Implements `bisim graph SPEC`, which computes, caches, summarizes and exports the state graph.
  */
 import { dirname, relative, resolve } from 'node:path';
-import type { ModelResult } from '../../../checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { failureFindings } from '../../../checks/modelCheck/modelFindings.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../../tla/graph/graphSummary.ts';

@@ -3,7 +3,7 @@
  * gives the same behaviours. A run that produces no behaviour does not pass.
  */
 import { dirname, join, relative, resolve } from 'node:path';
-import type { ModelResult } from '../../../checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { stateText } from '../../../tla/graph/graph.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';

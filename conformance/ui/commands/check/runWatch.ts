@@ -5,7 +5,7 @@
  */
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { SearchOutcome } from '../../../checks/modelCheck/checkModel.ts';
+import type { SearchOutcome } from '../../../checks/modelCheck/checkTypes.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';

@@ -5,10 +5,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  checkModel,
-  type CheckOptions,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { inferTypes } from '../../../../conformance/checks/types/typesOf.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';

@@ -2,10 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import {
-  checkModel,
-  type CheckOptions,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadExplorerModel } from '../../../../conformance/ui/explore/model/loadModel.ts';
 import { stateText } from '../../../../conformance/tla/graph/graph.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';

@@ -3,11 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  checkModel,
-  type CheckOptions,
-  type ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
 import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';

@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
-import {
-  checkModel,
-  type ModelCheck,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelCheck } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { openCheckpoints } from '../../../../conformance/checks/modelCheck/checkpoints.ts';

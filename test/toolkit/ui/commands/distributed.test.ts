@@ -6,10 +6,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  checkModel,
-  type ModelResult,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import {
   distributedSearch,
   reconstructCounterexample,

@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  checkModel,
-  type ModelCheck,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelCheck } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
 import { checkText } from '../../../../conformance/ui/commands/check/checkText.ts';
 import type { CheckRun } from '../../../../conformance/report/schemas/checkReport.ts';

@@ -5,10 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runCheck } from '../../../../conformance/ui/commands/check/runCheck.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';
-import {
-  checkModel,
-  type CheckOptions,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import {
   asModule,
   checkWithTlc,

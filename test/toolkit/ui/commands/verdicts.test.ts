@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  checkModel,
-  type CheckOptions,
-} from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { CheckOptions } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { simulate } from '../../../../conformance/checks/modelCheck/library.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';

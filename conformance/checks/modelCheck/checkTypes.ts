@@ -1,0 +1,180 @@
+/** The options and results of `checkModel`, and the state that its phases share. */
+import type { ReachedStates } from '../../tla/engine/entry/searches.ts';
+import type { StateGraph } from '../../tla/graph/graph.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
+import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
+import type { SymmetryResult } from '../../report/schemas/symmetry.ts';
+import type { Cache } from '../../base/cache/cache.ts';
+import type { Diagnostic } from '../../base/errors/diagnostic.ts';
+import type { GraphOptions, ModelMetadata } from '../../tla/spec/graphOf.ts';
+import type { Jar, JarOptions } from '../../tla/tlc/jar.ts';
+import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type { TlcOptions } from '../../tla/tlc/run.ts';
+import type { Findings, Gap } from '../../base/verdict/findings.ts';
+import type { PresentedLints } from './lint/presentLints.ts';
+import type { ModelFiles, ModelInput } from './modelInput.ts';
+import type { SharedGap } from './sharedGaps.ts';
+import type { Lint } from './warnings.ts';
+
+/** Which model checkers run: Bisim's own engine, TLC, or the engine and then TLC. */
+export type Checker = 'engine' | 'tlc' | 'both';
+
+export interface CheckOptions {
+  /** Default: `both`. */
+  readonly checker?: Checker | undefined;
+  /** The user's original files, when a temporary copy is checked. Reports name these. */
+  readonly originalFiles?: ModelFiles;
+  readonly mode?: TlcOptions['mode'];
+  /** Also return the state graph or, in a simulation, the behaviours, with named actions. */
+  readonly output?: 'graph' | 'traces';
+  /**
+   * Set if code will be checked against the output. A model that is unsuitable for that then causes
+   * a `SpecError`.
+   */
+  readonly forReplay?: boolean;
+  readonly workers?: number | 'auto';
+  /** Continue after an invariant is violated, to find further violations. */
+  readonly continueAfter?: boolean;
+  /** Overrides CHECK_DEADLOCK of the cfg. */
+  readonly deadlock?: boolean;
+  /** When to check temporal properties. `off` skips the cfg's PROPERTIES. */
+  readonly liveness?: 'default' | 'final' | 'off';
+  /** State predicates and actions that the model must reach. Otherwise a pass is inconclusive. */
+  readonly reach?: readonly string[] | undefined;
+  /** True also counts expressions, which needs TLC, and false counts nothing. Default: actions. */
+  readonly coverage?: boolean;
+  /** The checkpoint directory and the interval in minutes. An existing checkpoint is resumed. */
+  readonly checkpoints?: { readonly folder: string; readonly minutes?: number };
+  readonly timeoutMs: number;
+  readonly memoryMb: number;
+  readonly jar?: JarOptions;
+  readonly allowOverrides?: boolean;
+  /** Lets the spec write files when the engine checks it. */
+  readonly allowWrites?: boolean;
+  /** The spec's working directory and IOEnv. Default: those of this process. */
+  readonly cwd?: string;
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly dataFiles?: ReadonlyMap<string, string>;
+  /**
+   * If false, the cfg's ALIAS is ignored, so that counterexamples have all variables and can be
+   * replayed.
+   */
+  readonly alias?: boolean;
+  /**
+   * If false, a failure is returned as TLC reported it, without arguments, property names or
+   * locations.
+   */
+  readonly explain?: boolean;
+  /**
+   * If false, `both` means TLC, and the engine runs only if TLC cannot evaluate the model. With
+   * `counterexamples`, the engine also evaluates TLC's liveness counterexamples.
+   */
+  readonly secondOpinion?: boolean | 'counterexamples' | undefined;
+  /** With both checkers, the engine's time limit. Default: it runs until TLC has finished. */
+  readonly engineTimeoutMs?: number | undefined;
+  /** With both checkers, the engine confirms liveness even if the model is large. */
+  readonly confirmsAllLiveness?: boolean | undefined;
+  /** With both checkers, compares their graphs as a whole even if they are large. */
+  readonly comparesGraphs?: boolean | undefined;
+  /** With both checkers, receives the engine's verdict on safety before TLC has confirmed it. */
+  readonly onEngineResult?: (outcome: SearchOutcome) => void;
+  /** Results are cached only if this is set. */
+  readonly cache?: Cache;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (progress: TlcProgress) => void;
+  /** Replaces the local TLC process, for a distributed search. */
+  readonly run?: (options: TlcOptions) => Promise<TlcResult>;
+  /** Defaults for the options of TLC's run. They are not part of the cache key. */
+  readonly tlcDefaults?: Partial<GraphOptions>;
+}
+
+export interface ModelCheck extends CheckOptions {
+  readonly files: ModelFiles;
+}
+
+/** The result of one search. Apart from `graph` and `traces`, it is plain data. */
+export interface SearchOutcome extends Partial<ModelMetadata> {
+  readonly tlc: TlcResult;
+  readonly graph?: StateGraph | undefined;
+  readonly traces?: readonly Trace[];
+  /** The checker that reached the verdict. Default: TLC. */
+  readonly decidedBy?: 'tlc' | 'engine';
+  /** Set if the engine found the violation, and TLC followed only its trace. */
+  readonly foundBy?: 'engine';
+  /** The engine's part in TLC's pass, or its disagreement with TLC. */
+  readonly secondOpinion?: SecondOpinion;
+  /** Set if the result may depend on data files, which the cache key does not cover. */
+  readonly mayReadFiles?: boolean;
+  readonly notes?: readonly string[];
+  /** The gaps that the search itself found. */
+  readonly gaps?: readonly Gap[];
+  /** The engine's counts of actions, which it has even if the options ask for no coverage. */
+  readonly actionCounts?: readonly TlcCoverage[];
+  /** How far the cfg's SYMMETRY was tested. Set after a pass, or if it was found to be false. */
+  readonly symmetry?: SymmetryResult;
+  readonly lints?: readonly Lint[];
+  /** Advice for the user on how to fix an error, if any is known. */
+  readonly next?: string;
+}
+
+export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action: string };
+
+export interface ModelResult
+  extends
+    Omit<SearchOutcome, 'graph' | 'lints' | 'gaps'>,
+    Pick<TlcResult, 'verdict' | 'distinct' | 'generated' | 'depth' | 'seconds'> {
+  readonly kind: TlcKind | null;
+  readonly property: string | null;
+  /** The counterexample. The action of its first step is `Init`. */
+  readonly trace: readonly CheckStep[];
+  readonly decidedBy: 'tlc' | 'engine';
+  readonly parameterNames: ModelMetadata['parameterNames'];
+  /**
+   * Returns the state graph, if one was requested. A cached graph is decoded again on every call.
+   */
+  readonly graph: () => StateGraph | undefined;
+  readonly traces: readonly Trace[];
+  /** Caveats about what the verdict does not cover. */
+  readonly notes: readonly string[];
+  /** What was checked, and what was not. Only `conclude` turns these into a pass. */
+  readonly findings: Findings;
+  /** The gaps that another model of models.json may close. `findings` has them as accepted. */
+  readonly sharedGaps: readonly SharedGap[];
+  /**
+   * TLC's warnings followed by the notes. Every entry point must show these. One that is also a gap
+   * has exactly the gap's text, and is shown only as a gap.
+   */
+  readonly warnings: readonly string[];
+  /** The warnings about a place in the spec. `warnings` and `tlc.warnings` have them as text. */
+  readonly lints: readonly Diagnostic[];
+  /** The premises that never hold in this model, but may in another one of its models.json. */
+  readonly falsePremises: PresentedLints['falsePremises'];
+  /** Present if the model passed and the search for its goals finished. */
+  readonly goals?: readonly GoalResult[];
+  readonly model: ModelInput;
+  readonly jar: Jar;
+  readonly cached: boolean;
+  /** Identifies this search in the cache keys of derived results. */
+  readonly key: string;
+}
+
+/** The state shared by all phases of one check. */
+export interface CheckContext {
+  readonly options: ModelCheck;
+  /** The model, with the options applied to its cfg. */
+  readonly model: ModelInput;
+  /** The model with its cfg as the user wrote it. */
+  readonly original: ModelInput;
+  readonly jar: Jar;
+  /** The checkers that search, according to `checker` and `secondOpinion`. */
+  readonly checker: Checker;
+  /** Receives the states of each search by the engine. */
+  readonly onVisited?: (visited: VisitedStates) => void;
+}
+
+export interface VisitedStates {
+  readonly states: ReachedStates;
+  /** Whether the search found all states of the model. */
+  readonly isComplete: boolean;
+}
