@@ -5,7 +5,7 @@
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
- *    TLC confirms its result (crossCheck.ts), and the engine confirms liveness (confirmLiveness.ts).
+ *    TLC confirms its result (secondOpinion.ts), and the engine confirms liveness (confirmLiveness.ts).
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).

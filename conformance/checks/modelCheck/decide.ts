@@ -120,7 +120,7 @@ function searchWithTlc(context: CheckContext): Promise<SearchOutcome> {
   const reason = findReasonToSkipEngine(context);
   return withTlcInputs(context.options, { cfgText: model.cfgText, jar }, async (options) => {
     if (reason === undefined)
-      return (await import('./crossCheck.ts')).crossCheck({ ...context, options });
+      return (await import('./secondOpinion.ts')).searchWithSecondOpinion({ ...context, options });
     const outcome = await (await import('./tlcSearch.ts')).tlcSearch({ ...context, options });
     if (outcome.tlc.verdict !== 'ok') return outcome;
     return { ...outcome, secondOpinion: { status: 'off', distinct: 0, reason } };

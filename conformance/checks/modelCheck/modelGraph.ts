@@ -199,11 +199,11 @@ export function projectModelInputs({
  * finished, and `complete` allows the model's whole time limit. `none` is for tasks that run after
  * the model's own check, and reuse its result.
  */
-type CrossCheckEffort = 'none' | 'brief' | 'complete';
+type SecondOpinionEffort = 'none' | 'brief' | 'complete';
 
 function projectCheckArguments(
   request: ExplorationRequest,
-  effort: CrossCheckEffort,
+  effort: SecondOpinionEffort,
 ): [SpecFiles, CheckOptions] {
   const [files, settings] = projectModelInputs(request);
   const { replay, tours, mode, expect, reach } = request.model.row;
@@ -229,7 +229,7 @@ function projectCheckArguments(
  */
 export async function explore(
   request: ExplorationRequest,
-  effort: CrossCheckEffort = 'none',
+  effort: SecondOpinionEffort = 'none',
 ): Promise<Exploration> {
   const { model, context } = request;
   const [files, options] = projectCheckArguments(request, effort);

@@ -42,9 +42,9 @@ const smallGraphStepsMax = 20_000;
 /** The time limit for locating the cause of a disagreement. */
 const explanationTimeoutMs = 120_000;
 
-export async function crossCheck(context: CheckContext): Promise<SearchOutcome> {
+export async function searchWithSecondOpinion(context: CheckContext): Promise<SearchOutcome> {
   const startedAt = performance.now();
-  const outcome = await new CrossCheck(context, await loadEngineSearch(context, true)).run();
+  const outcome = await new SecondOpinionSearch(context, await loadEngineSearch(context, true)).run();
   return { ...outcome, tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 } };
 }
 
@@ -65,7 +65,7 @@ interface TlcRun {
   readonly tasks: TlcTasks;
 }
 
-class CrossCheck {
+class SecondOpinionSearch {
   readonly #context: CheckContext;
   readonly #search: LoadedSearch;
   /** Whether the options ask for a search by TLC, whatever the engine finds. */
