@@ -1,6 +1,6 @@
 /**
  * Measures the edges per CPU second of replay on triad's models, as `verify` runs it: in a reused
- * worker thread, with the loading of the binding, the disabled actions and the negative controls.
+ * worker thread, with the loading of the binding, the disabled actions and the known-bad cases.
  * The graphs come from the cache, or else from TLC.
  *
  * Usage: npm run bench -- replayModels [--only REGEXP] [--against CHECKOUT]

@@ -57,7 +57,7 @@ describe('the checks of verify', () => {
   const tasksOf = (tier: TierSelection): Task[] =>
     plan(project, { tier, java: true }).tasks.map(({ task }) => task);
 
-  /** Every run has its own negative controls, and a harness divides its runs between the tiers. */
+  /** Every run has its own known-bad cases, and a harness divides its runs between the tiers. */
   function checksOf(task: Task): string[] {
     if (task.kind === 'known-bad' || task.kind === 'harness') return [];
     if (task.kind === 'proof') return [task.name, ...task.mutants.map((m) => JSON.stringify(m))];

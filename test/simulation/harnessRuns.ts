@@ -76,10 +76,10 @@ export function faultsAlone(seed: number): Promise<HarnessRun> {
 }
 
 /**
- * Runs a negative control, which injects a bug that the checks must find. It counts as failed only
+ * Runs a known-bad case, which injects a bug that the checks must find. It counts as failed only
  * if the failure matches `expected`, which shows that the intended check found the bug.
  */
-async function runNegativeControl(
+async function runKnownBadCase(
   expected: RegExp,
   prepare: (region: SimulatedRegion) => void,
 ): Promise<HarnessRun> {
@@ -129,7 +129,7 @@ async function commitWithoutQuorum(): Promise<HarnessRun> {
   });
   Object.assign(actions, { Commit: commitImmediately });
   try {
-    return await runNegativeControl(/Commit .* is no step of/, () => undefined);
+    return await runKnownBadCase(/Commit .* is no step of/, () => undefined);
   } finally {
     Object.assign(actions, { Commit });
   }
@@ -138,7 +138,7 @@ async function commitWithoutQuorum(): Promise<HarnessRun> {
 /** One deliberate fault for each kind of check: durability, histories and the specs. */
 export const controls = {
   'disks that lose synced writes': () =>
-    runNegativeControl(/Restart|does not come back/, loseSyncedWrites),
-  'clients that cache reads': () => runNegativeControl(/not linearizable: violation/, cacheReads),
+    runKnownBadCase(/Restart|does not come back/, loseSyncedWrites),
+  'clients that cache reads': () => runKnownBadCase(/not linearizable: violation/, cacheReads),
   'a leader that commits without a quorum': commitWithoutQuorum,
 };

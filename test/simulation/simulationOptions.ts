@@ -69,7 +69,7 @@ export interface SimulationOptions {
   readonly thinkTimeUs?: number;
   /** The size of the key-value clients' values. Default: chosen by the seed, at most 2 KB. */
   readonly valueBytes?: number;
-  /** Called before the nodes start. Negative controls use it to inject a fault. */
+  /** Called before the nodes start. Known-bad cases use it to inject a fault. */
   readonly prepare?: (region: SimulatedRegion) => void;
   /** Called for every frame that crosses the network. */
   readonly onFrameArrived?: (transit: FrameTransit) => void;

@@ -14,7 +14,7 @@ import type { HistorySample, HistoryView } from '../../report/views/reportPage.t
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { recordTrace } from './goals.ts';
-import { type NegativeControl, negativeControl } from './negativeControls.ts';
+import { type KnownBadCase, knownBadCase } from './knownBad.ts';
 import type { Awaitable } from './running/callTimeLimit.ts';
 import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
@@ -67,7 +67,7 @@ class HistoryCheck {
   /** By their text. */
   readonly #gaps = new Map<string, Gap>();
   #sample: HistorySample | undefined;
-  /** A history with a read, for the negative control. */
+  /** A history with a read, for the known-bad case. */
   #historyWithRead: readonly Operation[] | undefined;
 
   constructor(private readonly context: ReplayContext) {}
@@ -135,23 +135,23 @@ class HistoryCheck {
         ...(this.#comparedCount > 0 ? [] : [gap('histories-not-checked', 'no history has a read')]),
         ...this.#gaps.values(),
       ],
-      knownBad: failed ? [] : this.#negativeControls(),
+      knownBad: failed ? [] : this.#knownBad(),
       histories: { count, problems, shown: this.#timelines, sample: this.#sample },
     };
   }
 
   /**
-   * Builds a negative control (a deliberately wrong case that the checker must reject, `knownBad`
+   * Builds a known-bad case (a deliberately wrong case that the checker must reject, `knownBad`
    * in the result), by making the first read of a real history return a value that was never
    * written.
    */
-  #negativeControls(): NegativeControl[] {
+  #knownBad(): KnownBadCase[] {
     const history = this.#historyWithRead;
     if (history === undefined) return [];
     const readIndex = history.findIndex(isRead);
     const corrupted = history.with(readIndex, { ...history[readIndex]!, result: 'never written' });
     const what = `${this.context.settings.histories} with a read of a value that was never written`;
-    return [negativeControl(what, checkRunHistory(corrupted), 'history')];
+    return [knownBadCase(what, checkRunHistory(corrupted), 'history')];
   }
 }
 

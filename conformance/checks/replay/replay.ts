@@ -7,7 +7,7 @@
  * control (`knownBad` in results) is a deliberately corrupted model that replay must reject.
  *
  * Invariant: a replay's verdict is concluded from its findings. It passes only if the code took a step, nothing was left undecided, and at least
- * one negative control ran and all were rejected.
+ * one known-bad case ran and all were rejected.
  */
 import { boundsOf } from '../modelCheck/modelFindings.ts';
 import type { ModelFacts } from '../modelCheck/modelGraph.ts';
@@ -197,11 +197,11 @@ function mergeComparisons(
     ...(coverage && { coverage }),
   };
   const fail = (reason: string): Comparison => ({ ...run, verdict: 'violation', reason });
-  const acceptedControls = total.knownBad
+  const acceptedKnownBad = total.knownBad
     .filter(({ rejected }) => !rejected)
     .map(({ what }) => what);
-  if (acceptedControls.length > 0)
-    return fail(`self-test failed: the checker accepted ${acceptedControls.join(', ')}`);
+  if (acceptedKnownBad.length > 0)
+    return fail(`self-test failed: the checker accepted ${acceptedKnownBad.join(', ')}`);
   // If only one `part` of the replay was run, the caller merges the parts and applies the checks
   // below later. A history check detects an empty run itself.
   if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;

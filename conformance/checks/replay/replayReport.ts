@@ -6,7 +6,7 @@
 // - A tour is a planned path through the graph, and a walk is a random one. Guided walks evaluate
 //   the model on demand instead of using a stored graph.
 // - A shard is the part of the work that one machine or thread does.
-// - A negative control (`knownBad`, "known-bad cases" in the text) is a deliberately corrupted
+// - A known-bad case (`knownBad`, "known-bad cases" in the text) is a deliberately corrupted
 //   model that the replay must reject.
 
 import { randomUUID } from 'node:crypto';

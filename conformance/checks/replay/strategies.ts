@@ -8,7 +8,7 @@
  * - Tours are planned paths that together cover the state graph, and walks are random paths.
  * - A probe is one extra call after the last step of a trace.
  * - A shard is the part of the work that one thread does.
- * - A negative control (`knownBad` in results) is a corrupted model that replay must reject.
+ * - A known-bad case (`knownBad` in results) is a corrupted model that replay must reject.
  */
 import type { ModelSource } from '../../tla/engine/entry/programs.ts';
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
@@ -28,7 +28,7 @@ import type { GuidedModel } from './guided/guidedModel.ts';
 import { guidedWalks } from './guided/guidedWalks.ts';
 import { checkRefusals } from './guided/traceRefusals.ts';
 import { checkHistories } from './histories.ts';
-import { runNegativeControls } from './negativeControls.ts';
+import { runKnownBadCases } from './knownBad.ts';
 import { tracePrefix } from './pure/behaviours.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { serializeFailureTrace } from './savedFailure.ts';
@@ -288,12 +288,12 @@ export const strategies: readonly Strategy[] = [
   guidedStrategy,
 ];
 
-/** Runs the negative controls, after the other strategies have passed. */
-export const negativeControlStrategy: Strategy = {
+/** Runs the known-bad cases, after the other strategies have passed. */
+export const knownBadStrategy: Strategy = {
   name: 'control',
   modes: [],
   title: 'rejects corrupted models',
-  run: async (context) => ({ ...emptyResult, knownBad: await runNegativeControls(context) }),
+  run: async (context) => ({ ...emptyResult, knownBad: await runKnownBadCases(context) }),
 };
 
 export function strategiesFor(binding: CodeBinding, settings: ReplaySettings): Strategy[] {
@@ -346,7 +346,7 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   }
   if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
     return sumResults(results);
-  results.push(await negativeControlStrategy.run(context));
+  results.push(await knownBadStrategy.run(context));
   return sumResults([...results, { ...emptyResult, gaps: await auditBinding(context) }]);
 }
 

@@ -189,7 +189,7 @@ function modelRejectedError(tlc: TlcResult): Error {
 }
 
 /**
- * The number of negative controls per validation: corrupted copies of traces, which must be
+ * The number of known-bad cases per validation: corrupted copies of traces, which must be
  * rejected. The toolkit's own evaluator (the engine) and TLC each get at least one.
  */
 const corruptedTraceCount = 3;
@@ -210,7 +210,7 @@ export interface CorruptedCopy {
 }
 
 /**
- * Creates negative controls: prefixes of the shortest traces and of the longest one, each with its
+ * Creates known-bad cases: prefixes of the shortest traces and of the longest one, each with its
  * last event corrupted.
  */
 export function corruptedCopies(
@@ -243,17 +243,17 @@ export interface TlcContext {
 
 interface BatchOptions extends TlcContext {
   /** The number of corrupted copies that the engine has already checked. */
-  readonly engineControlCount: number;
+  readonly engineKnownBadCount: number;
 }
 
 export async function runBatch(
   batch: readonly PlannedTrace[],
-  { plan, model, limits, stepsMax, engineControlCount }: BatchOptions,
+  { plan, model, limits, stepsMax, engineKnownBadCount }: BatchOptions,
 ): Promise<BatchRun> {
   const corrupted = corruptedCopies(
     batch,
     plan,
-    Math.max(1, corruptedTraceCount - engineControlCount),
+    Math.max(1, corruptedTraceCount - engineKnownBadCount),
   );
   const allTraces: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
   const progress = await checkBatchWithRetries(allTraces.length, (traceIndexes) =>

@@ -63,7 +63,7 @@ interface EngineResults {
   readonly decided: ReadonlyMap<PlannedTrace, TraceResult>;
   /** Why the engine left a trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
-  /** The negative controls: corrupted copies of traces, which must all be rejected. */
+  /** The known-bad cases: corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
 }
 
@@ -121,7 +121,7 @@ export class EngineValidator {
       // In a second round, traces that exceeded their time share get the time that the others did
       // not use.
       await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, endMs), endMs);
-      const knownBad = await this.#runNegativeControls();
+      const knownBad = await this.#runKnownBadCases();
       for (const [original, result] of this.#decided) {
         if (result.matched < original.events.length) continue;
         const gaps = await this.#tryStricterReadings(result.trace);
@@ -233,22 +233,22 @@ export class EngineValidator {
   }
 
   /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
-  async #runNegativeControls(): Promise<EngineResults['knownBad']> {
+  async #runKnownBadCases(): Promise<EngineResults['knownBad']> {
     const decided = [...this.#decided];
     const batch = decided.map(([, { trace }]) => trace);
-    const negativeControls = { rejected: 0, total: 0 };
+    const knownBad = { rejected: 0, total: 0 };
     this.#deadline = performance.now() + this.#totalMs;
     for (const { originalIndex, trace } of corruptedCopies(batch, this.#options.plan)) {
       const [original, result] = decided[originalIndex]!;
       const control = await catchUndecided(this.#matchCorrupted(result.trace, trace.events));
       if (control instanceof Error || control.verdict === 'unknown') continue;
-      negativeControls.total += 1;
-      negativeControls.rejected += Number(control.verdict === 'rejected');
+      knownBad.total += 1;
+      knownBad.rejected += Number(control.verdict === 'rejected');
       if (control.isBounded)
         this.#decided.set(original, { ...result, controlNote: boundedControlNote });
     }
-    if (negativeControls.total === 0) this.#decided.clear();
-    return negativeControls;
+    if (knownBad.total === 0) this.#decided.clear();
+    return knownBad;
   }
 
   /**

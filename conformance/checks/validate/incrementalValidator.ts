@@ -102,7 +102,7 @@ export class IncrementalValidator {
   readonly #limits: TlcLimits & Limits;
   readonly #stepsMax: number;
   readonly #coverage: CoverageCounter;
-  readonly #negativeControls = { rejected: 0, total: 0 };
+  readonly #knownBad = { rejected: 0, total: 0 };
   #runModel!: RunModel;
   #decoder: RunDecoder | undefined;
   #name = '';
@@ -179,7 +179,7 @@ export class IncrementalValidator {
   }
 
   #advance(event: ResolvedEvent): void {
-    if (this.#negativeControls.total === 0) this.#runNegativeControl(event);
+    if (this.#knownBad.total === 0) this.#runKnownBadCase(event);
     const stepsMax = this.#stepsMax;
     const beamSize = Math.min(beamMax, stepsMax);
     // Once states have been dropped, no rejection is possible, so a few matches are enough.
@@ -217,15 +217,15 @@ export class IncrementalValidator {
     return { candidates: distinct(candidates, candidateKey), stepper };
   }
 
-  #runNegativeControl(event: ResolvedEvent): void {
+  #runKnownBadCase(event: ResolvedEvent): void {
     const { system, rules, eventOf } = this.#runModel;
     const stepper = new Stepper(system, rules, Math.min(this.#stepsMax, corruptedStepsMax));
     const matches = stepper.matchEvent(
       eventOf(this.plan.corrupt(event)),
       statesOf(this.#candidates),
     );
-    this.#negativeControls.rejected = Number(matches.length === 0);
-    this.#negativeControls.total = 1;
+    this.#knownBad.rejected = Number(matches.length === 0);
+    this.#knownBad.total = 1;
     if (stepper.isTruncated)
       this.#gaps = [...this.#gaps, gap('bounded-control', boundedControlNote)];
   }
@@ -315,7 +315,7 @@ export class IncrementalValidator {
       ...(rejection && options.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
-    const knownBad = { ...this.#negativeControls };
+    const knownBad = { ...this.#knownBad };
     const findings = describeFindings(
       { target, plan, options, counter: this.#coverage, constants: [this.#constants] },
       { traces: [{ ...counts, ...(violation && { rejection: violation }) }], knownBad, gaps },

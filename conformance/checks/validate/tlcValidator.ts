@@ -1,6 +1,6 @@
 // Validates with TLC the recorded runs that the engine, the toolkit's own TLA+ evaluator, could not
 // decide. Many traces share one JVM, together with corrupted copies of some of them, which serve as
-// negative controls. A run may start from a snapshot, a recorded state that replaces Init.
+// known-bad cases. A run may start from a snapshot, a recorded state that replaces Init.
 
 import { LimitReached } from '../../tla/engine/entry/values.ts';
 import { locationPrefix } from '../../base/errors/diagnostic.ts';
@@ -90,10 +90,10 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
 }
 
 /**
- * Counts the negative controls. A corrupted copy counts as rejected if TLC did not match its last,
+ * Counts the known-bad cases. A corrupted copy counts as rejected if TLC did not match its last,
  * corrupted event.
  */
-export function countNegativeControls(runs: readonly BatchRun[]): {
+export function countKnownBad(runs: readonly BatchRun[]): {
   rejected: number;
   total: number;
 } {
@@ -110,7 +110,7 @@ export function countNegativeControls(runs: readonly BatchRun[]): {
 
 interface TlcValidatorOptions extends TlcContext {
   /** The number of corrupted copies that the engine has already checked. */
-  readonly engineControlCount: number;
+  readonly engineKnownBadCount: number;
   /** Why the engine left each trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
   readonly explain?: boolean | undefined;
@@ -267,7 +267,7 @@ async function passesWithoutProperties(
   const { reached: batchProgress } = await runBatch([prefix], {
     ...options,
     model,
-    engineControlCount: 0,
+    engineKnownBadCount: 0,
   });
   return batchProgress.matched[0]! >= count;
 }

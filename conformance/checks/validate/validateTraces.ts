@@ -3,7 +3,7 @@
  * own TLA+ evaluator, goes first, and TLC checks the runs that it cannot decide.
  *
  * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
- * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
+ * every trace matched to its end, and all corrupted copies (the known-bad cases) were rejected.
  */
 import { resolve } from 'node:path';
 import { HeapLimit } from '../../base/limits/heapLimit.ts';
@@ -25,7 +25,7 @@ import type { ExitCode } from '../../base/verdict/exitCodes.ts';
 import { gap, mergeFindings, type Claim, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import type { TlcLimits } from './batch.ts';
-import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
+import { countKnownBad, TlcValidator } from './tlcValidator.ts';
 import { decodeRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
 import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
@@ -124,7 +124,7 @@ export interface ValidateOutcome {
   /** Variables of the spec that were not compared: the binding hides them, or no recording names them. */
   readonly hidden: readonly string[];
   /**
-   * The negative controls: deliberately corrupted traces, each of which must be rejected at the
+   * The known-bad cases: deliberately corrupted traces, each of which must be rejected at the
    * corruption.
    */
   readonly knownBad: { readonly rejected: number; readonly total: number };
@@ -340,7 +340,7 @@ async function runValidators(
   const tlc = new TlcValidator({
     ...validatorOptions,
     errors: engine.errors,
-    engineControlCount: engine.knownBad.total,
+    engineKnownBadCount: engine.knownBad.total,
   });
   const tlcResults = await tlc.judge(undecidedTraces);
   const results = plannedTraces.map(
@@ -356,8 +356,8 @@ async function runValidators(
     ...(options.keepRuns &&
       each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
-  const { rejected, total } = countNegativeControls(tlc.runs);
-  const negativeControls = {
+  const { rejected, total } = countKnownBad(tlc.runs);
+  const knownBad = {
     rejected: rejected + engine.knownBad.rejected,
     total: total + engine.knownBad.total,
   };
@@ -367,11 +367,11 @@ async function runValidators(
   return {
     ...describeFindings(
       { target, plan, counter, options, constants: recorded.map((each) => each.constants) },
-      { traces, knownBad: negativeControls, gaps },
+      { traces, knownBad, gaps },
     ),
     traces,
     matchedSteps,
-    knownBad: negativeControls,
+    knownBad,
     cached: false,
     seconds: tlc.runs.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
     tlc: tlc.runs.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',

@@ -1,7 +1,7 @@
 /**
  * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
  * case for each item that was checked, and the sections of the HTML page. The report's `knownBad`
- * counts the negative controls: deliberately wrong cases that the checks must reject.
+ * counts the known-bad cases: deliberately wrong cases that the checks must reject.
  */
 import { combinationsSummary, combinationsWarnings } from '../text/combinationsText.ts';
 import type { CombinationsReport } from '../schemas/combinationsReport.ts';
@@ -60,7 +60,7 @@ function casesOf(report: VerifyReport): ReportCase[] {
   ];
   return [
     ...cases.map((each) => withoutGapWarnings(each, report)),
-    ...(knownBad.total === 0 ? [] : [negativeControlsCase(knownBad)]),
+    ...(knownBad.total === 0 ? [] : [knownBadReportCase(knownBad)]),
     ...otherProblems.map(({ text, diagnostic }): ReportCase => {
       const [message = ''] = text.split('\n');
       const place = diagnostic && { diagnostics: [diagnostic] };
@@ -188,7 +188,7 @@ function mutantCase({
   };
 }
 
-function negativeControlsCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
+function knownBadReportCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
   const message = `${rejected} of ${total} known-bad cases rejected`;
   const verdict = rejected === total ? 'passed' : 'failed';
   return { group: 'verify', name: 'known-bad cases', verdict, message };

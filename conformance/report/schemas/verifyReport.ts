@@ -185,7 +185,7 @@ export const verifyReportSchema = z.object({
   behaviours: count,
   histories: count,
   mutants: z.object({ killed: count, total: count, list: z.array(mutantReport) }),
-  /** The negative controls: deliberately wrong cases that the checks must reject. */
+  /** The known-bad cases: deliberately wrong cases that the checks must reject. */
   knownBad: z.object({ rejected: count, total: count }),
   skipped: z.array(
     z.object({
@@ -195,7 +195,7 @@ export const verifyReportSchema = z.object({
       cause: z.enum(['tier', 'only', 'shard']).optional(),
     }),
   ),
-  /** Human-readable descriptions of the failures of models, mutants and negative controls. */
+  /** Human-readable descriptions of the failures of models, mutants and known-bad cases. */
   problems: z.array(z.string()),
   /** Those of the problems that are not in the report of a check or of a mutant. */
   otherProblems: z.array(otherProblem).optional(),

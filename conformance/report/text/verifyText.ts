@@ -3,7 +3,7 @@
  * it established, and its gaps.
  *
  * In the report, `room` is a spec directory, which usually holds one protocol, and `knownBad`
- * counts the negative controls: deliberately wrong cases that the checks must reject.
+ * counts the known-bad cases: deliberately wrong cases that the checks must reject.
  */
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import {

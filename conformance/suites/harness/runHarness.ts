@@ -3,7 +3,7 @@
  * harness steers the system along tours of the models (paths through their state graphs) and along
  * the counterexamples of spec mutants (specs with a deliberate bug), and also runs it freely from
  * random seeds. A run has "followed" a behaviour if the system took all of its steps, and otherwise
- * reports a deviation. Finally, the harness's negative controls, which are runs that must fail,
+ * reports a deviation. Finally, the harness's known-bad cases, which are runs that must fail,
  * show that it can detect a failure.
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.

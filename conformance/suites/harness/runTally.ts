@@ -2,7 +2,7 @@
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
 import { comparedResults, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
-import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import { deviationText } from '../../report/text/harnessText.ts';
 import { sampleHistory, violationView } from '../../checks/linearize/historyView.ts';
 import type { HistorySample, HistoryView } from '../../report/views/reportPage.ts';
@@ -30,7 +30,7 @@ export interface HarnessResult {
   /** Absent if all runs of the harness belong to another tier. */
   readonly report?: HarnessReport;
   readonly findings: Findings;
-  readonly controls: readonly NegativeControl[];
+  readonly controls: readonly KnownBadCase[];
   /** The timelines of the histories that are not linearizable. */
   readonly histories: readonly HistoryView[];
   readonly sample: HistorySample | undefined;
@@ -54,7 +54,7 @@ export class RunTally {
   readonly #tourDeviations: HarnessReport['deviations'] = [];
   readonly #counts = new Map<string, number>();
   readonly #timelines: HistoryView[] = [];
-  readonly #controls: NegativeControl[] = [];
+  readonly #controls: KnownBadCase[] = [];
   /** The claims about goals and controls. */
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];

@@ -5,7 +5,7 @@
  *
  * A model's `row` is its entry in models.json, and its `room` is its spec directory. An exploration
  * is a run of the model checker: its `facts` are the result, or else `missing` says why it could
- * not run. `knownBad` lists the negative controls, and `pictures` are the attachments for the
+ * not run. `knownBad` lists the known-bad cases, and `pictures` are the attachments for the
  * report.
  *
  * Invariants:
@@ -41,7 +41,7 @@ import {
 } from './replayTask.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import { hasLockfile } from '../../project/config/environmentHash.ts';
-import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import {
   gap,
@@ -135,7 +135,7 @@ async function checkExhaustively(
     ),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, ...(secondOpinion && { secondOpinion }) }],
-    knownBad: negativeControlsOf(codeRun?.result),
+    knownBad: knownBadOf(codeRun?.result),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
     errors: explorationError === undefined ? [] : [explorationError],
     pictures: await collectAttachments(taskContext, {
@@ -324,7 +324,7 @@ async function withResultCache(
   const hasPassed =
     (result.replayed?.problems.length ?? 0) === 0 &&
     (result.histories?.problems.length ?? 0) === 0 &&
-    negativeControlsOf(result).every(({ rejected }) => rejected);
+    knownBadOf(result).every(({ rejected }) => rejected);
   const areSourcesUnchanged =
     isModelUnchanged(context.root, model) &&
     (binding === undefined || isUnchanged(context.root, binding));
@@ -332,7 +332,7 @@ async function withResultCache(
   return { result, cached: false };
 }
 
-function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
+function knownBadOf(result: CodeResults | undefined): KnownBadCase[] {
   return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
 }
 
@@ -461,7 +461,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
     seconds,
     histories,
     guided,
-    knownBad: negativeControls,
+    knownBad,
     ...rest
   } = result.replayed!;
   const report: ModelReport = {
@@ -490,7 +490,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
     ...emptyResult,
     findings: withSubject(mergeFindings(codeFindings(result)), model.name),
     models: [report],
-    knownBad: negativeControls,
+    knownBad,
     pictures: attachments,
     line,
   };

@@ -72,7 +72,7 @@ const priorities = {
    * mutants wait for their graphs.
    */
   model: 1_000,
-  negativeControls: 1,
+  knownBad: 1,
 };
 
 /** A rough estimate of TLC's speed, which is used only to order tasks. */
@@ -122,9 +122,9 @@ export function plan(
     ...codeMutantTasks(mutants, options.tier === 'long'),
     ...specMutants,
   ];
-  // The negative controls test the checks of models, which a run of clusters alone does not use.
+  // The known-bad cases test the checks of models, which a run of clusters alone does not use.
   const hasOnlyClusters = specTasks.length === 0 && clusters.tasks.length > 0;
-  const controls = options.java && !hasOnlyClusters ? [negativeControlsTask()] : [];
+  const controls = options.java && !hasOnlyClusters ? [knownBadTask()] : [];
   const tasks = [...specTasks, ...clusters.tasks, ...controls];
   return {
     tasks: inConfigOrder(tasks, checks),
@@ -271,11 +271,11 @@ function codeMutantTasks(mutants: readonly Mutant[], isLongTier: boolean): Sched
   });
 }
 
-function negativeControlsTask(): Scheduled<Task> {
+function knownBadTask(): Scheduled<Task> {
   return {
     task: { kind: 'known-bad', name: 'known-bad cases' },
     id: 'known-bad',
-    priority: priorities.negativeControls,
+    priority: priorities.knownBad,
   };
 }
 

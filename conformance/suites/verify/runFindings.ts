@@ -6,7 +6,7 @@ import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import type { Project } from '../../project/config/project.ts';
 import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import type { TaskError } from '../../project/tasks/runContext.ts';
-import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import { fuzzProblems } from '../../report/text/fuzzText.ts';
 import { proofProblem } from '../../report/text/proofText.ts';
 import type { Checks } from '../../report/outcomes/protocolChecks.ts';
@@ -170,7 +170,7 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
   return results.some(({ errors }) => errors.some(({ what }) => what === `mutant ${id} (${file})`));
 }
 
-/** Without a negative control, a passing check proves nothing, because it might be unable to fail. */
+/** Without a known-bad case, a passing check proves nothing, because it might be unable to fail. */
 function controlFindings({ results, models }: Run): Part[] {
   const controls = results.flatMap(({ knownBad }) => knownBad);
   if (controls.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
@@ -181,7 +181,7 @@ function controlFindings({ results, models }: Run): Part[] {
   const couldRun =
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
-  const accepted = ({ check, what }: NegativeControl): Part => {
+  const accepted = ({ check, what }: KnownBadCase): Part => {
     const text = `${check} did not reject a known-bad case: ${what}`;
     return {
       ...(couldRun ? violated('control', what, check, text) : noFindings),

@@ -2,7 +2,7 @@
 import { engineAgrees, explore } from '../../checks/modelCheck/modelGraph.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { judgeCodeMutants, judgeSpecMutants, type SeededResults } from '../mutate/seeded.ts';
-import { runCheckerControls } from '../../checks/replay/checkerControls.ts';
+import { runCheckerKnownBad } from '../../checks/replay/knownBadForCheckers.ts';
 import { Cache } from '../../base/cache/cache.ts';
 import {
   emptyReport,
@@ -47,14 +47,14 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return (await import('./clusterTask.ts')).runClusterTask(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
-    // The negative controls: deliberately wrong inputs, which the checkers must reject.
+    // The known-bad cases: deliberately wrong inputs, which the checkers must reject.
     case 'known-bad': {
-      const negativeControls = await runCheckerControls(context, tools);
-      const rejectedCount = negativeControls.filter(({ rejected }) => rejected).length;
+      const knownBad = await runCheckerKnownBad(context, tools);
+      const rejectedCount = knownBad.filter(({ rejected }) => rejected).length;
       return {
         ...emptyResult,
-        knownBad: negativeControls,
-        line: `${rejectedCount} of ${negativeControls.length} rejected`,
+        knownBad,
+        line: `${rejectedCount} of ${knownBad.length} rejected`,
       };
     }
   }

@@ -75,7 +75,7 @@ export function summarize(input: SummaryInput): VerifyReport {
     skipped,
   };
   const checks = checksOf(run);
-  const negativeControls = results.flatMap((result) => result.knownBad);
+  const knownBad = results.flatMap((result) => result.knownBad);
   const diagnostics = results
     .flatMap(({ errors }) => errors)
     .flatMap(({ diagnostic }) => diagnostic ?? []);
@@ -113,8 +113,8 @@ export function summarize(input: SummaryInput): VerifyReport {
       list: mutants,
     },
     knownBad: {
-      rejected: negativeControls.filter(({ rejected }) => rejected).length,
-      total: negativeControls.length,
+      rejected: knownBad.filter(({ rejected }) => rejected).length,
+      total: knownBad.length,
     },
     skipped,
     problems: [...checkProblems(run), ...otherProblems.map(({ text }) => text)],

@@ -13,7 +13,7 @@ import type { TaskError } from '../../project/tasks/runContext.ts';
 import type { MutantRow } from '../../project/config/manifests.ts';
 import { taskError } from '../../project/tasks/taskError.ts';
 import { unjudgedReports } from '../mutate/judge/verdict.ts';
-import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
+import type { KnownBadCase } from '../../checks/replay/knownBad.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import type { CombinationsReport } from '../../report/schemas/combinationsReport.ts';
 import type { HarnessReport } from '../../report/schemas/harnessReport.ts';
@@ -91,9 +91,9 @@ export interface ProofTask {
 }
 
 /**
- * Runs the negative controls: inputs that are known to be wrong, which the checkers must reject.
+ * Runs the known-bad cases: inputs that are known to be wrong, which the checkers must reject.
  */
-interface NegativeControlsTask {
+interface KnownBadTask {
   readonly kind: 'known-bad';
   readonly name: string;
 }
@@ -106,9 +106,9 @@ export type Task =
   | HarnessTask
   | ClusterTask
   | ProofTask
-  | NegativeControlsTask;
+  | KnownBadTask;
 
-/** The spec directory that a task checks. Clusters and the negative controls belong to none. */
+/** The spec directory that a task checks. Clusters and the known-bad cases belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad' || task.kind === 'cluster') return undefined;
   if (task.kind === 'combinations') return task.entry.room;
@@ -133,8 +133,8 @@ export interface TaskResult {
   readonly clusters?: readonly VerifiedCluster[];
   readonly proofs?: readonly VerifiedProof[];
   readonly mutants: readonly MutantReport[];
-  /** The negative controls that the task ran. */
-  readonly knownBad: readonly NegativeControl[];
+  /** The known-bad cases that the task ran. */
+  readonly knownBad: readonly KnownBadCase[];
   readonly skipped: Readonly<VerifyReport['skipped']>;
   readonly errors: readonly TaskError[];
   /** Attachments for the report: graphs, counterexamples and timelines. */

@@ -4,7 +4,7 @@
  *
  * Tours are paths that together cover every edge of the state graph. A strategy is a way to choose
  * paths, such as tours or random walks, and a part is the share of a replay that one test runs. In
- * a result, `knownBad` holds the negative controls: corrupted graphs that replay must reject.
+ * a result, `knownBad` holds the known-bad cases: corrupted graphs that replay must reject.
  */
 import { afterAll, it, type TestContext } from 'vitest';
 import type { ModelFacts } from '../../checks/modelCheck/modelGraph.ts';
@@ -21,14 +21,14 @@ import { withModelFindings } from '../../checks/replay/findings.ts';
 import { unreachedGoalsReason } from '../../checks/replay/goals.ts';
 import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
 import { timeoutAfterBudget, walkLimits } from '../../checks/replay/guided/walkLimits.ts';
-import { corruptedGraphs } from '../../checks/replay/negativeControls.ts';
+import { corruptedGraphs } from '../../checks/replay/knownBad.ts';
 import { mergeResults, replay } from '../../checks/replay/replay.ts';
 import type { ReplayRequest, ReplayRun, ReplayTarget } from '../../checks/replay/replay.ts';
 import { closeBinding } from '../../checks/replay/running/instance.ts';
 import type { ReplayPart } from '../../checks/replay/shards/runShard.ts';
 import { replaySettings, type ReplaySettings } from '../../checks/replay/shards/shard.ts';
 import {
-  negativeControlStrategy,
+  knownBadStrategy,
   skippedResult,
   strategiesFor,
   tourStrategy,
@@ -262,10 +262,10 @@ function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySe
     modelInfo.boundedLeaves,
   ).entries()) {
     test(`rejects the model ${description.replace('edge', 'step')}`, ({
-      knownBad: negativeControls,
+      knownBad,
     }, { skip }) => {
-      if (negativeControls[i] === undefined) skip('another test of this suite has failed');
-      if (!negativeControls[i]!.rejected) failIfAny(`accepted ${negativeControls[i]!.what}`);
+      if (knownBad[i] === undefined) skip('another test of this suite has failed');
+      if (!knownBad[i]!.rejected) failIfAny(`accepted ${knownBad[i]!.what}`);
     });
   }
 }
@@ -336,7 +336,7 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
       runs.push(
         await part(context).catch(() => context.skip('another test of this suite has failed')),
       );
-    runs.push(await runPart({ strategy: negativeControlStrategy }, context));
+    runs.push(await runPart({ strategy: knownBadStrategy }, context));
     const results = runs.flatMap(({ shards }) => shards);
     if (strategies.length < selected.length) results.push(skippedResult(binding));
     const request = { settings, binding, defersGoals: true, ...specOf(suite.files) };
@@ -352,7 +352,7 @@ function registerStrategyTests(target: GraphTarget, suite: Suite, settings: Repl
       skip(`${untakenEdges} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
   });
   registerGoalTests(test, settings);
-  test(negativeControlStrategy.title, (run) => assertPassed(run));
+  test(knownBadStrategy.title, (run) => assertPassed(run));
   afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
 }
 

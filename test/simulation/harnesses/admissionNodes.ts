@@ -33,7 +33,7 @@ const goals = [
 
 export const harness = defineHarness({
   run: runOverload,
-  // Negative controls: with throttling switched off, the run must fail.
+  // Known-bad cases: with throttling switched off, the run must fail.
   controls: {
     'a table that is not throttled': () => runOverload(5, false),
     'a partition that is not throttled': () => runOverload(2, false),

@@ -1,6 +1,6 @@
 /**
  * A harness that makes simulated nodes follow behaviours of the spec Membership, and then injects
- * faults. `controls` are negative controls, which must fail, and `required` names the counters that
+ * faults. `controls` are known-bad cases, which must fail, and `required` names the counters that
  * must be above zero.
  */
 import { defineHarness } from 'bisim';

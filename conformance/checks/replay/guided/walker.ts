@@ -34,7 +34,7 @@ export interface WalkSetting {
   readonly random: Random;
   readonly limits: WalkLimits;
   /**
-   * Lets a negative control (a deliberately wrong model that the check must reject) replace or
+   * Lets a known-bad case (a deliberately wrong model that the check must reject) replace or
    * remove a step of the model.
    */
   readonly corrupt?: (step: Visit) => readonly Visit[];
@@ -97,7 +97,7 @@ export class Walker {
   walks = 0;
   steps = 0;
   /**
-   * A step that the code took and that visibly changed its state. The negative controls corrupt
+   * A step that the code took and that visibly changed its state. The known-bad cases corrupt
    * this step, and expect the comparison to fail.
    */
   stateChangingStep: Visit | undefined;

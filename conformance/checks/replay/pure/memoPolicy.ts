@@ -44,7 +44,7 @@ export class MemoPolicy {
     const verdict = this.#confirm(state, node);
     if (verdict === 'confirmed') return this.#countState();
     runCode();
-    if (context.options.isNegativeControl === true) return this.#switchOff();
+    if (context.options.isKnownBad === true) return this.#switchOff();
     // A second exception means that the binding does something that the memo cannot observe.
     if (
       context.log.total === 0 &&
@@ -65,7 +65,7 @@ export class MemoPolicy {
     if (this.#network === undefined || this.context.log.total > 0 || this.context.isLeaf(node))
       return false;
     // A control corrupts one of the first states, and would otherwise never test the memo.
-    if (this.context.options.isNegativeControl === true) return true;
+    if (this.context.options.isKnownBad === true) return true;
     this.#stateCount += 1;
     return (
       this.#stateCount > memoLimits.auditFirst && this.#stateCount % memoLimits.auditEvery !== 0

@@ -51,7 +51,7 @@ export interface ReplayOptions {
   /** Set to false to run every step, even if the binding's network has `memoizeSteps`. */
   readonly memoizeSteps?: boolean;
   /** The graph is known to be wrong, so both the step memo and the code must reject it. */
-  readonly isNegativeControl?: boolean;
+  readonly isKnownBad?: boolean;
   /** An output array indexed by edge: replay sets 1 for each edge that the code took. */
   readonly taken?: Uint8Array;
   /** Expands only every `count`th node, to split the graph across several runs. */

@@ -18,7 +18,7 @@ import type { GoalSpec } from '../../../tla/transitions/goals.ts';
 import type { GuidedCoverage } from '../../../report/schemas/guidedCoverage.ts';
 import { mergeScheduleCoverage } from '../../../report/text/scheduleText.ts';
 import type { SavedSchedule, ScheduleCoverage } from '../../../report/schemas/schedule.ts';
-import type { NegativeControl } from '../negativeControls.ts';
+import type { KnownBadCase } from '../knownBad.ts';
 import type { ModelFacts } from '../../modelCheck/modelGraph.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { GapId } from '../../../base/verdict/gapKinds.ts';
@@ -61,7 +61,7 @@ export interface ReplaySettings {
   readonly maxFailures: number;
   /** The states and steps that the code must reach. */
   readonly goals?: GoalSpec;
-  /** For mutants: stops at the first failure, and neither shrinks it nor runs negative controls. */
+  /** For mutants: stops at the first failure, and neither shrinks it nor runs known-bad cases. */
   readonly firstFailureOnly?: boolean;
   /** Accepts a graph without edges, on which pure code must take no step. */
   readonly mayStandStill?: boolean;
@@ -203,8 +203,8 @@ export interface ShardResult {
   readonly failureCount?: number;
   /** The number of failures for each kind and action. */
   readonly counts?: readonly FailureCount[];
-  /** The negative controls: deliberately wrong cases that the check must reject. */
-  readonly knownBad?: readonly NegativeControl[];
+  /** The known-bad cases: deliberately wrong cases that the check must reject. */
+  readonly knownBad?: readonly KnownBadCase[];
   readonly seconds?: number;
 }
 
@@ -236,7 +236,7 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
       steps: sum(matching.map((p) => p.steps)),
     };
   };
-  const controls = new Map<string, NegativeControl>();
+  const controls = new Map<string, KnownBadCase>();
   for (const control of valuesOf('knownBad').flat())
     if (controls.get(control.what)?.rejected !== false) controls.set(control.what, control);
   const toFailureCount = ({ failure: { kind, action } }: ShardFailure): FailureCount => ({

@@ -139,7 +139,7 @@ function explainSimulate(report: SimulateReport): Explanation {
 }
 
 /**
- * `knownBad` lists the negative controls: faults that were injected on purpose (`what` describes
+ * `knownBad` lists the known-bad cases: faults that were injected on purpose (`what` describes
  * each), and that a check must reject.
  */
 function explainReplay(report: ReplayReport): Explanation {

@@ -14,7 +14,7 @@ import { defineNetwork } from '../../../../conformance/project/binding/network.t
 import { nodeDecoder } from '../../../../conformance/project/binding/nodeDecoder.ts';
 import { defineView, perNode, setOf } from '../../../../conformance/project/binding/view.ts';
 import { replayGraph } from '../../../../conformance/checks/replay/library.ts';
-import { corruptedGraphs } from '../../../../conformance/checks/replay/negativeControls.ts';
+import { corruptedGraphs } from '../../../../conformance/checks/replay/knownBad.ts';
 import { memoLimits } from '../../../../conformance/checks/replay/pure/memoPolicy.ts';
 import { StepMemo } from '../../../../conformance/checks/replay/pure/stepMemo.ts';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
@@ -371,13 +371,13 @@ describe('the step memo', () => {
     },
   );
 
-  it('is tested by the negative controls', () => {
+  it('is tested by the known-bad cases', () => {
     const binding = bindingOf({ memoizeSteps: true });
     const controlOptions = {
       ...options,
       stopAfter: 1,
       mayStandStill: true,
-      isNegativeControl: true,
+      isKnownBad: true,
     };
     const failureKinds = (): (string | undefined)[] =>
       corruptedGraphs(graph, binding, false).map(

@@ -74,7 +74,7 @@ it.skipIf(!hasJava)(
 );
 
 it.skipIf(!hasJava)(
-  'shortens the corrupted copy of a run (its negative control) if rejecting it exceeds the step limit',
+  'shortens the corrupted copy of a run (its known-bad case) if rejecting it exceeds the step limit',
   async () => {
     const countDecided = await createDecisionCounter();
     // The run matches immediately, but rejecting its corrupted copy requires a search of all hidden

@@ -262,7 +262,7 @@ describe.skipIf(!hasJava)('generated models', () => {
   it('stop on Ctrl-C, and leave no file behind', async () => {
     writeManifest({ vary: { Ticks: [0, 1e9] }, states: { fast: 1e12 } });
     const child = toy.start(['verify', '--json']);
-    // The negative controls run concurrently with the endless search, and report first.
+    // The known-bad cases run concurrently with the endless search, and report first.
     child.stderr!.once('data', () => child.kill('SIGINT'));
     const { exitCode, stdout } = await waitForExit(child);
     expect([exitCode, JSON.parse(stdout).verdict]).toEqual([130, 'interrupted']);

@@ -1,5 +1,5 @@
 /**
- * Tests the negative controls, or known-bad cases: deliberately faulty inputs that prove that a
+ * Tests the known-bad cases, or known-bad cases: deliberately faulty inputs that prove that a
  * checker can fail. A run must fail if a known-bad case is accepted, or if none was run.
  */
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Negative controls ("known-bad cases" in reports). After a replay has passed, it is repeated on
+ * Known-bad cases ("known-bad cases" in reports). After a replay has passed, it is repeated on
  * corrupted copies of the model. A replay that accepts one of them checks nothing.
  *
  * A variable is "visible" if the code exposes it, and otherwise "hidden". A "tour" is one of the
@@ -26,18 +26,18 @@ import type { ReplayContext } from './strategies.ts';
 import { toursOf } from './tours.ts';
 
 /** A deliberately wrong input to a check, and whether the check rejected it. */
-export interface NegativeControl {
+export interface KnownBadCase {
   readonly check: string;
   readonly rejected: boolean;
   /** A description of the wrong input. */
   readonly what: string;
 }
 
-export function negativeControl(
+export function knownBadCase(
   what: string,
   { verdict }: { readonly verdict: string },
   check = 'replay',
-): NegativeControl {
+): KnownBadCase {
   return { check, what, rejected: verdict === 'violation' };
 }
 
@@ -53,7 +53,7 @@ const corruptedStepsMax = 10;
  * Runs the controls that suit the kind of code and the replay's mode. The result is empty if none
  * can be built.
  */
-export async function runNegativeControls(context: ReplayContext): Promise<NegativeControl[]> {
+export async function runKnownBadCases(context: ReplayContext): Promise<KnownBadCase[]> {
   const { graph, traces, binding, settings } = context;
   const { name, hidden, ignored } = binding;
   // Omits the abort signal, because a control that was stopped early would seem to be accepted.
@@ -71,14 +71,14 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     modelGraph: StateGraph,
     follow: (driver: Driver) => ReturnType<Driver['follow']>,
     tries = 1,
-  ): Promise<NegativeControl[]> => {
+  ): Promise<KnownBadCase[]> => {
     const driver = driverFor(modelGraph, binding, options);
     const oneEntryPerTry = Array.from({ length: tries }, () => driver);
     // `lanes` is the number of paths that run at once.
     const limits = { ...options, lanes: 1, maxFailures: 1 };
-    return [negativeControl(what, await runPaths(driver, limits, oneEntryPerTry, follow))];
+    return [knownBadCase(what, await runPaths(driver, limits, oneEntryPerTry, follow))];
   };
-  const withCorruptedState = async (noun: string, trace: Trace): Promise<NegativeControl[]> => {
+  const withCorruptedState = async (noun: string, trace: Trace): Promise<KnownBadCase[]> => {
     const prefix = tracePrefix(trace, corruptedStepsMax, ignored);
     const corrupted = corruptStates(prefix, [prefix.length - 1], hidden);
     const what = `a ${noun} of ${name} with a corrupted state`;
@@ -90,9 +90,9 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     // `mayStandStill` accepts a graph without edges. A graph that has lost its only edge must be
     // rejected because of the code's step, not for being empty.
     const { memoizeSteps = true } = settings;
-    const limits = { stopAfter: 1, mayStandStill: true, memoizeSteps, isNegativeControl: true };
+    const limits = { stopAfter: 1, mayStandStill: true, memoizeSteps, isKnownBad: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
-      negativeControl(
+      knownBadCase(
         `${name} ${what}`,
         driverFor(corrupted, binding, options).replayEdges!(limits),
       ),
@@ -130,10 +130,10 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
  * or missing. That step is `witness`, which the code took earlier and which visibly changed its
  * state.
  */
-export async function runGuidedControls(
+export async function runGuidedKnownBad(
   { setting, stateChangingStep: witness }: Walker,
   noun = 'guided walks',
-): Promise<NegativeControl[]> {
+): Promise<KnownBadCase[]> {
   if (witness === undefined) return [];
   const { model, binding, options, random } = setting;
   const { action } = model.labels[witness.label]!;
@@ -147,7 +147,7 @@ export async function runGuidedControls(
   const runControl = async (
     what: string,
     change: (step: Visit) => Visit[],
-  ): Promise<NegativeControl> => {
+  ): Promise<KnownBadCase> => {
     const corrupt = (step: Visit): Visit[] =>
       step.label === witness.label ? change(step) : [step];
     const walker = new Walker({ ...setting, strategy, limits, corrupt, onProgress: undefined });

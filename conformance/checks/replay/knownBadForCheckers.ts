@@ -1,5 +1,5 @@
 /**
- * Negative controls (deliberately wrong inputs, "known-bad cases" in reports) that do not depend on
+ * Known-bad cases (deliberately wrong inputs, "known-bad cases" in reports) that do not depend on
  * the project. TLC must reject a spec whose invariant, action property and liveness property are
  * false, and the history checker must reject a stale read. Otherwise the run fails.
  */
@@ -10,7 +10,7 @@ import type { Operation } from '../../project/binding/operation.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { runTlc } from '../../tla/tlc/run.ts';
 import { graphReaderHash } from '../../project/config/environmentHash.ts';
-import { type NegativeControl, negativeControl } from './negativeControls.ts';
+import { type KnownBadCase, knownBadCase } from './knownBad.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,27 +37,27 @@ const falseProperties = [
   { line: 'PROPERTY BackProp', kind: 'liveness' },
 ];
 
-export async function runCheckerControls(
+export async function runCheckerKnownBad(
   context: RunContext,
   tools: TaskTools,
-): Promise<NegativeControl[]> {
+): Promise<KnownBadCase[]> {
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  let controls = (await cache.getJson(key)) as NegativeControl[] | undefined;
+  let controls = (await cache.getJson(key)) as KnownBadCase[] | undefined;
   if (controls === undefined) {
     controls = [];
     for (const control of falseProperties)
-      controls.push(await runTlcControl(control, context, tools));
+      controls.push(await runTlcCase(control, context, tools));
     if (controls.every((control) => control.rejected)) await cache.putJson(key, controls);
   }
-  return [runStaleReadControl(), ...controls];
+  return [runStaleReadCase(), ...controls];
 }
 
-async function runTlcControl(
+async function runTlcCase(
   { line, kind }: (typeof falseProperties)[number],
   context: RunContext,
   tools: TaskTools,
-): Promise<NegativeControl> {
+): Promise<KnownBadCase> {
   const folder = join(context.temporary, 'known-bad');
   makeFolder(folder);
   const module = join(folder, 'BisimKnownBad.tla');
@@ -79,7 +79,7 @@ async function runTlcControl(
 }
 
 /** A read that began after a write had completed, but did not see it. */
-function runStaleReadControl(): NegativeControl {
+function runStaleReadCase(): KnownBadCase {
   const put: Operation = {
     process: 1,
     op: 'put',
@@ -91,5 +91,5 @@ function runStaleReadControl(): NegativeControl {
     status: 'ok',
   };
   const stale = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
-  return negativeControl('a stale read', checkLinearizable([put, stale], kv), 'history');
+  return knownBadCase('a stale read', checkLinearizable([put, stale], kv), 'history');
 }
