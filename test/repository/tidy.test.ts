@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { loadConfig } from '../../conformance/config.ts';
 import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 import { parseCfg } from '../../conformance/tla/spec/cfg.ts';
-import { readBehaviour, readSpec } from '../../conformance/tla/spec/declarations.ts';
+import { readSpecBehaviour, readSpec } from '../../conformance/tla/spec/declarations.ts';
 import { findJava } from '../../conformance/tla/tlc/java.ts';
 import type { Model } from '../../conformance/project/config/project.ts';
 import { loadProject } from '../../conformance/project/config/project.ts';
@@ -148,7 +148,7 @@ async function namesOf(spec: string): Promise<SpecNames> {
   // Any value will do, because nothing is evaluated.
   const values = constants.map((name) => `CONSTANT ${name} = 0\n`).join('');
   const cfg = parseCfg(`SPECIFICATION Spec\n${values}`);
-  const { actions, declarations } = await readBehaviour({ module: path, libraryPaths, cfg });
+  const { actions, declarations } = await readSpecBehaviour({ module: path, libraryPaths, cfg });
   return {
     module: spec,
     actions: actions.map(({ name }) => name),

@@ -8,7 +8,7 @@
  * A violation that is not confirmed is reported as inconclusive, with the kind `doubtful` and the
  * reason.
  *
- * `followTrace` works the other way round: it has TLC confirm a counterexample of the engine.
+ * `confirmWithTlc` works the other way round: it has TLC confirm a counterexample of the engine.
  */
 import {
   budgetOf,
@@ -85,7 +85,7 @@ export async function confirmCounterexample(
  * that it rejects the counterexample. Returns undefined if TLC cannot tell, for example because it
  * cannot compare the values of two states.
  */
-export async function followTrace(
+export async function confirmWithTlc(
   { property = '', kind, trace = [] }: Pick<TlcResult, 'kind' | 'property' | 'trace'>,
   options: TlcQueryOptions & Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>,
 ): Promise<TlcResult | undefined> {

@@ -98,9 +98,9 @@ async function withConstantArguments(
 ): Promise<SearchOutcome> {
   const { trace = [] } = outcome.tlc;
   if (trace.length < 2) return outcome;
-  const { readBehaviour } = await import('../../tla/spec/declarations.ts');
+  const { readSpecBehaviour } = await import('../../tla/spec/declarations.ts');
   const source = { ...modelSource(context), cfg: context.model.cfg };
-  const spec = await readBehaviour(source).catch((error: unknown) => {
+  const spec = await readSpecBehaviour(source).catch((error: unknown) => {
     if (!(error instanceof SpecError)) throw error;
   });
   if (spec === undefined) return outcome;

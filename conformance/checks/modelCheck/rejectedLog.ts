@@ -20,7 +20,7 @@ import {
   withinBudget,
   type Value,
 } from '../../tla/engine/entry/values.ts';
-import type { Functions, HostedModel, HostedSearch, Path } from '../../tla/engine/entry/hosted.ts';
+import type { Functions, HostedModel, HostedSearch, HostedPath } from '../../tla/engine/entry/hosted.ts';
 import type { State } from '../../tla/engine/entry/programs.ts';
 import { entryLocation } from '../../report/text/conjunctText.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
@@ -42,14 +42,14 @@ export interface RejectedLog {
   readonly trace: readonly State[];
 }
 
-function statesOf(path: Path): State[] {
+function statesOf(path: HostedPath): State[] {
   const states: State[] = [];
-  for (let each: Path | undefined = path; each; each = each.prefix()) states.push(each.state);
+  for (let each: HostedPath | undefined = path; each; each = each.prefix()) states.push(each.state);
   return states.reverse();
 }
 
 interface Step {
-  readonly from: Path;
+  readonly from: HostedPath;
   readonly to: State;
 }
 
@@ -62,7 +62,7 @@ interface FieldUse {
   readonly agrees: boolean;
 }
 
-function lastSteps(end: Path): Step[] {
+function lastSteps(end: HostedPath): Step[] {
   const steps: Step[] = [];
   let to = end;
   for (let from = to.prefix(); from && steps.length < candidatesMax; from = to.prefix()) {
@@ -83,7 +83,7 @@ class LogStepper {
     this.#functions = model.instantiate(this.code, this.#next);
   }
 
-  successors(path: Path, listener: ProbeListener = silentListener): State[] {
+  successors(path: HostedPath, listener: ProbeListener = silentListener): State[] {
     const found: State[] = [];
     const { setListener, listen, set, step } = this.#functions;
     setListener!(listener);
@@ -95,14 +95,14 @@ class LogStepper {
   }
 
   /** Undefined at the end of the log. */
-  entryAt(path: Path): LogEntry | undefined {
+  entryAt(path: HostedPath): LogEntry | undefined {
     // The first run evaluates the constants, which may read the whole log.
     this.successors(path);
     return this.model.host.logs.mostRead(() => this.successors(path));
   }
 
   /** Skips the steps that remain at `event`. */
-  entryBefore(path: Path, event: LogEntry): LogEntry | undefined {
+  entryBefore(path: HostedPath, event: LogEntry): LogEntry | undefined {
     for (let prefix = path.prefix(); prefix; prefix = prefix.prefix()) {
       const entry = this.entryAt(prefix);
       if (entry !== undefined && entry !== event) return entry;
@@ -114,7 +114,7 @@ class LogStepper {
    * Returns the next line of a log that a path reads line by line, if the path ends without asking
    * for it. A path that leaves out lines has a filtered log, which may end anywhere.
    */
-  findUnread(end: Path): LogEntry | undefined {
+  findUnread(end: HostedPath): LogEntry | undefined {
     if (this.entryAt(end) !== undefined) return undefined;
     const { host } = this.model;
     const steps = lastSteps(end);
@@ -135,7 +135,7 @@ class LogStepper {
    * Returns an entry that the last steps of a path consume whatever it says, as an OTHER arm does:
    * they read it, and are all still possible if it is corrupted. Only a file of lines counts as a log.
    */
-  findSkipped(end: Path): LogEntry | undefined {
+  findSkipped(end: HostedPath): LogEntry | undefined {
     const steps = lastSteps(end);
     const fields = Array.from({ length: fieldsMax }, (_, field) => field);
     const isSuspect = new Map<LogEntry, boolean>();
@@ -159,7 +159,7 @@ class LogStepper {
    * Returns an entry with a field that contradicts the new value of a variable and is ignored,
    * although the spec compares that field in other entries, where it agrees with the variable.
    */
-  findUncompared(end: Path): { entry: LogEntry; variable: string } | undefined {
+  findUncompared(end: HostedPath): { entry: LogEntry; variable: string } | undefined {
     const steps = lastSteps(end);
     const lastStepAt = new Map(steps.map((step) => [this.entryAt(step.from), step]));
     const isCompared = ({ step, entry, field }: FieldUse): boolean =>
@@ -206,7 +206,7 @@ class LogStepper {
   }
 
   /** Returns the entry at which the search ended, and those of the paths that end there. */
-  findStuck(paths: readonly Path[]): { event: LogEntry; paths: Path[] } | undefined {
+  findStuck(paths: readonly HostedPath[]): { event: LogEntry; paths: HostedPath[] } | undefined {
     const entries = paths.map((path) => this.entryAt(path));
     if (entries[0] === undefined) return undefined;
     // With silent steps, the deepest state need not be the furthest in the log.
@@ -215,7 +215,7 @@ class LogStepper {
       .sort((a, b) => b!.number - a!.number) as LogEntry[];
     for (const event of [events[0]!, entries[0]]) {
       const atEvent = paths.filter((_, i) => entries[i] === event);
-      const leaves = (path: Path): boolean =>
+      const leaves = (path: HostedPath): boolean =>
         this.successors(path).some(
           (state) => this.entryAt({ state, level: path.level + 1, prefix: () => path }) !== event,
         );
@@ -261,7 +261,7 @@ export async function explainRejectedLog(
 /** Says where the search has ended the log early, or is stuck in it. */
 function describeUnmatched(
   stepper: LogStepper,
-  paths: readonly Path[],
+  paths: readonly HostedPath[],
   hasExited: boolean,
 ): string | undefined {
   const entries = paths.map((path) => stepper.entryAt(path));

@@ -18,7 +18,7 @@ import { formatCfg } from '../../tla/spec/cfg.ts';
 import { isStopped, type TlcResult } from '../../tla/tlc/result.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
-import { followTrace } from './counterexample.ts';
+import { confirmWithTlc } from './counterexample.ts';
 import { describeDivergence, type TlcFinding } from './divergence.ts';
 import {
   loadEngineSearch,
@@ -188,7 +188,7 @@ class SecondOpinionSearch {
   async #confirm(run: FinishedRun): Promise<SearchOutcome | undefined> {
     const { model } = this.#context;
     const found = run.outcome.tlc;
-    const tlc = await followTrace(found, { ...tlcOptions(this.#context), cfg: model.cfg });
+    const tlc = await confirmWithTlc(found, { ...tlcOptions(this.#context), cfg: model.cfg });
     if (tlc === undefined) return undefined;
     if (tlc.verdict === 'ok')
       return this.#disagree(

@@ -3,7 +3,7 @@
  * changes a verdict.
  */
 import type { Cfg } from '../../tla/spec/cfg.ts';
-import { readBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
+import { readSpecBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
 import { annotateMessagesRead } from '../../tla/spec/messagesRead.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
@@ -45,7 +45,7 @@ export async function addStepArguments(
   if (traces.every(({ length }) => length < 2)) return { tlc };
   const source = { ...options, module, libraryPaths, modules, cfg, bound };
   try {
-    const spec = await readBehaviour(source);
+    const spec = await readSpecBehaviour(source);
     const parameterNames = Object.fromEntries(spec.actions.map((each) => [each.name, each.params]));
     const steps = traces.flatMap((trace) => trace.slice(1));
     const isParameterless = takesNoArguments(spec, [...steps, ...(tlc.back ? [tlc.back] : [])]);

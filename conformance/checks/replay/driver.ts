@@ -181,7 +181,7 @@ export interface Execution extends CodeCalls {
   /** Checks that the code refuses everything that the model disables here. */
   checkDisabled(): Awaitable<unknown>;
   /** Calls the action of `edge`, with one choice after another until the code takes a step. */
-  take(edge: number, order: ChoiceOrder): Awaitable<Step>;
+  take(edge: number, order: ChoiceOrder): Awaitable<StepMatch>;
   /**
    * Tells the driver about a future step, so that it can send several steps in one batch. Returns
    * the nodes that the step must lead to, if the model determines them.
@@ -203,7 +203,7 @@ export interface Branch extends PathEdge {
  * code refused, which is allowed if it refines the spec. `ruled-out`: the code refused, which shows
  * that its hidden variables have values that disable the edge.
  */
-export type Step = { readonly edges: readonly number[] } | 'declined' | 'ruled-out';
+export type StepMatch = { readonly edges: readonly number[] } | 'declined' | 'ruled-out';
 
 /** Yields the indexes of an action's choices, in the order in which to try them. */
 export type ChoiceOrder = (choices: readonly unknown[]) => Iterable<number>;

@@ -13,7 +13,7 @@ import { specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { collectModelValues } from '../../tla/spec/instances.ts';
 import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
-import { readBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
+import { readSpecBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
 import { contentKey } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import {
@@ -99,7 +99,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
   const cfg = parseCfg(cfgText(source.cfg), source.cfg);
   const key = await modelCacheKey(source, cfg);
   const cached = (await source.cache?.getJson(key)) as SpecBehaviour | undefined;
-  const spec = cached ?? (await readBehaviour({ ...source, cfg }));
+  const spec = cached ?? (await readSpecBehaviour({ ...source, cfg }));
   if (
     source.cache &&
     cached === undefined &&

@@ -27,7 +27,7 @@ import {
   LimitReached,
   UnsupportedError,
 } from '../../tla/engine/entry/values.ts';
-import { followTrace } from '../../checks/modelCheck/counterexample.ts';
+import { confirmWithTlc } from '../../checks/modelCheck/counterexample.ts';
 import { isModelProblem, toFinding, type Finding } from '../../checks/modelCheck/engineSearch.ts';
 import { emptyInitMessage } from '../../checks/modelCheck/warnings.ts';
 import type { BehaviourView } from '../../report/views/reportPage.ts';
@@ -178,7 +178,7 @@ async function confirmFailure(
   const { timeoutMs, memoryMb } = context;
   const tlc =
     engineFinding.trace?.length &&
-    (await followTrace(engineFinding, { ...context.source, cfg, timeoutMs, memoryMb }));
+    (await confirmWithTlc(engineFinding, { ...context.source, cfg, timeoutMs, memoryMb }));
   if (!tlc || tlc.verdict !== 'violation')
     return decideWithTlc(cfg, engineFinding.message ?? emptyInitMessage, context);
   const counterexample = toBehaviourView(engineFinding, {

@@ -11,7 +11,7 @@ import type { ModelSource } from '../../tla/engine/entry/programs.ts';
 import type { FailureReport } from '../../checks/replay/failure.ts';
 import type { Breach } from '../../report/schemas/verifyReport.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
-import { readBehaviour } from '../../tla/spec/declarations.ts';
+import { readSpecBehaviour } from '../../tla/spec/declarations.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { RecordableActions } from '../../tla/spec/recordableActions.ts';
 import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
@@ -38,7 +38,7 @@ export async function findViolatedConjunct(
   try {
     const syntax = await loadSyntax(source);
     const model = { ...source, cfg: parseCfg(source.cfgText) };
-    const actions = new RecordableActions(syntax, await readBehaviour(model), model);
+    const actions = new RecordableActions(syntax, await readSpecBehaviour(model), model);
     const expression = actions.named(action)?.routes[0]?.expression;
     if (expression === undefined) return undefined;
     const system = await EngineSystem.load(source, recordableTable(actions));

@@ -10,7 +10,7 @@ import { constantValues } from '../../tla/engine/entry/terms.ts';
 import type { EngineSearchResult } from '../../tla/engine/entry/searches.ts';
 import { isSame, shouldFallBackToTlc, textOf } from '../../tla/engine/entry/values.ts';
 import { parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
-import { readBehaviour, readSpec } from '../../tla/spec/declarations.ts';
+import { readSpecBehaviour, readSpec } from '../../tla/spec/declarations.ts';
 import { RecordableActions } from '../../tla/spec/recordableActions.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { EngineSystem, recordableTable } from '../../tla/transitions/engineSystem.ts';
@@ -61,7 +61,7 @@ async function findWithEngine(
   try {
     const { read: parsedSpec, syntax } = await engine.variants.read(engine.index, mutated.cfg);
     const original = { ...mutated, modules: [], cfg, bound };
-    const actions = new RecordableActions(syntax, await readBehaviour(original), original);
+    const actions = new RecordableActions(syntax, await readSpecBehaviour(original), original);
     const boundActions = new Set(bound.flatMap((name) => actions.named(name) ?? []));
     const system = new EngineSystem(parsedSpec, recordableTable(actions, boundActions), () => '');
     const formatState = (state: State): Record<string, string> =>

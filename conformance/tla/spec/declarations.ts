@@ -98,7 +98,7 @@ export type BehaviourSource = SpecSource & {
  * Reads the declarations and splits the cfg's Next into actions. Starts at most one JVM for a valid
  * spec.
  */
-export async function readBehaviour(source: BehaviourSource): Promise<SpecBehaviour> {
+export async function readSpecBehaviour(source: BehaviourSource): Promise<SpecBehaviour> {
   const syntax = await loadSyntax(source);
   return extractBehaviour(syntax, source).catch((error: unknown) => {
     throw new SpecTexts(source).withSourceLine(withTranslationHint(error, source.module));

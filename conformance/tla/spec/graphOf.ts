@@ -27,7 +27,7 @@ import { parseCfg, readCfg, type Cfg } from './cfg.ts';
 import { contentKey, isContentUnchanged } from './contentKey.ts';
 import {
   checkReplayable,
-  readBehaviour,
+  readSpecBehaviour,
   type SpecAction,
   type SpecBehaviour,
 } from './declarations.ts';
@@ -129,7 +129,7 @@ export async function prepareModel(
   const cached = await cache?.getJson(key);
   let model = cached === undefined ? undefined : ({ ...(cached as object), cfg } as PreparedModel);
   if (!model) {
-    const spec = await readBehaviour({ ...options, cfg });
+    const spec = await readSpecBehaviour({ ...options, cfg });
     if (kind === 'replay') checkReplayable(spec.declarations, cfg);
     const queryOptions = { ...options, cfg };
     const evaluated = await (options.isOnlyRun

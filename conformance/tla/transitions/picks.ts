@@ -16,7 +16,7 @@ import {
 import { asFunction, EvaluationError, type Value } from '../engine/entry/values.ts';
 import { TermReader, type Operator, type Parameter, type Term } from '../engine/entry/terms.ts';
 import { formatCfg, withoutChecks } from '../spec/cfg.ts';
-import { leavesOf, readBehaviour, type BehaviourSource } from '../spec/declarations.ts';
+import { leavesOf, readSpecBehaviour, type BehaviourSource } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { Leaf } from '../spec/nextLeaves.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
@@ -280,7 +280,7 @@ export async function loadPicks(
   source: BehaviourSource,
   excludedActions: readonly string[],
 ): Promise<Picks | undefined> {
-  const { disjuncts, actions } = await readBehaviour(source);
+  const { disjuncts, actions } = await readSpecBehaviour(source);
   const syntax = await loadSyntax(source);
   const reader = new TermReader(syntax);
   const rewriter = new PickRewriter(new Set(source.cfg.constants.map(({ name }) => name)));

@@ -68,7 +68,7 @@ export interface PathStep extends Omit<StepView, 'state' | 'changes' | 'apart'> 
   readonly problem?: string | undefined;
 }
 
-export interface Path {
+export interface ExplorerPath {
   readonly steps: readonly PathStep[];
   /**
    * For an infinite path: the last state repeats for ever, or it loops back to this step (from 1).
@@ -132,7 +132,7 @@ export interface SearchResult {
   /** What was found, which limit applied, or what the search did not check. */
   readonly note?: string | undefined;
   /** The steps after the start. */
-  readonly path?: Path | undefined;
+  readonly path?: ExplorerPath | undefined;
 }
 
 export interface Rerun {
@@ -155,7 +155,7 @@ export interface ExplorerApi {
    * Opens a scenario. If it uses another model, switches to that model, which starts a new
    * revision.
    */
-  scenario(request: { index: number }): Promise<Path>;
+  scenario(request: { index: number }): Promise<ExplorerPath>;
   /** Runs the schedule of the open scenario on the code. */
   rerun(request: { index: number }): Promise<Rerun>;
   /** Takes as many of the steps as are possible, and returns the steps taken. */
@@ -164,7 +164,7 @@ export interface ExplorerApi {
     keys: readonly StepKey[];
     /** Lets a server save a round trip by adding the last step's `view` with this limit. */
     limit?: number;
-  }): Promise<Path & { readonly view?: NodeView }>;
+  }): Promise<ExplorerPath & { readonly view?: NodeView }>;
   /** With `limit`, a server includes each enabled action's `firstPage`, which saves round trips. */
   view(request: { node: NodeId; limit?: number | undefined }): Promise<NodeView>;
   successors(request: {

@@ -10,7 +10,7 @@ import {
 } from '../../../conformance/report/views/behaviourView.ts';
 import { parseCfg } from '../../../conformance/tla/spec/cfg.ts';
 import { counterexampleTrace } from '../../../conformance/tla/spec/counterexampleTrace.ts';
-import { readBehaviour } from '../../../conformance/tla/spec/declarations.ts';
+import { readSpecBehaviour } from '../../../conformance/tla/spec/declarations.ts';
 import { stateGraph } from '../../../conformance/tla/spec/graphOf.ts';
 import { labelCounterexample } from '../../../conformance/tla/spec/stepNames.ts';
 import type { TlcResult } from '../../../conformance/tla/tlc/result.ts';
@@ -30,7 +30,7 @@ interface NamedCounterexample {
 async function findCounterexample(cfgPrefix: string): Promise<NamedCounterexample> {
   const cfg = cfgPrefix + constants;
   const tlc = await runTlc({ ...limits, module, cfg });
-  const spec = await readBehaviour({ module, cfg: parseCfg(cfg) });
+  const spec = await readSpecBehaviour({ module, cfg: parseCfg(cfg) });
   const parameterNames = Object.fromEntries(spec.actions.map(({ name, params }) => [name, params]));
   return {
     tlc: await labelCounterexample(tlc, spec, { module, cfg: parseCfg(cfg) }),
@@ -99,7 +99,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
     const { tlc } = await stateGraph({ ...limits, module, cfg });
     expect(tlc.trace?.[1]?.args).toHaveLength(1);
     const withoutArgs = tlc.trace?.map(({ args: _, ...step }) => step) ?? [];
-    const spec = await readBehaviour({ module, cfg: parseCfg(cfg) });
+    const spec = await readSpecBehaviour({ module, cfg: parseCfg(cfg) });
     const restored = await labelCounterexample({ ...tlc, trace: withoutArgs }, spec, {
       module,
       cfg: parseCfg(cfg),
@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
   it('leaves a step without arguments if it is not a step of the spec', async () => {
     const { tlc } = invariantViolation;
     const cfg = parseCfg(`SPECIFICATION Spec\n${constants}`);
-    const spec = await readBehaviour({ module, cfg });
+    const spec = await readSpecBehaviour({ module, cfg });
     const trace = tlc
       .trace!.slice(0, 3)
       .map(({ args: _, ...step }, index) =>

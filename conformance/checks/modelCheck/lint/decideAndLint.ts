@@ -36,6 +36,7 @@ import {
   textLints,
   unexplained,
   type StaticLint,
+  unlessUnsupported,
 } from './staticLints.ts';
 import { unguardedStuttering } from './stuttering.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
@@ -158,13 +159,4 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
     found.push(...unexplained((await unlessUnsupported(lint)) ?? [], found));
   // A module that is instantiated twice has each of its mistakes twice.
   return [...new Map(found.map((each) => [`${spanKey(each.span)} ${each.gap}`, each])).values()];
-}
-
-async function unlessUnsupported<T>(work: () => T | Promise<T>): Promise<T | undefined> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!isModelProblem(error)) throw error;
-    return undefined;
-  }
 }

@@ -70,12 +70,18 @@ export const unexplained = (lints: readonly Lint[], found: readonly Lint[]): Lin
   );
 
 /** A lint is silent if the engine cannot read its part of the spec. */
-function unlessUnsupported<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
+export function unlessUnsupported<T>(work: () => Promise<T>): Promise<T | undefined> | undefined;
+export function unlessUnsupported<T>(work: () => T): T | undefined;
+export function unlessUnsupported(work: () => unknown): unknown {
+  const ignore = (error: unknown): undefined => {
     if (!isModelProblem(error)) throw error;
     return undefined;
+  };
+  try {
+    const result = work();
+    return result instanceof Promise ? result.catch(ignore) : result;
+  } catch (error) {
+    return ignore(error);
   }
 }
 

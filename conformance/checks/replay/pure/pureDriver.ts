@@ -13,7 +13,7 @@ import { callBinding, BindingCallError } from '../actionInvoker.ts';
 import type { Nodes } from '../compare.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Branch, ChoiceOrder, Driver, DriverOptions, Execution } from '../driver.ts';
-import type { Observation, PathResult, Probe, Step } from '../driver.ts';
+import type { Observation, PathResult, Probe, StepMatch } from '../driver.ts';
 import { FailureLog } from '../failure.ts';
 import { FailureLocator, type PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
@@ -156,7 +156,7 @@ class PureExecution implements Execution {
     return this.#matchedBranches;
   }
 
-  take(edge: number, order: ChoiceOrder): Step {
+  take(edge: number, order: ChoiceOrder): StepMatch {
     const matches = this.branches().filter((match) => match.edge === edge);
     const [index] = order(matches);
     this.continueWith(matches[index!]!);

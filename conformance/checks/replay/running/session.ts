@@ -18,7 +18,7 @@ import {
 } from '../compare.ts';
 import type { Nodes, Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
-import type { ChoiceOrder, Execution, Observation, PlannedStep, Step } from '../driver.ts';
+import type { ChoiceOrder, Execution, Observation, PlannedStep, StepMatch } from '../driver.ts';
 import { AdapterError } from '../exec/adapterError.ts';
 import { errorOf, extraInitialState, type Failure, missingInitialState } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
@@ -194,7 +194,7 @@ export class Session<S> implements Execution {
     throw new RejectionError({ kind: 'mutated', summary, rows: [(await this.observe()).slice()] });
   }
 
-  async take(edge: number, order: ChoiceOrder): Promise<Step> {
+  async take(edge: number, order: ChoiceOrder): Promise<StepMatch> {
     const { driver } = this;
     const label = driver.graph.edgeLabel[edge]!;
     const call = driver.call(label);

@@ -30,7 +30,7 @@ export type Move =
 export type DelayUnit = 'microtask' | 'event-loop turn';
 /** Unless `settled`, the current call has begun and the event loop has not run to its end since. */
 export type Phase = 'settled' | 'begun' | 'delayed';
-export type Step = Choice & { readonly move: Move };
+export type ScheduleStep = Choice & { readonly move: Move };
 
 /** The state of a run, as far as it determines the next steps. */
 export interface RunState<S> {
@@ -98,7 +98,7 @@ export class StepLister<S> {
     return this.labelTexts[label]!;
   }
 
-  point(state: RunState<S>): Point<Step> {
+  point(state: RunState<S>): Point<ScheduleStep> {
     if (state.phase !== 'settled') return this.pointAfterBegin(state);
     const { open, current, checkpoint } = state;
     const isPolling = ({ repeats }: ScheduledCall): boolean => repeats > yieldAfterRepeats;
@@ -108,19 +108,19 @@ export class StepLister<S> {
       .toSorted((a, b) => order(a) - order(b))
       .flatMap((call) => this.continuationsOf(call, state));
     const [fallback, ...others] = continuations;
-    const alternatives = (): Step[] => {
+    const alternatives = (): ScheduleStep[] => {
       const call = fallback && callOf(fallback);
       const isSwitchFree = call === undefined || call !== current || isPolling(call);
-      const switchTo = (next: Step): Switch =>
+      const switchTo = (next: ScheduleStep): Switch =>
         isSwitchFree ? freeSwitch(state) : this.preemptionAt(fallback!, next, state);
-      const isOldest = (step: Step): boolean =>
+      const isOldest = (step: ScheduleStep): boolean =>
         continuations.find((each) => each.actor === step.actor) === step;
-      const switchToOther = (step: Step): Switch => ({
+      const switchToOther = (step: ScheduleStep): Switch => ({
         ...switchTo(step),
         ...(!isOldest(step) && { preemptions: 1 }),
       });
       // A timer or a crash is the same whichever call is next, but a failure belongs to one call.
-      const failuresOf = (step: Step): Step[] =>
+      const failuresOf = (step: ScheduleStep): ScheduleStep[] =>
         this.disturbances(step, state).filter(({ move }) => move.type === 'fail');
       return [
         ...others.map((step) => afterSwitch(step, switchToOther(step))),
@@ -132,7 +132,7 @@ export class StepLister<S> {
       ];
     };
     // Every attempt of a polling call is a new kind of step, which would use up the search for novelty.
-    const rankedAlternatives = (): Step[] => {
+    const rankedAlternatives = (): ScheduleStep[] => {
       const penalty = Math.max(0, ...open.map(({ equalRepeats }) => 2 * equalRepeats));
       return alternatives().map((each) =>
         penalty === 0 ? each : { ...each, rank: each.rank + penalty },
@@ -142,7 +142,7 @@ export class StepLister<S> {
   }
 
   /** Code without pauses can be interrupted only here, before its promise callbacks have run. */
-  private pointAfterBegin(state: RunState<S>): Point<Step> {
+  private pointAfterBegin(state: RunState<S>): Point<ScheduleStep> {
     const { phase, current } = state;
     const { name, label } = current!;
     const id = `${name}: runs${phase === 'delayed' ? ' on' : ''}`;
@@ -152,7 +152,7 @@ export class StepLister<S> {
       preemptions: 1,
       rank: (this.policy.usesStore ? 4 : 0) + 2 * state.preemptions,
     };
-    const alternatives = (): Step[] => {
+    const alternatives = (): ScheduleStep[] => {
       const begins = this.begins(state).map((each) => afterSwitch(each, switching));
       if (phase === 'delayed' || begins.length === 0) return begins;
       const delayed = delays.map((delay) => ({
@@ -165,7 +165,7 @@ export class StepLister<S> {
     return { fallback, alternatives };
   }
 
-  private continuationsOf(call: ScheduledCall, state: RunState<S>): Step[] {
+  private continuationsOf(call: ScheduledCall, state: RunState<S>): ScheduleStep[] {
     const action = this.policy.actionOf(call.label);
     if (call.fault === 'crash') return [];
     if (call.held.length === 0) {
@@ -204,7 +204,7 @@ export class StepLister<S> {
     return dueMs <= limitMs ? limitMs : undefined;
   }
 
-  private preemptionAt({ move, kind }: Step, next: Step, { preemptions }: RunState<S>): Switch {
+  private preemptionAt({ move, kind }: ScheduleStep, next: ScheduleStep, { preemptions }: RunState<S>): Switch {
     // Reading the clock is like reading the store: the value can be stale by the first store call.
     const passesTime = next.move.type === 'begin' && this.policy.passesTime(next.move.label);
     const isPromising =
@@ -217,13 +217,13 @@ export class StepLister<S> {
   }
 
   /** The faults and timers that can strike where `next` would continue. */
-  private disturbances(next: Step, state: RunState<S>): Step[] {
+  private disturbances(next: ScheduleStep, state: RunState<S>): ScheduleStep[] {
     const { move, id, actor } = next;
     const { runtime, open, faults, episode } = state;
     if (move.type !== 'resume' || !this.policy.mayOverlap(move.call.label)) return [];
     const { call, held } = move;
     const timer = runtime!.isAdvancing ? undefined : runtime!.clock.next;
-    const steps: Step[] = [];
+    const steps: ScheduleStep[] = [];
     const rank = (isBetweenStoreCalls(held) ? 1 : 2) + (episode.calls.length > 1 ? 3 : 0);
     const add = (move: Move, cost: Partial<Cost>): void => {
       const choice = step(`${id}: ${move.type}`, actor, `${next.kind} ${move.type}`, move);
@@ -242,7 +242,7 @@ export class StepLister<S> {
     return steps;
   }
 
-  private begins(state: RunState<S>): Step[] {
+  private begins(state: RunState<S>): ScheduleStep[] {
     const { driver, policy } = this;
     const { episode, open, nextLabel } = state;
     const isFull = open.length >= openCallsMax || episode.calls.length >= episodeCallsMax;
@@ -252,7 +252,7 @@ export class StepLister<S> {
     const edgeByLabel = new Map(edgesOf(driver, nodes).map((e) => [driver.graph.edgeLabel[e]!, e]));
     const openLabels = open.map(({ label }) => label);
     const cost = { ...noCost, calls: nextLabel === undefined ? 1 : 0 };
-    return policy.labels.flatMap((label): Step[] => {
+    return policy.labels.flatMap((label): ScheduleStep[] => {
       if (nextLabel !== undefined && nextLabel !== this.textOf(label)) return [];
       const isContested = (): boolean => episode.wouldContest(open, label);
       if (
@@ -325,7 +325,7 @@ function freeSwitch<S>({ open, checkpoint }: RunState<S>): Switch {
   return { place: isFollowUp ? 'afterwards' : '', preemptions: 0, rank: isFollowUp ? 2 : 0 };
 }
 
-function afterSwitch(next: Step, { place, preemptions, rank }: Switch): Step {
+function afterSwitch(next: ScheduleStep, { place, preemptions, rank }: Switch): ScheduleStep {
   const cost = { ...next.cost, preemptions };
   return { ...next, kind: `${place} > ${next.kind}`, cost, rank: next.rank + rank };
 }
@@ -335,10 +335,10 @@ function isBetweenStoreCalls({ pause, ordinal }: HeldPause): boolean {
   return pause.kind === 'before' ? ordinal > 1 : pause.kind !== 'after';
 }
 
-function step(id: string, actor: string, kind: string, move: Move): Step {
+function step(id: string, actor: string, kind: string, move: Move): ScheduleStep {
   return { id, actor, kind, cost: noCost, rank: 0, move };
 }
 
 const actorOf = ({ name, beganAt }: ScheduledCall): string => `${name} ${beganAt}`;
-const callOf = ({ move }: Step): ScheduledCall | undefined =>
+const callOf = ({ move }: ScheduleStep): ScheduledCall | undefined =>
   'call' in move ? move.call : undefined;

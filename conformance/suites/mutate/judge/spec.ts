@@ -29,7 +29,7 @@ import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { sameGraph } from '../../../tla/graph/sameGraph.ts';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
 import type { CheckOptions, ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
-import { followTrace } from '../../../checks/modelCheck/counterexample.ts';
+import { confirmWithTlc } from '../../../checks/modelCheck/counterexample.ts';
 import { toFinding, type Finding } from '../../../checks/modelCheck/engineSearch.ts';
 import { describeDivergence, type TlcRequest } from '../../../checks/modelCheck/divergence.ts';
 import { nextStep } from '../../../report/text/nextStep.ts';
@@ -144,7 +144,7 @@ export async function judgeSeededSpec(
 
 /** Returns TLC's violation along the engine's trace, if it finds one. */
 async function confirmTrace(finding: Finding, mutated: TlcRequest): Promise<TlcResult | undefined> {
-  const tlc = await followTrace(finding, { ...mutated, cfg: readCfg(mutated.cfg) });
+  const tlc = await confirmWithTlc(finding, { ...mutated, cfg: readCfg(mutated.cfg) });
   return tlc?.verdict === 'violation' ? tlc : undefined;
 }
 

@@ -6,7 +6,7 @@ export { HostedModel, type Functions } from '../host/hostedModel.ts';
 export {
   HostedSearch,
   SearchFailure,
-  type Path,
+  type HostedPath,
   type SimulatedStep,
 } from '../host/hostedSearch.ts';
 export type { Logs, TruncatedNumber } from '../host/logs.ts';

@@ -67,13 +67,13 @@ export interface SimulatedStep {
 }
 
 /** A behaviour. Its earlier states are read on demand, because it may be as long as a log. */
-export interface Path {
+export interface HostedPath {
   /** The last state. */
   readonly state: State;
   /** The number of states. */
   readonly level: number;
   /** Returns the path without its last state, or undefined for an initial state. */
-  readonly prefix: () => Path | undefined;
+  readonly prefix: () => HostedPath | undefined;
 }
 
 export class HostedSearch {
@@ -218,11 +218,11 @@ export class HostedSearch {
    * Returns the paths to the states that were expanded last, starting with the very last. After a
    * search without a violation, these are the states that were found last.
    */
-  lastPaths(count: number): Path[] {
+  lastPaths(count: number): HostedPath[] {
     const last = this.#currentIndex;
     const levels = new Int32Array(last + 1);
     for (let i = 0; i <= last; i++) levels[i] = (levels[this.#parents[i]!] ?? 0) + 1;
-    const pathAt = (index: number): Path => ({
+    const pathAt = (index: number): HostedPath => ({
       state: this.#readState(index),
       level: levels[index]!,
       prefix: () => (levels[index] === 1 ? undefined : pathAt(this.#parents[index]!)),

@@ -3,7 +3,7 @@
 
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, CandidateCall } from './codeUnderTest.ts';
-import { Trail, type CompiledFormula, type State, type Model, type Step } from './model.ts';
+import { Trail, type CompiledFormula, type State, type Model, type ExplorerStep } from './model.ts';
 import { tryEvaluate } from './limits.ts';
 import type { Presenter } from './presenter.ts';
 import { resultHash } from './stepKey.ts';
@@ -91,10 +91,10 @@ export function successorPage(
   presenter: Presenter,
   from: State | undefined,
   { action, offset, limit }: { action: string; offset: number; limit: number },
-): { readonly steps: readonly Step[]; readonly hasMore: boolean } {
+): { readonly steps: readonly ExplorerStep[]; readonly hasMore: boolean } {
   const end = offset + limit;
   const seen = new Set<string>();
-  const [sortableSteps, page]: [Step[], Step[]] = [[], []];
+  const [sortableSteps, page]: [ExplorerStep[], ExplorerStep[]] = [[], []];
   const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: [action] }, (step) => {
       const index = seen.size;

@@ -9,7 +9,7 @@ import {
   type RunningTraits,
   stepsAfter,
 } from './codeUnderTest.ts';
-import type { PartialState, State, Model, Step } from './model.ts';
+import type { PartialState, State, Model, ExplorerStep } from './model.ts';
 import { matchingSteps, type Pattern } from './matchPath.ts';
 import { resultHash } from './stepKey.ts';
 import type { TreeNode } from './tree.ts';
@@ -28,7 +28,7 @@ export class AllowedSteps {
   }
 
   /** Returns a pattern for the call that the code receives for a step, with any resulting state. */
-  callOf({ action, args, picked }: Step): Pattern {
+  callOf({ action, args, picked }: ExplorerStep): Pattern {
     const names = this.model.hasAction(action) ? (this.parameterNames[action!] ?? []) : [];
     const all = [...args, ...picked];
     return {
@@ -72,7 +72,7 @@ export class AllowedSteps {
     );
   }
 
-  #visiblePattern(step: Step): Pattern {
+  #visiblePattern(step: ExplorerStep): Pattern {
     const state = this.model.data.variables.map((name, i) =>
       this.running!.hidden.includes(name) ? undefined : step.state[i],
     );

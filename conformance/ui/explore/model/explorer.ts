@@ -9,7 +9,7 @@ import {
   type NodeId,
   type NodeView,
   type Overview,
-  type Path,
+  type ExplorerPath,
   type PathStep,
   type Rerun,
   type SearchResult,
@@ -121,7 +121,7 @@ export class Explorer implements ExplorerApi {
     };
   }
 
-  async scenario({ index }: Request<'scenario'>): Promise<Path> {
+  async scenario({ index }: Request<'scenario'>): Promise<ExplorerPath> {
     const scenario = this.options.scenarios?.[index];
     if (scenario === undefined) throw new Error(`There is no scenario ${index}.`);
     return this.importPath(scenario);
@@ -136,12 +136,12 @@ export class Explorer implements ExplorerApi {
    * Adds a saved path to the tree. Steps that the spec does not allow are kept, and marked with a
    * problem.
    */
-  async importPath(path: ImportedPath): Promise<Path> {
+  async importPath(path: ImportedPath): Promise<ExplorerPath> {
     const note = importNote(path, this.#model.data.variables);
     return { steps: await this.#toPathSteps(this.#import(path)), lasso: path.lasso, note };
   }
 
-  async follow({ from, keys }: Request<'follow'>): Promise<Path> {
+  async follow({ from, keys }: Request<'follow'>): Promise<ExplorerPath> {
     const start = this.#tree.node(from);
     const nodes: TreeNode[] = [];
     let note: string | undefined;

@@ -2,11 +2,11 @@
 
 import type { ScheduleReport } from '../../../report/schemas/schedule.ts';
 import type { GivenStep } from '../../../tla/value/stepText.ts';
-import type { Path } from '../api.ts';
+import type { ExplorerPath } from '../api.ts';
 
 export type { GivenStep };
 
-export interface ImportedPath extends Omit<Path, 'steps'> {
+export interface ImportedPath extends Omit<ExplorerPath, 'steps'> {
   /** The steps, of which the first gives the initial state. A step may be only partly known. */
   readonly steps: readonly GivenStep[];
   /** The interleaving of calls that led to the failure at the last step. */

@@ -10,7 +10,7 @@ import {
   type PartialState,
   type State,
   type Model,
-  type Step,
+  type ExplorerStep,
   type NamedValue,
 } from './model.ts';
 import type { Presenter } from './presenter.ts';
@@ -24,7 +24,7 @@ export interface Pattern {
   readonly state: PartialState;
 }
 
-export interface MatchedStep extends Step {
+export interface MatchedStep extends ExplorerStep {
   /**
    * Whether the step was imported or taken by the code although neither Init nor Next produces it.
    */
@@ -56,7 +56,7 @@ export function patternOf(
 const hasValues = (state: State, known: PartialState): boolean =>
   known.every((value, i) => value === undefined || isSameValue(value, state[i]!));
 
-function fits(step: Step, pattern: Pattern): boolean {
+function fits(step: ExplorerStep, pattern: Pattern): boolean {
   if (!hasValues(step.state, pattern.state)) return false;
   if (step.action !== pattern.action) return true;
   return pattern.args.every(({ name, value }) => {
@@ -73,7 +73,7 @@ export function matchingSteps(model: Model, from: State | undefined, pattern: Pa
   if (from && action !== undefined && !isKnownAction && known.every((value) => value === undefined))
     return { steps: [], incompleteReason: undefined };
   const matchesMax = known.includes(undefined) ? alternativesMax : 1;
-  const found = new Map<string, Step>();
+  const found = new Map<string, ExplorerStep>();
   const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: isKnownAction ? [action!] : undefined, known }, (step) => {
       if (fits(step, pattern) && !found.has(resultHash(step))) found.set(resultHash(step), step);

@@ -235,7 +235,7 @@ export class Trail {
   }
 }
 
-export interface Step {
+export interface ExplorerStep {
   /** Undefined for a first state. */
   readonly action: string | undefined;
   readonly args: readonly NamedValue[];
@@ -326,7 +326,7 @@ export class Model {
   eachStep(
     from: State | undefined,
     { actions, known = [], trail = new Trail() }: StepFilter,
-    visit: Visitor<Step>,
+    visit: Visitor<ExplorerStep>,
   ): boolean {
     if (from === undefined)
       return this.#run('init', [], known, (state) =>

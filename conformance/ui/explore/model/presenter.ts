@@ -20,7 +20,7 @@ import {
 import { isMessage } from '../../../tla/value/message.ts';
 import { rowDifferences } from '../../../tla/value/rowDifference.ts';
 import type { StateText, Successor } from '../api.ts';
-import { isSameValue, type PartialState, type State, type Step, type NamedValue } from './model.ts';
+import { isSameValue, type PartialState, type State, type ExplorerStep, type NamedValue } from './model.ts';
 
 type Pair = readonly [Value, Value];
 
@@ -145,7 +145,7 @@ export class Presenter {
     return Object.fromEntries(columns.map((i) => [this.variables[i]!, this.text(state[i]!)]));
   }
 
-  step(from: State | undefined, step: Step): StepView {
+  step(from: State | undefined, step: ExplorerStep): StepView {
     return this.#describe(from, step, [...step.state.keys()]);
   }
 
@@ -153,7 +153,7 @@ export class Presenter {
    * Describes a possible next step by its changes. An initial state has no previous state, so all
    * of its values are listed as changes.
    */
-  successor(from: State | undefined, step: Step): Omit<Successor, 'key'> {
+  successor(from: State | undefined, step: ExplorerStep): Omit<Successor, 'key'> {
     const { state, ...view } = this.#describe(from, step, this.#changedColumns(from, step));
     if (from !== undefined) return view;
     const changes = Object.entries(state).map(([variable, after]) => ({
@@ -166,7 +166,7 @@ export class Presenter {
   }
 
   /** Formats only the changed parts of the state, which keeps long paths cheap. */
-  summary(from: State | undefined, step: Step): Omit<StepView, 'state' | 'changes'> {
+  summary(from: State | undefined, step: ExplorerStep): Omit<StepView, 'state' | 'changes'> {
     const changed = this.#changedColumns(from, step);
     const [before, state] = [from && [...from], [...step.state]];
     if (before)
@@ -199,11 +199,11 @@ export class Presenter {
     return parts.length === 0 ? undefined : { model: 'model', parts };
   }
 
-  #changedColumns(from: State | undefined, { state }: Step): number[] {
+  #changedColumns(from: State | undefined, { state }: ExplorerStep): number[] {
     return [...state.keys()].filter((i) => from === undefined || !isSameValue(from[i]!, state[i]!));
   }
 
-  #describe(from: State | undefined, step: Step, columns: readonly number[]): StepView {
+  #describe(from: State | undefined, step: ExplorerStep, columns: readonly number[]): StepView {
     const { reader } = this.#cache;
     const basicStep = {
       ...(step.action !== undefined && { action: step.action }),

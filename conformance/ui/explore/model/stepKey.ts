@@ -13,7 +13,7 @@ import {
   type Value,
 } from '../../../tla/engine/entry/values.ts';
 import type { StepKey } from '../api.ts';
-import type { State, Model, Step, NamedValue } from './model.ts';
+import type { State, Model, ExplorerStep, NamedValue } from './model.ts';
 
 const digests = new WeakMap<Composite, number>();
 
@@ -49,11 +49,11 @@ const toBase36 = (hash: number, count: number): string =>
 
 const valuesOf = (named: readonly NamedValue[]): Value[] => named.map(({ value }) => value);
 const actionHash = (action = ''): string => toBase36(hashText(action), 2);
-const choiceHash = ({ action = '', args, picked }: Step): string =>
+const choiceHash = ({ action = '', args, picked }: ExplorerStep): string =>
   toBase36(combineHashes(valuesOf([...args, ...picked]), hashOf, hashText(action)), 4);
 
 /** Equal for steps with the same action, arguments and state, whatever `\E` chose. */
-export function resultHash({ action = '', args, state }: Step): string {
+export function resultHash({ action = '', args, state }: ExplorerStep): string {
   const [values, seed] = [[...valuesOf(args), ...state], hashText(action)];
   return (
     toBase36(combineHashes(values, hashOf, seed), 5) +
@@ -61,25 +61,25 @@ export function resultHash({ action = '', args, state }: Step): string {
   );
 }
 
-export const keyOf = (step: Step): StepKey =>
+export const keyOf = (step: ExplorerStep): StepKey =>
   actionHash(step.action) + choiceHash(step) + resultHash(step);
 
 /** The key of a step that the spec does not produce. */
-export const outsideSpecKeyOf = (step: Step): StepKey => `_${resultHash(step)}`;
+export const outsideSpecKeyOf = (step: ExplorerStep): StepKey => `_${resultHash(step)}`;
 export const isOutsideSpecKey = (key: StepKey): boolean => key.startsWith('_');
 
 /**
  * Returns the step with this key, or else the only step with the same action, arguments and
  * choices.
  */
-export function findStep(model: Model, from: State | undefined, key: StepKey): Step | undefined {
+export function findStep(model: Model, from: State | undefined, key: StepKey): ExplorerStep | undefined {
   const [, action, choice, result] = /^(\w{2})(\w{4})(\w{10})$/.exec(key) ?? [];
   if (action === undefined) return undefined;
   const actions = model.actions
     .map(({ name }) => name)
     .filter((name) => actionHash(name) === action);
-  const similar = new Map<string, Step>();
-  let exact: Step | undefined;
+  const similar = new Map<string, ExplorerStep>();
+  let exact: ExplorerStep | undefined;
   model.eachStep(from, { actions }, (step) => {
     const hash = resultHash(step);
     if (hash === result) exact = step;

@@ -9,13 +9,13 @@ import {
   type NodeId,
   type NodeView,
   type Overview,
-  type Path,
+  type ExplorerPath,
   type PathStep,
   type StepKey,
   type Successor,
 } from '../api.ts';
 
-export interface Branch extends Path {
+export interface Branch extends ExplorerPath {
   /**
    * The branch as it is stored in the URL. It retains steps that an edit of the spec made
    * impossible, so that undoing the edit restores them.
@@ -151,7 +151,7 @@ export class Navigation {
   }
 
   /** Opens the result of a search that began at `start`. */
-  append(start: Snapshot, path: Path): void {
+  append(start: Snapshot, path: ExplorerPath): void {
     this.withSnapshot(async (snapshot) => {
       if (snapshot.overview.revision === start.overview.revision)
         await this.extend(
@@ -271,7 +271,7 @@ export class Navigation {
    * Adds a path after the current step: along an existing branch, at the end of this one, or as a
    * new one.
    */
-  private async extend(position: Position, path: Path, view?: NodeView): Promise<void> {
+  private async extend(position: Position, path: ExplorerPath, view?: NodeView): Promise<void> {
     const { overview, branches, branch: oldBranch } = position;
     const prefixLength = position.current + 1;
     const steps = [...oldBranch.steps.slice(0, prefixLength), ...path.steps];

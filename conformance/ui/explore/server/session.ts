@@ -8,7 +8,7 @@ import type {
   NodeId,
   NodeView,
   Overview,
-  Path,
+  ExplorerPath,
   Rerun,
   SearchResult,
 } from '../api.ts';
@@ -107,7 +107,7 @@ export class Session implements ExplorerApi {
     return { ...overview, revision: number, error, scenarios, scenario, watches };
   }
 
-  async scenario({ index }: Request<'scenario'>): Promise<Path> {
+  async scenario({ index }: Request<'scenario'>): Promise<ExplorerPath> {
     const scenario = this.options.scenarios[index];
     if (scenario === undefined) throw new Error(`There is no scenario ${index + 1}.`);
     return this.#enqueueLoad(async () => {
@@ -205,7 +205,7 @@ export class Session implements ExplorerApi {
     return node % idsPerRevision;
   }
 
-  #publicPath(path: Path): Path {
+  #publicPath(path: ExplorerPath): ExplorerPath {
     const base = this.#current.number * idsPerRevision;
     return { ...path, steps: path.steps.map((step) => ({ ...step, node: base + step.node })) };
   }

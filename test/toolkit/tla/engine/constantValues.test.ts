@@ -6,7 +6,7 @@ import {
   evaluateArguments,
 } from '../../../../conformance/tla/spec/arguments.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
-import { readBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
+import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -27,7 +27,7 @@ describe.skipIf(!hasJava)('the arguments of actions', () => {
     const module = await writeModule('Turns', turnsSpec);
     const cfg = parseCfg('INIT Init\nNEXT Next\nCONSTANTS\n  Round <- Few\n  Owner <- Owners\n');
     const options = { module, cfg };
-    const spec = await readBehaviour(options);
+    const spec = await readSpecBehaviour(options);
     const values = await constantValues(options, spec.declarations.constants);
     expect(values).toEqual(
       new Map([

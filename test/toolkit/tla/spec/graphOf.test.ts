@@ -12,7 +12,7 @@ import {
   evaluateArgumentsWithoutTlc,
 } from '../../../../conformance/tla/spec/arguments.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
-import { readBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
+import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
 import { prepareModel, simulate, stateGraph } from '../../../../conformance/tla/spec/graphOf.ts';
 import { modelValue } from '../../../../conformance/tla/value/value.ts';
 import { hasJava, specs } from '../../tlcPresent.ts';
@@ -162,7 +162,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     [example('twoPhase/TwoPhase.tla'), example('twoPhase/TwoPhase.cfg')],
   ])('derives the same arguments from the cfg as TLC reports: %s', async (module, file) => {
     const cfg = parseCfg(readFileSync(file, 'utf8'));
-    const spec = await readBehaviour({ module, cfg });
+    const spec = await readSpecBehaviour({ module, cfg });
     const { evaluatedArguments: run } = await evaluateArgumentsWithTlc(spec, { module, cfg });
     const derivedArguments = evaluateArgumentsWithoutTlc(spec, cfg, 100);
     expect({ ...derivedArguments, warnings: [] }).toEqual(run);
@@ -200,9 +200,9 @@ describe.skipIf(!hasJava)('simulate', () => {
   });
 });
 
-describe.skipIf(!hasJava)('readBehaviour', () => {
-  const read = (cfg: string): ReturnType<typeof readBehaviour> =>
-    readBehaviour({ module: shapesModule, cfg: parseCfg(cfg) });
+describe.skipIf(!hasJava)('readSpecBehaviour', () => {
+  const read = (cfg: string): ReturnType<typeof readSpecBehaviour> =>
+    readSpecBehaviour({ module: shapesModule, cfg: parseCfg(cfg) });
 
   it.each([
     ['FlatNext', ['Take', 'Drop']],
@@ -232,7 +232,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
 
   it('does not split an operator that a binding names, unless the binding also names its parts', async () => {
     const actionSignatures = async (...bound: string[]): Promise<string[]> => {
-      const { actions } = await readBehaviour({
+      const { actions } = await readSpecBehaviour({
         module: shapesModule,
         cfg: parseCfg(cfgWithNext('ProcessNext')),
         bound,
@@ -281,7 +281,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     const body = "VARIABLE x\nOne == x = TRUE\nSpec == One /\\ x \\in BOOLEAN /\\ [][x' = ~x]_x";
     const module = await writeModule('Inline', body);
     const cfg = 'SPECIFICATION Spec\n';
-    expect(await readBehaviour({ module, cfg: parseCfg(cfg) })).toMatchObject({
+    expect(await readSpecBehaviour({ module, cfg: parseCfg(cfg) })).toMatchObject({
       init: 'One /\\ (x \\in BOOLEAN)',
       actions: [{ name: 'Next', params: [] }],
     });
@@ -306,7 +306,7 @@ Next == (\\E self \\in 1..2: p(self))
     expect(new Set(graph?.labels.map(({ action }) => action))).toEqual(
       new Set(['A', 'Terminating']),
     );
-    const bound = await readBehaviour({ module, cfg: parseCfg(cfg), bound: ['A'] });
+    const bound = await readSpecBehaviour({ module, cfg: parseCfg(cfg), bound: ['A'] });
     expect(bound.actions.map(({ name }) => name)).toEqual(['A']);
   });
 

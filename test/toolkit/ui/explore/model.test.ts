@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { NodeId, Path, SearchResult } from '../../../../conformance/ui/explore/api.ts';
+import type { NodeId, ExplorerPath, SearchResult } from '../../../../conformance/ui/explore/api.ts';
 import type { CodeUnderTest } from '../../../../conformance/ui/explore/model/codeUnderTest.ts';
 import {
   Explorer,
@@ -76,8 +76,8 @@ async function openExplorer(
 /**
  * Builds a path from the first initial state by taking the first successor of each action in turn.
  */
-async function walk(explorer: Explorer, ...actions: string[]): Promise<Path> {
-  let path: Path = { steps: [] };
+async function walk(explorer: Explorer, ...actions: string[]): Promise<ExplorerPath> {
+  let path: ExplorerPath = { steps: [] };
   for (const action of ['Init', ...actions]) {
     const { items } = await explorer.successors({
       node: lastNodeOf(path),
@@ -90,10 +90,10 @@ async function walk(explorer: Explorer, ...actions: string[]): Promise<Path> {
   return path;
 }
 
-const lastNodeOf = ({ steps }: Path): NodeId => steps.at(-1)?.node ?? 0;
-const keysOf = ({ steps }: Path): string[] => steps.map(({ key }) => key);
-const problemsOf = ({ steps }: Path): (string | undefined)[] => steps.map(({ problem }) => problem);
-const valuesOfX = (explorer: Explorer, path: Path): string =>
+const lastNodeOf = ({ steps }: ExplorerPath): NodeId => steps.at(-1)?.node ?? 0;
+const keysOf = ({ steps }: ExplorerPath): string[] => steps.map(({ key }) => key);
+const problemsOf = ({ steps }: ExplorerPath): (string | undefined)[] => steps.map(({ problem }) => problem);
+const valuesOfX = (explorer: Explorer, path: ExplorerPath): string =>
   explorer
     .pathTo(lastNodeOf(path))
     .map(({ state }) => state['x'])
