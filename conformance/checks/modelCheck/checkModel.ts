@@ -32,12 +32,25 @@ import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
 import { jarFor, type Jar } from '../../tla/tlc/jar.ts';
 import type { TlcKind, TlcResult } from '../../tla/tlc/result.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
-import type { CheckContext, CheckOptions, CheckStep, ModelResult, SearchOutcome } from './checkTypes.ts';
+import type {
+  CheckContext,
+  CheckOptions,
+  CheckStep,
+  ModelResult,
+  SearchOutcome,
+} from './checkTypes.ts';
 import type { PresentedLints } from './lint/presentLints.ts';
 import { modelFindings, subjectOf } from './modelFindings.ts';
 import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './modelInput.ts';
 import { gapOfOneModel, neverTakenActions } from './sharedGaps.ts';
-import { caveatText, editedAlgorithms, gapsAmong, lintText, modelNotes, symmetryNotes } from './warnings.ts';
+import {
+  caveatText,
+  editedAlgorithms,
+  gapsAmong,
+  lintText,
+  modelNotes,
+  symmetryNotes,
+} from './warnings.ts';
 
 const noGraph = (): undefined => undefined;
 

@@ -9,7 +9,13 @@ import type { Cache } from '../../base/cache/cache.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { GraphOptions, ModelMetadata } from '../../tla/spec/graphOf.ts';
 import type { Jar, JarOptions } from '../../tla/tlc/jar.ts';
-import type { TlcCoverage, TlcKind, TlcProgress, TlcResult, TlcTraceStep } from '../../tla/tlc/result.ts';
+import type {
+  TlcCoverage,
+  TlcKind,
+  TlcProgress,
+  TlcResult,
+  TlcTraceStep,
+} from '../../tla/tlc/result.ts';
 import type { TlcOptions } from '../../tla/tlc/run.ts';
 import type { Findings, Gap } from '../../base/verdict/findings.ts';
 import type { PresentedLints } from './lint/presentLints.ts';

@@ -20,7 +20,12 @@ import {
   withinBudget,
   type Value,
 } from '../../tla/engine/entry/values.ts';
-import type { Functions, HostedModel, HostedSearch, HostedPath } from '../../tla/engine/entry/hosted.ts';
+import type {
+  Functions,
+  HostedModel,
+  HostedSearch,
+  HostedPath,
+} from '../../tla/engine/entry/hosted.ts';
 import type { State } from '../../tla/engine/entry/programs.ts';
 import { entryLocation } from '../../report/text/conjunctText.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';

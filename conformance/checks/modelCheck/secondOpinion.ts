@@ -44,7 +44,10 @@ const explanationTimeoutMs = 120_000;
 
 export async function searchWithSecondOpinion(context: CheckContext): Promise<SearchOutcome> {
   const startedAt = performance.now();
-  const outcome = await new SecondOpinionSearch(context, await loadEngineSearch(context, true)).run();
+  const outcome = await new SecondOpinionSearch(
+    context,
+    await loadEngineSearch(context, true),
+  ).run();
   return { ...outcome, tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 } };
 }
 

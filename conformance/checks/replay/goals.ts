@@ -59,7 +59,7 @@ const adviceByMode: Readonly<Record<ReplayMode, string>> = {
   walk: 'If the model reaches it, raise --steps or --depth, or use --mode tours.',
   overlap: 'Only calls that did not overlap count: raise --steps, or omit --mode.',
   trace: 'If the model reaches it, add a trace that does.',
-  simulation: 'If the model reaches it, raise --num or --depth, or use --mode guided.',
+  simulate: 'If the model reaches it, raise --num or --depth, or use --mode guided.',
   guided: 'If the model reaches it, raise --budget, --steps or --depth.',
 };
 

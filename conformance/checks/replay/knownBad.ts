@@ -92,10 +92,7 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     const { memoizeSteps = true } = settings;
     const limits = { stopAfter: 1, mayStandStill: true, memoizeSteps, isKnownBad: true };
     return corruptedGraphs(graph, binding, boundedLeaves).map(({ what, graph: corrupted }) =>
-      knownBadCase(
-        `${name} ${what}`,
-        driverFor(corrupted, binding, options).replayEdges!(limits),
-      ),
+      knownBadCase(`${name} ${what}`, driverFor(corrupted, binding, options).replayEdges!(limits)),
     );
   }
   if (refines) {

@@ -46,8 +46,7 @@ export async function runCheckerKnownBad(
   let controls = (await cache.getJson(key)) as KnownBadCase[] | undefined;
   if (controls === undefined) {
     controls = [];
-    for (const control of falseProperties)
-      controls.push(await runTlcCase(control, context, tools));
+    for (const control of falseProperties) controls.push(await runTlcCase(control, context, tools));
     if (controls.every((control) => control.rejected)) await cache.putJson(key, controls);
   }
   return [runStaleReadCase(), ...controls];

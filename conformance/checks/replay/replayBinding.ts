@@ -41,9 +41,9 @@ export interface ReplayBindingOptions {
   /**
    * Default for a pure binding: `edges`, which checks every edge of the graph. Default for a
    * running binding: tours (paths that together cover the graph), random walks and overlapping
-   * calls.
+   * calls. `simulation` is an older spelling of `simulate`.
    */
-  readonly mode?: ReplayMode | 'simulate';
+  readonly mode?: ReplayMode | 'simulation';
   /** What the tours must cover. */
   readonly coverage?: ReplaySettings['coverage'];
   /**
@@ -259,7 +259,7 @@ async function loadTarget(
     const guided = await loadGuidedModel(files, graphSettings);
     return { target: { facts: guided.facts, guided } };
   }
-  if (mode === 'trace' || mode === 'simulation') {
+  if (mode === 'trace' || mode === 'simulate') {
     const {
       num = behaviourCountDefault,
       depth = simulationDepthDefault,
@@ -269,7 +269,7 @@ async function loadTarget(
       ? fileTraces(files, options.traces ?? [], { ...graphSettings, from })
       : simulatedTraces(files, { ...graphSettings, num, depth }));
     // The engine finds the actions that are disabled along simulated behaviours.
-    const guided = mode === 'simulation' && { guided: await loadGuidedModel(files, graphSettings) };
+    const guided = mode === 'simulate' && { guided: await loadGuidedModel(files, graphSettings) };
     const target = { facts: traces.facts, traces, ...guided };
     return { target, key: traces.key, modelFindings: traces.findings };
   }
@@ -331,8 +331,7 @@ function planThreads(
 function modeOf({ binding }: BoundModel, options: ReplayBindingOptions): ReplayMode | undefined {
   const { mode: requestedMode, traces, budgetMs } = options;
   const hasSchedules = scheduleFilesOf(options).length > 0;
-  // The flag's value is `simulate`, but settings and reports use the older name `simulation`.
-  const mode = requestedMode === 'simulate' ? 'simulation' : requestedMode;
+  const mode = requestedMode === 'simulation' ? 'simulate' : requestedMode;
   if (budgetMs !== undefined && mode !== 'guided')
     throw new UsageError(
       'budget-mode',
@@ -340,7 +339,7 @@ function modeOf({ binding }: BoundModel, options: ReplayBindingOptions): ReplayM
       'Add --mode guided.',
     );
   if (mode === 'overlap' || hasSchedules) requireOverlaps(binding);
-  if (mode === 'simulation') rejectSimulationIfRefining(binding);
+  if (mode === 'simulate') rejectSimulationIfRefining(binding);
   if (mode === 'trace' && (traces ?? []).length === 0) {
     throw new UsageError('no-trace', '--mode trace requires a trace file', 'Add --trace FILE.');
   }
@@ -372,7 +371,7 @@ function traceFlags(
   mode: ReplayMode,
   { traces = [], num, depth, from = process.cwd() }: ReplayBindingOptions,
 ): string[] {
-  if (mode !== 'simulation')
+  if (mode !== 'simulate')
     return traces.flatMap((file) => ['--trace', relativeToCwd(resolve(from, file))]);
   return Object.entries({ num, depth }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, String(value)],

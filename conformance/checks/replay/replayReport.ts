@@ -69,7 +69,8 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     binding: bound.binding.name,
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files.name,
-    mode: settings.mode,
+    // Released reports spell this mode differently.
+    mode: settings.mode === 'simulate' ? 'simulation' : settings.mode,
     seed: settings.seed,
     shard: shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
     source: options.source,

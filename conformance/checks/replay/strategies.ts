@@ -209,7 +209,7 @@ const overlapStrategy: Strategy = {
 /** Replays simulated behaviours, counterexamples and saved failures. */
 const traceStrategy: Strategy = {
   name: 'trace',
-  modes: ['trace', 'simulation'],
+  modes: ['trace', 'simulate'],
   title: 'the traces conform',
   async run({ graph, binding, options, traces = [], goals }) {
     const driver = driverFor(graph, binding, options);
@@ -266,7 +266,7 @@ const traceStrategy: Strategy = {
 
 const refusalStrategy: Strategy = {
   name: 'walk',
-  modes: ['simulation'],
+  modes: ['simulate'],
   title: 'the code refuses the disabled actions along the traces',
   run: checkRefusals,
 };
@@ -328,7 +328,7 @@ function resultOf({ verdict, reason, paths, steps, diverged, ...run }: GraphRun)
  */
 export async function runStrategies(context: ReplayContext): Promise<ShardResult> {
   const { binding, options, settings, coverage } = context;
-  if (settings.mode === 'simulation') rejectSimulationIfRefining(binding);
+  if (settings.mode === 'simulate') rejectSimulationIfRefining(binding);
   if (settings.histories !== undefined) return checkHistories(context);
   const hasPhases = !capabilitiesOf(binding).hasImmutableStates && context.graph.nodeCount > 0;
   const results: ShardResult[] = [];

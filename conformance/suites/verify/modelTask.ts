@@ -455,15 +455,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
   const { result, cached } = await withResultCache(taskContext, key, async () => ({
     replayed: await (isGuided ? walkModel : simulateModel)(taskContext),
   }));
-  const {
-    verdict,
-    paths,
-    seconds,
-    histories,
-    guided,
-    knownBad,
-    ...rest
-  } = result.replayed!;
+  const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
   const report: ModelReport = {
     ...emptyReport(model),
     verdict,

@@ -167,7 +167,7 @@ export async function simulateModel(taskContext: ReplayTaskContext): Promise<Mod
   );
   const { values, variables } = traces[0]!;
   const packedTraces = { traces: packTraces(values, traces, { variables, labels: [] }) };
-  const settings = { mode: 'simulation', histories: name } as const;
+  const settings = { mode: 'simulate', histories: name } as const;
   const replayed = await replayModel(taskContext, { facts, traces: packedTraces }, settings);
   const warnings = [...(facts.warnings ?? []), ...replayed.warnings];
   const findings = withModelFindings(replayed.findings, simulated.findings);

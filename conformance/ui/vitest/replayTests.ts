@@ -261,9 +261,7 @@ function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySe
     binding,
     modelInfo.boundedLeaves,
   ).entries()) {
-    test(`rejects the model ${description.replace('edge', 'step')}`, ({
-      knownBad,
-    }, { skip }) => {
+    test(`rejects the model ${description.replace('edge', 'step')}`, ({ knownBad }, { skip }) => {
       if (knownBad[i] === undefined) skip('another test of this suite has failed');
       if (!knownBad[i]!.rejected) failIfAny(`accepted ${knownBad[i]!.what}`);
     });

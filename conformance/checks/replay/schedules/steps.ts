@@ -204,7 +204,11 @@ export class StepLister<S> {
     return dueMs <= limitMs ? limitMs : undefined;
   }
 
-  private preemptionAt({ move, kind }: ScheduleStep, next: ScheduleStep, { preemptions }: RunState<S>): Switch {
+  private preemptionAt(
+    { move, kind }: ScheduleStep,
+    next: ScheduleStep,
+    { preemptions }: RunState<S>,
+  ): Switch {
     // Reading the clock is like reading the store: the value can be stale by the first store call.
     const passesTime = next.move.type === 'begin' && this.policy.passesTime(next.move.label);
     const isPromising =

@@ -26,7 +26,7 @@ import type { BindingFacts } from '../findings.ts';
 import type { PackedProbe, PackedTraces } from './packedTraces.ts';
 import { mergeConduct, type Conduct } from '../running/conduct.ts';
 
-export type ReplayMode = 'edges' | 'tours' | 'simulation' | 'walk' | 'overlap' | 'trace' | 'guided';
+export type ReplayMode = 'edges' | 'tours' | 'simulate' | 'walk' | 'overlap' | 'trace' | 'guided';
 
 export interface Shard {
   /** Zero-based. */

@@ -1,7 +1,11 @@
 /** Runs the checks of `bisim check`, and converts each result to the plain data of its report. */
 import { relative } from 'node:path';
 import { checkModel } from '../../../checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult, SearchOutcome } from '../../../checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+  SearchOutcome,
+} from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';

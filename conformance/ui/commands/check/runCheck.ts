@@ -3,7 +3,11 @@
  */
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { CheckOptions, ModelResult, SearchOutcome } from '../../../checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+  SearchOutcome,
+} from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { writeItf } from '../../../tla/graph/traces/itf.ts';

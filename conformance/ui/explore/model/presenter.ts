@@ -20,7 +20,13 @@ import {
 import { isMessage } from '../../../tla/value/message.ts';
 import { rowDifferences } from '../../../tla/value/rowDifference.ts';
 import type { StateText, Successor } from '../api.ts';
-import { isSameValue, type PartialState, type State, type ExplorerStep, type NamedValue } from './model.ts';
+import {
+  isSameValue,
+  type PartialState,
+  type State,
+  type ExplorerStep,
+  type NamedValue,
+} from './model.ts';
 
 type Pair = readonly [Value, Value];
 

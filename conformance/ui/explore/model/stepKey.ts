@@ -72,7 +72,11 @@ export const isOutsideSpecKey = (key: StepKey): boolean => key.startsWith('_');
  * Returns the step with this key, or else the only step with the same action, arguments and
  * choices.
  */
-export function findStep(model: Model, from: State | undefined, key: StepKey): ExplorerStep | undefined {
+export function findStep(
+  model: Model,
+  from: State | undefined,
+  key: StepKey,
+): ExplorerStep | undefined {
   const [, action, choice, result] = /^(\w{2})(\w{4})(\w{10})$/.exec(key) ?? [];
   if (action === undefined) return undefined;
   const actions = model.actions

@@ -3,7 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { exploreFiles } from '../../../../conformance/checks/modelCheck/modelGraph.ts';
 import { stateText } from '../../../../conformance/tla/graph/graph.ts';
 import { sameGraph } from '../../../../conformance/tla/graph/sameGraph.ts';

@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { githubAnnotations } from '../../../../conformance/ui/reporters/github.ts';
 import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';

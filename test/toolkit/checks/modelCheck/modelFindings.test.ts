@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { boundsOf } from '../../../../conformance/checks/modelCheck/modelFindings.ts';
 import { gapsOfAllModels } from '../../../../conformance/checks/modelCheck/sharedGaps.ts';
 import type { CheckFlags } from '../../../../conformance/ui/commands/check.ts';

@@ -148,7 +148,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   });
 
   it('that refines cannot be checked against simulated behaviours, which it need not follow', async () => {
-    await expect(replay({}, { mode: 'simulation' })).rejects.toThrow('refines its spec');
+    await expect(replay({}, { mode: 'simulate' })).rejects.toThrow('refines its spec');
   });
 
   it('reproduces a failure with the seed of its runtime, and with its trace', async () => {

@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
-import type { CheckOptions, ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
+import type {
+  CheckOptions,
+  ModelResult,
+} from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { toCheckRun } from '../../../../conformance/ui/commands/check/checkRun.ts';
 import { buildCheckOutcome } from '../../../../conformance/ui/commands/check/runCheck.ts';
 import { taskError } from '../../../../conformance/project/tasks/taskError.ts';

@@ -92,7 +92,8 @@ async function walk(explorer: Explorer, ...actions: string[]): Promise<ExplorerP
 
 const lastNodeOf = ({ steps }: ExplorerPath): NodeId => steps.at(-1)?.node ?? 0;
 const keysOf = ({ steps }: ExplorerPath): string[] => steps.map(({ key }) => key);
-const problemsOf = ({ steps }: ExplorerPath): (string | undefined)[] => steps.map(({ problem }) => problem);
+const problemsOf = ({ steps }: ExplorerPath): (string | undefined)[] =>
+  steps.map(({ problem }) => problem);
 const valuesOfX = (explorer: Explorer, path: ExplorerPath): string =>
   explorer
     .pathTo(lastNodeOf(path))

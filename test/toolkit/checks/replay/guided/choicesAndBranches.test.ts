@@ -139,7 +139,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
 
 describe.skipIf(!hasJava)('a simulation', () => {
   it('says so if the engine cannot find the disabled actions', async () => {
-    const options = { mode: 'simulation', num: 2, depth: 2, here: true } as const;
+    const options = { mode: 'simulate', num: 2, depth: 2, here: true } as const;
     const { report } = await replayBinding(await bind(dial(), 'specs/Override.cfg'), options);
     expect(report.refusalsSkipped).toContain('the engine cannot evaluate the spec');
     expect(formatReplayReport(report)).toContain('disabled actions not tried');
@@ -150,7 +150,7 @@ describe.skipIf(!hasJava)('a simulation', () => {
     const limits = { timeoutMs: 60_000, memoryMb: 512, num: 2, depth: 3, seed: 1 };
     const { signal } = new AbortController();
     const traces = await simulatedTraces(files, { ...limits, signal, cache: project.cache });
-    const settings = replaySettings({ mode: 'simulation' });
+    const settings = replaySettings({ mode: 'simulate' });
     const request = { binding, settings, signal: AbortSignal.abort(), timeoutMs: 60_000 };
     const result = await replay({ facts: traces.facts, traces }, request);
     expect(result).toMatchObject({ verdict: 'unknown', paths: 0, failures: [] });
