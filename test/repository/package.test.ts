@@ -1,6 +1,6 @@
 // Tests the package as a user gets it: packed, installed in another folder, and run with the
 // guide's exact commands.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -16,17 +16,21 @@ import {
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { packedLinks, publicExports } from './packedDocs.ts';
+import {
+  installTimeoutMs,
+  installWithNpm,
+  packRepository,
+  repository,
+  run,
+} from './packedPackage.ts';
+import type { ProcessResult } from './packedPackage.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { assertBuildIsFresh } from '../toolkit/toyProject.ts';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
 const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
-const installTimeoutMs = 300_000;
 /**
  * The guide's commands start Node and npm about forty times, which takes minutes on a shared
  * machine.
@@ -38,18 +42,6 @@ let tarball = '';
 /** A project in which the package is installed without dev dependencies. */
 let productionProject = '';
 
-/** Keeps npm quiet, and makes it use cached packages instead of fetching them again. */
-const npmEnvironment = {
-  ...{ CI: '1', NO_COLOR: '1', npm_config_prefer_offline: 'true' },
-  ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false' },
-};
-
-interface ProcessResult {
-  readonly exit: number | null;
-  readonly out: string;
-  readonly err: string;
-}
-
 /**
  * A shell function that gives extra certificates to `npm install` only, because they slow every
  * start of Node; see vitest.config.ts.
@@ -58,15 +50,6 @@ const npmInstallWrapper = `npm() {
   if [ "$1" = install ]; then NODE_EXTRA_CA_CERTS=$BISIM_EXTRA_CA_CERTS command npm "$@"
   else command npm "$@"; fi
 }`;
-
-function run(command: string, args: readonly string[], cwd: string): ProcessResult {
-  const { status, stdout, stderr } = spawnSync(command, args, {
-    cwd,
-    env: { ...process.env, ...npmEnvironment },
-    encoding: 'utf8',
-  });
-  return { exit: status, out: stdout, err: stderr };
-}
 
 const bisim = (...args: string[]): ProcessResult =>
   run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
@@ -93,38 +76,14 @@ function copyExample(name: string, target: string): void {
   }
 }
 
-/** Whether the compiled modules are newer than the bundle of them in dist/bundle. */
-function isBundleStale(): boolean {
-  const dist = join(repository, 'dist');
-  const modifiedMs = (path: string): number =>
-    statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const projects = readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'));
-  return ['conformance', 'src', ...projects.map((name) => `src/${name}`)].some(
-    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('quick/index.js'),
-  );
-}
-
 beforeAll(() => {
-  assertBuildIsFresh();
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
-  // `npm test` has already built the bundle, and concurrent tests run it, so rebuild only a stale
-  // one.
-  if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
   // Keep the existing API pages, because concurrent tests of `bisim init` pack them too.
-  execFileSync(bin('typedoc'), ['--cleanOutputDir', 'false'], { cwd: repository });
-  const packed = execFileSync(
-    'npm',
-    ['pack', '--ignore-scripts', '--json', '--pack-destination', folder],
-    { cwd: repository, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] },
-  );
-  const [{ filename }] = JSON.parse(packed) as [{ filename: string }];
-  tarball = join(folder, filename);
+  const typedocArgs = ['--options', 'scripts/typedoc.config.js', '--cleanOutputDir', 'false'];
+  execFileSync(bin('typedoc'), typedocArgs, { cwd: repository });
+  tarball = packRepository(folder);
   productionProject = join(folder, 'production install');
-  mkdirSync(productionProject);
-  writeFileSync(join(productionProject, 'package.json'), '{"name":"stranger","private":true}');
-  const script = `${npmInstallWrapper}\nnpm install --omit=dev "$0"`;
-  const installed = run('bash', ['-c', script, tarball], productionProject);
-  expect(installed.exit, installed.err).toBe(0);
+  installWithNpm(productionProject, tarball);
   copyExample('twoPhase', join(productionProject, 'twoPhase'));
 }, installTimeoutMs);
 
@@ -137,9 +96,9 @@ describe('the packed package', () => {
     const allowedPaths = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|png|svg)|triad\/operating\/[\w@.-]+)$/,
-      /^dist\/(browser|conformance|quick|src)\/.*\.(js|d\.ts)$/,
-      /^dist\/quick-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
-      /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
+      /^dist\/(browser|conformance|bundle|src)\/.*\.(js|d\.ts)$/,
+      /^dist\/bundle-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
+      /^dist\/(bundle|bundle-triad|bundle-triad\/cli)\/LICENSES\.txt$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
     const unexpected = listed
@@ -280,7 +239,7 @@ describe('the packed package', () => {
       );
       const { exit, out } = bisim('replay', 'twoPhase/throws.ts', '--json');
       expect(exit).toBe(1);
-      expect(out).toMatch(/thrown by \S+ \([^)]*dist\/quick\//);
+      expect(out).toMatch(/thrown by \S+ \([^)]*dist\/bundle\//);
     },
   );
 
