@@ -99,6 +99,7 @@ describe('the packed package', () => {
       /^dist\/(browser|conformance|bundle|src)\/.*\.(js|d\.ts)$/,
       /^dist\/bundle-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
       /^dist\/(bundle|bundle-triad|bundle-triad\/cli)\/LICENSES\.txt$/,
+      /^conformance\/templates\//,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
     const unexpected = listed
