@@ -6,7 +6,7 @@
  * paths that together cover the state graph. A "guided walk" evaluates the model on demand, without
  * a stored graph.
  *
- * Invariant: correct code fails every control, so the corrupted part must always be executed and
+ * Invariant: correct code fails every case, so the corrupted part must always be executed and
  * visible to the code.
  */
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
@@ -50,13 +50,13 @@ const guidedTries = 200;
 const corruptedStepsMax = 10;
 
 /**
- * Runs the controls that suit the kind of code and the replay's mode. The result is empty if none
+ * Runs the cases that suit the kind of code and the replay's mode. The result is empty if none
  * can be built.
  */
 export async function runKnownBadCases(context: ReplayContext): Promise<KnownBadCase[]> {
   const { graph, traces, binding, settings } = context;
   const { name, hidden, ignored } = binding;
-  // Omits the abort signal, because a control that was stopped early would seem to be accepted.
+  // Omits the abort signal, because a case that was stopped early would seem to be accepted.
   const { constants, parameterNames, boundedLeaves, labels = [], startTimes } = context.options;
   const options = {
     constants,
@@ -66,7 +66,7 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     seed: settings.seed,
     startTimes,
   };
-  const runControl = async (
+  const runCase = async (
     what: string,
     modelGraph: StateGraph,
     follow: (driver: Driver) => ReturnType<Driver['follow']>,
@@ -82,7 +82,7 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     const prefix = tracePrefix(trace, corruptedStepsMax, ignored);
     const corrupted = corruptStates(prefix, [prefix.length - 1], hidden);
     const what = `a ${noun} of ${name} with a corrupted state`;
-    return corrupted ? runControl(what, graph, (driver) => driver.followTrace(corrupted)) : [];
+    return corrupted ? runCase(what, graph, (driver) => driver.followTrace(corrupted)) : [];
   };
   if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
   const { hasImmutableStates, refines } = capabilitiesOf(binding);
@@ -104,21 +104,21 @@ export async function runKnownBadCases(context: ReplayContext): Promise<KnownBad
     const corrupted = corruptStates(graph, successors, hidden);
     const what = `${name} on a model with corrupted states`;
     return corrupted
-      ? runControl(what, corrupted, (driver) => driver.follow(path), refiningTries)
+      ? runCase(what, corrupted, (driver) => driver.follow(path), refiningTries)
       : [];
   }
   const [tour] = toursOf(graph, ignored, settings);
   if (tour === undefined) return [];
-  const controls = await withCorruptedState('tour', traceOf(graph, tour));
+  const cases = await withCorruptedState('tour', traceOf(graph, tour));
   const callsDisabledActions = !hasImmutableStates && settings.offers && hidden === undefined;
   const withoutStep = callsDisabledActions
     ? new VisibleGraph(graph, binding).withDisabledStep()
     : undefined;
-  if (withoutStep === undefined) return controls;
+  if (withoutStep === undefined) return cases;
   const what = `${name} on a model that lacks a step of ${withoutStep.action}`;
   return [
-    ...controls,
-    ...(await runControl(what, withoutStep.graph, (driver) => driver.follow(withoutStep.path))),
+    ...cases,
+    ...(await runCase(what, withoutStep.graph, (driver) => driver.follow(withoutStep.path))),
   ];
 }
 
@@ -141,7 +141,7 @@ export async function runGuidedKnownBad(
       uniformStrategy(random).next(at, successors, steps),
   };
   const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
-  const runControl = async (
+  const runCase = async (
     what: string,
     change: (step: Visit) => Visit[],
   ): Promise<KnownBadCase> => {
@@ -156,7 +156,7 @@ export async function runGuidedKnownBad(
   const visibleColumn = model.variables.findIndex(
     (name) => binding.hidden?.includes(name) !== true,
   );
-  const corrupted = await runControl(`with a corrupted result of ${action}`, (step) => {
+  const corrupted = await runCase(`with a corrupted result of ${action}`, (step) => {
     const state = step.state.with(visibleColumn, modelValue('bisimCorrupted'));
     return [{ ...step, state, fingerprint: fingerprintOf(state), isWithinConstraints: true }];
   });
@@ -167,7 +167,7 @@ export async function runGuidedKnownBad(
     Object.values(actions).filter((each) => each === actions[action]).length === 1;
   const isCalledWhenDisabled = options.offers !== false && hasSingleOutcome;
   if (!isCalledWhenDisabled && !capabilitiesOf(binding).hasImmutableStates) return [corrupted];
-  return [corrupted, await runControl(`without a step of ${action}`, () => [])];
+  return [corrupted, await runCase(`without a step of ${action}`, () => [])];
 }
 
 /**

@@ -43,13 +43,13 @@ export async function runCheckerKnownBad(
 ): Promise<KnownBadCase[]> {
   const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  let controls = (await cache.getJson(key)) as KnownBadCase[] | undefined;
-  if (controls === undefined) {
-    controls = [];
-    for (const control of falseProperties) controls.push(await runTlcCase(control, context, tools));
-    if (controls.every((control) => control.rejected)) await cache.putJson(key, controls);
+  let cases = (await cache.getJson(key)) as KnownBadCase[] | undefined;
+  if (cases === undefined) {
+    cases = [];
+    for (const each of falseProperties) cases.push(await runTlcCase(each, context, tools));
+    if (cases.every((each) => each.rejected)) await cache.putJson(key, cases);
   }
-  return [runStaleReadCase(), ...controls];
+  return [runStaleReadCase(), ...cases];
 }
 
 async function runTlcCase(

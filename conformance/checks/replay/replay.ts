@@ -145,7 +145,7 @@ export async function replay(
   return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
 }
 
-const noControlReason =
+const noKnownBadReason =
   'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
 
 /** Computes the verdict of a replay from the results of its shards or parts. */
@@ -212,7 +212,7 @@ function mergeComparisons(
   }
   return total.knownBad.length > 0 || settings.firstFailureOnly === true
     ? run
-    : fail(noControlReason);
+    : fail(noKnownBadReason);
 }
 
 /** Returns the reason why the run checked nothing, or undefined if it checked something. */

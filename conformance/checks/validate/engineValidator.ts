@@ -39,7 +39,7 @@ import {
   type TracePlan,
 } from './tracePlan.ts';
 import {
-  boundedControlNote,
+  boundedKnownBadNote,
   silentLimitText,
   stepLimitText,
   unmatchedText,
@@ -240,12 +240,12 @@ export class EngineValidator {
     this.#deadline = performance.now() + this.#totalMs;
     for (const { originalIndex, trace } of corruptedCopies(batch, this.#options.plan)) {
       const [original, result] = decided[originalIndex]!;
-      const control = await catchUndecided(this.#matchCorrupted(result.trace, trace.events));
-      if (control instanceof Error || control.verdict === 'unknown') continue;
+      const corrupted = await catchUndecided(this.#matchCorrupted(result.trace, trace.events));
+      if (corrupted instanceof Error || corrupted.verdict === 'unknown') continue;
       knownBad.total += 1;
-      knownBad.rejected += Number(control.verdict === 'rejected');
-      if (control.isBounded)
-        this.#decided.set(original, { ...result, controlNote: boundedControlNote });
+      knownBad.rejected += Number(corrupted.verdict === 'rejected');
+      if (corrupted.isBounded)
+        this.#decided.set(original, { ...result, knownBadNote: boundedKnownBadNote });
     }
     if (knownBad.total === 0) this.#decided.clear();
     return knownBad;

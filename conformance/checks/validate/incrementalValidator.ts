@@ -37,7 +37,7 @@ import {
   type ValidateOutcome,
 } from './validateTraces.ts';
 import {
-  boundedControlNote,
+  boundedKnownBadNote,
   concludeValidation,
   describeSpecError,
   doubtGaps,
@@ -227,7 +227,7 @@ export class IncrementalValidator {
     this.#knownBad.rejected = Number(matches.length === 0);
     this.#knownBad.total = 1;
     if (stepper.isTruncated)
-      this.#gaps = [...this.#gaps, gap('bounded-control', boundedControlNote)];
+      this.#gaps = [...this.#gaps, gap('bounded-control', boundedKnownBadNote)];
   }
 
   #stopAtSilentLimit(event: RecordedEvent): void {

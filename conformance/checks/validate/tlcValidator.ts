@@ -19,7 +19,7 @@ import { resolveOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import {
-  boundedControlNote,
+  boundedKnownBadNote,
   describeSpecError,
   engineReason,
   silentLimitText,
@@ -65,7 +65,7 @@ export interface TraceProgress {
   /** Whether the step limit cut off the silent steps before the trace had matched. */
   readonly isTruncated: boolean;
   /** Whether it cut off those of the trace's corrupted copy. */
-  readonly isControlTruncated: boolean;
+  readonly isKnownBadTruncated: boolean;
 }
 
 function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProgress | undefined {
@@ -81,7 +81,7 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
       violated: batchProgress.violated.get(i),
       interruption,
       isTruncated: truncated.has(i) && matched[i]! < trace.events.length,
-      isControlTruncated: corrupted.some(
+      isKnownBadTruncated: corrupted.some(
         ({ originalIndex }, k) => originalIndex === i && truncated.has(batch.length + k),
       ),
     };
@@ -173,7 +173,7 @@ export class TlcValidator {
         ...each,
         ...interruptionResult,
         ...reason,
-        ...(progress.isControlTruncated && { controlNote: boundedControlNote }),
+        ...(progress.isKnownBadTruncated && { knownBadNote: boundedKnownBadNote }),
         matched: progress.matched,
         judgedBy: 'tlc',
       });

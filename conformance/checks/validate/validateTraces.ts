@@ -380,14 +380,14 @@ async function runValidators(
 
 /** A fatal gap among the result keeps the trace from being accepted even if all events match. */
 function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
-  const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
+  const { trace: planned, matched, note, knownBadNote, rejection, undecidedReason } = result;
   const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
   const { notes, gaps } = joinRemarks([
     planned.trace,
     ...(rejection ? rejectionNotes : []),
     ...snapshotGaps(starts),
     ...(note === undefined ? [] : [note]),
-    ...(controlNote === undefined ? [] : [gap('bounded-control', controlNote)]),
+    ...(knownBadNote === undefined ? [] : [gap('bounded-control', knownBadNote)]),
   ]);
   const isMatched = matched === events.length;
   const isConstraining = planned.events.some((event) => constrainsSpec(plan, event));

@@ -26,7 +26,7 @@ export interface TraceResult {
   readonly judgedBy?: 'engine' | 'tlc';
   readonly note?: string;
   /** Why the search of this trace's corrupted copy was not complete. */
-  readonly controlNote?: string;
+  readonly knownBadNote?: string;
   /** What the trace's acceptance relies on. */
   readonly gaps?: readonly Gap[];
   readonly rejection?: Rejection;
@@ -82,7 +82,7 @@ export function engineReason({ message }: Error): string {
 export const unmatchedText = ({ file, line }: RecordedEvent, reason: string): string =>
   `${file}:${line}: no match was found, but the run is not rejected: ${reason}`;
 
-export const boundedControlNote =
+export const boundedKnownBadNote =
   'it allows so many silent steps that its corrupted copy was rejected only for a bounded number of them';
 
 /** The reasons why the trace cannot be accepted even if all of its events match. */
@@ -151,17 +151,17 @@ export function traceFindings({
     return { kind: 'trace', name, subject, evidence: matched, scope: 'exhaustive', ...violation };
   });
   const problems = [...new Set(gaps.filter(({ isFatal }) => isFatal).map(({ text }) => text))];
-  // A search that was stopped may not have come to its controls.
-  const needsControl = problems.length === 0 && !traces.some(({ rejection }) => rejection);
-  const isControlAccepted = rejected < Math.max(needsControl && traces.length > 0 ? 1 : 0, total);
-  const control = { kind: 'control', name: 'corrupted copies', subject, scope: 'sampled' } as const;
+  // A search that was stopped may not have come to its known-bad cases.
+  const needsKnownBad = problems.length === 0 && !traces.some(({ rejection }) => rejection);
+  const isKnownBadAccepted = rejected < Math.max(needsKnownBad && traces.length > 0 ? 1 : 0, total);
+  const claim = { kind: 'control', name: 'corrupted copies', subject, scope: 'sampled' } as const;
   return {
-    claims: [...claims, { ...control, evidence: isControlAccepted ? 0 : rejected }],
+    claims: [...claims, { ...claim, evidence: isKnownBadAccepted ? 0 : rejected }],
     gaps: gaps.map((each) => ({ ...each, subject })),
-    errors: isControlAccepted ? ['evaluation'] : [],
-    problems: isControlAccepted ? [...problems, acceptedControlText] : problems,
+    errors: isKnownBadAccepted ? ['evaluation'] : [],
+    problems: isKnownBadAccepted ? [...problems, acceptedKnownBadText] : problems,
   };
 }
 
-const acceptedControlText =
+const acceptedKnownBadText =
   'a corrupted copy of a trace was not rejected, so this check cannot detect violations';

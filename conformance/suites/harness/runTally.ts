@@ -30,7 +30,7 @@ export interface HarnessResult {
   /** Absent if all runs of the harness belong to another tier. */
   readonly report?: HarnessReport;
   readonly findings: Findings;
-  readonly controls: readonly KnownBadCase[];
+  readonly knownBad: readonly KnownBadCase[];
   /** The timelines of the histories that are not linearizable. */
   readonly histories: readonly HistoryView[];
   readonly sample: HistorySample | undefined;
@@ -54,7 +54,7 @@ export class RunTally {
   readonly #tourDeviations: HarnessReport['deviations'] = [];
   readonly #counts = new Map<string, number>();
   readonly #timelines: HistoryView[] = [];
-  readonly #controls: KnownBadCase[] = [];
+  readonly #knownBad: KnownBadCase[] = [];
   /** The claims about goals and controls. */
   readonly #claims: Claim[] = [];
   readonly #gaps: Gap[] = [];
@@ -111,7 +111,7 @@ export class RunTally {
   addControl(name: string, { failure }: HarnessRun): void {
     const rejected = failure !== undefined;
     const what = `${this.#harness.name} with ${name}`;
-    this.#controls.push({ check: 'harness', what, rejected });
+    this.#knownBad.push({ check: 'harness', what, rejected });
     const violation = rejected ? undefined : `harness did not reject a known-bad case: ${what}`;
     this.#claims.push({ ...this.#claim('control', name, 1), ...(violation && { violation }) });
   }
@@ -145,7 +145,7 @@ export class RunTally {
   result(): HarnessResult {
     const findings = this.#findings();
     const drawn = { histories: this.#timelines, sample: this.#sample };
-    return { report: this.#report(findings), findings, controls: this.#controls, ...drawn };
+    return { report: this.#report(findings), findings, knownBad: this.#knownBad, ...drawn };
   }
 
   get #runCount(): number {

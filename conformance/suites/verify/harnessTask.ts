@@ -11,7 +11,7 @@ export async function runHarnessTask(
   tools: TaskTools,
 ): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  const { report, findings, controls, ...drawn } = await runHarness(task, {
+  const { report, findings, knownBad, ...drawn } = await runHarness(task, {
     context,
     tools,
     cache,
@@ -26,5 +26,5 @@ export async function runHarnessTask(
   }
   const line = `${report.verdict}: ${runsSummary(report)}`;
   const pictures = { ...noAttachments, ...drawn };
-  return { ...emptyResult, findings, harnesses: [report], knownBad: controls, pictures, line };
+  return { ...emptyResult, findings, harnesses: [report], knownBad, pictures, line };
 }

@@ -124,8 +124,8 @@ export function plan(
   ];
   // The known-bad cases test the checks of models, which a run of clusters alone does not use.
   const hasOnlyClusters = specTasks.length === 0 && clusters.tasks.length > 0;
-  const controls = options.java && !hasOnlyClusters ? [knownBadTask()] : [];
-  const tasks = [...specTasks, ...clusters.tasks, ...controls];
+  const knownBad = options.java && !hasOnlyClusters ? [knownBadTask()] : [];
+  const tasks = [...specTasks, ...clusters.tasks, ...knownBad];
   return {
     tasks: inConfigOrder(tasks, checks),
     skipped: [

@@ -1,6 +1,6 @@
 /**
  * Gathers the findings of a whole `verify` run: those of its tasks, and those that only the run as a
- * whole can have, about mutants, controls, the project and the actions that no model reaches.
+ * whole can have, about mutants, known-bad cases, the project and the actions that no model reaches.
  */
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import type { Project } from '../../project/config/project.ts';
@@ -172,12 +172,12 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
 
 /** Without a known-bad case, a passing check proves nothing, because it might be unable to fail. */
 function controlFindings({ results, models }: Run): Part[] {
-  const controls = results.flatMap(({ knownBad }) => knownBad);
-  if (controls.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
+  const cases = results.flatMap(({ knownBad }) => knownBad);
+  if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
     const text = 'no known-bad case was run, so nothing shows that the checks can fail';
     return [{ claims: [], gaps: [gap('unchecked-control', text)] }];
   }
-  // Whatever stopped a check, such as a full disk or a time limit, may have stopped a control too.
+  // Whatever stopped a check, such as a full disk or a time limit, may have stopped such a case too.
   const couldRun =
     results.every(({ errors }) => errors.length === 0) &&
     models.every(({ verdict }) => verdict !== 'unknown');
@@ -188,7 +188,7 @@ function controlFindings({ results, models }: Run): Part[] {
       problem: { text },
     };
   };
-  return controls.filter(({ rejected }) => !rejected).map(accepted);
+  return cases.filter(({ rejected }) => !rejected).map(accepted);
 }
 
 function errorFindings(

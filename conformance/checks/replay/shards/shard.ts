@@ -236,9 +236,9 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
       steps: sum(matching.map((p) => p.steps)),
     };
   };
-  const controls = new Map<string, KnownBadCase>();
-  for (const control of valuesOf('knownBad').flat())
-    if (controls.get(control.what)?.rejected !== false) controls.set(control.what, control);
+  const cases = new Map<string, KnownBadCase>();
+  for (const each of valuesOf('knownBad').flat())
+    if (cases.get(each.what)?.rejected !== false) cases.set(each.what, each);
   const toFailureCount = ({ failure: { kind, action } }: ShardFailure): FailureCount => ({
     kind,
     ...(action && { action }),
@@ -275,7 +275,7 @@ export function sumResults(results: readonly ShardResult[]): MergedResult {
     ),
     failureCount: sum(results.map(({ failureCount, failures }) => failureCount ?? failures.length)),
     counts: results.flatMap(({ counts, failures }) => counts ?? failures.map(toFailureCount)),
-    knownBad: [...controls.values()],
+    knownBad: [...cases.values()],
     seconds: Math.max(0, ...valuesOf('seconds')),
   };
 }
