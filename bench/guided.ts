@@ -86,7 +86,8 @@ if (flags.on !== undefined && chosen === undefined)
   throw new Error(`there is no model ${flags.on}`);
 const mutants = project.mutants
   .filter(
-    ({ kind, model }) => kind === 'code' && `${model.room}/${model.name}`.includes(flags.only),
+    ({ kind, model }) =>
+      kind === 'code' && `${model.specDirectory}/${model.name}`.includes(flags.only),
   )
   .filter(({ model }) => model.binding?.isRunning === false)
   .filter(({ model }) => chosen === undefined || model.binding?.path === chosen.binding?.path);
@@ -119,14 +120,14 @@ try {
   rmSync(temporary, { recursive: true, force: true });
 }
 
-const specDirectories = [...new Set(mutants.map(({ model }) => model.room))];
+const specDirectories = [...new Set(mutants.map(({ model }) => model.specDirectory))];
 const table = [
   ['', 'mutants', 'killed', '', 'median steps', '', 'median CPU ms', '', 'median ratio'],
   ['', '', ...strategies, ...strategies, ...strategies, 'of steps'],
   ...specDirectories.map((specDirectory) =>
     row(
       specDirectory,
-      results.filter(({ mutant }) => mutant.model.room === specDirectory),
+      results.filter(({ mutant }) => mutant.model.specDirectory === specDirectory),
     ),
   ),
   row(

@@ -79,14 +79,16 @@ describe('the checks of verify', () => {
 
   // The run itself fails unless its models reach every action of the specs that they replay.
   it('replay all specs of the three main protocols in the first tier, and kill both kinds of mutant', () => {
-    for (const room of ['specs/replication', 'specs/membership', 'specs/admission']) {
-      const models = project.models.filter((model) => model.room === room);
+    for (const specDirectory of ['specs/replication', 'specs/membership', 'specs/admission']) {
+      const models = project.models.filter((model) => model.specDirectory === specDirectory);
       const first = models.filter(({ row }) => row.tier === 'first');
       const specsOf = (list: typeof models): Set<string> =>
         new Set(list.flatMap(({ row, binding }) => (row.replay && binding?.spec) || []));
       expect(specsOf(first.filter(({ row }) => row.mode === 'check'))).toEqual(specsOf(models));
       const mutants = project.mutants.filter(({ model }) => first.includes(model));
-      expect(new Set(mutants.map(({ kind }) => kind)), room).toEqual(new Set(['spec', 'code']));
+      expect(new Set(mutants.map(({ kind }) => kind)), specDirectory).toEqual(
+        new Set(['spec', 'code']),
+      );
     }
     expect(project.models.some(({ row }) => row.tier === 'first' && row.tours)).toBe(true);
   });

@@ -141,10 +141,7 @@ export async function runGuidedKnownBad(
       uniformStrategy(random).next(at, successors, steps),
   };
   const limits = { steps: Infinity, budgetMs: Infinity, depth: witness.depth + 10 };
-  const runCase = async (
-    what: string,
-    change: (step: Visit) => Visit[],
-  ): Promise<KnownBadCase> => {
+  const runCase = async (what: string, change: (step: Visit) => Visit[]): Promise<KnownBadCase> => {
     const corrupt = (step: Visit): Visit[] =>
       step.label === witness.label ? change(step) : [step];
     const walker = new Walker({ ...setting, strategy, limits, corrupt, onProgress: undefined });

@@ -13,7 +13,7 @@ export interface DeclaredCombinations {
   /** The entry as written in models.json. */
   readonly row: CombinationsRow;
   /** The spec directory, relative to the root. */
-  readonly room: string;
+  readonly specDirectory: string;
   readonly module: string;
   readonly cfg: string;
 }
@@ -27,5 +27,5 @@ export function readCombinations(
   const hint = `Correct the combinations ${name} in ${join(folder, 'models.json')}.`;
   const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', hint);
   const cfg = requireFile(join(folder, row.cfg), 'cfg', hint);
-  return { name, row, room: relative(root, folder), module, cfg };
+  return { name, row, specDirectory: relative(root, folder), module, cfg };
 }

@@ -14,7 +14,7 @@ export interface DeclaredProof {
   /** The entry as written in models.json. */
   readonly row: ProofRow;
   /** The spec directory, relative to the root. */
-  readonly room: string;
+  readonly specDirectory: string;
   readonly module: string;
   readonly cfg: string;
   readonly mutants: readonly MutantRow[];
@@ -50,5 +50,5 @@ export function readProof(row: ProofRow, context: ProofContext): DeclaredProof {
       throw new UsageError('no-model', message, `Set control to ${name} in mutants.json.`);
     }
   }
-  return { name, row, room: relative(root, folder), module, cfg, mutants };
+  return { name, row, specDirectory: relative(root, folder), module, cfg, mutants };
 }

@@ -44,7 +44,7 @@ export interface Model {
   /** Its entry in models.json. */
   readonly row: ModelRow;
   /** The spec directory, relative to the root. The config lists these directories under `rooms`. */
-  readonly room: string;
+  readonly specDirectory: string;
   readonly module: string;
   readonly cfg: string;
   readonly closure: SpecClosure;
@@ -74,7 +74,7 @@ export interface DeclaredHarness {
   /** The name of its file, without the extension. */
   readonly name: string;
   /** The spec directory, relative to the root. */
-  readonly room: string;
+  readonly specDirectory: string;
   readonly path: string;
 }
 
@@ -83,7 +83,7 @@ export type DeclaredCluster = Config['clusters'][number];
 /** What an entry of the config's `rooms` asks for, and the files in it that no check uses. */
 export interface SpecDirectory {
   /** Relative to the root. */
-  readonly room: string;
+  readonly specDirectory: string;
   /** The absolute paths of the bindings that the config names. */
   readonly bindings: readonly string[];
   readonly exec: string | undefined;
@@ -205,7 +205,7 @@ function describeDirectory(
     .filter((path) => !usedFiles.has(path))
     .map((path) => relative(folder, path));
   return {
-    room: relative(root, folder),
+    specDirectory: relative(root, folder),
     bindings,
     exec,
     hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
@@ -225,7 +225,7 @@ function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
       throw new UsageError('twin-model', `two harnesses are called ${name}`, hint);
     }
     names.add(name);
-    return { name, room: relative(root, resolve(root, specs)), path };
+    return { name, specDirectory: relative(root, resolve(root, specs)), path };
   });
 }
 
@@ -310,7 +310,7 @@ function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
   const closure = specClosure(module, libraries);
   const hash = modelHash(root, closure, cfg);
   const specDirectory = relative(root, folder);
-  const model = { name, row, room: specDirectory, module, cfg, closure, hash };
+  const model = { name, row, specDirectory, module, cfg, closure, hash };
   if (!isReplayed(row)) return model;
   const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
   // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the

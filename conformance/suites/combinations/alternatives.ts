@@ -55,7 +55,7 @@ export interface Variation extends Space {
 }
 
 export function invalidEntryError(
-  { name, room: specDirectory }: DeclaredCombinations,
+  { name, specDirectory }: DeclaredCombinations,
   problem: string,
 ): UsageError {
   const next = `Correct the combinations ${name} (docs/bisim/reference/config.md).`;

@@ -50,7 +50,7 @@ import { searchModel, type SearchContext, type SearchResult } from './searchMode
 
 export interface CombinationsRequest {
   readonly entry: DeclaredCombinations;
-  /** The models in the models.json of the entry's spec directory (`entry.room`), in both tiers. */
+  /** The models in the models.json of the entry's spec directory, in both tiers. */
   readonly models: readonly Model[];
   readonly tier: 'fast' | 'long';
 }
@@ -163,7 +163,7 @@ export async function checkCombinations(
     );
   const report: CombinationsReport = {
     name: entry.name,
-    room: entry.room,
+    room: entry.specDirectory,
     verdict: verdictOf(failure, invalidAlternatives),
     listed: listedModels.map(({ name }) => name),
     narrowest: variation.dimensions.map(({ alternatives }) => alternatives[0]!.label),

@@ -45,7 +45,7 @@ const failuresMax = 3;
 
 const noRuns: HarnessResult = {
   findings: { claims: [], gaps: [] },
-  controls: [],
+  knownBad: [],
   histories: [],
   sample: undefined,
 };
@@ -91,7 +91,7 @@ export async function runHarness(
     if (tours > 0 && request.models.length === 0)
       tally.addGap(
         'no-tours',
-        `no model of ${request.harness.room} is replayed, so no tour was run`,
+        `no model of ${request.harness.specDirectory} is replayed, so no tour was run`,
       );
     for await (const plannedRun of plannedRuns(slots, tours, runContext, tally)) {
       const { behaviour, title, seed } = plannedRun;

@@ -175,8 +175,7 @@ export class RunTally {
     const { verdict, gaps } = conclude({ ...findings, claims });
     return {
       name: this.#harness.name,
-      // `room` is the report's name for the spec directory.
-      room: this.#harness.room,
+      room: this.#harness.specDirectory,
       tier: this.#tier,
       verdict: verdict === 'ok' || verdict === 'violation' ? verdict : 'unknown',
       tours,

@@ -166,8 +166,8 @@ async function exploreForExpectation(
   return explore({ ...taskContext, context: { ...context, checker: 'both' } }, effort);
 }
 
-function skippedModelResult({ name, room, row }: Model, reason: string): TaskResult {
-  const report = { ...emptyReport({ name, room, row }), verdict: 'skipped' as const };
+function skippedModelResult({ name, specDirectory, row }: Model, reason: string): TaskResult {
+  const report = { ...emptyReport({ name, specDirectory, row }), verdict: 'skipped' as const };
   return {
     ...emptyResult,
     models: [report],
@@ -370,7 +370,7 @@ interface ReportInputs {
 }
 
 function buildModelReport(
-  { name, room, row, module, closure }: Model,
+  { name, specDirectory, row, module, closure }: Model,
   { exploration, facts: checkResult, mismatchProblems, codeResults }: ReportInputs,
 ): ModelReport {
   const { replayed, histories } = codeResults ?? {};
@@ -390,7 +390,8 @@ function buildModelReport(
   const conjunct = mismatchProblems.length > 0 ? checkResult.shown?.falseConjunct : undefined;
   const falseConjunct = conjunct && {
     ...conjunct,
-    file: pathOfModule(conjunct.file, join(room, basename(module)), closure) ?? conjunct.file,
+    file:
+      pathOfModule(conjunct.file, join(specDirectory, basename(module)), closure) ?? conjunct.file,
   };
   const isModelUndecided = checkResult.verdict === 'error' || checkResult.verdict === 'unknown';
   const verdict = isModelUndecided
@@ -401,7 +402,7 @@ function buildModelReport(
         ? 'unknown'
         : 'ok';
   return {
-    ...emptyReport({ name, room, row }),
+    ...emptyReport({ name, specDirectory, row }),
     verdict,
     source: exploration.source,
     modelChecked: exploration.source === 'tlc',

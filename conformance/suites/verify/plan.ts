@@ -149,14 +149,14 @@ const mutantSeconds = 2;
  */
 function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => ShardedCheck {
   return (check) => {
-    const { name, room } = check;
+    const { name, specDirectory } = check;
     const model = models.find((each) => each === check);
     if (model === undefined) return { name, group: `check ${name}`, seconds: otherCheckSeconds };
     const staysTogether = model.row.replay && model.row.tier !== 'long';
     const mutantCount = mutants.filter((mutant) => mutant.model === model).length;
     return {
       name,
-      group: staysTogether ? `directory ${room}` : `check ${name}`,
+      group: staysTogether ? `directory ${specDirectory}` : `check ${name}`,
       seconds: estimateSeconds(model) + mutantCount * mutantSeconds,
     };
   };
@@ -168,9 +168,9 @@ function shardedCheckOf({ models, mutants }: Project): (check: Selectable) => Sh
  */
 function inConfigOrder(
   tasks: readonly Scheduled<Task>[],
-  checks: readonly { readonly room: string }[],
+  checks: readonly { readonly specDirectory: string }[],
 ): Scheduled<Task>[] {
-  const directories = [...new Set(checks.map(({ room }) => room))];
+  const directories = [...new Set(checks.map(({ specDirectory }) => specDirectory))];
   return tasks.map((scheduled) => {
     const directory = directoryOf(scheduled.task);
     const rank = directory === undefined ? directories.length : directories.indexOf(directory);
@@ -241,7 +241,9 @@ function specMutantTasks(
       ? estimateSeconds(model) / 2
       : priorities.specMutantGroup - groupMutants.length;
     const dependencies = groupMutants.map((mutant) => mutant.model.name);
-    const keepsCounterexamples = project.harnesses.some(({ room }) => room === model.room);
+    const keepsCounterexamples = project.harnesses.some(
+      ({ specDirectory }) => specDirectory === model.specDirectory,
+    );
     const task: Task = {
       kind: 'spec-mutants',
       name,
@@ -347,7 +349,7 @@ function planCombinations(project: Project, options: PlanOptions): Plan {
   const tasks: Scheduled<Task>[] = [];
   const skipped: VerifyReport['skipped'] = [];
   for (const entry of project.combinations) {
-    const { name, room, row } = entry;
+    const { name, specDirectory, row } = entry;
     const skip = whyNotSelected(entry, options);
     if (skip !== undefined) {
       skipped.push({ what: name, ...skip });
@@ -356,7 +358,7 @@ function planCombinations(project: Project, options: PlanOptions): Plan {
     } else if (options.checker === 'tlc') {
       skipped.push({ what: name, reason: '--checker tlc: the engine searches combinations' });
     } else {
-      const models = project.models.filter((model) => model.room === room);
+      const models = project.models.filter((model) => model.specDirectory === specDirectory);
       const task: Task = { kind: 'combinations', name, entry, models, tier };
       tasks.push({
         task,
@@ -381,7 +383,7 @@ function planHarnesses(
   const tasks: Scheduled<Task>[] = [];
   const skipped: VerifyReport['skipped'] = [];
   for (const harness of project.harnesses) {
-    const { name, room } = harness;
+    const { name, specDirectory } = harness;
     const skip =
       whyNotSelected(selectableHarness(harness, project, options), options) ??
       (java ? undefined : { reason: 'no Java: a harness needs the specs' });
@@ -393,7 +395,7 @@ function planHarnesses(
       skipped.push({ what: `the other runs of ${name}`, ...otherTier('fast', options) });
     // `first` and `rest` divide the runs of `fast`, so both must know all of its models.
     const isInScope = (model: Model): boolean =>
-      model.room === room && (tier === 'long' || model.row.tier !== 'long');
+      model.specDirectory === specDirectory && (tier === 'long' || model.row.tier !== 'long');
     const models = project.models.filter(
       (model) =>
         isInScope(model) && model.row.mode === 'check' && (model.row.replay || model.row.tours),
@@ -403,17 +405,21 @@ function planHarnesses(
     );
     const dependencies = [
       ...models.map((model) => model.name),
-      ...specMutantTasks.filter(({ task }) => directoryOf(task) === room).map(({ id }) => id),
+      ...specMutantTasks
+        .filter(({ task }) => directoryOf(task) === specDirectory)
+        .map(({ id }) => id),
     ];
-    const hasFirstTier = hasFirstTierModel(project, room);
+    const hasFirstTier = hasFirstTierModel(project, specDirectory);
     const task: Task = { kind: 'harness', name, harness, tier, hasFirstTier, models, mutants };
     tasks.push({ task, id: `harness ${name}`, priority: priorities.harness, after: dependencies });
   }
   return { tasks, skipped };
 }
 
-function hasFirstTierModel({ models }: Project, room: string): boolean {
-  return models.some((model) => model.room === room && model.row.tier === 'first');
+function hasFirstTierModel({ models }: Project, specDirectory: string): boolean {
+  return models.some(
+    (model) => model.specDirectory === specDirectory && model.row.tier === 'first',
+  );
 }
 
 /** A harness that has runs in both the first and the fast tier is selected with either. */
@@ -422,13 +428,13 @@ function selectableHarness(
   project: Project,
   { tier }: PlanOptions,
 ): Selectable {
-  const isFirst = tier === 'first' && hasFirstTierModel(project, harness.room);
+  const isFirst = tier === 'first' && hasFirstTierModel(project, harness.specDirectory);
   return { ...harness, row: { tier: isFirst ? 'first' : 'fast' } };
 }
 
 /** A cluster has no spec directory, but `--only clusters` selects them all. */
 function selectableCluster({ name, tier }: DeclaredCluster): Selectable {
-  return { name, room: 'clusters', row: { tier } };
+  return { name, specDirectory: 'clusters', row: { tier } };
 }
 
 function planClusters({ clusters }: Project, options: PlanOptions): Plan {
@@ -453,7 +459,7 @@ function planClusters({ clusters }: Project, options: PlanOptions): Plan {
 interface Selectable {
   readonly name: string;
   /** The spec directory. */
-  readonly room: string;
+  readonly specDirectory: string;
   /** The check's entry in models.json. */
   readonly row?: object & { readonly tier?: Tier };
 }
@@ -470,8 +476,8 @@ function otherTier(tier: Tier, options: PlanOptions): Skip {
   return { reason: `${tier} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
 }
 
-function matchesOnly({ name, room }: Selectable, { only = '' }: PlanOptions): boolean {
-  return `${room}/${name}`.includes(only);
+function matchesOnly({ name, specDirectory }: Selectable, { only = '' }: PlanOptions): boolean {
+  return `${specDirectory}/${name}`.includes(only);
 }
 
 /**
@@ -484,7 +490,7 @@ function whyNotSelected(check: Selectable, options: PlanOptions): Skip | undefin
   if (!matchesOnly(check, options))
     return { reason: `not chosen by --only ${only}`, cause: 'only' };
   const isSelectedByName =
-    only !== undefined && (only === check.name || !`${check.room}/`.includes(only));
+    only !== undefined && (only === check.name || !`${check.specDirectory}/`.includes(only));
   if (!includesTier(tier, tierOf(check)) && (!isSelectedByName || isTierExplicit))
     return otherTier(tierOf(check), options);
   return shardNames?.has(check.name) === false
@@ -516,7 +522,7 @@ function requireSelection(checks: readonly Selectable[], options: PlanOptions): 
         ? `Use --tier ${lowestTier}.`
         : `Use --tier ${lowestTier}, which ${tierCommand(lowestTier, options)} runs.`,
     );
-  const directories = [...new Set(checks.map(({ room }) => room))].join(', ');
+  const directories = [...new Set(checks.map(({ specDirectory }) => specDirectory))].join(', ');
   throw new UsageError(
     'only',
     `--only ${only} matches no model, proof or spec directory`,
@@ -541,8 +547,8 @@ function omittedTiers(
     const models = unplanned(project.models);
     const proofs = unplanned(project.proofs);
     const combinations = unplanned(project.combinations);
-    const harnesses = project.harnesses.filter(({ room }) =>
-      tier === 'first' ? hasFirstTierModel(project, room) : tier === 'fast',
+    const harnesses = project.harnesses.filter(({ specDirectory }) =>
+      tier === 'first' ? hasFirstTierModel(project, specDirectory) : tier === 'fast',
     );
     const modelMutants = project.mutants.filter(
       ({ model }) => tierOf(model) === tier && whyNotSelected(model, options) !== undefined,
@@ -552,7 +558,9 @@ function omittedTiers(
         mutant.tier === 'long' ? tier === 'long' : proofs.includes(proof),
       ),
     );
-    const rooms = [...models, ...proofs, ...combinations, ...harnesses].map(({ room }) => room);
+    const allDirectories = [...models, ...proofs, ...combinations, ...harnesses].map(
+      ({ specDirectory }) => specDirectory,
+    );
     return {
       tier,
       command: tierCommand(tier, options),
@@ -562,7 +570,7 @@ function omittedTiers(
       combinations: combinations.length,
       harnesses: harnesses.length,
       clusters: unplanned(project.clusters.map(selectableCluster)).length,
-      directories: [...new Set(rooms)].filter((room) => !plannedDirectories.has(room)),
+      directories: [...new Set(allDirectories)].filter((each) => !plannedDirectories.has(each)),
     };
   };
   return tiers

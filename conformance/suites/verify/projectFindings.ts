@@ -23,7 +23,7 @@ interface Run {
 
 export function directoryFindings(directory: SpecDirectory, run: Run): Findings {
   const {
-    room: subject,
+    specDirectory: subject,
     bindings,
     exec,
     hasUnboundCode,
@@ -64,7 +64,9 @@ const ownModules = ({ module, closure }: Model): string[] =>
   closure.files.filter((file) => dirname(file) === dirname(module));
 
 function unlistedBindingGaps(subject: string, { root, models, directories }: Project): Gap[] {
-  const specs = new Set(models.filter(({ room }) => room === subject).flatMap(ownModules));
+  const specs = new Set(
+    models.filter(({ specDirectory }) => specDirectory === subject).flatMap(ownModules),
+  );
   const configured = directories.flatMap(({ bindings }) => bindings);
   const imported = [...new Set(models.map(({ binding }) => binding))].flatMap(
     (binding) => binding?.closure.files ?? [],
@@ -90,7 +92,9 @@ function failingSpecGaps(subject: string, { models, proofs, libraries }: Project
     );
   };
   return models
-    .filter((model) => model.room === subject && mustFail(model) && !hasPassingCheck(model))
+    .filter(
+      (model) => model.specDirectory === subject && mustFail(model) && !hasPassingCheck(model),
+    )
     .map(({ name }) => {
       const text = `${name} is expected to fail, and no model of its spec has to pass`;
       return gap('only-expected-violations', text, { subject, name });
@@ -114,8 +118,12 @@ function bindingFindings(
     const text = `the ${kind} ${name} was never run: no model replays it`;
     const isDisplaced =
       users.length === 0 &&
-      project.directories.some(({ room, exec }) => room === subject && exec === name) &&
-      project.models.some(({ room, binding }) => room === subject && binding !== undefined);
+      project.directories.some(
+        ({ specDirectory, exec }) => specDirectory === subject && exec === name,
+      ) &&
+      project.models.some(
+        ({ specDirectory, binding }) => specDirectory === subject && binding !== undefined,
+      );
     const advice = isDisplaced && {
       next: 'A binding takes precedence over `exec`. Give the adapter a spec directory of its own, or run it with bisim replay --exec.',
     };

@@ -92,7 +92,7 @@ async function proveWithMutants(
   });
   const verifiedProof = {
     name: proof.name,
-    room: proof.room,
+    room: proof.specDirectory,
     verdict: conclude(findings).verdict as VerifiedProof['verdict'],
     ...report,
   };

@@ -51,13 +51,13 @@ export function judgeRun(run: Run): { findings: Findings; otherProblems: OtherPr
   const checkedDirectories = new Set(results.map(({ directory }) => directory));
   const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
   const directories = project.directories.filter(
-    ({ room }) => isUnfiltered && checkedDirectories.has(room),
+    ({ specDirectory }) => isUnfiltered && checkedDirectories.has(specDirectory),
   );
   const parts: Part[] = [
     ...results.map(taskFindings),
     sharedFindings(run),
     ...run.mutants.map((mutant) => mutantFindings(mutant, run)),
-    ...controlFindings(run),
+    ...knownBadFindings(run),
     ...results.flatMap(({ errors, directory, findings }) =>
       errors.map((each) => errorFindings(each, directory, findings)),
     ),
@@ -136,10 +136,10 @@ function actionFindings(run: Run): Part[] {
   );
   if (isIncomplete) return [];
   const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
-  const partOf = ({ room: subject, action: name, text }: UnreachedAction): Part => {
+  const partOf = ({ specDirectory: subject, action: name, text }: UnreachedAction): Part => {
     const isLeftToOthers = project.models.some(
       (model) =>
-        model.room === subject &&
+        model.specDirectory === subject &&
         model.row.replay &&
         unselected.some(({ what }) => what === model.name),
     );
@@ -171,7 +171,7 @@ function hasTaskError({ id, file }: MutantReport, { results }: Run): boolean {
 }
 
 /** Without a known-bad case, a passing check proves nothing, because it might be unable to fail. */
-function controlFindings({ results, models }: Run): Part[] {
+function knownBadFindings({ results, models }: Run): Part[] {
   const cases = results.flatMap(({ knownBad }) => knownBad);
   if (cases.length === 0 && models.some(({ verdict }) => verdict === 'ok')) {
     const text = 'no known-bad case was run, so nothing shows that the checks can fail';

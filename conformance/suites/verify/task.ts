@@ -111,10 +111,12 @@ export type Task =
 /** The spec directory that a task checks. Clusters and the known-bad cases belong to none. */
 export function directoryOf(task: Task): string | undefined {
   if (task.kind === 'known-bad' || task.kind === 'cluster') return undefined;
-  if (task.kind === 'combinations') return task.entry.room;
-  if (task.kind === 'harness') return task.harness.room;
-  if (task.kind === 'proof') return task.proof.room;
-  return task.kind === 'spec-mutants' ? task.mutants[0]?.model.room : task.model.room;
+  if (task.kind === 'combinations') return task.entry.specDirectory;
+  if (task.kind === 'harness') return task.harness.specDirectory;
+  if (task.kind === 'proof') return task.proof.specDirectory;
+  return task.kind === 'spec-mutants'
+    ? task.mutants[0]?.model.specDirectory
+    : task.model.specDirectory;
 }
 
 export interface TaskResult {
@@ -158,12 +160,12 @@ export const emptyResult: TaskResult = {
 /** The report of a model before anything has run. */
 export function emptyReport({
   name,
-  room,
+  specDirectory,
   row,
-}: Pick<Model, 'name' | 'room' | 'row'>): ModelReport {
+}: Pick<Model, 'name' | 'specDirectory' | 'row'>): ModelReport {
   return {
     name,
-    room,
+    room: specDirectory,
     mode: row.mode,
     verdict: 'ok',
     source: 'none',

@@ -10,7 +10,7 @@ import type { TierSelection } from '../../base/limits/tiers.ts';
 
 export interface UnreachedAction {
   /** The spec directory. */
-  readonly room: string;
+  readonly specDirectory: string;
   readonly action: string;
   readonly text: string;
 }
@@ -28,7 +28,7 @@ export function unreachedActions(
     ({ row }) => row.tier === 'first' && row.mode === 'check' && row.replay,
   );
   const totals = new Map<string, UnreachedAction & { edges: number }>();
-  for (const { name, room, actions } of reports) {
+  for (const { name, room: specDirectory, actions } of reports) {
     const model = project.models.find((each) => each.name === name)!;
     const scope =
       tier === 'first'
@@ -37,16 +37,21 @@ export function unreachedActions(
     for (const { action, edges } of actions) {
       if (tier === 'rest' && firstTierModels.some((first) => hasAction(first, model, action)))
         continue;
-      const key = JSON.stringify([room, scope, action]);
+      const key = JSON.stringify([specDirectory, scope, action]);
       const text = `no model that was replayed reaches ${neverEnabledMessage(action, scope)}`;
-      totals.set(key, { room, action, text, edges: edges + (totals.get(key)?.edges ?? 0) });
+      totals.set(key, {
+        specDirectory,
+        action,
+        text,
+        edges: edges + (totals.get(key)?.edges ?? 0),
+      });
     }
   }
   return [...totals.values()].filter(({ edges }) => edges === 0);
 }
 
 /** An adapter's actions are unknown until it starts, but the same for the same module. */
-function hasAction(first: Model, { room, exec, module }: Model, action: string): boolean {
+function hasAction(first: Model, { specDirectory, exec, module }: Model, action: string): boolean {
   const isSameAdapter = first.exec === exec && first.module === module;
-  return first.room === room && (first.bound?.includes(action) ?? isSameAdapter);
+  return first.specDirectory === specDirectory && (first.bound?.includes(action) ?? isSameAdapter);
 }

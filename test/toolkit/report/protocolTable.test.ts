@@ -16,7 +16,7 @@ import { emptyReport } from '../../../conformance/suites/verify/task.ts';
 
 function passingModel(name: string, directory: string): ModelReport {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });
-  const empty = emptyReport({ name, room: directory, row });
+  const empty = emptyReport({ name, specDirectory: directory, row });
   return { ...empty, verdict: 'ok', source: 'tlc', distinct: 600, edges: 10, replayed: 10 };
 }
 

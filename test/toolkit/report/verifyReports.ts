@@ -20,7 +20,7 @@ import { emptyReport, noAttachments } from '../../../conformance/suites/verify/t
 export function model(name: string, changes: Partial<ModelReport> = {}): ModelReport {
   const row = modelRow.parse({ model: 'M', cfg: 'M.cfg', mode: 'check' });
   return {
-    ...emptyReport({ name, room: 'specs/lock', row }),
+    ...emptyReport({ name, specDirectory: 'specs/lock', row }),
     source: 'tlc',
     modelChecked: true,
     secondOpinion: { status: 'agreed', distinct: 600 },

@@ -70,7 +70,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   const existingModels = exists(join(folder, modelsPath));
   const changedModels = existingModels ? withRow(join(folder, modelsPath), row) : undefined;
   const config = configNames.find((each) => exists(join(folder, each)));
-  const room = `{ specs: ${quoteString(specs)}, binding: ${quoteString(bindingPath)} }`;
+  const specDirectory = `{ specs: ${quoteString(specs)}, binding: ${quoteString(bindingPath)} }`;
   const ownLibraries = files.libraryPaths.filter((each) => each !== downloaded);
   const settings = [
     ...(ownLibraries.length > 0
@@ -92,7 +92,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
       ...(config === undefined && {
-        'bisim.config.ts': configText([`rooms: [${room}]`, ...settings], { accepted }),
+        'bisim.config.ts': configText([`rooms: [${specDirectory}]`, ...settings], { accepted }),
       }),
     },
     laterFiles: keepsTypes ? [] : [typesPath],
@@ -111,7 +111,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       ...(config === undefined
         ? []
         : [
-            `${config} is kept: unless it covers ${specs}, add ${[`${room} to its rooms`, ...settings].join(', and ')}`,
+            `${config} is kept: unless it covers ${specs}, add ${[`${specDirectory} to its rooms`, ...settings].join(', and ')}`,
           ]),
       ...(row.mode === 'guided'
         ? [

@@ -19,7 +19,7 @@ import { replaySettings } from '../../../../conformance/checks/replay/shards/sha
 import { passingFindings } from '../../report/verifyReports.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 
-const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
+const model = { name: 'M', specDirectory: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
 >[0];
 const project = {

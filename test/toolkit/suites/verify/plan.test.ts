@@ -13,7 +13,14 @@ import { isSampledForTlc } from '../../../../conformance/suites/mutate/seeded.ts
 function modelOf(name: string, row: object): Model {
   const cfg = `${name}.cfg`;
   const parsedRow = modelRow.parse({ model: name, cfg, mode: 'check', ...row });
-  return { name, row: parsedRow, room: 'specs', module: `${name}.tla`, cfg, hash: name } as Model;
+  return {
+    name,
+    row: parsedRow,
+    specDirectory: 'specs',
+    module: `${name}.tla`,
+    cfg,
+    hash: name,
+  } as Model;
 }
 
 function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
@@ -58,7 +65,7 @@ describe('the tasks of verify', () => {
   });
 
   it('follow the order of the spec directories in the config', async () => {
-    const modelInFirstDirectory = { ...smallModel, room: 'first' };
+    const modelInFirstDirectory = { ...smallModel, specDirectory: 'first' };
     const twoDirectories = {
       ...project,
       models: [modelInFirstDirectory, largeModel],

@@ -16,11 +16,11 @@ import { emptyReport, emptyResult } from '../../../../conformance/suites/verify/
 import type { Shard } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { passingFindings } from '../../report/verifyReports.ts';
 
-function modelOf(name: string, tier: Tier, spec: string, room = 'locks'): Model {
+function modelOf(name: string, tier: Tier, spec: string, specDirectory = 'locks'): Model {
   const row = modelRow.parse({ model: name, cfg: 'M.cfg', mode: 'check', replay: true, tier });
   const bound = ['Tick', `${spec}Step`];
   const binding = { spec: `${spec}.tla` };
-  return { name, row, room, module: `${name}.tla`, bound, binding } as object as Model;
+  return { name, row, specDirectory, module: `${name}.tla`, bound, binding } as object as Model;
 }
 
 const mutantOf = (id: string, kind: Mutant['kind'], model: Model): Mutant =>
@@ -35,9 +35,16 @@ const project = {
   directories: [],
   models: [tiny, usual, huge, queue],
   mutants: [mutantOf('T1', 'code', tiny), mutantOf('U1', 'code', usual)],
-  proofs: [{ name: 'Proof', room: 'locks', row: { tier: 'first' }, mutants: proofMutants }],
-  combinations: [{ name: 'Generated', room: 'locks', row: { states: { fast: 1, long: 2 } } }],
-  harnesses: ['locks', 'queues'].map((room) => ({ name: `${room} nodes`, room })),
+  proofs: [
+    { name: 'Proof', specDirectory: 'locks', row: { tier: 'first' }, mutants: proofMutants },
+  ],
+  combinations: [
+    { name: 'Generated', specDirectory: 'locks', row: { states: { fast: 1, long: 2 } } },
+  ],
+  harnesses: ['locks', 'queues'].map((specDirectory) => ({
+    name: `${specDirectory} nodes`,
+    specDirectory,
+  })),
   clusters: [{ name: 'raft', tier: 'fast', shards: 1 }],
   tierCommands: { fast: 'make verify' },
   seed: 1,
