@@ -11,8 +11,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { go } from '../conformance/ui/commands/init/adapters/go.ts';
-import { pythonProtocol } from '../conformance/ui/commands/init/adapters/python.ts';
+import { readTemplate } from '../conformance/ui/commands/init/templates.ts';
 import type { ReplayReport } from '../conformance/report/schemas/replayReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
@@ -27,8 +26,10 @@ function writeProject(): void {
   copyFileSync(source('../test/toolkit/examples/twoPhase/TwoPhase.tla'), join(cwd, 'TwoPhase.tla'));
   const constants = 'CONSTANT RMs = {"a", "b", "c", "d", "e"}';
   write('TwoPhase.cfg', `INIT Init\nNEXT Next\n${constants}\nCHECK_DEADLOCK FALSE\n`);
+  const pythonAdapter = readTemplate({ template: 'lock/python', path: 'adapter/main.py' });
+  const pythonProtocol = pythonAdapter.slice(pythonAdapter.indexOf('\n# The rest is the protocol'));
   write('main.py', readFileSync(source('exec/twoPhase.py'), 'utf8') + pythonProtocol);
-  write('protocol.go', go.files['adapter/protocol.go']!);
+  write('protocol.go', readTemplate({ template: 'lock/go', path: 'adapter/protocol.go' }));
   copyFileSync(source('exec/twoPhase.go'), join(cwd, 'main.go'));
   execFileSync('go', ['build', '-o', 'twophase', 'main.go', 'protocol.go'], { cwd });
 }

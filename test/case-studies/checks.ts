@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { replayReportSchema } from '../../conformance/report/schemas/replayReport.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
-import { fuzzFlags } from './etcd-raft/study.ts';
+import { buildAdapter, fuzzFlags } from './etcd-raft/study.ts';
 import { checkConforms, checkFinds, raceNames } from './job-queue/study.ts';
 import { rustAndJavaChecks } from './rustAndJava.ts';
 import {
@@ -106,7 +106,7 @@ const etcd: Check = {
   async run(seed) {
     const cwd = join(import.meta.dirname, 'etcd-raft');
     const adapter = '.bisim/cluster';
-    await execa('go', ['build', '-o', adapter, '.'], { cwd });
+    await buildAdapter('.', adapter);
     return replay(cwd, ['Election.tla', '--exec', adapter, '--seed', `${seed}`]);
   },
 };
@@ -118,7 +118,7 @@ const etcdFuzz: Check = {
   async run(seed) {
     const cwd = join(import.meta.dirname, 'etcd-raft');
     const adapter = '.bisim/fuzz-cluster';
-    await execa('go', ['build', '-o', adapter, './cluster'], { cwd });
+    await buildAdapter('./cluster', adapter);
     const args = ['fuzz', '--exec', adapter, ...fuzzFlags, '--seed', `${seed}`];
     const { exitCode, stdout, stderr } = await execa(process.execPath, [cli, ...args], {
       cwd,

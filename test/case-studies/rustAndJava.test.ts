@@ -2,20 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fuzzProject as java } from '../../conformance/ui/commands/init/fuzz/java.ts';
-import { fuzzProject as rust } from '../../conformance/ui/commands/init/fuzz/rust.ts';
 import { isLong } from '../tier.ts';
 import { rustAndJavaChecks } from './rustAndJava.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8');
 
 describe('the Rust and Java clusters', () => {
-  it('use the helpers that bisim init writes', () => {
-    expect(read('omnipaxos/src/bisim.rs')).toBe(rust.files['adapter/src/bisim.rs']);
-    expect(read('foca/src/bisim.rs')).toBe(rust.files['adapter/src/bisim.rs']);
-    expect(read('microraft/src/Cluster.java')).toBe(java.files['adapter/Cluster.java']);
-  });
-
   it.each(['omnipaxos', 'foca'])('lock %s without naming a private registry', (folder) => {
     expect(new Set(read(`${folder}/Cargo.lock`).match(/^source = .*/gm))).toEqual(
       new Set(['source = "registry+https://github.com/rust-lang/crates.io-index"']),

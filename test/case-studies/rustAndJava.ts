@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { fuzzReportSchema } from '../../conformance/report/schemas/fuzzReport.ts';
+import { templatePath } from '../../conformance/ui/commands/init/templates.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import type { Check } from './checks.ts';
 
@@ -52,7 +53,8 @@ const microraft: Library = {
     for (const artifact of artifacts)
       await run`mvn -B -q dependency:copy -Dartifact=${artifact} -DoutputDirectory=${join(cwd, '.bisim/lib')}`;
     const sources = readdirSync(join(cwd, 'src')).map((file) => `src/${file}`);
-    await run`javac -cp ${classPath} -d .bisim/classes ${sources}`;
+    const helper = templatePath({ template: 'cluster/java', path: 'adapter/Cluster.java' });
+    await run`javac -cp ${classPath} -d .bisim/classes ${sources} ${helper}`;
   },
   command: `java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -ea -cp '${classPath}' Adapter`,
 };

@@ -220,7 +220,12 @@ export function assertBuildIsFresh(): void {
   const buildInfoPath = join(repository, 'dist/conformance/.tsbuildinfo');
   const builtAt =
     existsSync(cli) && existsSync(buildInfoPath) ? statSync(buildInfoPath).mtimeMs : 0;
-  const sources = listFilesUnder(folder, (path) => path.endsWith('.ts'));
+  // Templates are not compiled.
+  const templates = join(folder, 'templates');
+  const sources = listFilesUnder(
+    folder,
+    (path) => path.endsWith('.ts') && !path.startsWith(templates),
+  );
   const changedSources = sources.filter((path) => statSync(path).mtimeMs > builtAt);
   if (changedSources.length > 0)
     throw new Error(`run npm run build first: ${changedSources.join(', ')} changed`);

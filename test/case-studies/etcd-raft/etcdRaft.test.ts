@@ -2,11 +2,8 @@
  * Checks etcd's Raft library against Election.tla, and fuzzes it under the Raft rules. The first
  * build takes 30 CPU seconds, so both run only with BISIM_LONG=1.
  */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { go } from '../../../conformance/ui/commands/init/adapters/go.ts';
 import { fuzzReportSchema } from '../../../conformance/report/schemas/fuzzReport.ts';
 import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
 import { isLong } from '../../tier.ts';
@@ -14,23 +11,15 @@ import { runInProcess } from '../../toolkit/runInProcess.ts';
 import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';
 import { ToyProject } from '../../toolkit/toyProject.ts';
-import { fuzzFlags } from './study.ts';
+import { buildAdapter, fuzzFlags } from './study.ts';
 
 const studyDirectory = import.meta.dirname;
 
-it('drives etcd with the protocol code that bisim init writes', () => {
-  expect(readFileSync(join(studyDirectory, 'protocol.go'), 'utf8')).toBe(
-    go.files['adapter/protocol.go'],
-  );
-});
-
 describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3', () => {
   let project: ToyProject;
-  beforeAll(() => {
+  beforeAll(async () => {
     project = new ToyProject();
-    execFileSync('go', ['build', '-o', join(project.root, 'cluster'), '.'], {
-      cwd: studyDirectory,
-    });
+    await buildAdapter('.', join(project.root, 'cluster'));
   }, 900_000);
   afterAll(() => project.remove());
 
@@ -64,9 +53,7 @@ describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3'
   });
 
   it('keeps every Raft rule under fuzzing', { timeout: 900_000 }, async () => {
-    execFileSync('go', ['build', '-o', join(project.root, 'nodes'), './cluster'], {
-      cwd: studyDirectory,
-    });
+    await buildAdapter('./cluster', join(project.root, 'nodes'));
     const args = ['fuzz', '--exec', './nodes', ...fuzzFlags, '--json'];
     const environment = { TLA2TOOLS_JAR: (await testJar()).path };
     const { stdout } = await runInProcess(project, args, environment);

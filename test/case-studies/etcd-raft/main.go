@@ -1,6 +1,6 @@
 // Drives a cluster of etcd's Raft library through Election.tla:
 //
-//	bisim replay Election.tla --exec "go run ."
+//	bisim replay Election.tla --exec "go run -overlay overlay.json ."
 //
 // The flag -fault seeds a mistake that an application embedding the library could make.
 package main

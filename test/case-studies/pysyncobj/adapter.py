@@ -1,4 +1,4 @@
-"""Runs PySyncObj under `bisim fuzz`: python3 adapter.py LIBRARY [batch] [compact] [restart] [match]
+"""Runs PySyncObj under `bisim fuzz`: python3 -B adapter.py LIBRARY [batch] [compact] [restart] [match]
 
 LIBRARY is the folder in which a version of PySyncObj is installed.
   batch    A message carries at most two writes, as happens with large commands.
@@ -14,11 +14,11 @@ import pickle
 import sys
 import tempfile
 
-from bisim_cluster import serve
-
 library, *options = sys.argv[1:]
-sys.path.insert(0, library)
+templates = os.path.join(os.path.dirname(__file__), "../../../conformance/templates")
+sys.path[:0] = [library, os.path.join(templates, "cluster/python/adapter")]
 
+from bisim_cluster import serve
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, replicated, syncobj
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport

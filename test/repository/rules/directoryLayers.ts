@@ -7,7 +7,16 @@ import type { FileSet, Violation } from './fileSet.ts';
 import { importsOf, isCode } from './fileSet.ts';
 
 const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> = {
-  'conformance/': [['base'], ['tla'], ['project'], ['report'], ['checks'], ['suites'], ['ui']],
+  'conformance/': [
+    ['base'],
+    ['tla'],
+    ['project'],
+    ['report'],
+    ['checks'],
+    ['suites'],
+    ['ui'],
+    ['templates'],
+  ],
   'conformance/base/': [
     ['collections', 'text', 'runtime'],
     ['errors', 'verdict'],

@@ -108,6 +108,8 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
     const purePackages = pureImports[directory];
     for (const { target, relative } of importsOf(path, text)) {
       if (relative) continue;
+      // A template becomes part of a user's project, which depends on this package.
+      if (path.startsWith('conformance/templates/') && /^bisim(\/|$)/.test(target)) continue;
       if (purePackages?.includes(target) === false) {
         violations.push({ path, message: `a pure directory may not import ${target}` });
       } else if (!isDeclared(target, declared, directory)) {

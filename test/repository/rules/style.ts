@@ -24,7 +24,9 @@ export function noDefaultExports(files: FileSet): Violation[] {
   for (const [path, text] of files) {
     if (
       !isCode(path) ||
-      /^(scripts\/|(test\/released\/project\/)?[^/]+\.config\.[jt]s$)/.test(path)
+      /^(scripts\/|(test\/released\/project\/|conformance\/templates\/.+\/)?[^/]+\.config\.[jt]s$)/.test(
+        path,
+      )
     )
       continue;
     if (exportsOf(path, text).some(({ name }) => name === 'default')) {

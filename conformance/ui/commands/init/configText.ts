@@ -1,11 +1,8 @@
 /**
- * The text of a new project's bisim.config.ts. `settings` are its properties, and `accepted` the
- * gaps that it starts with, as source text. A project without a package.json cannot import `defineConfig`.
+ * The text of bisim.config.ts for `bisim init --from`. `settings` are its properties, and `accepted`
+ * the gaps that it starts with, as source text.
  */
-export function configText(
-  settings: readonly string[],
-  { isTyped = true, accepted = [] }: { isTyped?: boolean; accepted?: readonly string[] } = {},
-): string {
+export function configText(settings: readonly string[], accepted: readonly string[]): string {
   const lines = [
     ...settings.map((each) => `${each},`),
     '// A run that skips or excuses anything is inconclusive, unless you accept that gap here:',
@@ -13,7 +10,5 @@ export function configText(
     `gaps: { strict: true, accept: {${accepted.map((each) => ` ${each} `).join(',')}} },`,
   ];
   const object = `{\n${lines.map((line) => `  ${line}\n`).join('')}}`;
-  return isTyped
-    ? `import { defineConfig } from 'bisim';\n\nexport default defineConfig(${object});\n`
-    : `export default ${object};\n`;
+  return `import { defineConfig } from 'bisim';\n\nexport default defineConfig(${object});\n`;
 }

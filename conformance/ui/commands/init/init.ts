@@ -23,19 +23,18 @@ import type { InitReport } from '../../../report/schemas/initReport.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
-import { asyncBindingPath, asyncFiles, asyncNotes } from './asyncExample.ts';
-import { exampleFiles, toolConfigFiles, type ToolConfigFile } from './exampleFiles.ts';
-import { pluscalFiles } from './pluscalExample.ts';
+import { projectExamples } from './examples.ts';
 import {
   setupCommands,
   needsToolkit,
   newManifest,
   detectPackageManager,
-  workflow,
-  workflowPath,
+  toolConfigFiles,
+  type ToolConfigFile,
 } from './projectSetup.ts';
 import { packTarball } from './tarball.ts';
-import { ownPackage } from '../../../base/installation/packageVersion.ts';
+import { readTemplate, readTemplates, toolkitFolder } from './templates.ts';
+import { workflowPath, workflowText } from './workflow.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 
 export interface InitOptions {
@@ -43,10 +42,8 @@ export interface InitOptions {
   readonly cwd: string;
   /** The version of bisim that the project will depend on. */
   readonly version: string;
-  readonly kind?: keyof typeof examples;
+  readonly kind?: keyof typeof projectExamples;
 }
-
-const examples = { pure: exampleFiles, pluscal: pluscalFiles, async: asyncFiles };
 
 /** What a project contains besides its package, tools and workflow. */
 interface ProjectContent {
@@ -62,11 +59,8 @@ interface ProjectContent {
 }
 
 export function init({ kind = 'pure', ...options }: InitOptions): Outcome {
-  return writeProject(options, {
-    files: examples[kind],
-    notes: kind === 'async' ? asyncNotes : [],
-    bisimCommands: [...(kind === 'async' ? [`replay ${asyncBindingPath}`] : []), 'verify'],
-  });
+  const example = projectExamples[kind];
+  return writeProject(options, { ...example, files: readTemplates(example.files) });
 }
 
 export function writeProject(
@@ -84,9 +78,10 @@ export function writeProject(
   const needs = (path: string): boolean => !isAddition || !exists(join(folder, path));
   const example = {
     ...content.files,
-    ...(needs(workflowPath) && { [workflowPath]: workflow(manager) }),
-    ...(isNewProject && manager.files),
-    ...(needsToolkit(manifestPath) && needs(tarball) && { [tarball]: packToolkit() }),
+    ...(needs(workflowPath) && { [workflowPath]: workflowText(manager) }),
+    ...(isNewProject && readTemplates(manager.files)),
+    ...(needsToolkit(manifestPath) &&
+      needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
   };
   rejectExistingFiles(folder, [...Object.keys(example), ...laterFiles]);
   const alreadyConfigured = toolConfigFiles.filter(({ equivalents }) =>
@@ -95,11 +90,7 @@ export function writeProject(
   const files = {
     ...(isNewProject && { 'package.json': newManifest(folder, toolkitSpecifier) }),
     ...example,
-    ...Object.fromEntries(
-      toolConfigFiles
-        .filter((each) => !alreadyConfigured.includes(each))
-        .map(({ path, text }) => [path, text]),
-    ),
+    ...readTemplates(toolConfigFiles.filter((each) => !alreadyConfigured.includes(each))),
   };
   writeAll(folder, files);
   content.finish?.();
@@ -111,9 +102,9 @@ export function writeProject(
     `${manager.name} test`,
     ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
   ];
-  const isOurs = ({ path, text }: ToolConfigFile): boolean =>
-    statSync(join(folder, path), { throwIfNoEntry: false })?.isFile() === true &&
-    readFileSync(join(folder, path), 'utf8') === text;
+  const isOurs = (file: ToolConfigFile): boolean =>
+    statSync(join(folder, file.path), { throwIfNoEntry: false })?.isFile() === true &&
+    readFileSync(join(folder, file.path), 'utf8') === readTemplate(file);
   const notes = alreadyConfigured
     .filter((each) => !isOurs(each))
     .map(({ equivalents, note }) => {
@@ -124,12 +115,6 @@ export function writeProject(
   notes.push(...content.notes);
   const written = [...Object.keys(files), ...laterFiles];
   return buildInitOutcome({ folder, written, notes, next: nextCommands });
-}
-
-function packToolkit(): Buffer {
-  const toolkit = ownPackage();
-  if (toolkit) return packTarball(toolkit.folder);
-  throw new UsageError('no-package', 'this copy of bisim has no package.json', 'Reinstall bisim.');
 }
 
 export function rejectExistingFiles(folder: string, paths: readonly string[]): void {

@@ -4,13 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import type { AdapterExample } from './adapters/adapterExample.ts';
-import { go } from './adapters/go.ts';
-import { java } from './adapters/java.ts';
-import { python } from './adapters/python.ts';
-import { rust } from './adapters/rust.ts';
-import { configText } from './configText.ts';
-import { specFiles } from './exampleFiles.ts';
+import { lockExamples, type Language, type StandaloneExample } from './examples.ts';
 import {
   cdCommands,
   exists,
@@ -20,10 +14,7 @@ import {
   writeAll,
 } from './init.ts';
 import { detectPackageManager } from './projectSetup.ts';
-
-export const adapterExamples = { go, python, rust, java } satisfies Record<string, AdapterExample>;
-
-export type Language = keyof typeof adapterExamples;
+import { readTemplates } from './templates.ts';
 
 export interface ExampleTarget {
   readonly folder: string;
@@ -34,20 +25,16 @@ export interface InitAdapterOptions extends ExampleTarget {
   readonly language: Language;
 }
 
-const config = (command: string): string =>
-  configText([`rooms: [{ specs: 'specs', exec: '${command}' }]`], { isTyped: false });
-
 export function initAdapter({ language, ...target }: InitAdapterOptions): Outcome {
-  const { command, files, filesIfAbsent = {} } = adapterExamples[language];
+  const { command, ...example } = lockExamples[language];
   return writeExample(target, {
-    files: { ...specFiles, ...files, 'bisim.config.ts': config(command) },
-    filesIfAbsent,
+    ...example,
     notes: [],
     next: [`bisim replay specs/Lock.tla --exec "${command}"`, 'bisim verify'],
   });
 }
 
-interface Example extends Omit<AdapterExample, 'command'> {
+interface Example extends StandaloneExample {
   readonly notes: readonly string[];
   /** The `bisim` commands to run in the project's directory. */
   readonly next: readonly string[];
@@ -55,12 +42,13 @@ interface Example extends Omit<AdapterExample, 'command'> {
 
 /** Writes an example that needs no package.json, or nothing if one of its `files` exists. */
 export function writeExample({ folder: target, cwd }: ExampleTarget, example: Example): Outcome {
-  const { notes, filesIfAbsent = {} } = example;
+  const { notes, filesIfAbsent = [] } = example;
   const folder = resolve(cwd, target);
   requireFolder(folder);
-  rejectExistingFiles(folder, Object.keys(example.files));
-  const absentFiles = Object.entries(filesIfAbsent).filter(([path]) => !exists(join(folder, path)));
-  const files = { ...example.files, ...Object.fromEntries(absentFiles) };
+  const requiredFiles = readTemplates(example.files);
+  rejectExistingFiles(folder, Object.keys(requiredFiles));
+  const absentFiles = filesIfAbsent.filter(({ path }) => !exists(join(folder, path)));
+  const files = { ...requiredFiles, ...readTemplates(absentFiles) };
   writeAll(folder, files);
   // A local install does not put `bisim` on the PATH.
   const { exec } = detectPackageManager(folder);

@@ -92,7 +92,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
       [`test/${name}.test.ts`]: testSkeleton(`./${name}Binding.ts`, row.mode === 'guided'),
       ...(!existingModels && { [modelsPath]: `${JSON.stringify({ models: [row] }, null, 2)}\n` }),
       ...(config === undefined && {
-        'bisim.config.ts': configText([`rooms: [${specDirectory}]`, ...settings], { accepted }),
+        'bisim.config.ts': configText([`rooms: [${specDirectory}]`, ...settings], accepted),
       }),
     },
     laterFiles: keepsTypes ? [] : [typesPath],

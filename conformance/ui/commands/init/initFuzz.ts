@@ -5,16 +5,9 @@
 import { resolve } from 'node:path';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { nearestConfig } from '../../../base/io/configNames.ts';
-import type { AdapterExample } from './adapters/adapterExample.ts';
-import { configText } from './configText.ts';
-import { fuzzProject as go } from './fuzz/go.ts';
-import { fuzzProject as java } from './fuzz/java.ts';
-import { fuzzProject as python } from './fuzz/python.ts';
-import { fuzzProject as rust } from './fuzz/rust.ts';
-import { clusterFile, clusterSource } from './fuzz/typescript.ts';
-import { type ExampleTarget, type Language, writeExample } from './initAdapter.ts';
-
-export const fuzzProjects: Readonly<Record<Language, AdapterExample>> = { go, python, rust, java };
+import { clusterExamples, typescriptCluster, type Language } from './examples.ts';
+import { type ExampleTarget, writeExample } from './initAdapter.ts';
+import { filesOf, type TemplateFile } from './templates.ts';
 
 const notes = [
   'The example passes. A comment in it names one edit that makes it fail.',
@@ -22,31 +15,24 @@ const notes = [
 ];
 
 /** A config inside an existing project would hide that project's own. */
-function configFiles(
-  { folder, cwd }: ExampleTarget,
-  source: string,
-): Readonly<Record<string, string>> {
-  if (nearestConfig(resolve(cwd, folder)) !== undefined) return {};
-  const clusters = `clusters: [{ name: 'example', ${source} }]`;
-  return { 'bisim.config.ts': configText([clusters], { isTyped: false }) };
+function configFiles({ folder, cwd }: ExampleTarget, template: string): TemplateFile[] {
+  const hasConfig = nearestConfig(resolve(cwd, folder)) !== undefined;
+  return hasConfig ? [] : filesOf(template, ['bisim.config.ts']);
 }
 
 export function initFuzz(target: ExampleTarget, language: Language | undefined): Outcome {
   if (language === undefined) {
-    const files = { [clusterFile]: clusterSource };
-    const filesIfAbsent = configFiles(target, `file: '${clusterFile}'`);
     return writeExample(target, {
-      files,
-      filesIfAbsent,
+      files: [typescriptCluster],
+      filesIfAbsent: configFiles(target, typescriptCluster.template),
       notes,
-      next: [`bisim fuzz ${clusterFile}`],
+      next: [`bisim fuzz ${typescriptCluster.path}`],
     });
   }
-  const { command, ...project } = fuzzProjects[language];
-  const filesIfAbsent = { ...project.filesIfAbsent, ...configFiles(target, `exec: '${command}'`) };
+  const { command, files, filesIfAbsent = [] } = clusterExamples[language];
   return writeExample(target, {
-    ...project,
-    filesIfAbsent,
+    files,
+    filesIfAbsent: [...filesIfAbsent, ...configFiles(target, `cluster/${language}`)],
     notes,
     next: [`bisim fuzz --exec "${command}"`],
   });

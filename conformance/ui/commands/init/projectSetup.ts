@@ -1,46 +1,38 @@
 /**
- * Generates the setup of a `bisim init` project: its package manager commands, package.json and CI
- * workflow.
+ * The setup of a `bisim init` project: its package manager's commands, its package.json and the
+ * configuration of its tools.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { filesOf, readTemplate, type TemplateFile } from './templates.ts';
 
 /** The commands and files that differ between npm and pnpm. */
-interface PackageManager {
+export interface PackageManager {
   readonly name: 'npm' | 'pnpm';
   /** The command that adds a development dependency. */
   readonly add: string;
   /** The command that runs a binary of an installed package. */
   readonly exec: string;
-  readonly cleanInstall: string;
-  /** Workflow steps that install the package manager itself. */
-  readonly setup: string;
-  /** Configuration files that a new project needs, by path. */
-  readonly files: Readonly<Record<string, string>>;
+  /** The version that CI installs. npm comes with Node. */
+  readonly version?: string;
+  /** Configuration files that a new project needs. */
+  readonly files: readonly TemplateFile[];
 }
 
 const npm: PackageManager = {
   name: 'npm',
   add: 'npm install --save-dev',
   exec: 'npx',
-  cleanInstall: 'npm ci',
-  setup: '',
-  files: {},
+  files: [],
 };
-
-const pnpmSettings = `# pnpm rejects install scripts that are not listed here. Only the triad store uses this package.
-allowBuilds:
-  classic-level: false
-`;
 
 function pnpm(version: string): PackageManager {
   return {
     name: 'pnpm',
     add: 'pnpm add --save-dev --allow-build=classic-level',
     exec: 'pnpm exec',
-    cleanInstall: 'pnpm install --frozen-lockfile',
-    setup: `\n      - run: npm install --global pnpm@${version}`,
-    files: { 'pnpm-workspace.yaml': pnpmSettings },
+    version,
+    files: filesOf('project/pnpm', ['pnpm-workspace.yaml']),
   };
 }
 
@@ -55,9 +47,14 @@ export function detectPackageManager(folder: string): PackageManager {
   return existsSync(join(folder, 'pnpm-lock.yaml')) ? pnpm('latest') : npm;
 }
 
-const vitestRange = '^4.0.0';
-/** The last major version of TypeScript with a parser API, which `bisim mutate` needs. */
-const typescriptRange = '^6.0.0';
+/**
+ * The template's range for TypeScript is the last major version with a parser API, which
+ * `bisim mutate` needs.
+ */
+function manifestTemplate(): { name: string; devDependencies: StringMap & { typescript: string } } {
+  const text = readTemplate({ template: 'project/new', path: 'package.json' });
+  return JSON.parse(text) as ReturnType<typeof manifestTemplate>;
+}
 
 /**
  * Returns the text of a new package.json. The dependency specifier for bisim always names a file,
@@ -68,12 +65,11 @@ export function newManifest(folder: string, bisimSpecifier: string): string {
     .toLowerCase()
     .replace(/[^a-z0-9-]+/g, '-')
     .replace(/^-+|-+$/g, '');
+  const template = manifestTemplate();
   const manifest = {
-    name: name === '' ? 'protocol' : name,
-    private: true,
-    type: 'module',
-    scripts: { test: 'vitest run', verify: 'bisim verify' },
-    devDependencies: { bisim: bisimSpecifier, typescript: typescriptRange, vitest: vitestRange },
+    ...template,
+    name: name === '' ? template.name : name,
+    devDependencies: { ...template.devDependencies, bisim: bisimSpecifier },
   };
   return `${JSON.stringify(manifest, null, 2)}\n`;
 }
@@ -100,6 +96,7 @@ export function setupCommands(
 ): string[] {
   const { scripts = {}, ...packages } = readManifest(manifestPath);
   const installed = { ...packages.dependencies, ...packages.devDependencies };
+  const typescriptRange = manifestTemplate().devDependencies.typescript;
   const wanted = { vitest: 'vitest', typescript: `typescript@${typescriptRange}` };
   const missingPackages = Object.entries(wanted)
     .filter(([name]) => !Object.hasOwn(installed, name))
@@ -127,40 +124,34 @@ function readManifest(path: string): {
   }
 }
 
-export const workflowPath = '.github/workflows/conformance.yml';
+export interface ToolConfigFile extends TemplateFile {
+  /** If any of these files exists, it is kept and this file is not written. */
+  readonly equivalents: readonly string[];
+  /** The advice to print in that case. */
+  readonly note: string;
+}
 
-export const workflow = (manager: PackageManager): string => `name: conformance
-on: [push, pull_request]
-jobs:
-  verify:
-    runs-on: ubuntu-latest
-    steps:
-      - uses: actions/checkout@v4${manager.setup}
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-          cache: ${manager.name}
-      - uses: actions/setup-java@v4
-        with:
-          distribution: temurin
-          java-version: 21
-      - uses: actions/cache@v4
-        with:
-          path: .bisim-cache
-          key: bisim-\${{ github.sha }}
-          restore-keys: bisim-
-      - run: ${manager.cleanInstall}
-      - run: ${manager.name} test
-        env:
-          BISIM_CACHE: .bisim-cache
-      # On GitHub Actions, bisim also writes annotations and a job summary.
-      - run: ${manager.exec} bisim verify --reporter text --reporter html=reports/bisim.html
-        env:
-          BISIM_CACHE: .bisim-cache
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: conformance
-          path: reports/
-          if-no-files-found: ignore
-`;
+const configFileNames = (name: string): string[] =>
+  ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'].map((extension) => `${name}.config.${extension}`);
+
+/** Tool configuration files, which most existing projects already have. */
+export const toolConfigFiles: readonly ToolConfigFile[] = [
+  {
+    template: 'project/tools',
+    path: 'vitest.config.mts',
+    equivalents: [...configFileNames('vitest'), ...configFileNames('vite')],
+    note: 'add bisimPlugin() of bisim/vitest to its plugins, so that watch mode sees changed specs',
+  },
+  {
+    template: 'project/tools',
+    path: 'tsconfig.json',
+    equivalents: ['tsconfig.json'],
+    note: 'the example uses .ts imports; tsc needs allowImportingTsExtensions with noEmit for that',
+  },
+  {
+    template: 'project/tools',
+    path: '.gitignore',
+    equivalents: ['.gitignore'],
+    note: 'add .bisim-cache/ and reports/ to it',
+  },
+];

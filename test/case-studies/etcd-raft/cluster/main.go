@@ -1,7 +1,7 @@
 // Runs etcd's Raft library under random schedules, with writes, ReadIndex reads, snapshots,
 // compaction and restarts:
 //
-//	bisim fuzz --exec "go run ./cluster" --reach SnapshotInstalled --reach EntryReplaced
+//	bisim fuzz --exec "go run -overlay overlay.json ./cluster" --reach SnapshotInstalled --reach EntryReplaced
 package main
 
 import (

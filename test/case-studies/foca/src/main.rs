@@ -2,6 +2,7 @@
 //! so the nodes converge only when each knows the current identity of all, and suspects none.
 //! The argument `--workaround` avoids the bugs that the programs in bin/ show.
 
+#[path = "../../../../conformance/templates/cluster/rust/adapter/src/bisim.rs"]
 mod bisim;
 
 use bisim::{Cluster, Context, Node};

@@ -1,5 +1,6 @@
 //! OmniPaxos under `bisim fuzz`. With the argument `--snapshots`, the entries support snapshots.
 
+#[path = "../../../../conformance/templates/cluster/rust/adapter/src/bisim.rs"]
 mod bisim;
 
 use bisim::{Call, Cluster, Context, Node};

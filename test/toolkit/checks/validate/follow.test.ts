@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { exampleFiles } from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import { exampleFiles } from '../../lockExample.ts';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { followFile } from '../../../../conformance/project/recording/followLog.ts';
 import { LineSplitter } from '../../../../conformance/project/recording/readRecording.ts';

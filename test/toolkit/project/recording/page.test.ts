@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exampleFiles } from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import { exampleFiles } from '../../lockExample.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { noOptimizationEnvironment } from '../../toolchains.ts';

@@ -16,10 +16,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctorReportSchema } from '../../../../conformance/report/schemas/doctorReport.ts';
-import {
-  exampleFiles,
-  toolConfigFiles,
-} from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import { toolConfigFiles } from '../../../../conformance/ui/commands/init/projectSetup.ts';
+import { exampleFiles } from '../../lockExample.ts';
 import {
   exitCodeForFindings,
   nodeVersion,

@@ -4,10 +4,12 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Language } from '../../../../conformance/ui/commands/init/initAdapter.ts';
-import { fuzzProjects } from '../../../../conformance/ui/commands/init/initFuzz.ts';
+import {
+  clusterExamples,
+  type Language,
+} from '../../../../conformance/ui/commands/init/examples.ts';
 import { commandWords } from '../../../../conformance/checks/replay/exec/commandWords.ts';
 import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
 import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
@@ -51,7 +53,7 @@ async function checkExample(language: Language | undefined): Promise<void> {
   };
   // Build in advance: on a busy machine, the first build can exceed the adapter's startup timeout.
   if (language === 'go' || language === 'rust') {
-    const [program, ...args] = commandWords(fuzzProjects[language].command);
+    const [program, ...args] = commandWords(clusterExamples[language].command);
     const env = { ...process.env, ...environment };
     execFileSync(program!, args, { cwd: project.root, env, input: '' });
   }
@@ -67,7 +69,7 @@ async function checkExample(language: Language | undefined): Promise<void> {
 }
 
 describe('init --fuzz', () => {
-  for (const language of [undefined, ...(Object.keys(fuzzProjects) as Language[])]) {
+  for (const language of [undefined, ...(Object.keys(clusterExamples) as Language[])]) {
     it.skipIf(!hasJava || (language !== undefined && !runsExamplesIn(language)))(
       `writes an example in ${language ?? 'TypeScript'} that passes, and fails after its edit`,
       { timeout: 600_000 },
@@ -114,27 +116,5 @@ describe('init --fuzz', () => {
     const { stderr } = await runInProcess(project, ['init', '--fuzz', '--async']);
     expect(stderr).toContain('--fuzz cannot be combined with --async');
     expect(existsSync(join(project.root, 'cluster.ts'))).toBe(false);
-  });
-
-  it('writes the same helpers that the case studies use', () => {
-    const cwd = join(import.meta.dirname, '../../../case-studies');
-    const studyFiles = execFileSync('git', ['ls-files'], { cwd, encoding: 'utf8' }).split('\n');
-    const templates = new Map(
-      Object.values(fuzzProjects).flatMap(({ files }) =>
-        Object.entries(files).map(([path, text]) => [basename(path), text]),
-      ),
-    );
-    const helpers = [
-      'bisim_cluster.py',
-      'bisim_cluster.go',
-      'bisim.rs',
-      'Cluster.java',
-      'Run.java',
-    ];
-    expect([...templates.keys()]).toEqual(expect.arrayContaining(helpers));
-    const copies = studyFiles.filter((path) => helpers.includes(basename(path)));
-    expect(copies).toContain('pysyncobj/bisim_cluster.py');
-    for (const path of copies)
-      expect(readFileSync(join(cwd, path), 'utf8'), path).toBe(templates.get(basename(path)));
   });
 });

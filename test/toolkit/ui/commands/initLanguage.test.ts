@@ -6,10 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  adapterExamples,
-  type Language,
-} from '../../../../conformance/ui/commands/init/initAdapter.ts';
+import { lockExamples, type Language } from '../../../../conformance/ui/commands/init/examples.ts';
 import { commandWords } from '../../../../conformance/checks/replay/exec/commandWords.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -48,7 +45,7 @@ describe('init --language', () => {
         const replay = [...commandWords(/bisim (replay .*)/.exec(stdout)![1]!), '--steps', '200'];
         // Build in advance: on a busy machine, the first build can exceed the adapter's startup
         // timeout.
-        const [program, ...args] = commandWords(adapterExamples[language].command);
+        const [program, ...args] = commandWords(lockExamples[language].command);
         const env = { ...process.env, ...environment };
         if (language === 'go' || language === 'rust')
           execFileSync(program!, args, { cwd: project.root, env, input: '' });

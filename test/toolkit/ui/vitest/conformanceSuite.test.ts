@@ -6,10 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  exampleFiles,
-  toolConfigFiles,
-} from '../../../../conformance/ui/commands/init/exampleFiles.ts';
+import { toolConfigFiles } from '../../../../conformance/ui/commands/init/projectSetup.ts';
+import { readTemplate } from '../../../../conformance/ui/commands/init/templates.ts';
+import { exampleFiles } from '../../lockExample.ts';
 import { bisimPlugin } from '../../../../conformance/vitest.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { waitForExit, externalToolkit, assertBuildIsFresh } from '../../toyProject.ts';
@@ -36,7 +35,7 @@ beforeAll(() => {
   assertBuildIsFresh();
   root = mkdtempSync(join(tmpdir(), 'bisim-suite-'));
   for (const [name, text] of Object.entries(exampleFiles)) write(name, text);
-  for (const file of toolConfigFiles) write(file.path, file.text);
+  for (const file of toolConfigFiles) write(file.path, readTemplate(file));
   replaceInFile('specs/models.json', '"mutants": "mutants.json"', '"mutants": "none.json"');
   replaceInFile('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
   write('specs/none.json', '[]');

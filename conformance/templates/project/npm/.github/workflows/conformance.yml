@@ -1,0 +1,34 @@
+name: conformance
+on: [push, pull_request]
+jobs:
+  verify:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 21
+      - uses: actions/cache@v4
+        with:
+          path: .bisim-cache
+          key: bisim-${{ github.sha }}
+          restore-keys: bisim-
+      - run: npm ci
+      - run: npm test
+        env:
+          BISIM_CACHE: .bisim-cache
+      # On GitHub Actions, bisim also writes annotations and a job summary.
+      - run: npx bisim verify --reporter text --reporter html=reports/bisim.html
+        env:
+          BISIM_CACHE: .bisim-cache
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: conformance
+          path: reports/
+          if-no-files-found: ignore

@@ -1,0 +1,155 @@
+/**
+ * Compares what each variant of `bisim init` writes with the files under conformance/templates. The
+ * build type-checks those in TypeScript, and the other tests of `init` run the examples.
+ */
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, mkdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { listFilesUnder } from '../../../../conformance/base/cache/contentHash.ts';
+import { initReportSchema } from '../../../../conformance/report/schemas/initReport.ts';
+import { configText } from '../../../../conformance/ui/commands/init/configText.ts';
+import { modelsAreComplete, mutantsApply } from '../../../repository/rules/specs.ts';
+import { isLong } from '../../../tier.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
+
+const repository = fileURLToPath(new URL('../../../..', import.meta.url));
+const templatesFolder = join(repository, 'conformance/templates');
+const templateFiles = listFilesUnder(templatesFolder, () => true)
+  .map((path) => relative(templatesFolder, path).replaceAll(sep, '/'))
+  // This one configures the repository's own type check.
+  .filter((path) => path !== 'tsconfig.json');
+
+interface Variant {
+  readonly flags: readonly string[];
+  /** The files of the project before `init`. */
+  readonly existing?: Readonly<Record<string, string>>;
+  /** Each is laid over those before it. */
+  readonly templates: readonly string[];
+}
+
+/** With bisim installed, `init` need not pack it. */
+const existing = {
+  'package.json': '{"type":"module","devDependencies":{"bisim":"file:bisim.tgz"}}',
+};
+const npmProject = ['project/npm', 'project/tools'];
+const lock = ['lock/spec', 'lock/typescript'];
+
+const variants: Readonly<Record<string, Variant>> = {
+  'a new pnpm project': {
+    flags: [],
+    existing: { 'pnpm-lock.yaml': '' },
+    templates: ['project/new', 'project/pnpm', 'project/tools', ...lock],
+  },
+  pluscal: { flags: ['--pluscal'], existing, templates: [...npmProject, ...lock, 'lock/pluscal'] },
+  async: { flags: ['--async'], existing, templates: [...npmProject, 'lease/typescript'] },
+  'a cluster in typescript': { flags: ['--fuzz'], templates: ['cluster/typescript'] },
+  ...Object.fromEntries(
+    ['go', 'python', 'rust', 'java'].flatMap((language) => {
+      const flags = ['--language', language];
+      return [
+        [`a lock in ${language}`, { flags, templates: ['lock/spec', `lock/${language}`] }],
+        [
+          `a cluster in ${language}`,
+          { flags: ['--fuzz', ...flags], templates: [`cluster/${language}`] },
+        ],
+      ];
+    }),
+  ),
+};
+
+/** Maps each path in the project to its file under conformance/templates. */
+function sourcesOf({ templates }: Variant): Map<string, string> {
+  return new Map(
+    templates.flatMap((template) =>
+      templateFiles
+        .filter((file) => file.startsWith(`${template}/`))
+        .map((file) => [file.slice(template.length + 1).replace('_gitignore', '.gitignore'), file]),
+    ),
+  );
+}
+
+const toy = new ToyProject();
+const parent = mkdtempSync(join(tmpdir(), 'bisim-templates-'));
+afterAll(() => {
+  toy.remove();
+  rmSync(parent, { recursive: true, force: true });
+});
+
+/** Runs `init` in a new folder, which has the name of the template's package. */
+async function runInit(variant: Variant) {
+  const root = join(mkdtempSync(join(parent, 'variant-')), 'protocol');
+  mkdirSync(root);
+  for (const [path, text] of Object.entries(variant.existing ?? {}))
+    writeFileSync(join(root, path), text);
+  const project = { root, temporary: toy.temporary, cache: toy.cache };
+  const args = ['init', ...variant.flags, '--json'];
+  const { stdout } = await runInProcess(project, args, { npm_config_user_agent: '' });
+  const { written, next } = initReportSchema.parse(JSON.parse(stdout));
+  const texts = written
+    .filter((path) => !path.endsWith('.tgz'))
+    .map((path) => [path, readFileSync(join(root, path), 'utf8')] as const);
+  return { project, next, files: new Map(texts) };
+}
+
+it('has no template file that no variant of init writes', () => {
+  const used = new Set(Object.values(variants).flatMap((each) => [...sourcesOf(each).values()]));
+  expect(templateFiles.filter((file) => !used.has(file))).toEqual([]);
+});
+
+it('has no template file that npm would omit from the package', () => {
+  expect(templateFiles.filter((file) => /\/\.(gitignore|npmignore|npmrc)$/.test(file))).toEqual([]);
+});
+
+describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
+  let result: Awaited<ReturnType<typeof runInit>>;
+  beforeAll(async () => {
+    result = await runInit(variant);
+  });
+
+  it('writes every file of its templates, and no other', () => {
+    const expected = [...sourcesOf(variant)].map(([path, file]) => [
+      path,
+      readFileSync(join(templatesFolder, file), 'utf8').replaceAll('\r\n', '\n'),
+    ]);
+    const actual = [...result.files].map(([path, text]) => [
+      path,
+      path === 'package.json' ? text.replace(/bisim-.+\.tgz/, 'bisim.tgz') : text,
+    ]);
+    expect(Object.fromEntries(actual)).toEqual(Object.fromEntries(expected));
+  });
+
+  it('writes manifests and a config that fit the example', () => {
+    const { files, next } = result;
+    expect([...modelsAreComplete(files), ...mutantsApply(files)]).toEqual([]);
+    const config = files.get('bisim.config.ts')!;
+    expect(/exec: '(.+?)'/.exec(config)?.[1]).toBe(/--exec "(.+)"/.exec(next.join('\n'))?.[1]);
+    const [gapSettings] = /^ +\/\/[^]*gaps: .*/m.exec(configText([], []))!;
+    expect(config).toContain(gapSettings);
+  });
+});
+
+// init.test.ts replays the asynchronous example, and package.test.ts verifies the default one.
+describe.skipIf(!hasJava)('an example in TypeScript', () => {
+  async function runInExample(name: string, args: readonly string[]): Promise<string> {
+    const { project } = await runInit(variants[name]!);
+    mkdirSync(join(project.root, 'node_modules'));
+    symlinkSync(repository, join(project.root, 'node_modules/bisim'));
+    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
+    const { exitCode, stdout, stderr } = await runInProcess(project, args, environment);
+    expect(exitCode, stdout + stderr).toBe(0);
+    return stdout;
+  }
+
+  it('conforms to its PlusCal algorithm', async () => {
+    const report = await runInExample('pluscal', ['replay', 'test/lockBinding.ts', '--json']);
+    expect(JSON.parse(report)).toMatchObject({ verdict: 'ok', states: 31 });
+  });
+
+  it.skipIf(!isLong).each(['pluscal', 'async'])('of init --%s passes verify', async (name) => {
+    expect(await runInExample(name, ['verify'])).toMatch(/Mutants +2 of 2 killed/);
+  });
+});
