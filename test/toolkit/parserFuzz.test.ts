@@ -7,7 +7,7 @@ import { FrameReader } from '../../conformance/tla/tlc/frames.ts';
 import { TlcReader } from '../../conformance/tla/tlc/outputParser.ts';
 import { SanyWarnings } from '../../conformance/tla/tlc/sanyMessages.ts';
 import { ValueTable } from '../../conformance/tla/value/table.ts';
-import { fuzzParser, targets } from './parserFuzz.ts';
+import { fuzzParser, readModuleText, targets } from './parserFuzz.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const runs = isLong ? 1_000_000 : 500;
@@ -79,6 +79,15 @@ describe('regressions found by fuzzing', () => {
       expect(cpuSeconds(run)).toBeLessThan(1);
     });
   }
+
+  it.each(['\\"', '-', '---- ', '(*', '<1', '\\a', 'f(', 'f['])(
+    'reads a module with a long run of %j quickly',
+    (fragment) => {
+      const run = fragment.repeat(100_000 / fragment.length);
+      const source = `${run}\n---- MODULE M ----\n====\n${run}`;
+      expect(cpuSeconds(() => readModuleText(source))).toBeLessThan(1);
+    },
+  );
 
   it('limits the total size of the intervals in a value', () => {
     const text = `<<${Array.from({ length: 40 }, () => '1..99999').join(', ')}>>`;

@@ -21,6 +21,11 @@ import { FrameReader } from '../../conformance/tla/tlc/frames.ts';
 import { TlcReader } from '../../conformance/tla/tlc/outputParser.ts';
 import { ValueTable } from '../../conformance/tla/value/table.ts';
 import { ValueError } from '../../conformance/tla/value/valueError.ts';
+import { blankComments } from '../../conformance/tla/modules/specText.ts';
+import { withDefinitions } from '../../conformance/tla/modules/withDefinitions.ts';
+import { ModuleText } from '../../conformance/tla/spec/mistakes/moduleText.ts';
+import { moduleTokens } from '../../conformance/tla/tlc/stringOrder/moduleTokens.ts';
+import { highlightLines, sourceLines } from '../../conformance/ui/explore/page/sourceText.ts';
 import { randomFrom, type Random } from './checks/linearize/generator.ts';
 import * as inputs from './parserFuzzInputs.ts';
 
@@ -118,7 +123,29 @@ function readRecordingLines(bytes: Uint8Array): void {
   reader.recording();
 }
 
+/** Runs every user of the tokenizer. None may lose, add or move any text. */
+export function readModuleText(source: string): void {
+  const lines = sourceLines(source);
+  const highlighted = highlightLines(lines).map((row) => row.map((each) => each.text).join(''));
+  if (highlighted.join('\n') !== lines.join('\n')) throw new Error('highlighting changes the text');
+  if (blankComments(source).length !== source.length) throw new Error('blanking moves the text');
+  for (const { text: token, line, column } of new ModuleText('M.tla', source).tokens)
+    if (!lines[line - 1]!.startsWith(token, column - 1)) throw new Error(`${token} is misplaced`);
+  let offset = 0;
+  for (const token of moduleTokens(source)) {
+    const found = source.indexOf(token, offset);
+    if (found < 0) throw new Error(`${token} is not in the text`);
+    offset = found + token.length;
+  }
+  withDefinitions(source, 'Added == TRUE');
+}
+
 export const targets: Readonly<Record<string, FuzzTarget>> = {
+  'TLA+ modules': {
+    generateValid: inputs.moduleText,
+    read: (bytes) => readModuleText(text(bytes)),
+    isRefusal: (error) => (error as Error).message === 'the module has no end',
+  },
   'TLA+ values': {
     generateValid: (random) => inputs.valueText(random, 4),
     read: readValue,

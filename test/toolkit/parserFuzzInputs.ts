@@ -198,6 +198,21 @@ export function recordingText(random: Random): string {
   return ['{"bisim":"trace","version":1,"process":"p"}', ...lines, ''].join('\n');
 }
 
+/** Generates a module with strings and comments that contain each other's delimiters. */
+export function moduleText(random: Random): string {
+  const parts = [
+    () => `Value == ${valueText(random, 2)}`,
+    () => 'Text == "(* \\" \\* ==== *)"',
+    () => '(* "odd (* nested\n==== *) \\* *)',
+    () => '\\* (* "not open',
+    () => "Next ==\t/\\ \\E n \\in S\\T : x' = n\r\n\t\\/ UNCHANGED x",
+    () => 'Spec == [][Next]_<<x>> /\\ WF_x(Next)',
+    () => '---- MODULE Inner ----\nTHEOREM TRUE <1>a. QED\n====',
+  ];
+  const body = Array.from({ length: 1 + random(6) }, () => pick(random, parts)());
+  return ['------ MODULE M ------', ...body, '======', ''].join('\n');
+}
+
 const fragments = [
   ...['{', '}', '[', ']', '<<', '>>', '(', ')', '"', '\\', ',', ':>', '@@', '|->', ' ', '\n', '\r'],
   ...[

@@ -2,32 +2,18 @@
  * Reduces a TLA+ module to the text that the parser reads: without comments, blank lines or the
  * text before the module header.
  */
+import { createTokenizer } from './tokenizer.ts';
 
-/**
- * The end of the block comment whose content starts at `from`. Inside it, only nested comment
- * delimiters are significant.
- */
-export function commentEnd(text: string, from: number): number {
-  const delimiter = /\(\*|\*\)/g;
-  delimiter.lastIndex = from;
-  for (let depth = 1; depth > 0;) {
-    const match = delimiter.exec(text);
-    if (match === null) return text.length;
-    depth += match[0] === '(*' ? 1 : -1;
-  }
-  return delimiter.lastIndex;
-}
+/** A text may start inside a comment, so an unmatched `*)` counts as one. */
+const tokenize = createTokenizer(/\*\)/);
 
 function replaceComments(text: string, replace: (comment: string) => string): string {
-  const tokenPattern = /"(?:[^"\\\n]|\\.)*"|\\\*[^\r\n]*|\(\*|\*\)/g;
   const segments: string[] = [];
   let from = 0;
-  for (let match = tokenPattern.exec(text); match !== null; match = tokenPattern.exec(text)) {
-    if (match[0].startsWith('"')) continue;
-    if (match[0] === '(*') tokenPattern.lastIndex = commentEnd(text, tokenPattern.lastIndex);
-    const comment = text.slice(match.index, tokenPattern.lastIndex);
-    segments.push(text.slice(from, match.index), replace(comment));
-    from = tokenPattern.lastIndex;
+  for (const token of tokenize(text)) {
+    if (token.kind === 'string' || token.kind === 'stray') continue;
+    segments.push(text.slice(from, token.offset), replace(token.text));
+    from = token.offset + token.text.length;
   }
   return segments.join('') + text.slice(from);
 }

@@ -1,6 +1,6 @@
 /**
  * A module as a list of tokens, for explaining errors. SANY gives no syntax tree for a module that
- * it rejects, so this lexer accepts any text, including the operators of programming languages.
+ * it rejects, so the tokens include what users write by mistake, such as `!=` and `\mapsto`.
  */
 import {
   excerptAt,
@@ -8,7 +8,7 @@ import {
   type Diagnostic,
   type SourceRange,
 } from '../../../base/errors/diagnostic.ts';
-import { commentEnd } from '../../modules/specText.ts';
+import { createTokenizer } from '../../modules/tokenizer.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 
 export interface Token extends SourceRange {
@@ -24,15 +24,13 @@ export interface Head {
   readonly sign: Token;
 }
 
-export const headerPattern = /-{4,}\s*MODULE\s+(\w*)/;
+export const headerPattern = /(?<!-)-{4,}\s*MODULE\s/;
 
-const tokenPattern = new RegExp(
-  [
-    String.raw`\\\*.*|\(\*|"(?:[^"\\\n]|\\.)*"|\\[A-Za-z]+|\w+|-{4,}|==>|={2,}|<=>|\|->|\/\\|\\\/`,
-    String.raw`<<|>>|->|<-|\[\]|<>|~>|=>|=<|[<>/!+\-*:~]=|:>|@@|\.{2,3}|&&|\|\||\+\+|--|\/\/|\/\*|\S`,
-  ].join('|'),
-  'gu',
-);
+const lexemes = [
+  String.raw`\\[A-Za-z]+|\w+|-{4,}|==>|={2,}|<=>|\|->|\/\\|\\\/|<<|>>|->|<-|\[\]|<>|~>|=>|=<`,
+  String.raw`[<>/!+\-*:~]=|:>|@@|\.{2,3}|&&|\|\||\+\+|--|\/\/|\/\*|\S`,
+];
+const tokenize = createTokenizer(new RegExp(lexemes.join('|'), 'u'));
 
 export const declarationKeywords = ['CONSTANT', 'CONSTANTS', 'VARIABLE', 'VARIABLES'];
 const unitKeywords = [
@@ -72,6 +70,7 @@ export class ModuleText {
   readonly heads: readonly Head[];
   /** The column in which the top-level definitions start. */
   readonly margin: number;
+  readonly #closers: ReadonlyMap<Token, Token>;
 
   /** `path` is the file as diagnostics name it. */
   constructor(
@@ -79,7 +78,8 @@ export class ModuleText {
     readonly text: string,
   ) {
     this.lines = text.split(/\r\n|\r|\n/).map(expandTabs);
-    this.tokens = tokenize(this.lines.join('\n'));
+    this.tokens = locatedTokens(this.lines.join('\n'));
+    this.#closers = matchBrackets(this.tokens);
     this.heads = this.tokens.flatMap((token) => {
       const head = isName(token) ? this.headAt(token) : undefined;
       return head?.sign.text === '==' ? [head] : [];
@@ -110,19 +110,21 @@ export class ModuleText {
     const last = hasParams ? this.closer(open) : name;
     const sign = last && this.after(last);
     if (sign === undefined) return undefined;
-    const inside = this.tokens.slice(name.index + 1, sign.index).filter(isName);
-    return { name, params: open?.text === '(' ? inside.map(({ text }) => text) : [], sign };
+    const { tokens } = this;
+    return {
+      name,
+      sign,
+      // Computed on demand, since every call in a deeply nested expression may be a head.
+      get params() {
+        const inside = open?.text === '(' ? tokens.slice(open.index, sign.index) : [];
+        return inside.filter(isName).map(({ text }) => text);
+      },
+    };
   }
 
   /** The bracket that closes `open`, whatever its kind. */
   closer(open: Token): Token | undefined {
-    let depth = 0;
-    for (let token: Token | undefined = open; token; token = this.after(token)) {
-      if (closerOf.has(token.text)) depth++;
-      else if (isCloser(token) && --depth === 0) return token;
-      else if (token.text === '==' && token.line > open.line) return undefined;
-    }
-    return undefined;
+    return this.#closers.get(open);
   }
 
   /** The innermost bracket that is open at `token`. */
@@ -222,15 +224,27 @@ export const between = (first: SourceRange, last: SourceRange): SourceRange => (
   endColumn: last.endColumn,
 });
 
-function tokenize(text: string): Token[] {
+/** A bracket that is still open at a `==` in a later line has no closer. */
+function matchBrackets(tokens: readonly Token[]): Map<Token, Token> {
+  const matches = new Map<Token, Token>();
+  const open: Token[] = [];
+  let definitionLine = 0;
+  for (const token of tokens) {
+    if (token.text === '==') definitionLine = token.line;
+    if (closerOf.has(token.text)) open.push(token);
+    const opener = isCloser(token) ? open.pop() : undefined;
+    if (opener !== undefined && opener.line >= definitionLine) matches.set(opener, token);
+  }
+  return matches;
+}
+
+function locatedTokens(text: string): Token[] {
   const tokens: Token[] = [];
   let [line, lineStart] = [1, 0];
   let lineEnd = text.indexOf('\n');
-  tokenPattern.lastIndex = Math.max(0, text.search(headerPattern));
-  for (let match = tokenPattern.exec(text); match; match = tokenPattern.exec(text)) {
-    const { 0: word, index: offset } = match;
-    if (word === '(*') tokenPattern.lastIndex = commentEnd(text, tokenPattern.lastIndex);
-    if (word === '(*' || word.startsWith('\\*')) continue;
+  const start = Math.max(0, text.search(headerPattern));
+  for (const { kind, text: word, offset } of tokenize(text, start)) {
+    if (kind === 'comment') continue;
     for (; lineEnd >= 0 && lineEnd < offset; lineEnd = text.indexOf('\n', lineStart))
       [line, lineStart] = [line + 1, lineEnd + 1];
     const column = offset - lineStart + 1;

@@ -1,7 +1,6 @@
-// Splits a TLA+ module into the tokens that SANY reads. Text that SANY would reject yields some
-// tokens too: reporting syntax errors is left to SANY.
+// The tokens that SANY reads in a module.
 
-import { commentEnd } from '../../modules/specText.ts';
+import { createTokenizer } from '../../modules/tokenizer.ts';
 import { predefinedStable } from './predefined.ts';
 
 const punctuation = ['==', '|->', '->', '<-', '<<', '>>', '>>_', ']_', '::'];
@@ -10,9 +9,7 @@ const symbols = [...predefinedStable, ...punctuation]
   .sort((a, b) => b.length - a.length)
   .map((text) => text.replace(/[^\w]/g, '\\$&'));
 
-const tokenPattern = [
-  String.raw`"(?:[^"\\\n]|\\.)*"`,
-  String.raw`\\\*[^\r\n]*|\(\*`,
+const lexemes = [
   String.raw`-{4,} *MODULE|-{4,}|={4,}`,
   // The label of a proof step.
   String.raw`<(?:\d+|[+*])>\w*\.*`,
@@ -25,7 +22,8 @@ const tokenPattern = [
   String.raw`\\[bB][01]+|\\[oO][0-7]+|\\[hH][\da-fA-F]+|\\o`,
   ...symbols,
   String.raw`\S`,
-].join('|');
+];
+const tokenize = createTokenizer(new RegExp(lexemes.join('|')));
 
 export const isModuleStart = (token: string): boolean => /^-+ *MODULE$/.test(token);
 
@@ -33,14 +31,10 @@ export const isModuleStart = (token: string): boolean => /^-+ *MODULE$/.test(tok
 export function moduleTokens(text: string): readonly string[] {
   const start = text.search(/---- *MODULE/);
   if (start < 0) return [];
-  const pattern = new RegExp(tokenPattern, 'g');
-  pattern.lastIndex = start;
   const tokens: string[] = [];
   let depth = 0;
-  for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
-    const [token] = found;
-    if (token === '(*') pattern.lastIndex = commentEnd(text, pattern.lastIndex);
-    else if (!token.startsWith('\\*')) tokens.push(token);
+  for (const { kind, text: token } of tokenize(text, start)) {
+    if (kind !== 'comment') tokens.push(token);
     if (isModuleStart(token)) depth += 1;
     else if (token.startsWith('====') && --depth === 0) break;
   }

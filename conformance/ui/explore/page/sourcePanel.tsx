@@ -8,7 +8,7 @@ import type { Span } from '../../../tla/spec/syntax.ts';
 import type { NodeView } from '../api.ts';
 import { Panel } from './panel.tsx';
 import type { Token } from './sourceText.ts';
-import { columnsOn, tokenize } from './sourceText.ts';
+import { columnsOn, highlightLines } from './sourceText.ts';
 
 export type Modules = ReadonlyMap<string, readonly string[]>;
 
@@ -144,7 +144,7 @@ export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode
     moduleChoice?.forHighlight === highlight
       ? moduleChoice.module
       : (target?.module ?? names[0] ?? '');
-  const lines = useMemo(() => tokenize(modules.get(module) ?? []), [modules, module]);
+  const lines = useMemo(() => highlightLines(modules.get(module) ?? []), [modules, module]);
   const width = useMemo(
     () => (modules.get(module) ?? []).reduce((most, text) => Math.max(most, text.length), 0),
     [lines],

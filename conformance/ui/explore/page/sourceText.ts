@@ -1,4 +1,6 @@
 /** Splits a module's text into lines of tokens for syntax highlighting. */
+import { expandTabs } from '../../../base/errors/diagnostic.ts';
+import { createTokenizer } from '../../../tla/modules/tokenizer.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 
 export interface Token {
@@ -6,22 +8,12 @@ export interface Token {
   readonly kind: 'comment' | 'keyword' | 'string' | undefined;
 }
 
-const lexeme = /\(\*|\*\)|\\\*|"(?:\\.|[^"\\])*"|\/\\|\\\/|\\?\w+|\s+|[^]/gy;
-const commentLexeme = /\(\*|\*\)|[^(*]+|[^]/gy;
-const keyword =
-  /^(\\[a-zA-Z]+|\/\\|\\\/|ASSUME|CASE|CHOOSE|CONSTANTS?|DOMAIN|ELSE|ENABLED|EXCEPT|EXTENDS|IF|IN|INSTANCE|LAMBDA|LET|LOCAL|MODULE|OTHER|RECURSIVE|SUBSET|THEN|THEOREM|UNCHANGED|UNION|VARIABLES?|WITH)$/;
+const findKeywords = createTokenizer(
+  /\\[a-zA-Z]+\b|\/\\|\\\/|\b(?:ASSUME|CASE|CHOOSE|CONSTANTS?|DOMAIN|ELSE|ENABLED|EXCEPT|EXTENDS|IF|IN|INSTANCE|LAMBDA|LET|LOCAL|MODULE|OTHER|RECURSIVE|SUBSET|THEN|THEOREM|UNCHANGED|UNION|VARIABLES?|WITH)\b/,
+);
 
-/**
- * Splits a module's text into lines. Tabs are expanded, because the TLA+ parser counts columns with
- * a tab stop every eight.
- */
-export function sourceLines(source: string): string[] {
-  return source
-    .split(/\r\n?|\n/)
-    .map((line) =>
-      line.split('\t').reduce((left, right) => left + ' '.repeat(8 - (left.length % 8)) + right),
-    );
-}
+/** Tabs are expanded, so that the columns are those of the parser's spans. */
+export const sourceLines = (source: string): string[] => source.split(/\r\n?|\n/).map(expandTabs);
 
 /** The offsets that a span covers on a line, which is numbered from 1. */
 export function columnsOn(span: Span, line: number): [from: number, to: number] {
@@ -38,29 +30,22 @@ export function excerpt(lines: readonly string[], span: Span): string {
     .join(' ');
 }
 
-export function tokenize(lines: readonly string[]): Token[][] {
-  let commentDepth = 0;
-  const tokenAt = (line: string, offset: number): Token => {
-    const pattern = commentDepth > 0 ? commentLexeme : lexeme;
-    pattern.lastIndex = offset;
-    const text = pattern.exec(line)![0];
-    if (text === '(*') commentDepth += 1;
-    if (commentDepth > 0) {
-      if (text === '*)') commentDepth -= 1;
-      return { text, kind: 'comment' };
+export function highlightLines(lines: readonly string[]): Token[][] {
+  const source = lines.join('\n');
+  const rows = lines.map((): Token[] => []);
+  let [row, end] = [0, 0];
+  const addUpTo = (offset: number, kind?: Token['kind']): void => {
+    for (const [i, text] of source.slice(end, offset).split('\n').entries()) {
+      if (i > 0) row += 1;
+      if (text !== '') rows[row]!.push({ text, kind });
     }
-    if (text === '\\*') return { text: line.slice(offset), kind: 'comment' };
-    if (text.startsWith('"')) return { text, kind: 'string' };
-    return { text, kind: keyword.test(text) ? 'keyword' : undefined };
+    end = offset;
   };
-  return lines.map((line) => {
-    const tokens: Token[] = [];
-    for (let offset = 0; offset < line.length;) {
-      const { text, kind } = tokenAt(line, offset);
-      const joined = tokens.at(-1)?.kind === kind ? tokens.pop() : undefined;
-      tokens.push({ text: (joined?.text ?? '') + text, kind });
-      offset += text.length;
-    }
-    return tokens;
-  });
+  for (const { kind, text, offset } of findKeywords(source)) {
+    if (kind === 'stray') continue;
+    addUpTo(offset);
+    addUpTo(offset + text.length, kind === 'lexeme' ? 'keyword' : kind);
+  }
+  addUpTo(source.length);
+  return rows;
 }
