@@ -5,6 +5,8 @@
 import { z } from 'zod';
 import { isObject } from '../../base/collections/isObject.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
+import type { FieldsOf } from '../../report/schemas/fields.ts';
+import type { ClusterNetwork } from './cluster.ts';
 import type { View } from './rules.ts';
 
 export const protocolVersion = 1;
@@ -19,7 +21,7 @@ const networkSettings = z.strictObject({
   loss: z.boolean().default(true),
   duplication: z.boolean().optional(),
   partitions: z.boolean().default(true),
-});
+} satisfies FieldsOf<ClusterNetwork>);
 
 const network = z
   .preprocess((given) => (typeof given === 'string' ? { order: given } : given), networkSettings)

@@ -3,6 +3,7 @@
  * what the model allows instead. All values are TLA+ text, so a failure is plain JSON and can be
  * stored.
  */
+import type { OverlapReport } from '../../report/schemas/replayReport.ts';
 import type { ScheduleReport } from '../../report/schemas/schedule.ts';
 import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
 import type { NamedArgument, StateText, StepText } from '../../tla/value/stepText.ts';
@@ -54,24 +55,6 @@ export interface FailingCase {
   readonly probe?: number;
   /** For each step, and then for a final call, the choice to try first (see `choiceText`). */
   readonly choices?: readonly (string | null)[] | undefined;
-}
-
-/** The calls that overlapped, and their results. */
-export interface OverlapReport {
-  /** The step at which the first of them began. */
-  readonly step: number;
-  /** In the order in which they began. */
-  readonly calls: readonly {
-    readonly label: string;
-    readonly choice?: string;
-    readonly result: string;
-    /** The calls, numbered from 1, that had returned before this call began. */
-    readonly after?: readonly number[];
-  }[];
-  /** The delay between their starts, if any. */
-  readonly gap?: string;
-  /** The orders that the model allows. Present only if these calls failed, not a later step. */
-  readonly orders?: readonly string[];
 }
 
 export interface FailureReport {

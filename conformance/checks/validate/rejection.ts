@@ -1,79 +1,21 @@
 // Describes why a trace was rejected, and formats that description. Values are TLA+ text.
 
+import type {
+  EventLocation,
+  FalseGuard,
+  NamedCall,
+  Rejection,
+  VariableDiff,
+  ViolatedProperty,
+} from '../../report/schemas/validateReport.ts';
 import { witnessText } from '../../report/text/conjunctText.ts';
 import type { Requirement } from '../../tla/spec/requirements.ts';
 import { spanLocation, spanOf } from '../../tla/spec/syntax.ts';
-import type { Conjunct, FalseConjunct } from '../../tla/transitions/transitionSystem.ts';
-import type { StateText } from '../../tla/value/stepText.ts';
+import type { Conjunct } from '../../tla/transitions/transitionSystem.ts';
 import { argumentTexts, type ResolvedEvent, type TraceRules } from './tracePlan.ts';
 import type { ValidatedTrace } from './validateTraces.ts';
 
-export interface NamedCall {
-  readonly action: string;
-  readonly args: Readonly<Record<string, string>>;
-}
-
-export type { Conjunct };
-
-export interface FalseGuard extends FalseConjunct {
-  readonly action: string;
-  /** If no element of a set matches a recorded argument: how the most similar one differs. */
-  readonly nearest?: VariableDiff;
-}
-
-/** How the recorded value of a variable differs from the value that the action produces. */
-export interface VariableDiff {
-  readonly variable: string;
-  readonly recorded: string;
-  readonly expected: string;
-  /** A description of each nested value that differs. */
-  readonly parts: readonly string[];
-  /** The conjunct that gives the variable its expected value. */
-  readonly assignedBy?: Conjunct;
-}
-
-export interface EventLocation {
-  readonly file: string;
-  readonly line: number;
-  readonly actions: readonly string[];
-  readonly args: Readonly<Record<string, string>>;
-}
-
-/** A formula that every behaviour matching the recording violates by this event. */
-export interface ViolatedProperty {
-  /** The name that the cfg uses. */
-  readonly name: string;
-  readonly source: 'specification' | 'invariant' | 'property';
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-}
-
-export interface Rejection {
-  /** Present if Init and Next allow the run, but this formula does not. */
-  readonly property?: ViolatedProperty;
-  /** The event that is not a step of the spec; absent if no initial state matches. */
-  readonly event?: EventLocation;
-  /** The previous event; absent if the first event was rejected. */
-  readonly lastMatched?: EventLocation;
-  /** A state of the model after the last matched event, hidden variables included. */
-  readonly state?: StateText;
-  /** The number of such states that were examined. */
-  readonly states: number;
-  /** The steps that the spec allows in that state. */
-  readonly enabled: readonly NamedCall[];
-  readonly falseGuard?: FalseGuard;
-  /** The differences between the recording and the action's nearest result. */
-  readonly differences: readonly VariableDiff[];
-  /** The nearest other steps that would have the recorded effect. */
-  readonly fits: readonly NamedCall[];
-  /** TLC's error message, if it could not evaluate the step. */
-  readonly tlc?: string;
-  /** Why the diagnosis stopped early. The verdict does not depend on it. */
-  readonly incomplete?: string;
-  /** The stated maximum of silent steps per event, if any. Behaviours with more were not tried. */
-  readonly silentMax?: number;
-}
+export type { EventLocation, FalseGuard, NamedCall, Rejection, VariableDiff, ViolatedProperty };
 
 export const statedSilentMax = ({ silent, silentMax }: TraceRules): number | undefined =>
   silent.length > 0 && silentMax !== Infinity ? silentMax : undefined;

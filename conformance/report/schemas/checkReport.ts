@@ -5,6 +5,7 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import type { VariableGrowth, VariableProfile } from '../../tla/tlc/result.ts';
 import { conclusionFields } from './conclusion.ts';
 import { logRejectionSchema, quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
@@ -12,10 +13,7 @@ import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';
-
-const count = z.number().int().nonnegative();
-const location = z.object({ file: z.string(), line: count, column: count });
-const state = z.record(z.string(), z.string());
+import { count, location, values, type FieldsOf } from './fields.ts';
 
 const step = z.object({
   /** The label of the action that led to this state, or `Init` for an initial state. */
@@ -23,7 +21,7 @@ const step = z.object({
   /** The action's arguments as TLA+ text, if they could be determined. */
   args: z.array(z.string()).optional(),
   /** The value of each variable, as TLA+ text. */
-  state,
+  state: values,
 });
 
 const checkRun = z.object({
@@ -59,9 +57,12 @@ const checkRun = z.object({
             name: z.string(),
             values: count,
             growth: z
-              .object({ measure: z.enum(['size', 'integer']), largest: z.array(count).readonly() })
+              .object({
+                measure: z.enum(['size', 'integer']),
+                largest: z.array(count).readonly(),
+              } satisfies FieldsOf<VariableGrowth>)
               .optional(),
-          }),
+          } satisfies FieldsOf<VariableProfile>),
         )
         .readonly(),
     })

@@ -6,8 +6,7 @@
  */
 import { z } from 'zod';
 import { symmetrySchema } from './symmetry.ts';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 const generatedModel = z.object({
   /** The alternatives in which this model differs from the narrowest model. */

@@ -2,8 +2,7 @@
 import { z } from 'zod';
 import { claimKinds, scopes, type Claim, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
-
-const count = z.number().int().nonnegative();
+import { count, type FieldsOf } from './fields.ts';
 
 export const claimSchema: z.ZodType<Claim> = z.object({
   kind: z.enum(claimKinds),
@@ -13,7 +12,7 @@ export const claimSchema: z.ZodType<Claim> = z.object({
   scope: z.enum(scopes),
   bounds: z.string().optional(),
   violation: z.string().optional(),
-});
+} satisfies FieldsOf<Claim>);
 
 export const gapSchema: z.ZodType<Gap> = z.object({
   // Any string, so that the schema also accepts the ids of later versions.
@@ -26,7 +25,7 @@ export const gapSchema: z.ZodType<Gap> = z.object({
   isFatal: z.boolean(),
   accepted: z.string().optional(),
   location: z.object({ file: z.string(), line: count, column: count.optional() }).optional(),
-});
+} satisfies FieldsOf<Gap>);
 
 /** Optional, because reports that earlier versions saved must still be read. */
 export const conclusionFields = {

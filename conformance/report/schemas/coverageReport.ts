@@ -5,8 +5,7 @@
  */
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 /** The coverage of one call, that is, of an action with specific arguments. */
 const callCoverage = z.object({

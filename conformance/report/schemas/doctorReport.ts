@@ -14,7 +14,7 @@ export const doctorReportSchema = z.object({
       state: z.enum(['ok', 'absent', 'missing', 'wrong', 'stale']),
       /** A one-line description of the finding. */
       found: z.string(),
-      /** Advice on how to fix it. */
+      /** Advice on how to fix it. Every failing finding should have it. */
       next: z.string().optional(),
     }),
   ),

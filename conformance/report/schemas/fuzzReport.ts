@@ -6,8 +6,7 @@
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { scheduleReportSchema } from './schedule.ts';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 const failure = z.object({
   kind: z.enum(['rule', 'history', 'progress', 'crash', 'hang']),

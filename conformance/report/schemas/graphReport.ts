@@ -1,9 +1,12 @@
 /** The schema of the output of `bisim graph --json`. */
 import { z } from 'zod';
+import type { GraphSummary } from '../../tla/graph/graphSummary.ts';
 import { conclusionFields } from './conclusion.ts';
+import { count, type FieldsOf } from './fields.ts';
 
-const count = z.number().int().nonnegative();
-const degrees = z.object({ min: count, mean: z.number(), max: count });
+const degrees = z.object({ min: count, mean: z.number(), max: count } satisfies FieldsOf<
+  GraphSummary['in']
+>);
 
 export const graphReportSchema = z.object({
   schema: z.literal('bisim.graph.1'),
@@ -20,13 +23,13 @@ export const graphReportSchema = z.object({
       initial: count,
       edges: count,
       depth: count,
-      /** The out-degrees and in-degrees of the states. */
       out: degrees,
       in: degrees,
       deadlocks: count,
-      /** The number of self-loops. */
       loops: count,
       actions: z.array(z.object({ action: z.string(), edges: count })),
+    } satisfies FieldsOf<GraphSummary>)
+    .extend({
       /** Whether the cfg has an ACTION_CONSTRAINT. States on its bound count as deadlocks here. */
       boundedLeaves: z.boolean(),
     })

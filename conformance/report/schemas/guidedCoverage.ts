@@ -3,8 +3,7 @@
  * Guided walks test code on sampled paths through a model that is evaluated on demand.
  */
 import { z } from 'zod';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 export const guidedCoverageSchema = z.object({
   /** Walks sample the model; they never show that all of it conforms. */

@@ -3,8 +3,7 @@
 
 import { z } from 'zod';
 import { tierSelections } from '../../base/limits/tiers.ts';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 /** The number of behaviours that were run, and the number that the system followed to the end. */
 const behaviours = z.object({ run: count, followed: count });

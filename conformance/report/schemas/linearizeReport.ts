@@ -1,9 +1,10 @@
 /** The schema of the output of `bisim linearize --json`. */
 import { z } from 'zod';
+import type { Operation } from '../../project/binding/operation.ts';
 import { conclusionFields } from './conclusion.ts';
+import { count, type FieldsOf } from './fields.ts';
 
 const verdict = z.enum(['ok', 'violation', 'unknown']);
-const count = z.number().int().nonnegative();
 
 const operation = z.object({
   process: z.union([z.string(), z.number()]),
@@ -13,15 +14,11 @@ const operation = z.object({
   result: z.unknown().optional(),
   invoke: z.number(),
   return: z.number().nullable(),
-  /** `info` means that the outcome is unknown, as in Jepsen. */
   status: z.enum(['ok', 'fail', 'info']),
-  /** Whether this is an eventually consistent read. */
   eventual: z.boolean().optional(),
-  /** The idempotency token, which retries of one write share. */
   token: z.string().optional(),
-  /** The log position that the server returned. */
   position: z.number().optional(),
-});
+} satisfies FieldsOf<Operation>);
 
 const file = z.object({
   file: z.string(),

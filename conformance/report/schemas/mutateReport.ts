@@ -1,8 +1,7 @@
 /** The schema of the output of `bisim mutate --json`. */
 import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
-
-const count = z.int().nonnegative();
+import { count } from './fields.ts';
 
 const mutant = z.object({
   id: z.string(),

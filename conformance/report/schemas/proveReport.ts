@@ -1,34 +1,41 @@
 /** The schema of the output of `bisim prove --json`. */
 import { z } from 'zod';
-import type { TlcLocation } from '../../tla/tlc/result.ts';
-import type { NamedArgument, StepText } from '../../tla/value/stepText.ts';
+import type { StepText } from '../../tla/value/stepText.ts';
 import { conclusionFields } from './conclusion.ts';
 import { exploreField } from './scenario.ts';
 import { suggestionSchema } from './suggestion.ts';
+import { count, location, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
 
-const count = z.number().int().nonnegative();
-const location = z.object({ file: z.string(), line: count, column: count });
-/** Maps names to values in TLA+ text. */
-const values = z.record(z.string(), z.string());
 const result = z.enum(['proved', 'refuted', 'undecided']);
 
-const namedValues = z.array(z.object({ name: z.string(), value: z.string() }));
+const step = z.object({
+  action: z.string().exactOptional(),
+  args: z.array(namedValue),
+  state: values,
+} satisfies FieldsOf<StepText>);
 
-const counterexample: z.ZodType<ProofCounterexample> = z.object({
+/** Why a proof obligation fails. */
+const counterexample = z.object({
   title: z.string(),
+  /** Whether the engine reproduced the failure that the solver found. */
   confirmed: z.boolean(),
   unconfirmedReason: z.string().exactOptional(),
+  /** The values of the open constants, and those that the cfg assigns with `=`. */
   constants: values,
+  /** The cfg's `<-` substitutions that still apply. */
   overrides: values,
+  /** Whether these constants can reach the failure. If so, `steps` start in an initial state. */
   reachability: z.enum(['reachable', 'unreachable', 'unknown']),
-  steps: z.array(
-    z.object({ action: z.string().exactOptional(), args: namedValues, state: values }),
-  ),
+  /** The failure is in the last state or step. */
+  steps: z.array(step),
+  /** The innermost false conjunct, or the expression that has no value. */
   culprit: z
     .object({
       text: z.string(),
-      location: location,
-      bindings: namedValues,
+      location,
+      /** The quantified variables and parameters in scope. */
+      bindings: z.array(namedValue),
+      /** Present if the expression has no value. */
       undefinedReason: z.string().exactOptional(),
     })
     .exactOptional(),
@@ -62,7 +69,7 @@ const obligation = z.object({
       items: z.array(z.object({ location, text: z.string() })),
     })
     .optional(),
-  counterexample: counterexample.optional(),
+  counterexample: (counterexample as z.ZodType<ProofCounterexample>).optional(),
   /** The constants of the counterexample that the solver chose. The others are as in the cfg. */
   chosenConstants: z.array(z.string()).optional(),
   seconds: z.number(),
@@ -157,33 +164,4 @@ export type ObligationReport = z.output<typeof obligation>;
 export type SatisfiabilityReport = z.output<typeof satisfiability>;
 export type ProofProblem = z.output<typeof problem>;
 export type SourceLocation = z.output<typeof location>;
-
-/** Why a proof obligation fails. Values are TLA+ text. */
-export interface ProofCounterexample {
-  readonly title: string;
-  /**
-   * Whether the engine, Bisim's own TLA+ evaluator, reproduced the failure that the solver found.
-   */
-  readonly confirmed: boolean;
-  readonly unconfirmedReason?: string;
-  /** The values of the open constants, and those that the cfg assigns with `=`. */
-  readonly constants: Readonly<Record<string, string>>;
-  /** The cfg's `<-` substitutions that still apply. */
-  readonly overrides: Readonly<Record<string, string>>;
-  /**
-   * Whether the failure is reachable with these constants. If so, `steps` start in an initial
-   * state.
-   */
-  readonly reachability: 'reachable' | 'unreachable' | 'unknown';
-  /** The failure is in the last state or step. */
-  readonly steps: readonly StepText[];
-  /** The innermost false conjunct, or the expression that has no value. */
-  readonly culprit?: {
-    readonly text: string;
-    readonly location: TlcLocation;
-    /** The quantified variables and parameters in scope. */
-    readonly bindings: readonly NamedArgument[];
-    /** Present if the expression has no value. */
-    readonly undefinedReason?: string;
-  };
-}
+export type ProofCounterexample = Infer<typeof counterexample>;

@@ -5,21 +5,42 @@
  * Adding a field keeps the version in `schema`. Changing the meaning of one must increment it.
  */
 import { z } from 'zod';
+import type { PartDifference, VariableDifference } from '../../tla/value/rowDifference.ts';
 import { conclusionFields } from './conclusion.ts';
 import { goalSchema } from '../../tla/transitions/goalSchema.ts';
 import { guidedCoverageSchema } from './guidedCoverage.ts';
 import { exploreField } from './scenario.ts';
 import { scheduleCoverageSchema, scheduleReportSchema } from './schedule.ts';
+import { count, namedValue, values, type FieldsOf, type Infer } from './fields.ts';
 
-const count = z.number().int().nonnegative();
-const state = z.record(z.string(), z.string());
-const argument = z.object({ name: z.string(), value: z.string() });
-/** A part of a variable: its path (`at`), and its values in the code and in the model. */
 const part = z.object({
   at: z.string(),
-  code: z.string().optional(),
-  model: z.string().optional(),
+  code: z.string().exactOptional(),
+  model: z.string().exactOptional(),
+} satisfies FieldsOf<PartDifference>);
+
+/** The calls that overlapped, and their results. */
+const overlap = z.object({
+  /** The step at which the first of them began. */
+  step: count,
+  /** In the order in which they began. */
+  calls: z.array(
+    z.object({
+      label: z.string(),
+      choice: z.string().optional(),
+      result: z.string(),
+      /** The calls, numbered from 1, that had returned before this call began. */
+      after: z.array(count).optional(),
+    }),
+  ),
+  /** The delay between their starts, if any. */
+  gap: z.string().optional(),
+  /** The orders that the model allows. Present only if these calls failed, not a later step. */
+  orders: z.array(z.string()).optional(),
 });
+
+/** The numbers of paths and steps that one strategy ran on running code. */
+const phase = z.object({ name: z.string(), paths: count, steps: count });
 
 const failure = z.object({
   /**
@@ -30,31 +51,36 @@ const failure = z.object({
   /** A one-sentence summary. */
   summary: z.string(),
   action: z.string().optional(),
-  args: z.array(argument).optional(),
+  args: z.array(namedValue).optional(),
   choice: z.string().optional(),
-  initial: state.optional(),
+  initial: values.optional(),
   /** The successful steps that lead to the failure. */
   path: z
     .array(
       z.object({
         label: z.string(),
         action: z.string(),
-        args: z.array(argument),
+        args: z.array(namedValue),
         choice: z.string().optional(),
         changes: z.array(part),
         /** Changes to hidden variables, which only the model has. */
         hiddenChanges: z.array(part).optional(),
         /** The state after the step. */
-        state: state.optional(),
+        state: values.optional(),
       }),
     )
     .optional(),
   /** The state in which the failure occurred. */
-  state: state.optional(),
+  state: values.optional(),
   /** The code's state after the step at which it diverges from the model. */
-  after: state.optional(),
+  after: values.optional(),
   differences: z.array(
-    z.object({ variable: z.string(), code: z.string(), model: z.string(), parts: z.array(part) }),
+    z.object({
+      variable: z.string(),
+      code: z.string(),
+      model: z.string(),
+      parts: z.array(part),
+    } satisfies FieldsOf<VariableDifference>),
   ),
   /** Which state of the model the differences refer to. */
   comparedWith: z.string().optional(),
@@ -63,26 +89,7 @@ const failure = z.object({
   refused: z.array(z.string()).optional(),
   /** The guards that disable the step in the model. */
   falseGuards: z.array(z.string()).optional(),
-  /**
-   * The calls that were started together at `step`, and the orders that the model allows for them.
-   */
-  overlap: z
-    .object({
-      step: count,
-      calls: z.array(
-        z.object({
-          label: z.string(),
-          choice: z.string().optional(),
-          result: z.string(),
-          /** The calls, numbered from 1, that had returned before this call started. */
-          after: z.array(count).optional(),
-        }),
-      ),
-      /** The delay between the starts of the calls, if any. */
-      gap: z.string().optional(),
-      orders: z.array(z.string()).optional(),
-    })
-    .optional(),
+  overlap: overlap.optional(),
   /** The schedule that led to the failure, if it was found by searching schedules. */
   schedule: scheduleReportSchema.optional(),
   /** The whole failure as human-readable text. */
@@ -132,7 +139,7 @@ export const replayReportSchema = z.object({
   /** How many of those steps reused an earlier result, if any. That assumes pure functions. */
   reusedSteps: count.optional(),
   /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
-  phases: z.array(z.object({ name: z.string(), paths: count, steps: count })).optional(),
+  phases: z.array(phase).optional(),
   /** The coverage of the walks in guided mode, which has no graph. */
   guided: guidedCoverageSchema.optional(),
   /** Why a simulation did not check that the code refuses the disabled actions, if it did not. */
@@ -166,3 +173,5 @@ export const replayReportSchema = z.object({
 
 export type ReplayReport = z.output<typeof replayReportSchema>;
 export type ReplayFailure = ReplayReport['failures'][number];
+export type OverlapReport = Infer<typeof overlap>;
+export type PhaseCount = Infer<typeof phase>;

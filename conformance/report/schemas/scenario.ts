@@ -4,9 +4,8 @@
  */
 import { z } from 'zod';
 import { scheduleReportSchema } from './schedule.ts';
+import { count, values } from './fields.ts';
 
-/** Maps names to values in TLA+ text. */
-const values = z.record(z.string(), z.string());
 const identifier = z.string().regex(/^\w+$/);
 const path = z.string().regex(/^[^\0]{1,4096}$/);
 
@@ -19,7 +18,7 @@ const model = z.object({
    * too.
    */
   binding: path.optional(),
-  seed: z.number().int().nonnegative().optional(),
+  seed: count.optional(),
   /** These constants and invariants replace those of the cfg. */
   constants: z.record(identifier, z.string()).optional(),
   invariants: z.array(identifier).readonly().optional(),

@@ -1,7 +1,7 @@
 /** The parts of a report that describe a failing schedule, and what a search of schedules covered. */
 import { z } from 'zod';
-
-const count = z.number().int().nonnegative();
+import type { Cost } from '../../base/runtime/scheduler.ts';
+import { count, type FieldsOf } from './fields.ts';
 
 /** Everything needed to run a schedule again. */
 export const savedScheduleSchema = z.object({
@@ -36,7 +36,11 @@ export const scheduleReportSchema = savedScheduleSchema.extend({
   ),
 });
 
-const bound = z.object({ calls: count, preemptions: count, faults: count });
+const bound = z.object({
+  calls: count,
+  preemptions: count,
+  faults: count,
+} satisfies FieldsOf<Cost>);
 
 export const scheduleCoverageSchema = z.object({
   /** The bounds within which every schedule was run, from every state that the code reaches. */

@@ -2,6 +2,7 @@
 // the engine, Bisim's own TLA+ evaluator. Part of the reports of `bisim check` and `bisim verify`.
 
 import { z } from 'zod';
+import { count } from './fields.ts';
 
 export const secondOpinionSchema = z.object({
   /**
@@ -10,7 +11,7 @@ export const secondOpinionSchema = z.object({
    */
   status: z.enum(['agreed', 'partial', 'unavailable', 'disagreed', 'off']),
   /** The number of distinct states that the engine found. */
-  distinct: z.number().int().nonnegative(),
+  distinct: count,
   reason: z.string().optional(),
   /**
    * With `agreed`, what was compared besides the verdict: nothing (under VIEW or SYMMETRY), the

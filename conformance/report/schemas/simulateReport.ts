@@ -4,8 +4,7 @@ import { conclusionFields } from './conclusion.ts';
 import { quotedConjunctSchema } from './conjunct.ts';
 import { diagnosticSchema } from './diagnostic.ts';
 import { exploreField } from './scenario.ts';
-
-const count = z.number().int().nonnegative();
+import { count } from './fields.ts';
 
 const step = z.object({
   action: z.string(),

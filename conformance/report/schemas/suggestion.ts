@@ -3,6 +3,7 @@
  * never affects the verdict.
  */
 import { z } from 'zod';
+import { count } from './fields.ts';
 
 export const suggestionSchema = z.object({
   /**
@@ -20,14 +21,14 @@ export const suggestionSchema = z.object({
   /** Formulas to ASSUME as well, because the invariant is false where these constants overlap. */
   assumptions: z.array(z.string()).optional(),
   /** The number of reachable states, under the cfg's constants, in which the lemmas hold. */
-  states: z.number().int().nonnegative(),
+  states: count,
   /** Whether there may be further reachable states. */
   truncated: z.boolean(),
   /** The same for a second instance, with the `constants` that are larger than in the cfg. */
   largerInstance: z
     .object({
       constants: z.record(z.string(), z.string()),
-      states: z.number().int().nonnegative(),
+      states: count,
       truncated: z.boolean(),
     })
     .optional(),

@@ -8,9 +8,8 @@ import { z } from 'zod';
 import { conclusionFields } from './conclusion.ts';
 import { conjunctSchema as conjunct } from './conjunct.ts';
 import { exploreField } from './scenario.ts';
+import { count, values, type Infer } from './fields.ts';
 
-const count = z.number().int().nonnegative();
-const values = z.record(z.string(), z.string());
 const call = z.object({ action: z.string(), args: values });
 const event = z.object({
   file: z.string(),
@@ -19,11 +18,14 @@ const event = z.object({
   args: values,
 });
 
+/** How the recorded value of a variable differs from the value that the action produces. */
 const difference = z.object({
   variable: z.string(),
   recorded: z.string(),
   expected: z.string(),
+  /** A description of each nested value that differs. */
   parts: z.array(z.string()),
+  /** The conjunct that gives the variable its expected value. */
   assignedBy: conjunct.optional(),
 });
 
@@ -38,6 +40,7 @@ const rejection = z.object({
   /** Present if Init and Next allow the run, but this formula does not. */
   property: z
     .object({
+      /** The name that the cfg uses. */
       name: z.string(),
       source: z.enum(['specification', 'invariant', 'property']),
       file: z.string(),
@@ -53,6 +56,7 @@ const rejection = z.object({
   state: values.optional(),
   /** The number of such states that were examined. */
   states: count,
+  /** The steps that the spec allows in that state. */
   enabled: z.array(call),
   falseGuard: conjunct
     .extend({
@@ -63,8 +67,9 @@ const rejection = z.object({
       nearest: difference.optional(),
     })
     .optional(),
+  /** The differences between the recording and the action's nearest result. */
   differences: z.array(difference),
-  /** Why the diagnosis stopped early. */
+  /** Why the diagnosis stopped early. The verdict does not depend on it. */
   incomplete: z.string().optional(),
   /** The stated maximum of silent steps per event, if any. Behaviours with more were not tried. */
   silentMax: count.optional(),
@@ -121,3 +126,9 @@ export const validateReportSchema = z.object({
 });
 
 export type ValidateReport = z.output<typeof validateReportSchema>;
+export type Rejection = Infer<typeof rejection>;
+export type NamedCall = Infer<typeof call>;
+export type EventLocation = Infer<typeof event>;
+export type VariableDiff = Infer<typeof difference>;
+export type FalseGuard = NonNullable<Rejection['falseGuard']>;
+export type ViolatedProperty = NonNullable<Rejection['property']>;

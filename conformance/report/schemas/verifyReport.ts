@@ -17,8 +17,8 @@ import { proofSchema } from './proveReport.ts';
 import { scheduleCoverageSchema } from './schedule.ts';
 import { secondOpinionSchema } from './secondOpinion.ts';
 import { exploreField } from './scenario.ts';
+import { count, location } from './fields.ts';
 
-const count = z.number().int().nonnegative();
 const verdict = z.enum(['ok', 'violation', 'error', 'unknown', 'skipped']);
 
 const modelReport = z.object({
@@ -100,7 +100,7 @@ const breach = z.object({
    */
   what: z.enum(['guard', 'effect', 'refusal']),
   /** The location of the false conjunct or, for a refusal, of the action. */
-  location: z.object({ file: z.string(), line: count, column: count }),
+  location,
 });
 
 const mutantReport = z.object({

@@ -1,10 +1,11 @@
 /** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { OverlapReport } from '../../../report/schemas/replayReport.ts';
 import type { SavedSchedule, ScheduleReport } from '../../../report/schemas/schedule.ts';
 import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
-import type { Failure, FailureReport, OverlapReport } from '../failure.ts';
+import type { Failure, FailureReport } from '../failure.ts';
 import { withText } from '../failureText.ts';
 import type { ScheduledCall } from './callControl.ts';
 import type { RunEvent } from './callRunner.ts';

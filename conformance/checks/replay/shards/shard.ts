@@ -16,6 +16,7 @@ import type { Failure, FailureCount } from '../failure.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
 import type { GoalSpec } from '../../../tla/transitions/goals.ts';
 import type { GuidedCoverage } from '../../../report/schemas/guidedCoverage.ts';
+import type { PhaseCount } from '../../../report/schemas/replayReport.ts';
 import { mergeScheduleCoverage } from '../../../report/text/scheduleText.ts';
 import type { SavedSchedule, ScheduleCoverage } from '../../../report/schemas/schedule.ts';
 import type { KnownBadCase } from '../knownBad.ts';
@@ -102,13 +103,6 @@ export function replaySettings(
     ...(allPhases && overrides.steps === undefined && { budgetMs: 20_000 }),
     ...Object.fromEntries(defined),
   };
-}
-
-/** The numbers of paths and steps that one strategy (a phase of the replay) ran on running code. */
-interface PhaseCount {
-  readonly name: string;
-  readonly paths: number;
-  readonly steps: number;
 }
 
 export interface ShardJob {

@@ -20,25 +20,8 @@ import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
 import { findJava, javaMajorMin } from '../../../tla/tlc/java.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
 
-type FindingState =
-  | 'ok'
-  /** Something optional is absent, such as a config. */
-  | 'absent'
-  /** A prerequisite is not installed. */
-  | 'missing'
-  /** The project's files are invalid. */
-  | 'wrong'
-  /** A generated file is older than its sources. */
-  | 'stale';
-
-interface Finding {
-  readonly name: string;
-  readonly state: FindingState;
-  /** A one-line description of what the probe found, such as a version or an error. */
-  readonly found: string;
-  /** Advice on how to fix the problem. Every failing finding should have it. */
-  readonly next?: string;
-}
+type Finding = Readonly<DoctorReport['findings'][number]>;
+type FindingState = Finding['state'];
 
 /** Turns the result of `probe`, or the error that it throws, into a finding. */
 async function runProbe(
