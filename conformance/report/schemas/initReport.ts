@@ -12,6 +12,11 @@ export const initReportSchema = z.object({
   notes: z.array(z.string()),
   /** The commands to run next. */
   next: z.array(z.string()),
+  /**
+   * Present if `folder` is below the root of a git repository, where GitHub ignores the workflow.
+   * The user must move the file `from` to the path `to`, whose directory may not exist. Both are absolute.
+   */
+  workflowMove: z.object({ from: z.string(), to: z.string() }).optional(),
 });
 
 export type InitReport = z.output<typeof initReportSchema>;

@@ -5,9 +5,9 @@
  * Invariant: text from a spec, a history or an error can never end a workflow command, start
  * another, or break out of its place in the summary.
  */
-import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { detailLines, type Diagnostic, type Excerpt } from '../../base/errors/diagnostic.ts';
+import { findGitRoot } from '../../base/io/gitRoot.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import {
   establishedOf,
@@ -296,10 +296,4 @@ function repositoryPath(file: string, { cwd, environment }: Workspace): string {
   const path = relative(root, resolve(cwd, file));
   const isInside = path !== '' && !path.startsWith('..') && !isAbsolute(path);
   return isInside ? path.split(sep).join('/') : file;
-}
-
-function findGitRoot(directory: string): string | undefined {
-  if (existsSync(join(directory, '.git'))) return directory;
-  const parent = dirname(directory);
-  return parent === directory ? undefined : findGitRoot(parent);
 }

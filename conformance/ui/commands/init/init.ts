@@ -3,7 +3,7 @@
  * the project already has a usable copy of bisim, the running copy is packed into it as a tarball.
  *
  * Invariants:
- * - No existing file is changed.
+ * - No existing file is changed, and nothing is written outside the project's folder.
  * - Either the whole example is written or, if any of its files already exists, none of it.
  * - The project's own configuration (package.json, tsconfig.json, …) is kept, and the output lists
  *   what to add to it.
@@ -34,7 +34,8 @@ import {
 } from './projectSetup.ts';
 import { packTarball } from './tarball.ts';
 import { readTemplate, readTemplates, toolkitFolder } from './templates.ts';
-import { workflowPath, workflowText } from './workflow.ts';
+import { moveNote, planWorkflow, workflowPath } from './workflow.ts';
+import { shellWord } from '../../../base/text/shellWord.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 
 export interface InitOptions {
@@ -76,9 +77,11 @@ export function writeProject(
   const tarball = `vendor/bisim-${version}.tgz`;
   const toolkitSpecifier = `file:${tarball}`;
   const needs = (path: string): boolean => !isAddition || !exists(join(folder, path));
+  const workflow = planWorkflow(folder, manager);
+  const needsWorkflow = needs(workflowPath) && !(isAddition && workflow.isAtRoot);
   const example = {
     ...content.files,
-    ...(needs(workflowPath) && { [workflowPath]: workflowText(manager) }),
+    ...(needsWorkflow && { [workflowPath]: workflow.text }),
     ...(isNewProject && readTemplates(manager.files)),
     ...(needsToolkit(manifestPath) &&
       needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
@@ -113,8 +116,10 @@ export function writeProject(
     });
   if (tarball in files) notes.push(`Commit ${tarball} and the lockfile: CI installs from them.`);
   notes.push(...content.notes);
+  const workflowMove = needsWorkflow ? workflow.move : undefined;
+  if (workflowMove) notes.push(moveNote(workflowMove));
   const written = [...Object.keys(files), ...laterFiles];
-  return buildInitOutcome({ folder, written, notes, next: nextCommands });
+  return buildInitOutcome({ folder, written, notes, next: nextCommands, workflowMove });
 }
 
 export function rejectExistingFiles(folder: string, paths: readonly string[]): void {
@@ -174,9 +179,16 @@ interface InitResult {
   readonly written: readonly string[];
   readonly notes: readonly string[];
   readonly next: readonly string[];
+  readonly workflowMove?: InitReport['workflowMove'];
 }
 
-export function buildInitOutcome({ folder, written, notes, next }: InitResult): Outcome {
+export function buildInitOutcome({
+  folder,
+  written,
+  notes,
+  next,
+  workflowMove,
+}: InitResult): Outcome {
   const text = [
     `wrote to ${folder}:`,
     ...written.map((path) => `  ${path}`),
@@ -193,6 +205,7 @@ export function buildInitOutcome({ folder, written, notes, next }: InitResult): 
     written: [...written],
     notes: [...notes],
     next: [...next],
+    ...(workflowMove && { workflowMove }),
   };
   return { exitCode: exitCodes.ok, report, text, cases: [] };
 }
@@ -218,5 +231,9 @@ export function requireFolder(folder: string): void {
 
 export function cdCommands(folder: string, cwd: string): string[] {
   const path = relative(cwd, folder);
-  return path === '' ? [] : [`cd ${/^[\w./-]+$/.test(path) ? path : JSON.stringify(path)}`];
+  if (path === '') return [];
+  // Double quotes also work on Windows, but a POSIX shell expands some characters within them.
+  const isSafeInQuotes = !/[$`!\p{Cc}]/u.test(path);
+  const quoted = isSafeInQuotes ? JSON.stringify(path) : shellWord(path);
+  return [`cd ${/^[\w./-]+$/.test(path) ? path : quoted}`];
 }

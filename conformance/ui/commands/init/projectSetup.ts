@@ -13,6 +13,7 @@ export interface PackageManager {
   readonly add: string;
   /** The command that runs a binary of an installed package. */
   readonly exec: string;
+  readonly lockfile: string;
   /** The version that CI installs. npm comes with Node. */
   readonly version?: string;
   /** Configuration files that a new project needs. */
@@ -23,6 +24,7 @@ const npm: PackageManager = {
   name: 'npm',
   add: 'npm install --save-dev',
   exec: 'npx',
+  lockfile: 'package-lock.json',
   files: [],
 };
 
@@ -31,6 +33,7 @@ function pnpm(version: string): PackageManager {
     name: 'pnpm',
     add: 'pnpm add --save-dev --allow-build=classic-level',
     exec: 'pnpm exec',
+    lockfile: 'pnpm-lock.yaml',
     version,
     files: filesOf('project/pnpm', ['pnpm-workspace.yaml']),
   };
