@@ -21,7 +21,7 @@ const stepsMax = 3_000_000;
 
 /** The operators in whose operands TLC looks for assignments. */
 const connectives = new Set(
-  '$ConjList \\land $DisjList \\lor => $IfThenElse $Case $Pair $SquareAct $AngleAct \\cdot'
+  '\\land \\lor => $IfThenElse $Case $Pair $SquareAct $AngleAct \\cdot'
     .split(' ')
     .concat('$BoundedExists', '$BoundedForall'),
 );

@@ -124,7 +124,6 @@ export interface TypedName {
 
 const typeInvariantNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
 const conjunctsMax = 10_000;
-const conjunctions = new Set(['$ConjList', '\\land']);
 
 /**
  * Lists candidate type invariants in order of preference: checked invariants with "type" in their
@@ -153,7 +152,7 @@ function collectDeclaredTypes(
   for (let count = 0; count < conjunctsMax && pending.length > 0; count += 1) {
     const { term, scope } = types.unfold(pending.pop()!);
     if (term.kind !== 'builtin') continue;
-    if (conjunctions.has(term.name)) {
+    if (term.name === '\\land') {
       pending.push(...term.args.map((each) => ({ term: each, scope })).reverse());
     } else if (term.name === '\\in' || term.name === '\\subseteq') {
       const name = variableOf(types, { term: term.args[0]!, scope }, false);

@@ -88,7 +88,7 @@ const each = (names: string, rule: Rule): Record<string, Rule> =>
 
 const rules: Readonly<Record<string, Rule>> = {
   ...each(
-    '$ConjList $DisjList \\land \\lor \\lnot => \\equiv = /= \\in \\notin \\subseteq TRUE FALSE ' +
+    '\\land \\lor \\lnot => \\equiv = /= \\in \\notin \\subseteq TRUE FALSE ' +
       '$BoundedForall $BoundedExists $UnboundedForall $UnboundedExists ENABLED UNCHANGED ' +
       '$SquareAct < > \\leq \\geq IsFiniteSet Assert PrintT TLCSet BagIn IsABag \\sqsubseteq',
     () => booleanType,

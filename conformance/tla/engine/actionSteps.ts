@@ -106,7 +106,7 @@ class RouteWriter {
     const readTerm = (each: Leaf['expression']): Term => this.reader.term(each);
     if (layer.kind === 'siblings') {
       const conjuncts = [...layer.before.map(readTerm), body, ...layer.after.map(readTerm)];
-      return builtin('$ConjList', conjuncts, body.span);
+      return builtin('\\land', conjuncts, body.span);
     }
     if (layer.kind === 'call') {
       const { operator, expression } = layer;
@@ -126,7 +126,7 @@ class RouteWriter {
       // negated twice, because as a bare conjunct, a disjunction would branch and lose its short
       // circuit.
       const test = layer.holds ? builtin('\\lnot', [negated], span) : negated;
-      return builtin('$ConjList', [test, body], span);
+      return builtin('\\land', [test, body], span);
     }
     if (term.kind === 'let') return { ...term, body };
     const quantifier = term as Extract<Term, { kind: 'binding' }>;
@@ -145,7 +145,7 @@ class RouteWriter {
         : this.reader.term(operand);
     const check = (isFinal: boolean): Term => accepts(this.filters[index]!, value, isFinal);
     const conjuncts = boundVariable ? [check(true), body] : [check(false), body, check(true)];
-    return builtin('$ConjList', conjuncts, body.span);
+    return builtin('\\land', conjuncts, body.span);
   }
 
   /**
@@ -179,5 +179,5 @@ export function actionSteps(
   const terms = routes.map((route, i) =>
     new RouteWriter(reader, filters, route).term(`${actionNumber} ${i}`),
   );
-  return { filters, term: builtin('$DisjList', terms, terms[0]!.span) };
+  return { filters, term: builtin('\\lor', terms, terms[0]!.span) };
 }

@@ -98,8 +98,7 @@ export const keepsOwnBody = ({ id }: Operator, { moduleOverrides }: Declared): b
 function splitConjuncts({ term, instances }: Subformula, bodyOf: BodyOf): readonly Subformula[] {
   const recurse = (inner: Term): readonly Subformula[] =>
     splitConjuncts({ term: inner, instances }, bodyOf);
-  if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
-    return term.args.flatMap(recurse);
+  if (term.kind === 'builtin' && term.name === '\\land') return term.args.flatMap(recurse);
   if (term.kind === 'instance')
     return splitConjuncts({ term: term.body, instances: [...instances, term] }, bodyOf);
   const isName = term.kind === 'call' && term.args.length === 0;
@@ -145,8 +144,7 @@ export function extractNestedSafety(
       operator: { ...operator, id: `${operator.id} ${forSteps ? 'step' : 'invariant'} ${i}`, body },
     }));
   }
-  if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
-    return term.args.flatMap(recurse);
+  if (term.kind === 'builtin' && term.name === '\\land') return term.args.flatMap(recurse);
   const inner = alwaysOperand({ term, instances: [] });
   return inner && !isTemporal(inner.term) && isBoxedAction(inner) === forSteps ? [inner.term] : [];
 }

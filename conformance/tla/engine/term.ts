@@ -41,7 +41,14 @@ export type Term = HasSpan &
   (
     | { readonly kind: 'number'; readonly value: number }
     | { readonly kind: 'string'; readonly value: string }
-    | { readonly kind: 'builtin'; readonly name: string; readonly args: readonly Term[] }
+    | {
+        readonly kind: 'builtin';
+        /** SANY's name, except that `\land` and `\lor` also name lists, with any number of operands. */
+        readonly name: string;
+        readonly args: readonly Term[];
+        /** Set for a conjunction or disjunction that is written as a bulleted list. */
+        readonly isBulleted?: true;
+      }
     | {
         readonly kind: 'binding';
         readonly name: string;
@@ -76,6 +83,11 @@ export const operandsOf = (term: Term): readonly Term[] => ('args' in term ? ter
 
 /** Maps the ID of a definition to the definition that replaces it. */
 export type DefinitionReplacements = ReadonlyMap<string, Definition>;
+
+const bulletedLists: ReadonlyMap<string, string> = new Map([
+  ['$ConjList', '\\land'],
+  ['$DisjList', '\\lor'],
+]);
 
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
@@ -205,7 +217,11 @@ export class TermReader {
     const isNamedFormula = kind === 'other' && definition.body !== undefined && args.length === 0;
     if (kind === 'operator' || isNamedFormula)
       return { kind: 'call', operator: this.operator(definition), args, span };
-    if (kind === 'builtin') return { kind, name, args, span };
+    if (kind === 'builtin') {
+      const junction = bulletedLists.get(name);
+      if (junction === undefined) return { kind, name, args, span };
+      return { kind, name: junction, args, span, isBulleted: true };
+    }
     if (kind === 'other') throw new UnsupportedError(name, span);
     return { kind, id, name, args, span };
   }

@@ -135,8 +135,7 @@ export class ProgramWriter {
       if (parts.some(({ instances }) => instances.length > 0))
         throw new UnsupportedError('initial predicates of several modules');
       const args = parts.map(({ term }) => term);
-      const conjunction: Term = { kind: 'builtin', name: '$ConjList', args, span: part.term.span };
-      search[method](conjunction, searchScope);
+      search[method](builtin('\\land', args, part.term.span), searchScope);
     });
   }
 
@@ -306,7 +305,7 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   c.code.addTopLevel('var lasso;');
   c.code.defineFunction('holds', ['behaviour'], () => {
     c.code.add('lasso = behaviour;');
-    c.code.add(`return ${c.truth(builtin('$ConjList', args, noSpan), rootScope)};`);
+    c.code.add(`return ${c.truth(builtin('\\land', args, noSpan), rootScope)};`);
   });
   return { ...writer.finish(['holds']), variables };
 }
@@ -386,8 +385,10 @@ export interface WriteOptions {
   readonly assumed: readonly Definition[];
 }
 
-const conjunctsOf = (term: Term): readonly Term[] =>
-  term.kind === 'builtin' && term.name === '$ConjList' ? term.args.flatMap(conjunctsOf) : [term];
+const bulletedConjuncts = (term: Term): readonly Term[] =>
+  term.kind === 'builtin' && term.name === '\\land' && term.isBulleted
+    ? term.args.flatMap(bulletedConjuncts)
+    : [term];
 
 const operandCount = (term: Term): number => ('args' in term ? term.args.length : 0);
 
@@ -456,7 +457,7 @@ export function writeProgram(
     // Each conjunct is compiled separately, so that the false one can be reported.
     body === undefined
       ? []
-      : conjunctsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
+      : bulletedConjuncts(reader.term(body)).map((term) => ({ name, term, instances: [] })),
   );
   const { invariants, initialProperties, constraints, stepConstraints } = behaviour;
   const steps =

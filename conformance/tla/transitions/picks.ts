@@ -74,7 +74,7 @@ class PickRewriter {
       const ownParameters = paramsOf(term).map(({ name }) => name);
       return [...new Set([...ownParameters, ...this.pickedNames(term.args[0]!)])];
     }
-    if (isBuiltin(term, '\\land', '$ConjList'))
+    if (isBuiltin(term, '\\land'))
       return [...new Set(term.args.flatMap((each) => this.pickedNames(each)))];
     const [first, ...others] = branchesOf(term).map((each) => this.pickedNames(each));
     if (first !== undefined)
@@ -101,9 +101,9 @@ class PickRewriter {
         excludeParams(pickNames, ownParameters),
         filters,
       );
-      return { ...term, args: [builtin('$ConjList', [...checks, body], span)] };
+      return { ...term, args: [builtin('\\land', [...checks, body], span)] };
     }
-    if (isBuiltin(term, '\\land', '$ConjList')) {
+    if (isBuiltin(term, '\\land')) {
       const namesByConjunct = this.#assignNames(term.args, pickNames);
       return {
         ...term,
@@ -142,7 +142,7 @@ class PickRewriter {
         ],
       };
     }
-    if (isBuiltin(term, '\\land', '$ConjList')) {
+    if (isBuiltin(term, '\\land')) {
       const namesByConjunct = this.#assignNames(term.args, pickNames);
       const rewriteFrom = (index: number, boundSoFar: ParametersByName): Term => {
         if (namesByConjunct.slice(index).every(({ length }) => length === 0))
@@ -157,7 +157,7 @@ class PickRewriter {
             boundSoFar,
           );
         if (!enumeration.isGuarded || this.refersToNextState(conjunct)) return report(boundSoFar);
-        return builtin('$ConjList', [conjunct, report(boundSoFar)], term.span);
+        return builtin('\\land', [conjunct, report(boundSoFar)], term.span);
       };
       return rewriteFrom(0, boundParameters);
     }
@@ -204,7 +204,7 @@ class PickRewriter {
   #rewriteInside(term: Term, rewrite: (inner: Term) => Term): Term {
     if (isBuiltin(term, '$IfThenElse'))
       return { ...term, args: [term.args[0]!, ...branchesOf(term).map(rewrite)] };
-    if (isBuiltin(term, '\\lor', '$DisjList')) return { ...term, args: term.args.map(rewrite) };
+    if (isBuiltin(term, '\\lor')) return { ...term, args: term.args.map(rewrite) };
     if (term.kind === 'let' || term.kind === 'instance')
       return { ...term, body: rewrite(term.body) };
     // A local copy of the operator, in whose body the values picked so far remain in scope.
@@ -217,7 +217,7 @@ class PickRewriter {
 
 function branchesOf(term: Term): readonly Term[] {
   if (isBuiltin(term, '$IfThenElse')) return term.args.slice(1);
-  return isBuiltin(term, '\\lor', '$DisjList') ? term.args : [];
+  return isBuiltin(term, '\\lor') ? term.args : [];
 }
 
 const excludeParams = (names: readonly string[], params: readonly Parameter[]): string[] =>
@@ -370,7 +370,7 @@ function routesOf(
       const primed = builtin("'", [{ kind: 'variable', id, name, args: [], span }], span);
       return builtin('=', [primed, builtin('$Tuple', picked, span)], span);
     });
-    return builtin('$ConjList', assignments, span);
+    return builtin('\\land', assignments, span);
   };
   // Conditions that Next conjoins with the action, such as `bag[m] > 0`, limit the candidates. Each
   // route below replaces the action's own term with a rewritten term.

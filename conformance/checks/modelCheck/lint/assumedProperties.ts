@@ -20,7 +20,7 @@ function primedConjuncts(model: SpecTerms, term: Term, visited = new Set<string>
     return primedConjuncts(model, operator.body, visited.add(operator.id));
   }
   if (term.kind === 'let') return primedConjuncts(model, term.body, visited);
-  return isConjunction(term) || isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
+  return isConjunction(term) || isBuiltin(term, '\\lor', '$BoundedExists')
     ? operandsOf(term).flatMap((each) => primedConjuncts(model, each, visited))
     : [];
 }

@@ -13,15 +13,14 @@ import { descendants, isBuiltin, subterms, type SpecTerms } from './modelTerms.t
 
 interface Junction {
   readonly symbol: string;
-  readonly list: string;
-  readonly infix: string;
+  readonly name: string;
   /** The quantifier out of which an operand can move without a change of meaning. */
   readonly harmlessQuantifier: string;
 }
 
 const junctions: readonly Junction[] = [
-  { symbol: '/\\', list: '$ConjList', infix: '\\land', harmlessQuantifier: '$BoundedExists' },
-  { symbol: '\\/', list: '$DisjList', infix: '\\lor', harmlessQuantifier: '$BoundedForall' },
+  { symbol: '/\\', name: '\\land', harmlessQuantifier: '$BoundedExists' },
+  { symbol: '\\/', name: '\\lor', harmlessQuantifier: '$BoundedForall' },
 ];
 
 /** The constructs whose last operand extends as far as it can, as messages name them. */
@@ -46,6 +45,11 @@ const isBefore = (a: Position, b: Position): boolean =>
   (a.line - b.line || a.column - b.column) < 0;
 
 const nameOf = (term: Term): string => ('name' in term ? term.name : '');
+
+const isList = (term: Term | undefined): boolean =>
+  term?.kind === 'builtin' && term.isBulleted === true;
+
+const isInfix = (term: Term, { name }: Junction): boolean => isBuiltin(term, name) && !isList(term);
 
 export function misalignedBullets(model: SpecTerms): Lint[] {
   return model.usedBodies().flatMap((body) => {
@@ -74,7 +78,7 @@ class Layout {
   lints(): Lint[] {
     const found = new Map<Term, Lint>();
     for (const term of this.#terms) {
-      const junction = junctions.find(({ infix }) => isBuiltin(term, infix));
+      const junction = junctions.find((each) => isInfix(term, each));
       const [culprit, lint] =
         (junction ? this.#checkJunction(term, junction) : this.#checkImplication(term)) ?? [];
       const previous = culprit && found.get(culprit);
@@ -128,7 +132,7 @@ class Layout {
   }
 
   /** The list that an operator seems to continue: the nearest in column, and then the latest. */
-  #apparentList(at: Position, { list }: Junction): Term | undefined {
+  #apparentList(at: Position, { name }: Junction): Term | undefined {
     const distance = ({ span }: Term): number => Math.abs(span.column - at.column);
     const isInterrupted = ({ span }: Term): boolean => {
       const margin = Math.min(span.column, at.column) - offsetMax;
@@ -137,7 +141,7 @@ class Layout {
       return false;
     };
     return this.#terms
-      .filter((each) => isBuiltin(each, list) && each.span.line < at.line)
+      .filter((each) => isBuiltin(each, name) && isList(each) && each.span.line < at.line)
       .filter((each) => distance(each) <= offsetMax && !isInterrupted(each))
       .filter((each) => this.#isBalanced(each.span, at))
       .sort((a, b) => distance(a) - distance(b) || b.span.line - a.span.line)[0];
@@ -171,7 +175,7 @@ class Layout {
   /** Returns the construct that would not contain the operator if it were a bullet of the list. */
   #captorNearList(term: Term, at: Span, list: Term, junction: Junction): Term | undefined {
     const enclosesList = new Set([list, ...this.#ancestors(list)]);
-    const isJunction = (each: Term): boolean => isBuiltin(each, junction.infix, junction.list);
+    const isJunction = (each: Term): boolean => isBuiltin(each, junction.name);
     const path = [term, ...this.#ancestors(term)];
     const common = path.findIndex((each) => enclosesList.has(each));
     if (!isJunction(path[common]!)) {
@@ -182,7 +186,7 @@ class Layout {
     const captor = this.#firstCaptor(path.slice(0, common), at, junction);
     if (captor !== undefined || path[common] === list) return captor;
     // Left of the list, the operator ends it. A later implication then takes all of it as premise.
-    const top = path.findIndex((each, i) => i > common && !isBuiltin(each, junction.infix));
+    const top = path.findIndex((each, i) => i > common && !isInfix(each, junction));
     const outer = path[top];
     if (!isBuiltin(outer, ...implications) || operandsOf(outer!)[0] !== path[top - 1])
       return undefined;
@@ -198,7 +202,7 @@ class Layout {
   #firstCaptor(path: readonly Term[], at: Span, junction: Junction): Term | undefined {
     let captor: Term | undefined;
     for (const [i, term] of path.entries()) {
-      if (isBuiltin(term, junction.infix, junction.list)) continue;
+      if (isBuiltin(term, junction.name)) continue;
       const name = nameOf(term);
       const isLast = subterms(term).at(-1) === path[i - 1] || implications.includes(name);
       if (!isLast || this.#usesBoundNameAfter(term, at)) return undefined;
@@ -225,11 +229,12 @@ class Layout {
   /** Finds an operator that is written no further right than the construct that captures it. */
   #captorWithoutList(term: Term, at: Span, junction: Junction): Term | undefined {
     const path = [term, ...this.#ancestors(term)];
-    const chain = path[path.findIndex((each) => !isBuiltin(each, junction.infix)) - 1];
+    const chain = path[path.findIndex((each) => !isInfix(each, junction)) - 1];
     // If the first operand has a line of its own, the operators may hang to the left of it.
     if (chain === undefined || this.#startsLine(chain.span)) return undefined;
     const end = path.findIndex(
-      (each) => at.column > each.span.column && !isBuiltin(each, junction.infix, '$Pair'),
+      (each) =>
+        at.column > each.span.column && !isInfix(each, junction) && !isBuiltin(each, '$Pair'),
     );
     const enclosing = path.slice(0, end < 0 ? undefined : end);
     const last = enclosing.findLastIndex((each) => Object.hasOwn(openEnded, nameOf(each)));
@@ -250,8 +255,7 @@ class Layout {
   /** Finds an arrow that is one column off that of the bullets, where it would apply to all items. */
   #checkImplication(term: Term): [Term, Lint] | undefined {
     const list = this.#parents.get(term);
-    if (!isBuiltin(term, ...implications) || !isBuiltin(list, '$ConjList', '$DisjList'))
-      return undefined;
+    if (!isBuiltin(term, ...implications) || !isList(list)) return undefined;
     const items = operandsOf(list!);
     const at = this.#operatorOf(term);
     if (!at || items.length < 2 || items.at(-1) !== term) return undefined;

@@ -36,7 +36,7 @@ import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 export const isBuiltin = (term: Term | undefined, ...names: readonly string[]): boolean =>
   (term?.kind === 'builtin' || term?.kind === 'binding') && names.includes(term.name);
 
-export const isConjunction = (term: Term): boolean => isBuiltin(term, '\\land', '$ConjList');
+export const isConjunction = (term: Term): boolean => isBuiltin(term, '\\land');
 
 /** The direct subterms, without the bodies of the operators that the term calls or defines. */
 export function subterms(term: Term): readonly Term[] {
@@ -178,7 +178,7 @@ export class SpecTerms {
     for (const each of found) {
       const isChoice =
         each.kind === 'let' ||
-        isBuiltin(each, '\\lor', '$DisjList') ||
+        isBuiltin(each, '\\lor') ||
         (isBuiltin(each, '$BoundedExists') && entersExists(each));
       const choices = each.kind === 'let' ? [each.body] : operandsOf(each);
       const body = this.callee(each)?.body;

@@ -9,9 +9,7 @@ import { isBuiltin, type SpecTerms } from './modelTerms.ts';
 const actionLevel = 2;
 
 const disjunctsOf = (term: Term): readonly Term[] =>
-  isBuiltin(term, '\\lor', '$DisjList', '$BoundedExists')
-    ? operandsOf(term).flatMap(disjunctsOf)
-    : [term];
+  isBuiltin(term, '\\lor', '$BoundedExists') ? operandsOf(term).flatMap(disjunctsOf) : [term];
 
 /** Finds the actions that `Spec` has beside the cfg's NEXT, as in `[][Next \/ Reset]_vars`. */
 function partOfSpec(model: SpecTerms, used: ReadonlySet<string>): Lint[] {

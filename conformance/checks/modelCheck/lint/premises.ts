@@ -105,7 +105,7 @@ function premisesOf(model: ModelTerms): Premise[] {
 }
 
 const conjunction = (first: Term, second: Term): Term =>
-  builtin('$ConjList', [first, second], second.span);
+  builtin('\\land', [first, second], second.span);
 
 const negation = (term: Term): Term => builtin('\\lnot', [term], term.span);
 
@@ -183,11 +183,7 @@ class OccurrenceFinder {
   #guarded(condition: Term, inner: Term, wrap: (witness: Term) => Term): Occurrence[] {
     return this.#within(inner, (witness) =>
       this.#model.isConstant(condition)
-        ? builtin(
-            '$DisjList',
-            [negation(wrap(builtin('TRUE', [], inner.span))), witness],
-            inner.span,
-          )
+        ? builtin('\\lor', [negation(wrap(builtin('TRUE', [], inner.span))), witness], inner.span)
         : wrap(witness),
     );
   }
@@ -196,8 +192,8 @@ class OccurrenceFinder {
   #orSwitchedOff(premise: Term): Term {
     const options = conjunctsOf(premise).filter((each) => this.#model.isConstant(each));
     if (options.length === 0) return premise;
-    const isOff = negation(builtin('$ConjList', options, premise.span));
-    return builtin('$DisjList', [isOff, premise], premise.span);
+    const isOff = negation(builtin('\\land', options, premise.span));
+    return builtin('\\lor', [isOff, premise], premise.span);
   }
 
   #findInCall(term: Term): readonly Occurrence[] {
@@ -226,7 +222,7 @@ function compile(model: ModelTerms, premise: Premise): CompiledPremise[] {
     const occurrences = premise.occurrences.filter(({ isAction }) => isAction === forSteps);
     if (occurrences.length === 0) return undefined;
     const witnesses = occurrences.map(({ witness }) => witness);
-    const evaluate = model.compile(builtin('$DisjList', witnesses, occurrences[0]!.span));
+    const evaluate = model.compile(builtin('\\lor', witnesses, occurrences[0]!.span));
     return (current, next) => {
       try {
         return evaluate(current, next) === true;

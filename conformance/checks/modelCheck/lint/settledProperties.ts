@@ -16,7 +16,7 @@ function settling(model: ModelTerms, term: Term, value: boolean): Term | undefin
   const combine = (parts: readonly (Term | undefined)[], needsAll: boolean): Term | undefined => {
     const known = parts.filter((each) => each !== undefined);
     if (known.length < (needsAll ? parts.length : 1)) return undefined;
-    return builtin(needsAll ? '$ConjList' : '$DisjList', known, span);
+    return builtin(needsAll ? '\\land' : '\\lor', known, span);
   };
   if (!isTemporal(term)) {
     const { readsState, primes } = model.analysis.dependencies(term);
@@ -46,7 +46,7 @@ function settling(model: ModelTerms, term: Term, value: boolean): Term | undefin
   if (isBuiltin(term, '\\lnot')) return settling(model, first, !value);
   if (isBuiltin(term, '=>'))
     return combine([settling(model, first, !value), within(second)], !value);
-  if (!isConjunction(term) && !isBuiltin(term, '\\lor', '$DisjList')) return undefined;
+  if (!isConjunction(term) && !isBuiltin(term, '\\lor')) return undefined;
   return combine(
     operands.map((each) => within(each)),
     isConjunction(term) === value,

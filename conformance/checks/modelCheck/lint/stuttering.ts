@@ -19,7 +19,7 @@ export function unguardedStuttering(model: SpecTerms): Lint[] {
     term.binders.every(({ domain }) => domain !== undefined && model.isConstant(domain));
   const steps = model.namedDisjuncts(next.term, hasConstantSets);
   // A spec whose only step is stuttering is about its initial states.
-  if (!steps.some((term) => isBuiltin(term, '\\lor', '$DisjList'))) return [];
+  if (!steps.some((term) => isBuiltin(term, '\\lor'))) return [];
   return steps
     .filter((term) => conjunctsOf(term).every(changesNothing))
     .map(({ span }) => ({

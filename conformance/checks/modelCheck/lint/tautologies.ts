@@ -24,7 +24,7 @@ const comparisons: Readonly<Record<string, readonly [string, boolean, boolean]>>
   '\\notin': ['\\in', true, false],
   '\\subseteq': ['\\subseteq', false, false],
 };
-const connectives = ['\\land', '$ConjList', '\\lor', '$DisjList', '\\lnot', '=>', '\\equiv'];
+const connectives = ['\\land', '\\lor', '\\lnot', '=>', '\\equiv'];
 
 const isLiteral = ({ kind }: Term): boolean => kind === 'string' || kind === 'number';
 
@@ -60,7 +60,7 @@ class TruthTable {
     if (isBuiltin(term, '\\lnot')) return (row) => !first(row);
     if (isBuiltin(term, '=>')) return (row) => !first(row) || second(row);
     if (isBuiltin(term, '\\equiv')) return (row) => first(row) === second(row);
-    if (isBuiltin(term, '\\lor', '$DisjList')) return (row) => parts.some((each) => each(row));
+    if (isBuiltin(term, '\\lor')) return (row) => parts.some((each) => each(row));
     return (row) => parts.every((each) => each(row));
   }
 

@@ -62,7 +62,7 @@ function mentionsIn(model: SpecTerms, term: Term, isCertain: boolean): Mention[]
     terms.flatMap((each) => mentionsIn(model, each, areCertain));
   if (term.kind === 'let') return within([term.body], isCertain);
   if (isConjunction(term) || isBuiltin(term, '$BoundedExists')) return within(operands, isCertain);
-  if (isBuiltin(term, '$DisjList', '\\lor', '$Case')) return within(operands, false);
+  if (isBuiltin(term, '\\lor', '$Case')) return within(operands, false);
   if (isBuiltin(term, '$IfThenElse', '$Pair')) return within(operands.slice(1), false);
   if (isBuiltin(term, 'UNCHANGED'))
     return variablesIn(model, operands[0]!).map((variable) => ({ variable, term, isCertain }));

@@ -59,7 +59,7 @@ import {
   termOf,
   type StateVector,
 } from './evaluator.ts';
-import { applyOperator, conjunctsOf, isAnd, isOr, selectPart } from './formulaParts.ts';
+import { applyOperator, conjunctsOf, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
 
 // The subformula that makes an action true or a lemma false, with the values of its bound
@@ -135,7 +135,7 @@ class WitnessFinder {
 
   #isEstablishedByParts(subformula: ScopedWitness, truth: boolean): boolean {
     const { term } = subformula;
-    if (term.kind !== 'builtin' || !(truth ? isAnd : isOr)(term.name)) return false;
+    if (term.kind !== 'builtin' || term.name !== (truth ? '\\land' : '\\lor')) return false;
     return term.args.every(
       (each) => this.#find({ ...subformula, term: each }, truth) !== undefined,
     );
@@ -181,7 +181,8 @@ class WitnessFinder {
     truth: boolean,
   ): readonly Term[] {
     const { name, args } = term;
-    if ((truth ? isOr : isAnd)(name) || (isAnd(name) && args.length === 1)) return args;
+    if (name === (truth ? '\\lor' : '\\land') || (name === '\\land' && args.length === 1))
+      return args;
     if (name !== '=>' && name !== '$IfThenElse') return [];
     if (this.#evaluate(subformula, args[0]!) === true) return [args[1]!];
     return [args[2] ?? builtin('TRUE', [], term.span)];

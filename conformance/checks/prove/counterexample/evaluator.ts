@@ -35,7 +35,7 @@ export type StateVector = readonly Value[];
 export const noSpan: Span = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
 export const conjunction = (terms: readonly Term[]): Term =>
-  builtin(terms.length === 0 ? 'TRUE' : '$ConjList', terms, terms[0]?.span ?? noSpan);
+  builtin(terms.length === 0 ? 'TRUE' : '\\land', terms, terms[0]?.span ?? noSpan);
 
 /** Returns the term of a part of the spec, wrapped in the INSTANCEs that enclose it. */
 export const termOf = ({ term, instances }: Subformula): Term =>

@@ -5,13 +5,11 @@ import type { Named } from '../../../tla/smt/translation.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { Evaluator } from './evaluator.ts';
 
-export const isAnd = (name: string): boolean => name === '$ConjList' || name === '\\land';
-export const isOr = (name: string): boolean => name === '$DisjList' || name === '\\lor';
 export const isNot = (name: string): boolean => name === '\\lnot' || name === '\\neg';
 
 /** Splits a conjunction, looking into definitions without parameters. */
 export function conjunctsOf(evaluator: Evaluator, term: Term): readonly Term[] {
-  if (term.kind === 'builtin' && isAnd(term.name))
+  if (term.kind === 'builtin' && term.name === '\\land')
     return term.args.flatMap((each) => conjunctsOf(evaluator, each));
   const isName = term.kind === 'call' && term.args.length === 0;
   const body = isName ? evaluator.definition(term.operator)?.body : undefined;
@@ -45,7 +43,7 @@ export function selectPart(
   target: Named,
   kind: 'action' | 'lemma',
 ): Term {
-  const isPrunableJunction = kind === 'action' ? isOr : isAnd;
+  const prunable = kind === 'action' ? '\\lor' : '\\land';
   const quantifier = kind === 'action' ? '$BoundedExists' : '$BoundedForall';
   const select = (term: Term, callers: readonly string[]): Term | undefined => {
     if (spanKey(term.span) === spanKey(target.span)) return term;
@@ -65,14 +63,12 @@ export function selectPart(
       return body && { ...term, body };
     }
     if (term.kind !== 'builtin' && term.kind !== 'binding') return undefined;
-    if (!isPrunableJunction(term.name) && !isAnd(term.name) && term.name !== quantifier)
-      return undefined;
+    if (![prunable, '\\land', quantifier].includes(term.name)) return undefined;
     const parts = term.args.map((each) => select(each, callers));
     const selectedParts = parts.filter((each) => each !== undefined);
     if (selectedParts.length === 0) return undefined;
-    const args = isPrunableJunction(term.name)
-      ? selectedParts
-      : parts.map((each, i) => each ?? term.args[i]!);
+    const args =
+      term.name === prunable ? selectedParts : parts.map((each, i) => each ?? term.args[i]!);
     return { ...term, args };
   };
   return select(formula, []) ?? formula;

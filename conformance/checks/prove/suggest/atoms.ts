@@ -8,7 +8,7 @@
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { SetValue } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine } from '../counterexample/evaluator.ts';
-import { isAnd, isNot, isOr } from '../counterexample/formulaParts.ts';
+import { isNot } from '../counterexample/formulaParts.ts';
 import { headOf } from './printTerm.ts';
 import { cartesianProduct, type Shape, type Shapes, type Variable } from './shapes.ts';
 import {
@@ -38,7 +38,7 @@ const visitsMax = 20_000;
 const patternCombinationsMax = 16;
 
 const isConnective = (name: string): boolean =>
-  isAnd(name) || isOr(name) || isNot(name) || ['=>', '\\equiv', '$IfThenElse'].includes(name);
+  isNot(name) || ['\\land', '\\lor', '=>', '\\equiv', '$IfThenElse'].includes(name);
 
 function isInteger(shape: Shape): boolean {
   if (shape.kind === 'sort') return shape.sort.values.every((each) => typeof each === 'number');

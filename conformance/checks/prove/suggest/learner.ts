@@ -201,9 +201,9 @@ class Prefix {
       );
     }
     if (conclusions.length === 0) conclusions.push(terms.negated(premises.pop()!));
-    const disjunction = op('$DisjList', ...conclusions);
+    const disjunction = op('\\lor', ...conclusions);
     const body =
-      premises.length === 0 ? disjunction : op('=>', op('$ConjList', ...premises), disjunction);
+      premises.length === 0 ? disjunction : op('=>', op('\\land', ...premises), disjunction);
     const usedVariables = this.variables.filter((_, k) =>
       columns.some((i) => this.#columns[i]!.args.includes(k)),
     );

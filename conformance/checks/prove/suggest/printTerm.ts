@@ -5,9 +5,7 @@ import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry
 import { formatString } from '../../../tla/value/format.ts';
 
 const infixSpellings: ReadonlyMap<string, string> = new Map([
-  ['$ConjList', '/\\'],
   ['\\land', '/\\'],
-  ['$DisjList', '\\/'],
   ['\\lor', '\\/'],
   ['\\equiv', '<=>'],
   ['/=', '#'],

@@ -5,7 +5,6 @@
 import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
 import { elements, type Value } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine, type Evaluator } from '../counterexample/evaluator.ts';
-import { isAnd } from '../counterexample/formulaParts.ts';
 import { headOf } from './printTerm.ts';
 import { atRoot, op, reference, subterms, type ScopedTerm, type TermBuilder } from './terms.ts';
 
@@ -70,7 +69,7 @@ export class Shapes {
     if (body !== undefined) return this.readTypes(body);
     const name = headOf(scoped.term);
     const parts = operandsOf(scoped.term).map((term) => ({ ...scoped, term }));
-    if (isAnd(name)) return parts.forEach((part) => this.readTypes(part));
+    if (name === '\\land') return parts.forEach((part) => this.readTypes(part));
     if (name !== '\\in' && name !== '\\subseteq') return;
     const [stateVariable, set] = parts.map((part) => this.terms.resolve(part));
     if (

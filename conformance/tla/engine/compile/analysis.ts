@@ -64,14 +64,7 @@ const primingOperators = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 /** Operators that evaluate their operands in other states. */
 const temporalOperators = new Set(['[]', '<>', '~>', '\\cdot']);
 /** Short-circuiting operators: only the first operand is always evaluated. */
-const shortCircuitOperators = new Set([
-  '$ConjList',
-  '$DisjList',
-  '\\land',
-  '\\lor',
-  '=>',
-  '$Accepts',
-]);
+const shortCircuitOperators = new Set(['\\land', '\\lor', '=>', '$Accepts']);
 const booleanOperators = new Set([
   'TRUE',
   'FALSE',
@@ -86,8 +79,6 @@ const booleanOperators = new Set([
   '\\in',
   '\\notin',
   '\\subseteq',
-  '$ConjList',
-  '$DisjList',
   '$BoundedExists',
   '$BoundedForall',
   'ENABLED',

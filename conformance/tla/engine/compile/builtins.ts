@@ -231,9 +231,7 @@ export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   '\\lnot': (c, [a], scope) => `!${c.truth(a!, scope)}`,
   '\\neg': (c, [a], scope) => `!${c.truth(a!, scope)}`,
   '\\land': junction(true),
-  $ConjList: junction(true),
   '\\lor': junction(false),
-  $DisjList: junction(false),
   '=>': (c, [a, b], scope) =>
     conditional(
       c,

@@ -22,8 +22,6 @@ export interface Descent {
   readonly witnesses: readonly (readonly [Parameter, Scope])[];
 }
 
-export const conjunctions: ReadonlySet<string> = new Set(['$ConjList', '\\land']);
-export const disjunctions: ReadonlySet<string> = new Set(['$DisjList', '\\lor']);
 const negations = new Set(['\\lnot', '\\neg']);
 /** Definitions are inlined, so the code could otherwise grow exponentially with their depth. */
 const expansionsMax = 500;
@@ -102,9 +100,9 @@ export class FalsePartWriter {
     const enter = (part: Term): void => this.write([part, scope], descent);
     const enterIf = (condition: Term, part: Term): void =>
       c.code.block(`if (${c.truth(condition, scope)})`, () => enter(part));
-    const isJunction = conjunctions.has(name) || disjunctions.has(name);
+    const isJunction = name === '\\land' || name === '\\lor';
     if (isJunction && args.length === 1) enter(args[0]!);
-    else if ((truth ? disjunctions : conjunctions).has(name))
+    else if (name === (truth ? '\\lor' : '\\land'))
       for (const each of args) this.writeIfDeciding([each, scope], descent);
     else if (name === '=>' && !truth) enter(args[1]!);
     else if (name === '$SquareAct' && !truth) enter(args[0]!);

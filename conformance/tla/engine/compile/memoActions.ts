@@ -91,7 +91,7 @@ export class MemoActions {
     if (term.kind === 'let')
       return within(term.body, (outer) => c.calls.bindDefinitions(term, outer));
     if (term.kind === 'instance') return within(term.body, (outer) => c.enterInstance(term, outer));
-    if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
+    if (term.kind === 'builtin' && term.name === '\\land')
       return term.args.map((each) => ({ term: each, context }));
     if (term.kind !== 'call' || c.isOverridden(term.operator)) return undefined;
     const { operator, args } = term;
@@ -115,7 +115,7 @@ export class MemoActions {
       if (!term.binders.some(({ domain }) => mayPrime(domain)))
         return this.#writeExists(term, context, rest, frame);
     } else if (!mayPrime(term)) return this.#search([first], frame, () => this.#write(rest, frame));
-    else if (term.kind === 'builtin' && (term.name === '\\lor' || term.name === '$DisjList'))
+    else if (term.kind === 'builtin' && term.name === '\\lor')
       return term.args.forEach(writeBranch);
     else if (term.kind === 'builtin' && term.name === '$IfThenElse' && !mayPrime(term.args[0])) {
       code.block(`if (${this.#c.truth(term.args[0]!, scope)})`, () => writeBranch(term.args[1]!));

@@ -21,8 +21,8 @@ export function mayHoldInSeveralWays(c: Compiler, term: Term): boolean {
     return !isOpaque && !c.analysis.isRecursive(operator) && any([operator.body]);
   }
   if (term.kind !== 'builtin' && term.kind !== 'binding') return false;
-  if (['\\lor', '$DisjList', '$BoundedExists'].includes(term.name)) return true;
-  if (['\\land', '$ConjList', '$BoundedForall', '$Case'].includes(term.name)) return any(term.args);
+  if (['\\lor', '$BoundedExists'].includes(term.name)) return true;
+  if (['\\land', '$BoundedForall', '$Case'].includes(term.name)) return any(term.args);
   return ['=>', '$IfThenElse', '$Pair'].includes(term.name) && any(term.args.slice(1));
 }
 

@@ -61,7 +61,7 @@ export class NextActions {
           term.name === '$BoundedExists' && term.binders.every(({ domain }) => isConstant(domain))
         );
       default:
-        return term.kind === 'builtin' && (term.name === '\\lor' || term.name === '$DisjList');
+        return term.kind === 'builtin' && term.name === '\\lor';
     }
   }
 

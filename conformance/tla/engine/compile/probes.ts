@@ -11,15 +11,7 @@ import type { Term } from '../term.ts';
 import type { Value } from '../value/value.ts';
 import { forEachBinding } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
-import {
-  conjunctions,
-  definitionOf,
-  disjunctions,
-  FalsePartWriter,
-  nameOf,
-  type Descent,
-  type Operand,
-} from './falsePart.ts';
+import { definitionOf, FalsePartWriter, nameOf, type Descent, type Operand } from './falsePart.ts';
 import type { Scope } from './scope.ts';
 
 export interface Probe {
@@ -74,12 +66,9 @@ function hasDefinition(c: Compiler, term: Term): boolean {
  */
 export function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
   const name = nameOf(term);
-  if (conjunctions.has(name) || term.kind === 'let' || term.kind === 'instance') return true;
+  if (name === '\\land' || term.kind === 'let' || term.kind === 'instance') return true;
   const isCompound =
-    hasDefinition(c, term) ||
-    branching.has(name) ||
-    disjunctions.has(name) ||
-    name === '$SquareAct';
+    hasDefinition(c, term) || branching.has(name) || name === '\\lor' || name === '$SquareAct';
   return isCompound && c.level(term, scope).mayPrime;
 }
 
@@ -140,7 +129,7 @@ export class Probes {
   #writeFailure(c: Compiler, [term, scope]: Operand, descent: Descent): void {
     const { truth, definitions, witnesses } = descent;
     // All the disjuncts of a false disjunction are false, so their values say nothing.
-    const disjuncts = !truth && disjunctions.has(nameOf(term)) ? partsOf(term) : [];
+    const disjuncts = !truth && nameOf(term) === '\\lor' ? partsOf(term) : [];
     const operands = [...operandsOf(c, term, scope), ...parametersOf(term, scope)].filter(
       (each) => !disjuncts.includes(each),
     );

@@ -128,7 +128,7 @@ export class StepCheckCompiler {
         spans,
       );
     }
-    if (term.kind === 'builtin' && (term.name === '$ConjList' || term.name === '\\land')) {
+    if (term.kind === 'builtin' && term.name === '\\land') {
       for (const part of term.args) this.#writeConjuncts(part, scope, conjunctResults, spans);
       return;
     }
@@ -240,7 +240,7 @@ export class StepCheckCompiler {
     writeLeaf: (term: Term, scope: Scope, args: () => readonly string[]) => void,
   ): void {
     const { code, calls } = this.#c;
-    if (term.kind === 'builtin' && (term.name === '$DisjList' || term.name === '\\lor')) {
+    if (term.kind === 'builtin' && term.name === '\\lor') {
       for (const part of term.args)
         code.block(this.#unchangedGuard(part, scope), () =>
           this.#forEachLeaf(part, scope, writeLeaf),
@@ -303,7 +303,7 @@ function isChoice(term: Term): boolean {
   if (term.kind === 'instance') return isChoice(term.body);
   if (term.kind === 'binding')
     return term.name === '$BoundedExists' && term.args.every((part) => isChoice(part));
-  const isOr = term.kind === 'builtin' && (term.name === '$DisjList' || term.name === '\\lor');
+  const isOr = term.kind === 'builtin' && term.name === '\\lor';
   return isOr && term.args.every(isChoice);
 }
 

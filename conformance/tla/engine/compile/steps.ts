@@ -349,10 +349,8 @@ export class SearchCompiler {
     const [first, second, third] = args;
     switch (name) {
       case '\\land':
-      case '$ConjList':
         return this.#searchConjunction(args, scope, then);
       case '\\lor':
-      case '$DisjList':
         return this.#searchDisjunction(
           args.map((each) =>
             args.length > 1

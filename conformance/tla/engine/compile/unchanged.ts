@@ -61,10 +61,8 @@ export class UnchangedAnalysis {
           ? 0
           : this.#primedBit(first) & this.#equalExceptAt(second, indexParamId);
       case '\\land':
-      case '$ConjList':
         return args.reduce((bits, each) => bits | this.unchangedBy(each, indexParamId), 0);
       case '\\lor':
-      case '$DisjList':
         return args.reduce((bits, each) => bits & this.unchangedBy(each, indexParamId), -1);
       case '$IfThenElse':
         return (

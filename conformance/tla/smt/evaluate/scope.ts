@@ -44,8 +44,6 @@ export const operandsOf = ({ term, scope }: Closure): readonly Closure[] =>
   'args' in term ? term.args.map((each) => ({ term: each, scope })) : [];
 
 const aliases: Readonly<Record<string, string>> = {
-  $ConjList: '\\land',
-  $DisjList: '\\lor',
   '\\neg': '\\lnot',
   '\\cup': '\\union',
   '\\cap': '\\intersect',
