@@ -180,19 +180,19 @@ export function init(setup: Setup, previous?: State): State {
 }
 
 /** Whether the buckets have been refilled up to the present. */
-const fresh = (state: State): boolean => state.unrefilled === 0;
+const isRefilled = (state: State): boolean => state.unrefilled === 0;
 
 /** The followers that a request also loads: all of them for a write, and none for a read. */
-const reached = ({ partition, kind }: Request, setup: Setup): readonly string[] =>
+const loadedFollowers = ({ partition, kind }: Request, setup: Setup): readonly string[] =>
   kind === 'write' ? lookUp(setup.led, partition).followers : [];
 
-const coveredByShare = (state: State, { partition, kind, cost }: Request): boolean =>
+const coveredByAllocation = (state: State, { partition, kind, cost }: Request): boolean =>
   lookUp(state.allocated, partition)[kind] >= cost;
 
 /** Checks the conditions for bursting, one per line as in the spec. */
 function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
   const { partition, kind, cost } = request;
-  const followers = reached(request, setup);
+  const followers = loadedFollowers(request, setup);
   const reported = lookUp(state.reported, partition);
   if (lookUp(state.burst, partition)[kind] < cost) return false;
   if (lookUp(state.ceiling, partition)[kind] - cost < lookUp(state.allocated, partition)[kind])
@@ -208,7 +208,7 @@ function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
  */
 function account(state: State, request: Request, setup: Setup): Step {
   const { partition, kind, cost } = request;
-  const followers = reached(request, setup);
+  const followers = loadedFollowers(request, setup);
   const { term, total } = lookUp(state.written, partition);
   const written: WriteTotal = { term, total: total + (followers.length > 0 ? cost : 0) };
   assert(Number.isSafeInteger(written.total), 'the total of writes must be a safe integer');
@@ -244,7 +244,7 @@ function deductFromReported(
   floor: number,
 ): State['reported'] {
   const old = lookUp(state.reported, request.partition);
-  const followers = reached(request, setup);
+  const followers = loadedFollowers(request, setup);
   const remaining = mapOf(followers, (to) => Math.max(floor, lookUp(old, to) - request.cost));
   return { ...state.reported, [request.partition]: { ...old, ...remaining } };
 }
@@ -252,8 +252,8 @@ function deductFromReported(
 /** Admits a request that the allocated tokens cover, regardless of the node's bucket. */
 export function admitAllocated(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
-  if (!fresh(state)) return undefined;
-  if (!coveredByShare(state, request)) return undefined;
+  if (!isRefilled(state)) return undefined;
+  if (!coveredByAllocation(state, request)) return undefined;
   const { partition, kind, cost } = request;
   const paid: State = {
     ...state,
@@ -273,8 +273,8 @@ export function admitAllocated(state: State, request: Request, setup: Setup): St
  */
 export function admitBurst(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
-  if (!fresh(state)) return undefined;
-  if (coveredByShare(state, request)) return undefined;
+  if (!isRefilled(state)) return undefined;
+  if (coveredByAllocation(state, request)) return undefined;
   if (!coveredByBurst(state, request, setup)) return undefined;
   const { partition, kind, cost } = request;
   const paid: State = {
@@ -289,8 +289,8 @@ export function admitBurst(state: State, request: Request, setup: Setup): Step |
 /** Throttles a request that neither allocated nor burst tokens cover. Nothing is charged. */
 export function throttle(state: State, request: Request, setup: Setup): Step | undefined {
   assertCost(request, setup);
-  if (!fresh(state)) return undefined;
-  if (coveredByShare(state, request)) return undefined;
+  if (!isRefilled(state)) return undefined;
+  if (coveredByAllocation(state, request)) return undefined;
   if (coveredByBurst(state, request, setup)) return undefined;
   return { state, outputs: [{ kind: 'reply', outcome: 'throttled' }] };
 }
@@ -299,7 +299,7 @@ export function throttle(state: State, request: Request, setup: Setup): Step | u
 export function charge(state: State, message: ChargeMessage): Step | undefined {
   const { partition, term, total } = message;
   const old = state.charged[partition];
-  if (!fresh(state)) return undefined;
+  if (!isRefilled(state)) return undefined;
   if (old !== undefined && term < old.term) return undefined;
   const alreadyCharged = old !== undefined && old.term === term ? old.total : 0;
   if (total <= alreadyCharged) return undefined;
@@ -322,7 +322,7 @@ export function report(
   { partition, term }: { readonly partition: string; readonly term: number },
   setup: Setup,
 ): { readonly state: State; readonly message: ReportMessage } | undefined {
-  if (!fresh(state)) return undefined;
+  if (!isRefilled(state)) return undefined;
   const chargedTotal = state.charged[partition];
   const total = chargedTotal !== undefined && chargedTotal.term === term ? chargedTotal.total : 0;
   const number = state.reports + 1;

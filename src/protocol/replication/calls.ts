@@ -69,12 +69,12 @@ interface PutCall {
   readonly call: string;
   readonly key: string;
   readonly applied: AppliedReader;
-  readonly known: KnownCalls;
+  readonly deduplicationTable: KnownCalls;
   /**
    * A lower bound on the number of slots that were chosen when the client made the call. Undefined
    * if that is unknown, in which case the request never expires.
    */
-  readonly since?: number;
+  readonly chosenAtCallStart?: number;
 }
 
 /** Expresses a literal write, with or without a condition, as a `Decide` function. */
@@ -94,7 +94,7 @@ function toDecideFunction(args: PutArgs): Decide {
 export function put(state: State, args: PutArgs): Step | undefined {
   if (state.phase !== 'leader') return undefined;
   if (!hasPromisedOwnBallot(state)) return undefined;
-  const { call, key, known: deduplicationTable, since: chosenAtCallStart = Infinity } = args;
+  const { call, key, deduplicationTable, chosenAtCallStart = Infinity } = args;
   if (
     deduplicationTable.slotOf(call) !== undefined ||
     chosenAtCallStart < deduplicationTable.forgotten
@@ -131,10 +131,10 @@ export function put(state: State, args: PutArgs): Step | undefined {
 /** Handles a retry of a write that is already in the leader's log: it gets that entry's outcome. */
 export function recognize(
   state: State,
-  args: { readonly call: string; readonly known: KnownCalls },
+  args: { readonly call: string; readonly deduplicationTable: KnownCalls },
 ): Step | undefined {
   if (state.phase !== 'leader' || !hasPromisedOwnBallot(state)) return undefined;
-  const { call, known: deduplicationTable } = args;
+  const { call, deduplicationTable } = args;
   const slot = deduplicationTable.slotOf(call);
   if (slot === undefined) return undefined;
   const pendingReply: PendingReply = { call, slot, ok: true, value: null };

@@ -78,7 +78,7 @@ function recognize(world: World, args: Args): WorldChange | undefined {
   const c = callIn(args);
   if (!canReceiveWrite(world, args)) return undefined;
   const change = steps.perform(world, replicaIn(args), (state) =>
-    clientCalls.recognize(state, { call: c, known: steps.knownCallsOf(state, world.model) }),
+    clientCalls.recognize(state, { call: c, deduplicationTable: steps.knownCallsOf(state, world.model) }),
   );
   return steps.markReceived(world, change, c);
 }
@@ -96,8 +96,8 @@ function put(world: World, args: Args): WorldChange | undefined {
       value: valueWrittenBy(op, c),
       ...(kind === 'cas' && { condition }),
       applied: steps.storeReaderOf(state),
-      known: steps.knownCallsOf(state, world.model),
-      ...(world.model.retriedCalls.has(c) && { since: callOf(world, c).since }),
+      deduplicationTable: steps.knownCallsOf(state, world.model),
+      ...(world.model.retriedCalls.has(c) && { chosenAtCallStart: callOf(world, c).since }),
     }),
   );
   return steps.markReceived(world, change, c);

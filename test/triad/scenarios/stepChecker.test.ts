@@ -88,7 +88,7 @@ const noKnownTokens = { slotOf: () => undefined, forgotten: 0 };
 const conditionalPutArgs = {
   ...readArgs,
   value: 'newer',
-  known: noKnownTokens,
+  deduplicationTable: noKnownTokens,
   condition: { expected: 'old' },
 };
 

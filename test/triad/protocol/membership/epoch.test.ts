@@ -109,7 +109,7 @@ describe('Join', () => {
 describe('Put', () => {
   // An empty deduplication table.
   const known = { slotOf: () => undefined, forgotten: 0 };
-  const args = { call: 'c', key: 'k', value: 'v', applied, known };
+  const args = { call: 'c', key: 'k', value: 'v', applied, deduplicationTable: known };
   it('is enabled in an open epoch, including for its first entry', () => {
     expect(epoch.put(leader(), args)?.state.log.length).toBe(1);
     const leaderFields = { phase: 'leader', ballot: b21, promised: b21 } as const;

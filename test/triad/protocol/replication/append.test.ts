@@ -78,7 +78,7 @@ describe('Commit', () => {
   });
   it('counts the leader’s own write only once it is durable', () => {
     const step = assertEnabled(
-      put(leader(), { call: 'a', key: 'k', value: 'a', applied, known: noKnownCalls }),
+      put(leader(), { call: 'a', key: 'k', value: 'a', applied, deduplicationTable: noKnownCalls }),
     );
     const acknowledged = { ...step.state, acked };
     expect(commit(acknowledged, { nowMs: 0 })).toBeUndefined();
@@ -121,10 +121,10 @@ describe('Resend', () => {
 describe('Persisted', () => {
   it('completes the oldest unsynced writes first, and only writes that exist', () => {
     const afterFirstPut = assertEnabled(
-      put(leader(), { call: 'a', key: 'k', value: 'a', applied, known: noKnownCalls }),
+      put(leader(), { call: 'a', key: 'k', value: 'a', applied, deduplicationTable: noKnownCalls }),
     ).state;
     const afterSecondPut = assertEnabled(
-      put(afterFirstPut, { call: 'b', key: 'k', value: 'b', applied, known: noKnownCalls }),
+      put(afterFirstPut, { call: 'b', key: 'k', value: 'b', applied, deduplicationTable: noKnownCalls }),
     ).state;
     const afterOneSync = assertEnabled(persisted(afterSecondPut, { writes: 1 })).state;
     expect(afterOneSync.unsynced).toHaveLength(1);

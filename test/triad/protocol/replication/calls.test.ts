@@ -17,7 +17,7 @@ import { noop } from '../../../../src/protocol/replication/commandLog.ts';
 import { b1, b2, write, applied, noKnownCalls, member, leader, assertEnabled } from './replicas.ts';
 
 describe('Put', () => {
-  const call = { call: 'b', key: 'k', value: 'b', applied, known: noKnownCalls };
+  const call = { call: 'b', key: 'k', value: 'b', applied, deduplicationTable: noKnownCalls };
   it('evaluates the condition against pending writes', () => {
     const state = leader([write('a')]);
     const succeeded = assertEnabled(put(state, { ...call, condition: { expected: 'a' } }));
@@ -38,15 +38,15 @@ describe('Put', () => {
   });
   it('is disabled for a duplicate, and for a retry whose deduplication entry may have been evicted', () => {
     const state = leader([write('b'), write('c')]);
-    expect(put(state, { ...call, known: { ...noKnownCalls, slotOf: () => 1 } })).toBeUndefined();
+    expect(put(state, { ...call, deduplicationTable: { ...noKnownCalls, slotOf: () => 1 } })).toBeUndefined();
     const afterEviction = { ...noKnownCalls, forgotten: 1 };
-    expect(put(state, { ...call, known: afterEviction, since: 0 })).toBeUndefined();
-    expect(put(state, { ...call, known: afterEviction, since: 1 })).toBeDefined();
+    expect(put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 0 })).toBeUndefined();
+    expect(put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 1 })).toBeDefined();
   });
 });
 
 describe('Recognize', () => {
-  const retry = { call: 'a', known: { slotOf: () => 1, forgotten: 0 } };
+  const retry = { call: 'a', deduplicationTable: { slotOf: () => 1, forgotten: 0 } };
   it('replies to a retry of a logged write once it is chosen, before later writes', () => {
     const laterCall = { call: 'b', slot: 2, ok: true, value: null };
     const state = leader([write('a'), write('b')], { waiting: [laterCall] });
@@ -60,7 +60,7 @@ describe('Recognize', () => {
   });
   it('is disabled for a deposed leader, and for an unknown call', () => {
     expect(recognize(leader([write('a')], { promised: b2 }), retry)).toBeUndefined();
-    expect(recognize(leader([write('a')]), { call: 'b', known: noKnownCalls })).toBeUndefined();
+    expect(recognize(leader([write('a')]), { call: 'b', deduplicationTable: noKnownCalls })).toBeUndefined();
   });
 });
 
