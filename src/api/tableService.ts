@@ -33,6 +33,7 @@ import { Regions } from './global/regions.ts';
 import { Contributors } from './insights/contributors.ts';
 import { AvailabilityReporter } from './availabilityReporter.ts';
 import type { AvailabilityReporterOptions } from './availabilityReporter.ts';
+import { swapBackupFields } from './table/tableCodec.ts';
 import { Tables } from './table/tables.ts';
 import { createTransactionServices } from './transaction/transactions.ts';
 import { workersFor } from './workers.ts';
@@ -143,7 +144,7 @@ export class TableService {
       acceptsSse: options.acceptsSse ?? false,
       archive: options.archive && {
         history: new TableHistory(options.archive),
-        backups: new TableBackups(options.archive.store),
+        backups: new TableBackups(options.archive.store, swapBackupFields),
         objects: new ChecksummedObjects(options.archive.store),
         buckets: options.archive.buckets,
         days: options.archive.days,

@@ -17,7 +17,6 @@ import type { Findings } from '../services/gameday/findings.ts';
 import type { StoredRecord, StoredRegion } from '../services/gameday/storedRegion.ts';
 import type { TableRules } from '../services/gameday/verification.ts';
 import { tablesId } from '../services/metadata/metadata.ts';
-import { parseTableRecord } from '../services/metadata/tableRecords.ts';
 import {
   keyInTable,
   itemKeyPrefix,
@@ -29,6 +28,7 @@ import {
 import { entryKey, projectedNames, marksRange } from './indexes/indexing.ts';
 import { keyAttributes, keyOfItem } from './table/itemKeys.ts';
 import type { Index, Table } from './table/table.ts';
+import { decodeTable } from './table/tableCodec.ts';
 import { isServed } from './table/tables.ts';
 
 /** The table or index that owns the records stored under an id. */
@@ -52,7 +52,7 @@ async function loadTables(storedRegion: StoredRegion): Promise<readonly Table[]>
   // Earlier releases stored table records under the all-zero id.
   for (const id of [tablesId, '0'.repeat(tableIdLength)])
     for await (const { value } of storedRegion.records(partitionPrefix(id, '')))
-      tables.push(parseTableRecord(value));
+      tables.push(decodeTable(value));
   for (const table of tables) {
     const ids = [table, ...indexesOf(table)].map(({ id }) => id);
     // `parts` lists the table's initial partitions, and `owners` their groups after any splits.

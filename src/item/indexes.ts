@@ -227,7 +227,7 @@ const slotDigits = 16;
 export interface WritePosition {
   readonly slot: number;
   /** The position of this write within its log entry, if the entry writes several items. */
-  readonly nth?: number;
+  readonly writeIndex?: number;
   /**
    * The replication group's fence: the oldest version of the table's definition for which the group
    * accepts writes.
@@ -244,7 +244,7 @@ interface ItemTransition {
 function streamWrites(
   stream: StreamConfig | undefined,
   { before, after, atMs }: ItemTransition,
-  { slot, nth: writeIndex = 0, fence }: WritePosition,
+  { slot, writeIndex = 0, fence }: WritePosition,
 ): readonly KeyWrite[] {
   if (stream === undefined || fence < stream.since || fence >= (stream.until ?? Infinity))
     return [];
@@ -269,7 +269,7 @@ export function indexWrites(
   after: Attributes | undefined,
   position: WritePosition,
 ): readonly KeyWrite[] {
-  const { slot, nth, fence } = position;
+  const { slot, writeIndex, fence } = position;
   const transition = { before, after, atMs: indexing.atMs };
   const writes = [
     ...localIndexWrites(indexing, before, after),
@@ -286,7 +286,7 @@ export function indexWrites(
   });
   if (items.length === 0) return writes;
   // The slot is zero-padded so that marks sort in log order.
-  const markKey = markKeyPrefix + String(slot).padStart(slotDigits, '0') + (nth ?? '');
+  const markKey = markKeyPrefix + String(slot).padStart(slotDigits, '0') + (writeIndex ?? '');
   const mark: Mark = { mark: markKey, key, global, items: [...new Set(items)], atMs };
   return [...writes, { key: markKey, value: JSON.stringify(mark) }];
 }

@@ -102,7 +102,8 @@ export class BankWorkload {
   #chooseDelayUs(step: ItemStep): number {
     const random = this.#random;
     const isBrief = this.#options.isBrief === true;
-    const fraction = isBrief && step.is === 'confirm' ? delayedConfirmFraction : stepDelay.fraction;
+    const fraction =
+      isBrief && step.kind === 'confirm' ? delayedConfirmFraction : stepDelay.fraction;
     if (this.endpoints.areClientsStopped || !random.chance(fraction)) return 0;
     if (isBrief && 'stamp' in step && random.chance(recoveredFraction))
       this.#recover(step.stamp).catch((error: unknown) => {

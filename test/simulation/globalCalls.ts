@@ -3,6 +3,7 @@
  * one simulated region with its endpoints.
  */
 import { expect } from 'vitest';
+import { parseCall } from '../../src/api/global/callCodec.ts';
 import type { Call } from '../../src/api/global/calls.ts';
 import type { MultiRegionSimulation, Site } from './multiRegion.ts';
 
@@ -144,11 +145,11 @@ export function repeatInBackground(
 export function cutOffAfterCalls(
   simulation: MultiRegionSimulation,
   site: Site,
-  kind: Call['is'],
+  kind: Call['kind'],
   count = 1,
 ): void {
   let remaining = count;
   simulation.beforeResponse = (text) => {
-    if ((JSON.parse(text) as Call).is === kind && (remaining -= 1) === 0) simulation.cutOff(site);
+    if (parseCall(text).kind === kind && (remaining -= 1) === 0) simulation.cutOff(site);
   };
 }

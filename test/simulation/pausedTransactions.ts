@@ -61,7 +61,7 @@ export const readBookings = async (
  * abandoned transactions, is disabled from then on.
  */
 export async function pauseAtStep(
-  kind: Step['is'],
+  kind: Step['kind'],
   { first, seconds }: RegionFixture,
   request: object = transfer,
 ): Promise<Resume> {
@@ -70,7 +70,7 @@ export async function pauseAtStep(
   const resumeCallbacks: (() => void)[] = [];
   vi.spyOn(sweep, 'pass').mockResolvedValue();
   const spy = vi.spyOn(steps, 'ask').mockImplementation(async (step, group) => {
-    if (step.is === kind) await new Promise<void>((resume) => resumeCallbacks.push(resume));
+    if (step.kind === kind) await new Promise<void>((resume) => resumeCallbacks.push(resume));
     return ask(step, group);
   });
   const isRead = kind === 'read' || kind === 'confirm';

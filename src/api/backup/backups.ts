@@ -65,7 +65,7 @@ export async function currentLogPoint(
   const groups = await lineageOf(items, id);
   const slots = groups.map(
     async ({ group }) =>
-      [group, (await transactions.steps.ask({ is: 'mark' }, () => group)).slot] as const,
+      [group, (await transactions.steps.ask({ kind: 'mark' }, () => group)).slot] as const,
   );
   return {
     table: id,

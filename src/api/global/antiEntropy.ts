@@ -76,7 +76,7 @@ async function readCopyUnlessPending(
   keySuffix: string,
 ): Promise<ItemCopy | null> {
   if (needsBackfill({ table, to })) return null;
-  const step = { is: 'copy', to: to.id } as const;
+  const step = { kind: 'copy', to: to.id } as const;
   const { copy, isMarked: isPendingSend } = await runReplicaStep(context, table, {
     keySuffix,
     step,

@@ -3,12 +3,7 @@
  * calls come from a member (a replica or witness) of a global table, and their handlers get the
  * local replica (`table`) and the calling member (`to`).
  *
- * The names of calls and fields are a wire format, described in src/api/global/calls.ts:
- * - A call's `is` is its name, `asked` is its request, and `end` is an item's key after the table
- *   id.
- * - `greet` is a heartbeat, `mend` repairs an item, and `look` describes a table.
- * - `open` lists the items that may be stale at the caller, and `settle` makes this replica learn
- *   every value that Paxos has chosen.
+ * The calls are defined in calls.ts.
  *
  * Invariant: only a current member of the global table, as known to this replica, can change an
  * item or obtain a vote.
@@ -20,6 +15,8 @@ import { sleep } from '../../platform/clock.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import type { Context } from '../context.ts';
 import type { Table } from '../table/table.ts';
+import type { Json } from '../errors.ts';
+import { parseCall, replyToJson } from './callCodec.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
 import type { ReplicaPair } from './sender.ts';
 import { handleCompare, handleRepair } from './antiEntropy.ts';
@@ -119,11 +116,11 @@ const tableHandlers: Handlers<TableCalls, string> = {
 };
 
 const callSchema = z.object({
-  is: z.enum(['greet', ...Object.keys(memberHandlers), ...Object.keys(tableHandlers)]),
+  kind: z.enum(['greet', ...Object.keys(memberHandlers), ...Object.keys(tableHandlers)]),
   table: z.string().regex(/^!?[\w.-]{3,255}$/),
   from: z.string().optional(),
   to: z.string().optional(),
-  asked: z.record(z.unknown()),
+  request: z.record(z.unknown()),
 });
 
 /** Whether the call is addressed to this replica, whose member id is `own`. */
@@ -143,42 +140,46 @@ function replicaPairFor(table: Table | undefined, call: Call): ReplicaPair | und
 
 async function handleMemberCall(context: Context, call: Call): Promise<Reply> {
   const { tables } = context;
-  let pair = call.is === 'greet' ? undefined : replicaPairFor(tables.cached(call.table), call);
+  let pair = call.kind === 'greet' ? undefined : replicaPairFor(tables.cached(call.table), call);
   if (pair === undefined) {
     const table = await tables.find(call.table);
-    if (!isCallTarget(table, call)) return { is: 'absent' };
+    if (!isCallTarget(table, call)) return { kind: 'absent' };
     if (table.status !== 'ACTIVE') throw new Unavailable('the replica is being created');
-    if (call.is === 'greet') {
-      const request = { ...(call.asked as MemberCalls['greet'][0]), from: call.from };
-      return { is: 'answer', answer: await handleHeartbeat(context, table, request) };
+    if (call.kind === 'greet') {
+      const request = { ...(call.request as MemberCalls['greet'][0]), from: call.from };
+      return { kind: 'answer', answer: await handleHeartbeat(context, table, request) };
     }
     pair = replicaPairFor(await fenceReplica(context, table), call);
   }
   if (pair === undefined)
     throw new Unavailable('the calling region is not a known member of the global table');
-  const answer = await memberHandlers[call.is as keyof typeof memberHandlers](
+  const answer = await memberHandlers[call.kind as keyof typeof memberHandlers](
     context,
     pair,
-    call.asked as never,
+    call.request as never,
   );
-  return { is: 'answer', answer };
+  return { kind: 'answer', answer };
 }
 
-/** Never throws: any error is returned in the reply. */
-export async function handleRegionCall(context: Context, text: string): Promise<Reply> {
+async function replyTo(context: Context, text: string): Promise<Reply> {
   try {
-    const call = callSchema.parse(JSON.parse(text)) as Call;
-    if (!(call.is in tableHandlers)) return await handleMemberCall(context, call);
-    const answer = await tableHandlers[call.is as keyof TableCalls](
+    const call = callSchema.parse(parseCall(text)) as Call;
+    if (!(call.kind in tableHandlers)) return await handleMemberCall(context, call);
+    const answer = await tableHandlers[call.kind as keyof TableCalls](
       context,
       call.table,
-      call.asked as never,
+      call.request as never,
     );
-    return { is: 'answer', answer };
+    return { kind: 'answer', answer };
   } catch (thrown) {
     if (thrown instanceof Unavailable)
-      return { is: 'error', status: 503, body: { message: thrown.message } };
+      return { kind: 'error', status: 503, body: { message: thrown.message } };
     const { status, body } = apiErrorOf(thrown, context.reportError);
-    return { is: 'error', status, body };
+    return { kind: 'error', status, body };
   }
+}
+
+/** Returns the encoded reply. Never throws: any error is returned in the reply. */
+export async function handleRegionCall(context: Context, text: string): Promise<Json> {
+  return replyToJson(await replyTo(context, text));
 }

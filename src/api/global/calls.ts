@@ -1,7 +1,7 @@
 /**
  * The types of the calls between regions. A member is one region's replica or witness of a global
  * table. The names of calls and fields are a wire format, so each is explained here. The handlers
- * are in src/api/global/callHandlers.ts.
+ * are in callHandlers.ts, and the encoding is in callCodec.ts.
  */
 import type { ItemCopy, VoteReply } from '../../services/global/copies.ts';
 import type { VoteRequest } from '../../services/global/proposer.ts';
@@ -90,19 +90,19 @@ export interface TableCalls {
 }
 
 export interface Call {
-  /** The name of the call. */
-  readonly is: string;
+  /** A key of `MemberCalls` or `TableCalls`. */
+  readonly kind: string;
   /** The name of the table in the receiving region. */
   readonly table: string;
   /** The ids of the calling and the receiving member. */
   readonly from?: string;
   readonly to?: string;
   /** The request, whose type depends on the call. */
-  readonly asked: object;
+  readonly request: object;
 }
 
 export type Reply =
-  | { readonly is: 'answer'; readonly answer: unknown }
+  | { readonly kind: 'answer'; readonly answer: unknown }
   /** The region has no such member, and never will again. */
-  | { readonly is: 'absent' }
-  | { readonly is: 'error'; readonly status: number; readonly body: Json };
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'error'; readonly status: number; readonly body: Json };

@@ -113,8 +113,8 @@ export async function sendHeartbeat(
       ? await updateReplica(context, mergedTable, abandonIfBackfilling)
       : mergedTable;
   } catch (error) {
-    // A state version (`nth`) of 0 means that the member is planned, but not known to exist.
-    const mayStillBeCreated = to.nth === 0 && !isOverdue;
+    // A state version of 0 means that the member is planned, but not known to exist.
+    const mayStillBeCreated = to.stateVersion === 0 && !isOverdue;
     if (!(error instanceof MemberAbsent) || mayStillBeCreated) throw error;
     return updateReplica(context, table, (latest) =>
       mergeMembers(latest, [{ ...to, state: 'gone' }]),

@@ -45,7 +45,7 @@ export async function runReplicaStep<S extends StepArguments<ReplicaStep>>(
   context: Context,
   table: Replica,
   { keySuffix, step }: { readonly keySuffix: string; readonly step: S },
-): Promise<Exclude<Answers[S['is']], { readonly is: 'stale' }>> {
+): Promise<Exclude<Answers[S['kind']], { readonly kind: 'stale' }>> {
   if (!isGlobal(table)) throw new Unavailable('the table has no other replica any more');
   const key = storageKey(table.id, keySuffix);
   const tableDefinition = {
@@ -57,8 +57,8 @@ export async function runReplicaStep<S extends StepArguments<ReplicaStep>>(
     key,
     shape: tableDefinition,
   });
-  if (stepResult.is !== 'stale')
-    return stepResult as Exclude<Answers[S['is']], { readonly is: 'stale' }>;
+  if (stepResult.kind !== 'stale')
+    return stepResult as Exclude<Answers[S['kind']], { readonly kind: 'stale' }>;
   await reloadReplica(context, table);
   throw new Unavailable(`table ${table.name} has changed`);
 }
@@ -90,14 +90,14 @@ export async function mergeCopy(
     : [];
   const stepResult = await runReplicaStep(context, table, {
     keySuffix,
-    step: { is: 'merge', copy, marks: recipientIds },
+    step: { kind: 'merge', copy, marks: recipientIds },
   });
   const key = storageKey(table.id, keySuffix);
   if (table.global !== undefined) context.feed.wake(key);
   if (recipientIds.length > 0) context.regions.wake(table);
-  if (stepResult.is === 'locked')
+  if (stepResult.kind === 'locked')
     context.transactions.sweep.reportLock({ table: table.name, key }, stepResult.by);
-  return stepResult.is === 'done';
+  return stepResult.kind === 'done';
 }
 
 const pageSize = 500;

@@ -61,7 +61,7 @@ export async function checkJoinable(context: Context, table: Table): Promise<voi
   await checkNodeSupport(context);
 }
 
-/** Returns a planned member. Its state version, `nth`, is 0 until it has been created. */
+/** Returns a planned member. Its state version is 0 until it has been created. */
 export const newPlannedMember = (
   { newId }: Context,
   region: string,
@@ -70,7 +70,7 @@ export const newPlannedMember = (
   id: newId(),
   region,
   state,
-  nth: 0,
+  stateVersion: 0,
 });
 
 /** Returns the replication record of a table that becomes the first member. */
@@ -98,12 +98,10 @@ export function initialReplication(
   };
 }
 
-/**
- * Marks a member as created, by raising its state version (`nth`) above the 0 of a planned member.
- */
+/** Marks a member as created, by raising its state version above the 0 of a planned member. */
 export const markCreated = (member: Member): Member => ({
   ...member,
-  nth: Math.max(1, member.nth),
+  stateVersion: Math.max(1, member.stateVersion),
 });
 
 /**

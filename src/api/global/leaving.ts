@@ -111,9 +111,8 @@ async function leave(context: Context, before: Replica, signal: AbortSignal): Pr
       ? before
       : await sendHeartbeat(context, { table: before, to: knownHeir });
   const [localMemberRecord, heir] = [localMember(table), heirOf(table)];
-  // `nth` is the version of a member's state, and every change increments it.
   const isStateUnchanged = (latest: Replica): boolean =>
-    localMember(latest).nth === localMember(before).nth;
+    localMember(latest).stateVersion === localMember(before).stateVersion;
   // Stay if the heir is gone. If both are leaving, the one whose region sorts first stays.
   if (heir === undefined || (heir.state === 'leaving' && localMemberRecord.region < heir.region)) {
     await updateReplica(context, table, (latest) =>

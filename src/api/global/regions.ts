@@ -1,7 +1,5 @@
 /**
- * An endpoint's client for calls to other regions. In the wire format (src/api/global/calls.ts),
- * `is` names a call or the kind of a reply, and `asked` holds the request. A member is one region's
- * replica or witness of a global table.
+ * An endpoint's client for calls to other regions.
  *
  * Invariants:
  * - Only regions that the operator has configured are called.
@@ -14,6 +12,7 @@ import { Unavailable } from '../../services/requests/client.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { ApiError } from '../errors.ts';
 import type { Member, Table } from '../table/table.ts';
+import { encodeCall, parseReply } from './callCodec.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
 import type { ReplicationLink } from './link.ts';
 import { globalName, memberTableName } from '../table/replication.ts';
@@ -38,8 +37,8 @@ export class MemberAbsent extends Unavailable {
 }
 
 function unwrapReply(region: string, reply: Reply): unknown {
-  if (reply.is === 'answer') return reply.answer;
-  if (reply.is === 'absent') throw new MemberAbsent(`region ${region} has no such replica`);
+  if (reply.kind === 'answer') return reply.answer;
+  if (reply.kind === 'absent') throw new MemberAbsent(`region ${region} has no such replica`);
   const { __type: type, message } = reply.body;
   if (reply.status >= 500) throw new RegionUnreachable(region, String(message));
   throw new ApiError(String(type), `In region ${region}: ${String(message)}`);
@@ -82,11 +81,11 @@ export class Regions {
   ): Promise<MemberCalls[K][1]> {
     const name = memberTableName(to, globalName(table));
     const call = {
-      is: method,
+      kind: method,
       table: name,
       from: table.replication.own, // The member id of the local replica.
       to: to.id,
-      asked: request,
+      request,
     };
     return this.#call(to.region, call) as Promise<MemberCalls[K][1]>;
   }
@@ -96,7 +95,7 @@ export class Regions {
     method: K,
     request: TableCalls[K][0],
   ): Promise<TableCalls[K][1]> {
-    return this.#call(region, { is: method, table, asked: request }) as Promise<TableCalls[K][1]>;
+    return this.#call(region, { kind: method, table, request }) as Promise<TableCalls[K][1]>;
   }
 
   async #call(region: string, call: Call): Promise<unknown> {
@@ -107,7 +106,7 @@ export class Regions {
       throw new RegionUnreachable(region, `${pendingCallsMax} calls to it are already pending`);
     this.#pendingCalls.set(region, pendingCount + 1);
     try {
-      return unwrapReply(region, await this.#callWithTimeout(region, JSON.stringify(call)));
+      return unwrapReply(region, await this.#callWithTimeout(region, encodeCall(call)));
     } finally {
       this.#pendingCalls.set(region, this.#pendingCalls.get(region)! - 1);
     }
@@ -120,7 +119,7 @@ export class Regions {
         fail(`no answer in ${regionCallTimeoutMs} ms`),
       );
       this.#transport!.call(region, text)
-        .then((response) => resolve(JSON.parse(response) as Reply))
+        .then((response) => resolve(parseReply(response)))
         .catch((error: Error) => fail(error.message))
         .finally(() => timer.cancel());
     });

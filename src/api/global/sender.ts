@@ -74,7 +74,7 @@ async function deliverBatch(
 ): Promise<boolean> {
   const applied = await context.regions.callMember(pair, 'merge', { copies });
   const unmark = ({ end: keySuffix, copy: { time, region } }: KeyedItemCopy): Promise<unknown> => {
-    const step = { is: 'unmark', to: pair.to.id, sent: { time, region } } as const;
+    const step = { kind: 'unmark', to: pair.to.id, sent: { time, region } } as const;
     return runReplicaStep(context, pair.table, { keySuffix, step });
   };
   await Promise.all(copies.filter((_, i) => applied[i]).map(unmark));
@@ -91,7 +91,7 @@ async function sendItems(
   headers: readonly RecordHeader[],
 ): Promise<boolean> {
   const readCopy = async ({ end: keySuffix }: RecordHeader): Promise<KeyedItemCopy> => {
-    const step = { is: 'copy', to: pair.to.id } as const;
+    const step = { kind: 'copy', to: pair.to.id } as const;
     return {
       end: keySuffix,
       copy: (await runReplicaStep(context, pair.table, { keySuffix, step })).copy,
@@ -186,10 +186,11 @@ export async function backfillMember(
   signal: AbortSignal,
 ): Promise<void> {
   let table = await fenceReplica(context, await reloadReplica(context, request.table));
-  const { nth: stateVersion } = localMember(table);
+  const { stateVersion } = localMember(table);
   // If the replica's state changes meanwhile, as when it starts to leave, the backfill restarts
   // from the first item.
-  const hasStateChanged = (latest: Replica): boolean => localMember(latest).nth !== stateVersion;
+  const hasStateChanged = (latest: Replica): boolean =>
+    localMember(latest).stateVersion !== stateVersion;
   // `filling` holds the key at which the backfill resumes: '' at first, and null once complete.
   const checkpoint = table.replication.filling[to.id];
   let checkpointedAtMs = context.clock.nowMs();

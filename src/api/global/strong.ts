@@ -38,7 +38,7 @@ export const vote = (
   table: Replica,
   { end: keySuffix, ballot, proposal }: VoteRequest & { readonly end: string },
 ): Promise<VoteReply> =>
-  runReplicaStep(context, table, { keySuffix, step: { is: 'vote', ballot, proposal } });
+  runReplicaStep(context, table, { keySuffix, step: { kind: 'vote', ballot, proposal } });
 
 function proposerOf(context: Context, table: Replica, keySuffix: string): Proposer {
   const { regions, clock, nowMs } = context;

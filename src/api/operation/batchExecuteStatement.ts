@@ -106,7 +106,7 @@ export const batchExecuteStatement: Operation = async (input, context) => {
       return toStatementError(error);
     }
   });
-  // `is` is a statement's kind. The errors in the list do not have it.
+  // The list also has errors, which have no `kind`.
   const isReadFlags = statements.flatMap((each) =>
     'kind' in each ? [each.kind === 'select'] : [],
   );

@@ -43,7 +43,7 @@ async function replaceStream(
  */
 export async function checkNodesSupportStreams({ transactions }: Context): Promise<void> {
   // Asks group 1 for its log position, a request that nodes without stream support do not know.
-  await transactions.steps.ask({ is: 'mark' }, () => 1);
+  await transactions.steps.ask({ kind: 'mark' }, () => 1);
 }
 
 /**

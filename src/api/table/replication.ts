@@ -91,12 +91,12 @@ export const withReplication = (table: Replica, changed: Partial<Replication>): 
 });
 
 /**
- * Merges two views of a member, preferring the higher state version (`nth`). Only the member itself
- * changes its state, except that any member can declare it `gone` (removed), which is permanent.
+ * Merges two views of a member, preferring the higher state version. Only the member itself changes
+ * its state, except that any member can declare it `gone` (removed), which is permanent.
  */
 function mergeMember(known: Member, received: Member | undefined): Member {
   if (received === undefined || known.state === 'gone') return known;
-  return received.state === 'gone' || received.nth > known.nth ? received : known;
+  return received.state === 'gone' || received.stateVersion > known.stateVersion ? received : known;
 }
 
 /** A fingerprint of the membership state that writes depend on. */
@@ -134,7 +134,9 @@ export function mergeMembers(table: Replica, received: readonly Member[]): Repli
  */
 export function withMemberState(table: Replica, state: Member['state'], heir?: string): Replica {
   const { heir: _, ...self } = localMember(table);
-  return mergeMembers(table, [{ ...self, state, nth: self.nth + 1, ...(heir && { heir }) }]);
+  return mergeMembers(table, [
+    { ...self, state, stateVersion: self.stateVersion + 1, ...(heir && { heir }) },
+  ]);
 }
 
 /**

@@ -191,7 +191,7 @@ export interface Member {
   /**
    * The version of `state`, incremented by each change. 0 means that the member is only planned.
    */
-  readonly nth: number;
+  readonly stateVersion: number;
   readonly isWitness?: boolean;
   /** For a leaving member: the ID of the member to which it hands over its data. */
   readonly heir?: string;

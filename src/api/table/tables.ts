@@ -16,7 +16,6 @@ import { Unavailable } from '../../services/requests/client.ts';
 import { partitionPrefix, tableIdLength } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { tablesId } from '../../services/metadata/metadata.ts';
-import { parseTableRecord } from '../../services/metadata/tableRecords.ts';
 import type { TableGroups } from '../../services/metadata/tableGroups.ts';
 import { sleep } from '../../platform/clock.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -24,6 +23,7 @@ import { internalError, resourceInUse, resourceNotFound, unavailable } from '../
 import { LastKnownTables } from './lastKnown.ts';
 import { isWitnessName, transitionalStatus, replicationIds } from './replication.ts';
 import type { Table } from './table.ts';
+import { decodeTable, tableText } from './tableCodec.ts';
 import { nameOfTable } from './tableArn.ts';
 
 const isLoadingItems = ({ restored, isImporting }: Table): boolean =>
@@ -85,10 +85,8 @@ const encodeTable = (table: Table): Attributes =>
   new Map([
     ['id', { type: 'S', value: table.id }],
     ['status', { type: 'S', value: table.status }],
-    ['table', { type: 'S', value: JSON.stringify(table) }],
+    ['table', { type: 'S', value: tableText(table) }],
   ]);
-
-const decodeTable = (text: string): Table => parseTableRecord(text);
 
 interface TablesOptions {
   readonly items: ItemClient;
@@ -401,7 +399,7 @@ export class Tables {
   }
 
   #replace(before: Table, after: Table): Promise<boolean> {
-    const values: Attributes = new Map([[':before', { type: 'S', value: JSON.stringify(before) }]]);
+    const values: Attributes = new Map([[':before', { type: 'S', value: tableText(before) }]]);
     const put = { kind: 'put', item: encodeTable(after), values } as const;
     return this.#writeRecord(after, '#table = :before', put);
   }

@@ -32,9 +32,10 @@ function cancellationReason(
 ): ApiError | undefined {
   // `seen` means that the item was read. For a `locked` item, `by` is the transaction that holds
   // it.
-  if (answer.is === 'seen') return undefined;
-  if (answer.is === 'throttled') return onThrottled();
-  if (answer.is === 'locked') transactions.sweep.reportLock({ table: table.name, key }, answer.by);
+  if (answer.kind === 'seen') return undefined;
+  if (answer.kind === 'throttled') return onThrottled();
+  if (answer.kind === 'locked')
+    transactions.sweep.reportLock({ table: table.name, key }, answer.by);
   return transactionConflict();
 }
 
@@ -47,11 +48,10 @@ export async function runReadTransaction(
   const minUnits = members.map(() => transactionReadUnits(0));
   const meter = new TransactionMeter(context, members, 'read', minUnits);
   await meter.admit();
-  // `toll` is the name of the capacity charge on the wire.
-  const reads = meter.partitionCharges().map((toll, i) => ({ key: members[i]!.key, toll }));
+  const reads = meter.partitionCharges().map((charge, i) => ({ key: members[i]!.key, charge }));
   const answers = await readAtomically(context.transactions.steps, reads);
   if (!answers.every(isSuccessfulRead)) {
-    if (answers.some(({ is }) => is === 'throttled')) meter.refund();
+    if (answers.some(({ kind }) => kind === 'throttled')) meter.refund();
     else meter.complete(minUnits);
     throw transactionCancelled(
       answers.map((answer, i) =>

@@ -130,7 +130,7 @@ export class TransactionMeter {
       costs.set(group, (costs.get(group) ?? 0) + (charges[i]?.cost ?? 0));
     return charges.map((charge, i) => {
       const cost = costs.get(groups[i]!)!;
-      if (charge?.isHeld !== true || cost <= partitionMax[this.#kind] * tokensPerUnit)
+      if (charge?.isEnforced !== true || cost <= partitionMax[this.#kind] * tokensPerUnit)
         return charge;
       return groups.indexOf(groups[i]!) === i ? { ...charge, cost } : undefined;
     });

@@ -112,9 +112,8 @@ function toWritePart(
     key,
     change: encodeChange(change),
     isCheck,
-    // On the wire, `toll` is the capacity charge, and `tellsSeen` requests the old item.
-    toll: charge,
-    tellsSeen: returnsOldOnFailure || needsExactCost,
+    charge,
+    returnsItem: returnsOldOnFailure || needsExactCost,
   };
 }
 
@@ -122,7 +121,7 @@ type NewAndOldItem = readonly [after: Attributes | undefined, before: Attributes
 
 /** Returns undefined if the group did not return the old item, or if nothing is written. */
 function newAndOldItemOf({ change, isCheck }: Write, vote: Vote): NewAndOldItem | undefined {
-  if (vote.is !== 'yes' || vote.seen === undefined || isCheck) return undefined;
+  if (vote.kind !== 'yes' || vote.seen === undefined || isCheck) return undefined;
   const before = decodeOldItem(vote.seen);
   const outcome = evaluateChange(change, before, { isDone: true });
   return [outcome.kind === 'changed' ? outcome.item : before, before];
@@ -143,7 +142,7 @@ function cancellationReason(
   vote: Vote,
   onThrottled: () => ApiError,
 ): ApiError | undefined {
-  switch (vote.is) {
+  switch (vote.kind) {
     case 'yes':
       return undefined;
     case 'failed': {
@@ -172,10 +171,10 @@ function cancellationError(
 ): ApiError {
   // A `late` vote means that the transaction's timestamp is older than the item's. That is internal
   // to the protocol, so it is reported only if no other item failed.
-  const hasOtherFailure = votes.some(({ is }) => is !== 'yes' && is !== 'late');
+  const hasOtherFailure = votes.some(({ kind }) => kind !== 'yes' && kind !== 'late');
   return transactionCancelled(
     votes.map((vote, i) =>
-      hasOtherFailure && vote.is === 'late'
+      hasOtherFailure && vote.kind === 'late'
         ? undefined
         : cancellationReason(context, writes[i]!, vote, () => meter.recordThrottled(i)),
     ),
@@ -216,9 +215,9 @@ async function chargeForRetry(
   return consumedCapacityByTable(capacityLevel, unitsByTable(writes, units), 'ReadCapacityUnits');
 }
 
-function rejectTokenConflict({ is }: TransactionOutcome): void {
-  if (is === 'mismatch') throw tokenMismatch();
-  if (is === 'running') throw transactionInProgress();
+function rejectTokenConflict({ kind }: TransactionOutcome): void {
+  if (kind === 'mismatch') throw tokenMismatch();
+  if (kind === 'running') throw transactionInProgress();
 }
 
 /**
@@ -283,9 +282,9 @@ export async function runWriteTransaction(
     rejectTokenConflict(outcome);
     return chargeForRetry(context, writes, capacityLevel);
   }
-  if (outcome.is === 'cancelled') {
+  if (outcome.kind === 'cancelled') {
     // A cancelled transaction is charged too, unless it was throttled, but not to global indexes.
-    const isThrottled = outcome.votes.some(({ is }) => is === 'throttled');
+    const isThrottled = outcome.votes.some(({ kind }) => kind === 'throttled');
     units = measure(outcome.votes).map((each) => (isThrottled ? 0 : unitsOfTable(each)));
     await meter.settle(units);
     meter.complete(units);

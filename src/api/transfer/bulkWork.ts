@@ -40,7 +40,7 @@ async function putRecord({ context, table }: JobRun, json: Json): Promise<Record
   const unknownMember = Object.keys(json).find((name) => !recordMembers.includes(name));
   if (unknownMember !== undefined)
     return {
-      is: 'ERROR',
+      kind: 'ERROR',
       fault:
         'unknown member ' +
         `${JSON.stringify(unknownMember.slice(0, nameLengthMax))}; expected one ` +
@@ -55,10 +55,10 @@ async function putRecord({ context, table }: JobRun, json: Json): Promise<Record
     checkInput('PutItem', request);
     // Rights and policies were checked when the job was started.
     await putItem(new Parameters(request), context, { isSecure: true });
-    return { is: 'written', bytes: attributesBytes(parseAttributeMap(json['Item'])) };
+    return { kind: 'written', bytes: attributesBytes(parseAttributeMap(json['Item'])) };
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 'ConditionalCheckFailed') throw error;
-    return { is: 'CONDITION_CHECK_FAILURE', old: error.body['Item'] as Json | undefined };
+    return { kind: 'CONDITION_CHECK_FAILURE', old: error.body['Item'] as Json | undefined };
   }
 }
 
@@ -97,7 +97,7 @@ function reportLine(file: string, record: InputRecord, outcome: RecordOutcome): 
           ExistingItem: outcome.old,
         }
       : { Message: 'fault' in outcome ? outcome.fault : undefined };
-  return `${JSON.stringify({ Type: outcome.is, S3Key: file, Line: record.line, ...details })}\n`;
+  return `${JSON.stringify({ Type: outcome.kind, S3Key: file, Line: record.line, ...details })}\n`;
 }
 
 /**
@@ -133,7 +133,7 @@ async function putBatch(
     const [records, startMs] = [batch.slice(at, at + concurrentWritesMax), clock.nowMs()];
     const outcomes = await putAll(run, records);
     const lines = outcomes.flatMap((outcome, i) =>
-      reportedTypes.includes(outcome.is) ? reportLine(progress.file, records[i]!, outcome) : [],
+      reportedTypes.includes(outcome.kind) ? reportLine(progress.file, records[i]!, outcome) : [],
     );
     await writeReport(run, progress.processed + at, lines);
     batchOutcomes.push(

@@ -30,7 +30,7 @@ function parseInputFormat(input: Parameters): InputFormat {
 }
 
 async function importRecord({ context, table }: JobRun, { Item }: Json): Promise<RecordOutcome> {
-  if (!isObject(Item)) return { is: 'ERROR', fault: 'it has no Item' };
+  if (!isObject(Item)) return { kind: 'ERROR', fault: 'it has no Item' };
   checkAttributeTypes(Item);
   // Starting at depth -1 allows one extra level of nesting. Earlier releases stored such items, and
   // every export must be importable.
@@ -40,7 +40,7 @@ async function importRecord({ context, table }: JobRun, { Item }: Json): Promise
   const indexing = indexingOf(table, keyOfItem(table, item), 0);
   withIndexing({ kind: 'put', item, values: new Map() }, indexing);
   await putInitialItem(context, table, item);
-  return { is: 'written', bytes: attributesBytes(item) };
+  return { kind: 'written', bytes: attributesBytes(item) };
 }
 
 export async function runImport(run: JobRun): Promise<JobResult> {

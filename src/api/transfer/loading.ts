@@ -27,9 +27,9 @@ const faultLengthMax = 1_000;
  * for which its condition failed.
  */
 export type RecordOutcome =
-  | { readonly is: 'written'; readonly bytes: number }
-  | { readonly is: 'ERROR'; readonly fault: string }
-  | { readonly is: 'CONDITION_CHECK_FAILURE'; readonly old: Json | undefined };
+  | { readonly kind: 'written'; readonly bytes: number }
+  | { readonly kind: 'ERROR'; readonly fault: string }
+  | { readonly kind: 'CONDITION_CHECK_FAILURE'; readonly old: Json | undefined };
 
 export interface LoadOptions {
   /** The parameters `S3Bucket` and `S3KeyPrefix`. */
@@ -54,14 +54,14 @@ export async function writeRecord(
   record: InputRecord,
   write: (json: Json) => Promise<RecordOutcome>,
 ): Promise<RecordOutcome> {
-  if ('fault' in record) return { is: 'ERROR', fault: record.fault };
+  if ('fault' in record) return { kind: 'ERROR', fault: record.fault };
   try {
     return await write(record.json);
   } catch (error) {
     const isInvalid = error instanceof ApiError && error.code === 'Validation';
     if (!(isInvalid || error instanceof ValidationError || error instanceof JsonShapeError))
       throw error;
-    return { is: 'ERROR', fault: error.message.slice(0, faultLengthMax).toWellFormed() };
+    return { kind: 'ERROR', fault: error.message.slice(0, faultLengthMax).toWellFormed() };
   }
 }
 
@@ -93,9 +93,9 @@ function advanceProgress(
   batch: readonly InputRecord[],
   outcomes: readonly RecordOutcome[],
 ): JobProgress {
-  const written = outcomes.filter((each) => each.is === 'written');
+  const written = outcomes.filter((each) => each.kind === 'written');
   const faults = outcomes.flatMap((each, i) =>
-    each.is === 'ERROR' ? `${before.file}, line ${batch[i]!.line}: ${each.fault}` : [],
+    each.kind === 'ERROR' ? `${before.file}, line ${batch[i]!.line}: ${each.fault}` : [],
   );
   return {
     ...(faults[0] !== undefined && { firstFault: faults[0] }),

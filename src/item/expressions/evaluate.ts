@@ -60,7 +60,6 @@ export function evaluateCondition(condition: Condition, scope: Scope): boolean {
     case 'not':
       return !evaluateCondition(condition.of, scope);
     case 'exists':
-      // `is` is true for `attribute_exists`, and false for `attribute_not_exists`.
       return (valueAt(scope.item, condition.path) !== undefined) === condition.is;
     case 'between': {
       const value = evaluateOperand(condition.operand, scope);

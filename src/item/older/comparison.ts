@@ -71,7 +71,6 @@ export function comparisonToCondition(
   switch (operator) {
     case 'NULL':
     case 'NOT_NULL':
-      // `is` says whether the attribute must exist.
       return { op: 'exists', path, is: operator === 'NOT_NULL' };
     case 'BETWEEN':
       return { op: 'between', operand, low: first!, high: second! };

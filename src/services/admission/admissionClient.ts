@@ -1,8 +1,7 @@
 /**
  * Admission control at an endpoint. A request pays twice: with its table's tokens, which come from
  * a token server (specs/admission/GlobalAdmission.tla), and with a capacity charge at the partition
- * that serves it. A token is a thousandth of a capacity unit. The flag `isHeld` of a charge says
- * whether it is enforced or only counted.
+ * that serves it. A token is a thousandth of a capacity unit.
  *
  * Invariant: All capacity that a request turns out to have consumed is charged to its table, as in
  * specs/admission/Settlement.tla. A node measures the requests whose charges it enforces. Any other
@@ -121,7 +120,7 @@ export class AdmissionClient {
         ? Math.min(partitionLimit, units / partitions)
         : partitionLimit,
     );
-    return { cost, share, isHeld: true };
+    return { cost, share, isEnforced: true };
   }
 
   /** Reserves credit for an admitted request, if any is free. */

@@ -17,7 +17,7 @@ export interface CapacityCharge {
    * Whether the charge is enforced. If true, the request is throttled when the partition cannot
    * pay. Otherwise it is only counted.
    */
-  readonly isHeld: boolean;
+  readonly isEnforced: boolean;
 }
 
 /**
@@ -28,11 +28,11 @@ export const chargeProbeKey = 'toll';
 
 export function writeCapacityCharge(
   writer: ByteWriter,
-  { cost, share, isHeld }: CapacityCharge,
+  { cost, share, isEnforced }: CapacityCharge,
 ): void {
-  writer.count(cost).count(share).flag(isHeld);
+  writer.count(cost).count(share).flag(isEnforced);
 }
 
 export function readCapacityCharge(reader: ByteReader): CapacityCharge {
-  return { cost: reader.count(), share: reader.count(), isHeld: reader.flag() };
+  return { cost: reader.count(), share: reader.count(), isEnforced: reader.flag() };
 }

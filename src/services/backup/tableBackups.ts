@@ -13,6 +13,7 @@ import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import type { FileKind } from '../../storage/fileFormat.ts';
 import { openJson, sealJson } from '../../storage/sealedJson.ts';
+import type { FieldSwapper } from '../../platform/fieldSwapper.ts';
 import { randomName } from '../../platform/random.ts';
 
 const objectFileKind: FileKind = { magic: 'triadtbk', format: 1 };
@@ -65,9 +66,12 @@ export class ChecksummedObjects {
 export class TableBackups<Metadata extends { readonly id: string }> {
   readonly #store: ObjectStore;
   readonly #objects: ChecksummedObjects;
+  readonly #swapFields: FieldSwapper;
 
-  constructor(store: ObjectStore) {
+  /** `swapFields` converts a list entry to and from its stored form. */
+  constructor(store: ObjectStore, swapFields: FieldSwapper) {
     this.#store = store;
+    this.#swapFields = swapFields;
     this.#objects = new ChecksummedObjects(store);
   }
 
@@ -96,7 +100,7 @@ export class TableBackups<Metadata extends { readonly id: string }> {
   }
 
   publish(backup: Metadata & BackupContent): Promise<void> {
-    return this.#objects.put(listPrefix + backup.id, backup);
+    return this.#objects.put(listPrefix + backup.id, this.#swapFields(backup) as object);
   }
 
   /** Deletes parts that were written but will never be listed. */
@@ -114,8 +118,9 @@ export class TableBackups<Metadata extends { readonly id: string }> {
   }
 
   /** Reads a backup's list entry. Throws `ArchiveDamaged` if it is corrupted. */
-  find(id: string): Promise<(Metadata & BackupContent) | undefined> {
-    return this.#objects.get(listPrefix + id);
+  async find(id: string): Promise<(Metadata & BackupContent) | undefined> {
+    const stored = await this.#objects.get(listPrefix + id);
+    return this.#swapFields(stored) as (Metadata & BackupContent) | undefined;
   }
 
   /**

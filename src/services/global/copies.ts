@@ -48,9 +48,9 @@ export type CopyVote = Vote<ItemCopy>;
 
 /** A region's reply to a proposer. `done` means that the proposal was accepted. */
 export type VoteReply =
-  | { readonly is: 'vote'; readonly vote: CopyVote }
-  | { readonly is: 'refused'; readonly promised: number }
-  | { readonly is: 'done' };
+  | { readonly kind: 'vote'; readonly vote: CopyVote }
+  | { readonly kind: 'refused'; readonly promised: number }
+  | { readonly kind: 'done' };
 
 type ReadKey = (key: string) => string | null;
 

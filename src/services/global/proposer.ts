@@ -192,7 +192,7 @@ export class Proposer {
 
   async #fetchLatestVote(request: VoteRequest): Promise<CopyVote | undefined> {
     const votes = (await this.#askQuorum(request))?.flatMap((reply) =>
-      reply.is === 'vote' ? reply.vote : [],
+      reply.kind === 'vote' ? reply.vote : [],
     );
     if (votes?.[0]?.ballot === learned) this.#localVersion = votes[0].version;
     return votes && highestVote(votes);
@@ -210,7 +210,7 @@ export class Proposer {
     });
     const replies = await Promise.all([this.#options.localAcceptor(request), remoteReply]);
     const higherBallots = replies.flatMap((reply) =>
-      reply.is === 'refused' ? reply.promised : [],
+      reply.kind === 'refused' ? reply.promised : [],
     );
     this.#ballot = Math.max(this.#ballot, ...higherBallots);
     return higherBallots.length === 0 ? replies : undefined;

@@ -30,8 +30,10 @@ const prefix = partitionPrefix(tablesId, '');
 const pageSize = 100;
 
 /** Parses a table record from the text of the item that stores it. */
-export const parseTableRecord = <T extends TableRoutingRecord>(text: string): T =>
-  JSON.parse((decodeStoredItem(text).get('table')?.value as string | undefined) ?? 'null') as T;
+export const parseTableRecord = (text: string): TableRoutingRecord =>
+  JSON.parse(
+    (decodeStoredItem(text).get('table')?.value as string | undefined) ?? 'null',
+  ) as TableRoutingRecord;
 
 export class TableRecords {
   readonly #items: ItemClient;

@@ -201,7 +201,7 @@ export class ItemClient {
       return canRedirect ? (nextGroup ?? this.groupOf(key)) : undefined;
     };
     return this.#client
-      .ask(group, key, op, { moved: onWrongGroup, toll: charge })
+      .ask(group, key, op, { moved: onWrongGroup, charge })
       .catch((error: unknown) => this.#handleFailure(group, key, error));
   }
 

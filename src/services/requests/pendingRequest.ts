@@ -7,7 +7,7 @@ import type { Answer, NodeLink } from './nodeLink.ts';
 import type { Request } from './requestCodec.ts';
 
 /** Options for a request that names its group, instead of being routed by its key. */
-export interface GroupRequestOptions {
+export interface RoutingOptions {
   /**
    * Called if the group does not own the key, with the key hash range that it does own. Returns the
    * group to try next, or undefined to pass the response to the caller.
@@ -17,12 +17,12 @@ export interface GroupRequestOptions {
    * The capacity charge: the read or write units that the request consumes. If the partition cannot
    * cover it, the response's status is `throttled`.
    */
-  readonly toll?: CapacityCharge | undefined;
+  readonly charge?: CapacityCharge | undefined;
 }
 
-/** `GroupRequestOptions` as used internally, where the public option `toll` is named `charge`. */
-export interface RoutingOptions extends Pick<GroupRequestOptions, 'moved'> {
-  readonly charge?: CapacityCharge | undefined;
+export interface GroupRequestOptions extends RoutingOptions {
+  /** @deprecated Use `charge`, in which `isHeld` is called `isEnforced`. */
+  readonly toll?: (Omit<CapacityCharge, 'isEnforced'> & { readonly isHeld: boolean }) | undefined;
 }
 
 export interface PendingRequest extends RoutingOptions {

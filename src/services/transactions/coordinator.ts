@@ -4,11 +4,7 @@
  * and locks the transaction's items, records the decision and releases the items. It is stateless
  * and may crash at any time: a background sweeper completes abandoned transactions.
  *
- * The messages, called steps, are defined in src/services/transactions/steps.ts. In these:
- * - `is` is the type of a step, answer or outcome.
- * - `stamp` is a transaction's timestamp, and a `Holder` is that timestamp with the transaction's
- *   key in the ledger.
- * - `parts` are the items that a transaction writes or checks.
+ * The messages, called steps, are defined in src/services/transactions/steps.ts.
  *
  * Invariants:
  * - Items receive only decisions that the ledger has recorded.
@@ -31,12 +27,9 @@ import type { TimestampGenerator } from './timestampGenerator.ts';
 import type { StepClient } from './stepClient.ts';
 import type { LedgerEntry, TransactionPart, TableShape, StepOf, Vote } from './steps.ts';
 
-/**
- * The write to one item. `tellsSeen` asks for the item's current value in the vote, and `toll` is
- * the capacity charge.
- */
+/** The write to one item. */
 export type WritePart = TransactionPart &
-  Pick<StepOf<'prepare'>, 'change' | 'isCheck' | 'tellsSeen' | 'toll'>;
+  Pick<StepOf<'prepare'>, 'change' | 'isCheck' | 'returnsItem' | 'charge'>;
 
 export interface WriteRequest {
   readonly parts: readonly WritePart[];
@@ -49,12 +42,12 @@ export interface WriteRequest {
 }
 
 export type TransactionOutcome =
-  | { readonly is: 'committed' | 'cancelled'; readonly votes: readonly Vote[] }
+  | { readonly kind: 'committed' | 'cancelled'; readonly votes: readonly Vote[] }
   /**
    * The token is already in use: by an identical request that has committed (`repeated`) or is in
    * progress (`running`), or by a different request (`mismatch`).
    */
-  | { readonly is: 'repeated' | 'running' | 'mismatch' };
+  | { readonly kind: 'repeated' | 'running' | 'mismatch' };
 
 export interface CoordinatorOptions {
   readonly steps: StepClient;
@@ -114,16 +107,16 @@ export class Coordinator {
     for (let attempt = 1; ; attempt += 1) {
       const startedMs = clock.nowMs();
       const outcome = await this.#attempt(transaction);
-      if (outcome.is === 'committed') this.counts.committed += 1;
-      if (outcome.is !== 'cancelled') return outcome;
+      if (outcome.kind === 'committed') this.counts.committed += 1;
+      if (outcome.kind !== 'cancelled') return outcome;
       // An item votes `late` if the transaction's timestamp is older than the item's. Later retries
       // take a timestamp in the future, or a slow transaction would be overtaken every time.
       const headStartMs = (attempt - 1) * (clock.nowMs() - startedMs);
       for (const vote of outcome.votes)
-        if (vote.is === 'late') timestamps.advancePast(vote.stamp, headStartMs);
+        if (vote.kind === 'late') timestamps.advancePast(vote.stamp, headStartMs);
       const shouldRetry =
         attempt < attemptsMax &&
-        outcome.votes.every(({ is: voteKind }) => voteKind === 'yes' || voteKind === 'late');
+        outcome.votes.every(({ kind }) => kind === 'yes' || kind === 'late');
       this.counts[shouldRetry ? 'late' : 'cancelled'] += 1;
       if (!shouldRetry) return outcome;
     }
@@ -135,9 +128,14 @@ export class Coordinator {
     const transactionId = { token, stamp: this.#options.timestamps.next() };
     const digest = request && digestOf(request.content);
     const parts = transaction.parts.map(({ table, key }) => ({ table, key }));
-    const reply = await this.#options.ledger.ask({ is: 'begin', ...transactionId, digest, parts });
-    if (reply.is === 'begun') this.#options.timestamps.advancePast(reply.latest);
-    if (reply.is === 'begun' || reply.entry?.stamp === transactionId.stamp) {
+    const reply = await this.#options.ledger.ask({
+      kind: 'begin',
+      ...transactionId,
+      digest,
+      parts,
+    });
+    if (reply.kind === 'begun') this.#options.timestamps.advancePast(reply.latest);
+    if (reply.kind === 'begun' || reply.entry?.stamp === transactionId.stamp) {
       // This transaction is now in the ledger. The request's age is checked only now, because the
       // `begin` step may have been delayed too.
       if (transaction.ageMs() <= requestAgeMsMax) return this.#run(transactionId, transaction);
@@ -157,7 +155,7 @@ export class Coordinator {
   }: NonNullable<WriteRequest['request']>): Promise<TransactionOutcome | undefined> {
     const { ledger } = this.#options;
     if ((await ledger.groups()).length === 0) return undefined;
-    const { entry } = await ledger.ask({ is: 'look', token: digestOf(token) });
+    const { entry } = await ledger.ask({ kind: 'look', token: digestOf(token) });
     return entry === null ? undefined : this.#outcomeOfExisting(entry, digestOf(content));
   }
 
@@ -165,10 +163,10 @@ export class Coordinator {
     entry: LedgerEntry,
     digest: string | undefined,
   ): Promise<TransactionOutcome> {
-    if (entry.digest !== digest) return { is: 'mismatch' };
-    if (entry.state === 'open' || entry.state === 'cancel') return { is: 'running' };
+    if (entry.digest !== digest) return { kind: 'mismatch' };
+    if (entry.state === 'open' || entry.state === 'cancel') return { kind: 'running' };
     if (entry.state === 'commit') await this.recover(entry).catch(throwOutcomeUnknown);
-    return { is: 'repeated' };
+    return { kind: 'repeated' };
   }
 
   async #run(
@@ -182,17 +180,17 @@ export class Coordinator {
       this.recover({ ...transactionId, parts }).catch(leaveToSweeper);
       throw error;
     }
-    if (votes.every(({ is: voteKind }) => voteKind === 'yes')) {
+    if (votes.every(({ kind }) => kind === 'yes')) {
       await beforeCommit?.(votes).catch(async (error: unknown) => {
         this.counts.cancelled += 1;
         await this.recover({ ...transactionId, parts }).catch(leaveToSweeper);
         throw error;
       });
       await this.#commit(transactionId, parts);
-      return { is: 'committed', votes };
+      return { kind: 'committed', votes };
     }
     await this.#cancel(transactionId, parts).catch(leaveToSweeper);
-    return { is: 'cancelled', votes };
+    return { kind: 'cancelled', votes };
   }
 
   async #prepare(transactionId: Holder, part: WritePart): Promise<Vote> {
@@ -200,12 +198,12 @@ export class Coordinator {
     for (let attempt = 0; attempt < staleAttemptsMax; attempt += 1) {
       const definition = await this.#options.lookUpDefinitionForPrepare(part, attempt > 0);
       const vote = await this.#options.steps.sendItemStep({
-        is: 'prepare',
+        kind: 'prepare',
         ...transactionId,
         ...fields,
         shape: definition,
       });
-      if (vote.is !== 'stale') return vote;
+      if (vote.kind !== 'stale') return vote;
     }
     throw new Unavailable(`the groups of table ${table} have a newer version of its definition`);
   }
@@ -213,16 +211,16 @@ export class Coordinator {
   async #commit(transactionId: Holder, parts: readonly TransactionPart[]): Promise<void> {
     const { ledger } = this.#options;
     const ledgerDecision = await ledger
-      .ask({ is: 'decide', ...transactionId, isAgreed: true })
+      .ask({ kind: 'decide', ...transactionId, isAgreed: true })
       .catch(throwOutcomeUnknown);
-    if (ledgerDecision.is === 'over')
+    if (ledgerDecision.kind === 'over')
       throw new OutcomeUnknown('transaction recovery finished a slow transaction');
-    if (ledgerDecision.is === 'cancel')
+    if (ledgerDecision.kind === 'cancel')
       throw new Unavailable('transaction recovery cancelled a slow transaction');
     await Promise.all(parts.map((part) => this.release(transactionId, part, 'commit'))).catch(
       throwOutcomeUnknown,
     );
-    ledger.ask({ is: 'finish', ...transactionId }, { isBackground: true }).catch(leaveToSweeper);
+    ledger.ask({ kind: 'finish', ...transactionId }, { isBackground: true }).catch(leaveToSweeper);
   }
 
   /**
@@ -232,21 +230,21 @@ export class Coordinator {
    */
   async #cancel(transactionId: Holder, parts: readonly TransactionPart[]): Promise<void> {
     const ledgerDecision = await this.#options.ledger.ask({
-      is: 'decide',
+      kind: 'decide',
       ...transactionId,
       isAgreed: false,
     });
-    if (ledgerDecision.is !== 'over')
-      await this.#releaseAndFinish(transactionId, parts, ledgerDecision.is);
+    if (ledgerDecision.kind !== 'over')
+      await this.#releaseAndFinish(transactionId, parts, ledgerDecision.kind);
   }
 
   /**
    * Completes a transaction that any coordinator started. An undecided transaction is cancelled.
    */
   async recover({ token, stamp, parts }: Holder & Pick<LedgerEntry, 'parts'>): Promise<void> {
-    const ledgerDecision = await this.#options.ledger.ask({ is: 'recover', token, stamp });
-    if (ledgerDecision.is !== 'over')
-      await this.#releaseAndFinish({ token, stamp }, parts, ledgerDecision.is);
+    const ledgerDecision = await this.#options.ledger.ask({ kind: 'recover', token, stamp });
+    if (ledgerDecision.kind !== 'over')
+      await this.#releaseAndFinish({ token, stamp }, parts, ledgerDecision.kind);
   }
 
   async #releaseAndFinish(
@@ -255,7 +253,7 @@ export class Coordinator {
     decision: Decision,
   ): Promise<void> {
     await Promise.all(parts.map((part) => this.release(transactionId, part, decision)));
-    await this.#options.ledger.ask({ is: 'finish', ...transactionId });
+    await this.#options.ledger.ask({ kind: 'finish', ...transactionId });
   }
 
   /** Applies the decision to one item and unlocks it. Does nothing if the table was deleted. */
@@ -264,8 +262,14 @@ export class Coordinator {
       try {
         const definition = await this.#options.lookUpDefinition(part, attempt > 0);
         if (definition === undefined) return;
-        const step = { is: 'release', key: part.key, stamp, decision, shape: definition } as const;
-        if ((await this.#options.steps.sendItemStep(step)).is === 'done') return;
+        const step = {
+          kind: 'release',
+          key: part.key,
+          stamp,
+          decision,
+          shape: definition,
+        } as const;
+        if ((await this.#options.steps.sendItemStep(step)).kind === 'done') return;
       } catch (error) {
         if (!(error instanceof GroupGone)) throw error;
       }

@@ -1,8 +1,7 @@
 /**
  * Executes the transaction steps that concern items, on the leader of the items' group. A write
  * transaction sends `prepare` and then `release`, and a read transaction sends `read` and then
- * `confirm`. The field `is` holds the type of a step or answer, and `stamp` a transaction's
- * timestamp.
+ * `confirm`.
  *
  * Locks order transactions, and timestamps reject late prepares. Every release records its
  * timestamp on the item; items that do not exist share one timestamp per group. An item's lock and
@@ -50,30 +49,27 @@ function writeAll(draft: Draft, writes: readonly KeyValue[]): void {
   for (const { key, value } of writes) draft.set(key, value);
 }
 
-/**
- * Evaluates a step's condition and update on the current item, ignoring other transactions. If the
- * step sets `tellsSeen`, the vote returns the current item in `seen`.
- */
+/** Evaluates a step's condition and update on the current item, ignoring other transactions. */
 function evaluateStepChange(
   step: StepOf<'prepare'>,
   storedItem: string | null,
 ): { readonly vote: Vote; readonly staged?: string | null } {
   const before = parseItem(storedItem);
-  const details = { bytes: itemBytes(before), ...(step.tellsSeen && { seen: storedItem }) };
+  const details = { bytes: itemBytes(before), ...(step.returnsItem && { seen: storedItem }) };
   try {
     const outcome = evaluateChange(
       { ...decodeChange(step.change), indexing: step.shape.indexing },
       before,
     );
-    if (outcome.kind === 'conditionFailed') return { vote: { is: 'failed', ...details } };
-    if (step.isCheck) return { vote: { is: 'yes', ...details }, staged: storedItem };
+    if (outcome.kind === 'conditionFailed') return { vote: { kind: 'failed', ...details } };
+    if (step.isCheck) return { vote: { kind: 'yes', ...details }, staged: storedItem };
     const { item } = outcome;
     return {
-      vote: { is: 'yes', ...details, bytes: Math.max(details.bytes, itemBytes(item)) },
+      vote: { kind: 'yes', ...details, bytes: Math.max(details.bytes, itemBytes(item)) },
       staged: item === undefined ? null : encodeStoredItem(item),
     };
   } catch (error) {
-    if (error instanceof ValidationError) return { vote: { is: 'invalid', why: error.message } };
+    if (error instanceof ValidationError) return { vote: { kind: 'invalid', why: error.message } };
     throw error;
   }
 }
@@ -83,14 +79,14 @@ function prepare(
   item: GuardedItem,
   { draft }: StepContext,
 ): Answers['prepare'] {
-  if (step.shape.version < Number(draft.get(fenceOf(step.key)))) return { is: 'stale' };
+  if (step.shape.version < Number(draft.get(fenceOf(step.key)))) return { kind: 'stale' };
   // The item is parsed again for every step that refers to it, so its size counts towards the
   // entry's limit each time.
   draft.length += item.value?.length ?? 0;
   const evaluated = evaluateStepChange(step, item.value);
   const { state, vote } = transaction.prepare(item, step.stamp, evaluated.staged);
-  if (vote === 'locked') return { is: 'locked', by: item.holder! };
-  if (vote === 'late') return { is: 'late', stamp: transaction.stampOf(item) };
+  if (vote === 'locked') return { kind: 'locked', by: item.holder! };
+  if (vote === 'late') return { kind: 'late', stamp: transaction.stampOf(item) };
   writeAll(draft, guardWrites(step.key, item, state, step));
   return evaluated.vote;
 }
@@ -110,7 +106,7 @@ function release(
   // other regions.
   if (isCommittedWrite) {
     const fence = Number(draft.get(fenceOf(key)));
-    if (definition.version < fence) return { is: 'stale' };
+    if (definition.version < fence) return { kind: 'stale' };
     if (isChanged && definition.indexing !== undefined) {
       const [oldItem, newItem] = [parseItem(item.value), parseItem(after.value)];
       writeAll(draft, indexWrites(definition.indexing, oldItem, newItem, { ...context, fence }));
@@ -123,14 +119,14 @@ function release(
     if (isChanged) draft.set(key, after.value);
   }
   writeAll(draft, guardWrites(key, item, after));
-  return { is: 'done' };
+  return { kind: 'done' };
 }
 
 function read(item: GuardedItem, { slot }: StepContext): Answers['read'] {
   const value = transaction.read(item);
   return value === undefined
-    ? { is: 'locked', by: item.holder! }
-    : { is: 'seen', value, position: slot - 1 };
+    ? { kind: 'locked', by: item.holder! }
+    : { kind: 'seen', value, position: slot - 1 };
 }
 
 function confirm(
@@ -139,13 +135,13 @@ function confirm(
   context: StepContext,
 ): Answers['confirm'] {
   const wasWrittenSinceRead = context.draft.isWritten(key) || context.isWrittenSince(position, key);
-  if (transaction.confirm(item, wasWrittenSinceRead)) return { is: 'done' };
-  return item.holder === undefined ? { is: 'written' } : { is: 'locked', by: item.holder };
+  if (transaction.confirm(item, wasWrittenSinceRead)) return { kind: 'done' };
+  return item.holder === undefined ? { kind: 'written' } : { kind: 'locked', by: item.holder };
 }
 
-export function executeItemStep(step: ItemStep, context: StepContext): Answers[ItemStep['is']] {
+export function executeItemStep(step: ItemStep, context: StepContext): Answers[ItemStep['kind']] {
   const readItem = (): GuardedItem => readGuardedItem(step.key, (key) => context.draft.get(key));
-  switch (step.is) {
+  switch (step.kind) {
     case 'prepare':
       return prepare(step, readItem(), context);
     case 'release':

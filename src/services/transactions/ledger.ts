@@ -68,7 +68,7 @@ export class Ledger {
   async ask<S extends LedgerStep & { token: string }>(
     step: S,
     options?: { readonly isBackground: boolean },
-  ): Promise<Answers[S['is']]> {
+  ): Promise<Answers[S['kind']]> {
     const groups =
       this.#groups ??
       (await (this.#creating ??= this.#createGroups().finally(() => (this.#creating = undefined))));

@@ -1,7 +1,6 @@
 /**
  * Executes the transaction steps that concern the ledger (the replicated table of transaction
- * states), on the leader of a ledger group. Entries are keyed by idempotency token. The field `is`
- * holds the type of a step or answer, `stamp` a transaction's timestamp, and `parts` its items.
+ * states), on the leader of a ledger group. Entries are keyed by idempotency token.
  *
  * The ledger keeps its own time, which sweepers (background tasks that clean up after coordinators)
  * advance.
@@ -53,11 +52,11 @@ function begin(
   draft: Draft,
 ): Answers['begin'] {
   const newEntry = transaction.begin(entry, stamp, readLedgerTime(draft));
-  if (newEntry === undefined) return { is: 'found', entry: entry! };
+  if (newEntry === undefined) return { kind: 'found', entry: entry! };
   draft.set(runningPrefix + token, JSON.stringify({ token, digest, parts, ...newEntry }));
   const latestStamp = draft.get(latestStampKey) ?? '';
   if (stamp > latestStamp) draft.set(latestStampKey, stamp);
-  return { is: 'begun', latest: latestStamp };
+  return { kind: 'begun', latest: latestStamp };
 }
 
 function recordDecision(
@@ -66,15 +65,15 @@ function recordDecision(
   draft: Draft,
 ): Answers['decide'] {
   const decidedEntry: DecidedEntry | undefined =
-    step.is === 'decide'
+    step.kind === 'decide'
       ? transaction.decide(entry, step.stamp, step.isAgreed)
       : transaction.recover(entry, step.stamp);
   // The transaction has finished. Its entry stays in the ledger only if it committed; otherwise the
   // answer is `over`, meaning that no decision is recorded any more.
-  if (decidedEntry === undefined) return { is: entry?.stamp === step.stamp ? 'commit' : 'over' };
+  if (decidedEntry === undefined) return { kind: entry?.stamp === step.stamp ? 'commit' : 'over' };
   if (decidedEntry.state !== entry?.state)
     draft.set(runningPrefix + step.token, JSON.stringify({ ...entry, ...decidedEntry }));
-  return { is: decidedEntry.state };
+  return { kind: decidedEntry.state };
 }
 
 function finish(
@@ -103,25 +102,25 @@ function deleteExpiredEntry(entry: LedgerEntry | undefined, draft: Draft): void 
 function advanceTime({ fromMs, byMs }: StepOf<'advance'>, draft: Draft): Answers['advance'] {
   if (fromMs === readLedgerTime(draft) && byMs > 0)
     draft.set(timeKey, String(fromMs + Math.min(byMs, advanceMsMax)));
-  return { is: 'time', nowMs: readLedgerTime(draft) };
+  return { kind: 'time', nowMs: readLedgerTime(draft) };
 }
 
-export function executeLedgerStep(step: LedgerStep, draft: Draft): Answers[LedgerStep['is']] {
-  if (step.is === 'advance') return advanceTime(step, draft);
+export function executeLedgerStep(step: LedgerStep, draft: Draft): Answers[LedgerStep['kind']] {
+  if (step.kind === 'advance') return advanceTime(step, draft);
   const entry = readLedgerEntry(draft, step.token);
-  switch (step.is) {
+  switch (step.kind) {
     case 'begin':
       return begin(step, entry, draft);
     case 'decide':
     case 'recover':
       return recordDecision(step, entry, draft);
     case 'look':
-      return { is: 'found', entry: entry ?? null };
+      return { kind: 'found', entry: entry ?? null };
     case 'finish':
       finish(step, entry, draft);
-      return { is: 'done' };
+      return { kind: 'done' };
     case 'forget':
       deleteExpiredEntry(entry, draft);
-      return { is: 'done' };
+      return { kind: 'done' };
   }
 }

@@ -1,7 +1,6 @@
 /**
  * Runs a read-only transaction in two rounds, without locking or writing anything. The first round
- * reads every item, and the second confirms that none has changed since. The field `is` holds the
- * type of a step or answer.
+ * reads every item, and the second confirms that none has changed since.
  *
  * Invariant: The second round starts only after the first has finished, so all returned values were
  * current at the moment between the rounds.
@@ -9,8 +8,8 @@
 import type { StepClient } from './stepClient.ts';
 import type { Answers, ReadResult, StepOf } from './steps.ts';
 
-export type ReadAnswer = Exclude<Answers['read' | 'confirm'], { is: 'done' }>;
-type ItemRead = Omit<StepOf<'read'>, 'is'>;
+export type ReadAnswer = Exclude<Answers['read' | 'confirm'], { kind: 'done' }>;
+type ItemRead = Omit<StepOf<'read'>, 'kind'>;
 
 /**
  * If a group's log was truncated between the rounds, its leader cannot rule out a write. That is
@@ -18,24 +17,25 @@ type ItemRead = Omit<StepOf<'read'>, 'is'>;
  */
 const attemptsMax = 3;
 
-export const isSuccessfulRead = (answer: ReadAnswer): answer is ReadResult => answer.is === 'seen';
+export const isSuccessfulRead = (answer: ReadAnswer): answer is ReadResult =>
+  answer.kind === 'seen';
 
 async function readAndConfirm(
   steps: StepClient,
   itemReads: readonly ItemRead[],
 ): Promise<readonly ReadAnswer[]> {
   const firstRound = await Promise.all(
-    itemReads.map((itemRead) => steps.sendItemStep({ is: 'read', ...itemRead })),
+    itemReads.map((itemRead) => steps.sendItemStep({ kind: 'read', ...itemRead })),
   );
   if (!firstRound.every(isSuccessfulRead) || itemReads.length === 1) return firstRound;
   return Promise.all(
     firstRound.map(async (result, i) => {
       const confirmation = await steps.sendItemStep({
-        is: 'confirm',
+        kind: 'confirm',
         key: itemReads[i]!.key,
         position: result.position,
       });
-      return confirmation.is === 'done' ? result : confirmation;
+      return confirmation.kind === 'done' ? result : confirmation;
     }),
   );
 }
@@ -52,7 +52,7 @@ export async function readAtomically(
   const unchargedReads = itemReads.map(({ key }) => ({ key }));
   for (
     let attempt = 1;
-    attempt < attemptsMax && answers.some(({ is: answerKind }) => answerKind === 'written');
+    attempt < attemptsMax && answers.some(({ kind }) => kind === 'written');
     attempt += 1
   )
     answers = await readAndConfirm(steps, unchargedReads);

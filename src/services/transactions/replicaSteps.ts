@@ -1,7 +1,6 @@
 /**
  * Executes the steps that replicate a global table between regions, on the leader of an item's
- * group. These steps are batched together with transaction steps, and `is` holds the type of a step
- * or answer.
+ * group. These steps are batched together with transaction steps.
  *
  * A "mark" is a record saying that an item still has to be sent to the table's replica in another
  * region (`to`). The steps are:
@@ -42,7 +41,7 @@ import type { ItemCopy } from '../global/copies.ts';
 export type ReplicaStep = StepOf<'copy' | 'merge' | 'unmark' | 'vote'>;
 
 interface StepResult {
-  readonly answer: Answers[ReplicaStep['is']];
+  readonly answer: Answers[ReplicaStep['kind']];
   readonly writes?: readonly KeyValue[];
 }
 
@@ -53,7 +52,7 @@ interface ReplicaStepContext extends StepContext {
   readonly replicas: GlobalTableInfo;
 }
 
-const doneAnswer = { is: 'done' } as const;
+const doneAnswer = { kind: 'done' } as const;
 
 const parseItem = (text: string | null): Attributes | undefined =>
   text === null ? undefined : decodeStoredItem(text);
@@ -63,7 +62,7 @@ function executeCopy(
   { replicas: globalTable, lookup }: ReplicaStepContext,
 ): StepResult {
   const isMarked = lookup(keyInTable(key, targetReplica)) !== null;
-  return { answer: { is: 'copy', copy: readCopy(key, globalTable, lookup), isMarked } };
+  return { answer: { kind: 'copy', copy: readCopy(key, globalTable, lookup), isMarked } };
 }
 
 /**
@@ -89,7 +88,7 @@ function executeMerge(
   const guardedItem = readGuardIfPresent(key, lookup);
   const lockWrites =
     guardedItem === undefined ? [] : guardWritesForPlainWrite(key, guardedItem, remoteCopy.value);
-  if (lockWrites === undefined) return { answer: { is: 'locked', by: guardedItem!.holder! } };
+  if (lockWrites === undefined) return { answer: { kind: 'locked', by: guardedItem!.holder! } };
   const writes = [
     { key, value: remoteCopy.value },
     buildStampWrite(key, globalTable, remoteCopy),
@@ -127,15 +126,15 @@ function executeVote(
 ): StepResult {
   const before = readAcceptorState(step.key, globalTable, lookup);
   const after = nextAcceptorState(before, step);
-  if (after === undefined) return { answer: { is: 'refused', promised: before.promised } };
+  if (after === undefined) return { answer: { kind: 'refused', promised: before.promised } };
   return {
-    answer: step.proposal === undefined ? { is: 'vote', vote: after.vote } : doneAnswer,
+    answer: step.proposal === undefined ? { kind: 'vote', vote: after.vote } : doneAnswer,
     writes: buildAcceptorWrites(step.key, globalTable, before, after),
   };
 }
 
 function dispatch(step: ReplicaStep, context: ReplicaStepContext): StepResult {
-  switch (step.is) {
+  switch (step.kind) {
     case 'copy':
       return executeCopy(step, context);
     case 'merge':
@@ -152,7 +151,7 @@ export function executeReplicaStep(step: ReplicaStep, context: StepContext): Ste
   const lookup: Lookup = (key) => draft.get(key);
   const { version, indexing } = step.shape;
   const fence = Number(lookup(fenceOf(step.key)));
-  if (version < fence) return { is: 'stale' };
+  if (version < fence) return { kind: 'stale' };
   const globalTable = indexing?.replicas;
   if (indexing === undefined || globalTable === undefined)
     throw new Error('its table is not global');

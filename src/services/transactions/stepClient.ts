@@ -1,8 +1,7 @@
 /**
- * Sends transaction steps (the requests of src/services/transactions/steps.ts, whose `is` field is
- * their type) to the groups that own their keys. Steps are batched in rounds: while one round is in
- * flight, the next accumulates. The more transactions run, the more of them share a log entry, a
- * network frame and an fsync.
+ * Sends transaction steps (steps.ts) to the groups that own their keys. Steps are batched in
+ * rounds: while one round is in flight, the next accumulates. The more transactions run, the more
+ * of them share a log entry, a network frame and an fsync.
  *
  * Invariants:
  * - The caller never sees a `moved` answer, because the step is resent to the key's new owner.
@@ -16,7 +15,8 @@ import { DiskFull, OutcomeUnknown, Unavailable } from '../requests/client.ts';
 import { diskFullReason } from '../requests/diskFullText.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { changeBytesMax } from '../requests/requestLimits.ts';
-import { stepsKey, stepsMax, encodeSteps } from './steps.ts';
+import { encodeStep, encodeSteps, parseAnswers } from './stepCodec.ts';
+import { stepsKey, stepsMax } from './steps.ts';
 import type { Answer, Answers, ItemStep, Step } from './steps.ts';
 
 /** The size limit of a batch, in characters. A larger step is sent alone. */
@@ -50,10 +50,10 @@ function takeBatch(queue: QueuedStep[]): readonly QueuedStep[] {
   return queue.splice(0, end < 0 ? queue.length : Math.max(1, end));
 }
 
-function stepError({ is: stepKind }: Step, message: string): Error {
+function stepError({ kind }: Step, message: string): Error {
   const reason = diskFullReason(message);
   return reason === undefined
-    ? new Error(`a ${stepKind} has failed: ${message}`)
+    ? new Error(`a ${kind} has failed: ${message}`)
     : new DiskFull(reason);
 }
 
@@ -73,7 +73,7 @@ export class StepClient {
     this.#clock = clock;
   }
 
-  sendItemStep<S extends ItemStep>(step: S): Promise<Answers[S['is']]> {
+  sendItemStep<S extends ItemStep>(step: S): Promise<Answers[S['kind']]> {
     return this.ask(step, () => this.#items.route(step.key));
   }
 
@@ -81,19 +81,19 @@ export class StepClient {
     step: S,
     groupOf: () => number,
     { isBackground = false } = {},
-  ): Promise<Answers[S['is']]> {
-    let text = JSON.stringify(step);
+  ): Promise<Answers[S['kind']]> {
+    let text = encodeStep(step);
     if (text.length > batchLengthMax && Buffer.byteLength(encodeSteps([text])) > changeBytesMax)
       throw new ValidationError('Transaction request cannot be larger than 4 MB');
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const answer = await this.#enqueue(groupOf(), text, isBackground);
       if (answer === undefined) {
-        if (step.is === 'begin') text = JSON.stringify({ is: 'look', token: step.token });
-      } else if (answer.is === 'moved') this.#items.learn(readRange(answer.range));
-      else if (answer.is === 'broken') throw stepError(step, answer.why);
-      else return answer as Answers[S['is']];
+        if (step.kind === 'begin') text = encodeStep({ kind: 'look', token: step.token });
+      } else if (answer.kind === 'moved') this.#items.learn(readRange(answer.range));
+      else if (answer.kind === 'broken') throw stepError(step, answer.why);
+      else return answer as Answers[S['kind']];
     }
-    throw new OutcomeUnknown(`no group has answered a ${step.is} in ${attemptsMax} tries`);
+    throw new OutcomeUnknown(`no group has answered a ${step.kind} in ${attemptsMax} tries`);
   }
 
   #enqueue(group: number, text: string, isBackground: boolean): Promise<Answer | undefined> {
@@ -179,9 +179,9 @@ export class StepClient {
       throw new Unavailable(
         `the leader of group ${group} does not support transactions: upgrade it to this version`,
       );
-    const answers = JSON.parse(answersJson ?? '[]') as readonly Answer[];
+    const answers = parseAnswers(answersJson ?? '[]');
     for (const [i, { resolve }] of batch.entries())
-      if (answers[i]?.is !== 'again') resolve(answers[i]);
-    return batch.filter((_, i) => answers[i]?.is === 'again');
+      if (answers[i]?.kind !== 'again') resolve(answers[i]);
+    return batch.filter((_, i) => answers[i]?.kind === 'again');
   }
 }

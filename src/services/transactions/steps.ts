@@ -3,9 +3,7 @@
  * answers. A step goes either to the group of an item, or to the ledger, the replicated table of
  * transaction states. Steps of many transactions are batched into one log entry.
  *
- * Steps and answers are sent as JSON, so their field names are part of the wire format. `is` holds
- * the type of a step or answer, and `stamp` is a transaction's timestamp. A `Holder` identifies a
- * transaction by its timestamp and its token, which is its key in the ledger.
+ * Steps and answers are sent as JSON, so a field can be renamed only through stepCodec.ts.
  *
  * Invariant: Each step succeeds or fails independently of the others in its batch.
  */
@@ -40,14 +38,13 @@ interface ItemTarget {
 }
 
 interface Prepare extends Holder, ItemTarget {
-  /** The capacity charge for this step. */
-  readonly toll?: CapacityCharge | undefined;
+  readonly charge?: CapacityCharge | undefined;
   /** The change, encoded by src/item/change.ts. */
   readonly change: string;
   /** Whether the step only checks a condition and writes nothing. */
   readonly isCheck: boolean;
-  /** Whether the vote should include the current item, in its `seen` field. */
-  readonly tellsSeen: boolean;
+  /** Whether the vote includes the current item. */
+  readonly returnsItem: boolean;
 }
 
 /** The arguments of each kind of step. */
@@ -57,7 +54,7 @@ export interface StepArguments {
   /** Phase two of a write: applies or discards the staged change, and unlocks the item. */
   readonly release: ItemTarget & { readonly stamp: Stamp; readonly decision: Decision };
   /** The first round of a read transaction. */
-  readonly read: { readonly key: string; readonly toll?: CapacityCharge | undefined };
+  readonly read: { readonly key: string; readonly charge?: CapacityCharge | undefined };
   /** The second round: checks that the item was not written after `position`. */
   readonly confirm: { readonly key: string; readonly position: number };
   /** Registers a transaction in the ledger, unless its token is already there. */
@@ -95,9 +92,9 @@ export interface StepArguments {
 }
 
 export type Step = {
-  [K in keyof StepArguments]: { readonly is: K } & StepArguments[K];
+  [K in keyof StepArguments]: { readonly kind: K } & StepArguments[K];
 }[keyof StepArguments];
-export type StepOf<K extends Step['is']> = Extract<Step, { is: K }>;
+export type StepOf<K extends Step['kind']> = Extract<Step, { kind: K }>;
 export type ItemStep = Extract<Step, { key: string }>;
 export type LedgerStep = Exclude<Step, ItemStep | StepOf<'mark'>>;
 
@@ -113,21 +110,21 @@ export interface LedgerEntry extends Entry, Holder {
 
 /** The item is locked by the transaction `by`. */
 export interface Locked {
-  readonly is: 'locked';
+  readonly kind: 'locked';
   readonly by: Holder;
 }
 
 /** The table's definition has changed since the step was built. */
 interface Stale {
-  readonly is: 'stale';
+  readonly kind: 'stale';
 }
 
 interface Throttled {
-  readonly is: 'throttled';
+  readonly kind: 'throttled';
 }
 
 interface Done {
-  readonly is: 'done';
+  readonly kind: 'done';
 }
 
 export type Vote =
@@ -137,68 +134,63 @@ export type Vote =
    * is older than the item's `stamp`. `bytes` is the larger of the item's sizes before and after
    * the change. `seen` is the current item.
    */
-  | { readonly is: 'yes'; readonly bytes: number; readonly seen?: string | null }
-  | { readonly is: 'failed'; readonly bytes: number; readonly seen?: string | null }
-  | { readonly is: 'invalid'; readonly why: string }
-  | { readonly is: 'late'; readonly stamp: Stamp }
+  | { readonly kind: 'yes'; readonly bytes: number; readonly seen?: string | null }
+  | { readonly kind: 'failed'; readonly bytes: number; readonly seen?: string | null }
+  | { readonly kind: 'invalid'; readonly why: string }
+  | { readonly kind: 'late'; readonly stamp: Stamp }
   | Locked
   | Throttled;
 
 /** A successful read. */
 export interface ReadResult {
-  readonly is: 'seen';
+  readonly kind: 'seen';
   readonly value: string | null;
   /** The position in the group's log at which the item was read. */
   readonly position: number;
 }
 
 interface Found {
-  readonly is: 'found';
+  readonly kind: 'found';
   readonly entry: LedgerEntry | null;
 }
 
 /** `over` means that the transaction has finished and its decision is no longer recorded. */
 interface DecisionAnswer {
-  readonly is: Decision | 'over';
+  readonly kind: Decision | 'over';
 }
 
 export interface Answers {
   readonly prepare: Vote | Stale;
   readonly release: Done | Stale;
   readonly read: ReadResult | Locked | Throttled;
-  readonly confirm: Done | Locked | { readonly is: 'written' };
+  readonly confirm: Done | Locked | { readonly kind: 'written' };
   /** `latest` is the latest timestamp that the ledger group has seen. */
-  readonly begin: { readonly is: 'begun'; readonly latest: Stamp } | Found;
+  readonly begin: { readonly kind: 'begun'; readonly latest: Stamp } | Found;
   readonly decide: DecisionAnswer;
   readonly recover: DecisionAnswer;
   readonly finish: Done;
   readonly look: Found;
   readonly forget: Done;
-  readonly mark: { readonly is: 'marked'; readonly slot: number };
+  readonly mark: { readonly kind: 'marked'; readonly slot: number };
   readonly copy:
-    { readonly is: 'copy'; readonly copy: ItemCopy; readonly isMarked: boolean } | Stale;
+    { readonly kind: 'copy'; readonly copy: ItemCopy; readonly isMarked: boolean } | Stale;
   readonly merge: Done | Locked | Stale;
   readonly unmark: Done | Stale;
   readonly vote: VoteReply | Stale;
-  readonly advance: { readonly is: 'time'; readonly nowMs: number };
+  readonly advance: { readonly kind: 'time'; readonly nowMs: number };
 }
 
 export type Answer =
-  | Answers[Step['is']]
+  | Answers[Step['kind']]
   /** The log entry is full, so the step was not executed and must be resent. */
-  | { readonly is: 'again' }
+  | { readonly kind: 'again' }
   /** Another group owns the key. `range` encodes the key range of the group that answered. */
-  | { readonly is: 'moved'; readonly range: string }
+  | { readonly kind: 'moved'; readonly range: string }
   /** Executing the step threw an error, whose message is `why`. */
-  | { readonly is: 'broken'; readonly why: string };
+  | { readonly kind: 'broken'; readonly why: string };
 
 /**
  * Steps are sent as a change to this key, which every group owns and which never has a value. A
  * node that predates transactions treats the change as a delete, which is harmless.
  */
 export const stepsKey = fenceOf(keyInTable('', 'steps'));
-
-/** Encodes a batch of steps, each of which is already JSON. */
-export const encodeSteps = (steps: readonly string[]): string => `{"steps":[${steps.join()}]}`;
-
-export const isStepBatch = (text: string): boolean => text.startsWith('{"steps"');

@@ -160,7 +160,7 @@ export class TransactionSweeper {
     const lastReading = this.#ledgerTimes.get(group);
     const byMs = lastReading === undefined ? 0 : clock.nowMs() - lastReading.readAtMs;
     const { nowMs } = await steps.ask(
-      { is: 'advance', fromMs: lastReading?.fromMs ?? 0, byMs },
+      { kind: 'advance', fromMs: lastReading?.fromMs ?? 0, byMs },
       () => group,
     );
     this.#ledgerTimes.set(group, { fromMs: nowMs, readAtMs: clock.nowMs() });
@@ -170,7 +170,7 @@ export class TransactionSweeper {
   async #expireTokens(group: number, cutoffMs: number): Promise<void> {
     for (let hasMore = true; hasMore;) {
       const tokens = await this.#listFinishedTokens(group, expiryKey(cutoffMs + 1), pageSize);
-      await Promise.all(tokens.map((token) => this.#options.ledger.ask({ is: 'forget', token })));
+      await Promise.all(tokens.map((token) => this.#options.ledger.ask({ kind: 'forget', token })));
       hasMore = tokens.length === pageSize;
     }
   }
@@ -182,7 +182,7 @@ export class TransactionSweeper {
    * has already been released, and releasing it again has no effect.
    */
   async #releaseOrphanedLock(part: TransactionPart, holder: Holder): Promise<void> {
-    const { entry } = await this.#options.ledger.ask({ is: 'look', token: holder.token });
+    const { entry } = await this.#options.ledger.ask({ kind: 'look', token: holder.token });
     if (entry?.stamp !== holder.stamp)
       await this.#options.coordinator.release(holder, part, 'cancel');
     else if (entry.state === 'done')

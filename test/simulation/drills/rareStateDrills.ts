@@ -8,7 +8,7 @@ import type { RegionConfig } from '../../../src/services/region/regionConfig.ts'
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import type { Request } from '../../../src/services/requests/requestCodec.ts';
-import { encodeSteps } from '../../../src/services/transactions/steps.ts';
+import { encodeStep, encodeSteps } from '../../../src/services/transactions/stepCodec.ts';
 import { partitionPrefix, tableIdLength } from '../../../src/storage/placement.ts';
 import { garbleLogTail } from '../diskFaults.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
@@ -49,7 +49,7 @@ function revealingRequests(token: string): readonly Pick<Request, 'key' | 'op'>[
     condition: { op: 'exists', path: ['k'], is: true },
     values: new Map(),
   });
-  const readStep = encodeSteps([JSON.stringify({ is: 'read', key })]);
+  const readStep = encodeSteps([encodeStep({ kind: 'read', key })]);
   const ops: readonly Request['op'][] = [
     { kind: 'get' },
     { kind: 'cas', token: `${token} cas`, value: null, expected: 'never written' },

@@ -105,7 +105,7 @@ export class TableWorkload {
     this.#derivedData = new DerivedData(endpoints, region.events, random);
     for (const endpoint of endpoints.all)
       endpoint.stepDelayUs = (step) => {
-        if (step.is === 'release') this.#chase(step.key);
+        if (step.kind === 'release') this.#chase(step.key);
         return 0;
       };
   }

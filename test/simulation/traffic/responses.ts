@@ -17,7 +17,7 @@ import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { isStepBatch } from '../../../src/services/transactions/steps.ts';
+import { isStepBatch } from '../../../src/services/transactions/stepCodec.ts';
 import { hasKeyHash, itemKeyPrefix, tablePrefixOf } from '../../../src/storage/placement.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
 

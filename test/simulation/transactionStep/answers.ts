@@ -17,25 +17,25 @@ export function checkAnswer(
 ): string | undefined {
   if (transactionStep === undefined) return undefined;
   const { step, answer } = transactionStep;
-  if (answer.is === 'again' || answer.is === 'broken') return undefined;
+  if (answer.kind === 'again' || answer.kind === 'broken') return undefined;
   const lookup = chosen.lookup(group);
   const differs = (name: string, given: unknown, expected: unknown): string | undefined =>
     isDeepStrictEqual(given, expected)
       ? undefined
       : `${name} is ${JSON.stringify(given)} instead of ${JSON.stringify(expected)}`;
-  if (answer.is === 'marked') return differs('the slot', answer.slot, slot);
+  if (answer.kind === 'marked') return differs('the slot', answer.slot, slot);
   if ('key' in step) {
     if (!chosen.owns(group, step.key))
-      return answer.is === 'moved' ? undefined : 'the group does not own the key';
-    if (answer.is === 'moved') return 'the group owns the key';
+      return answer.kind === 'moved' ? undefined : 'the group does not own the key';
+    if (answer.kind === 'moved') return 'the group owns the key';
     // The second round looks for writes in the slots after this position.
-    if (answer.is === 'seen') return differs('the position', answer.position, slot - 1);
-    if (answer.is !== 'locked') return undefined;
+    if (answer.kind === 'seen') return differs('the position', answer.position, slot - 1);
+    if (answer.kind !== 'locked') return undefined;
     return differs('the holder', answer.by, readGuardedItem(step.key, lookup).holder);
   }
   if (!('token' in step)) return undefined;
   const entry = readLedgerEntry(new Draft(lookup), step.token);
-  if (answer.is === 'found') return differs('the entry', answer.entry, entry ?? null);
+  if (answer.kind === 'found') return differs('the entry', answer.entry, entry ?? null);
   const isListed = 'stamp' in step && entry?.stamp === step.stamp;
-  return answer.is === 'over' && isListed ? 'the ledger still has the transaction' : undefined;
+  return answer.kind === 'over' && isListed ? 'the ledger still has the transaction' : undefined;
 }

@@ -126,7 +126,7 @@ it('rejects a child group that starts without the minimum timestamp (floor) of i
 it('rejects a coordinator that commits before its items have voted', async () => {
   const commitEarly = async ({ first }: RegionFixture): Promise<void> => {
     const { steps } = first.context.transactions;
-    vi.spyOn(steps, 'sendItemStep').mockResolvedValueOnce({ is: 'yes', bytes: 0 });
+    vi.spyOn(steps, 'sendItemStep').mockResolvedValueOnce({ kind: 'yes', bytes: 0 });
     await first.ask('TransactWriteItems', transfer);
   };
   expect(await findViolatedGuard(commitEarly)).toBe(

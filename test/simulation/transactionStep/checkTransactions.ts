@@ -179,7 +179,7 @@ class TransactionChecker {
       chosen: this.#chosenItems,
       progress: [before, after],
     } as const;
-    switch (step.is) {
+    switch (step.kind) {
       case 'prepare':
       case 'release':
       case 'read':
@@ -188,7 +188,9 @@ class TransactionChecker {
       default:
         // The other item steps replicate global tables, and `mark` is a no-op. The spec has
         // neither.
-        return 'key' in step || step.is === 'mark' ? undefined : claimForLedgerStep(step, context);
+        return 'key' in step || step.kind === 'mark'
+          ? undefined
+          : claimForLedgerStep(step, context);
     }
   }
 

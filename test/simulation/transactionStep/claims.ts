@@ -2,8 +2,7 @@
  * Turns a transaction step of the code into a claim: the action of
  * specs/transaction/Transaction.tla that the step should be, with the relevant state before and
  * after it. A step acts either on an item or on the ledger, which stores the state of each
- * transaction. The field `is` gives the kind of a step or answer, and `stamp` is a transaction's
- * timestamp.
+ * transaction.
  *
  * Invariant: the state before is the chosen (committed) state, not the one that the leader saw. The
  * state after includes the leader's writes.
@@ -108,8 +107,8 @@ export function claimForItemStep(
   context: StepContext,
 ): ClaimedStep {
   const action = { prepare: 'Prepare', release: 'Release', read: 'Read', confirm: 'Confirm' };
-  const { claim, before, after } = claimForItem(action[step.is], step.key, context);
-  switch (step.is) {
+  const { claim, before, after } = claimForItem(action[step.kind], step.key, context);
+  switch (step.kind) {
     case 'prepare': {
       const op = specOperationOf(step, before.item.value);
       return { claim: { ...claim, stamp: step.stamp, op }, before, after };
@@ -121,14 +120,14 @@ export function claimForItemStep(
       return { claim: { ...claim, stamp: step.stamp, decision }, before, after };
     }
     case 'read': {
-      if (answer.is !== 'seen') return { claim, before, after };
+      if (answer.kind !== 'seen') return { claim, before, after };
       const read = { round: 1, value: answer.value, isWritten: false } as const;
       return { claim, before, after: { ...after, read } };
     }
     case 'confirm': {
       const isWritten = context.chosen.isChangedAfter(step.position, step.key);
       const firstRound = { round: 1, value: null, isWritten } as const;
-      const read = answer.is === 'done' ? ({ ...firstRound, round: 2 } as const) : firstRound;
+      const read = answer.kind === 'done' ? ({ ...firstRound, round: 2 } as const) : firstRound;
       return { claim, before: { ...before, read: firstRound }, after: { ...after, read } };
     }
   }
@@ -189,7 +188,7 @@ export function claimForLedgerStep(
   const claimAs = (action: string, stateAfter = after): ClaimedStep => {
     return { claim: { action, stamp }, before, after: stateAfter };
   };
-  switch (step.is) {
+  switch (step.kind) {
     case 'begin':
       return claimAs('Begin');
     case 'decide':

@@ -9,7 +9,8 @@ import { Draft } from '../../../src/services/transactions/draft.ts';
 import type { Lookup } from '../../../src/services/transactions/draft.ts';
 import { executeItemStep } from '../../../src/services/transactions/itemSteps.ts';
 import { executeLedgerStep } from '../../../src/services/transactions/ledgerSteps.ts';
-import { encodeSteps, stepsMax } from '../../../src/services/transactions/steps.ts';
+import { encodeStep, encodeSteps } from '../../../src/services/transactions/stepCodec.ts';
+import { stepsMax } from '../../../src/services/transactions/steps.ts';
 import type { Step, StepOf } from '../../../src/services/transactions/steps.ts';
 import type { EffectiveStep } from './chosenSteps.ts';
 import type { Progress } from './progress.ts';
@@ -17,7 +18,7 @@ import type { Progress } from './progress.ts';
 type RepeatableStep = StepOf<'prepare' | 'release' | 'decide' | 'recover' | 'finish'>;
 
 const isRepeatable = (step: Step): step is RepeatableStep =>
-  ['prepare', 'release', 'decide', 'recover', 'finish'].includes(step.is);
+  ['prepare', 'release', 'decide', 'recover', 'finish'].includes(step.kind);
 
 /** How many steps are remembered for each item and token: those of about two transactions. */
 const rememberedMax = 4;
@@ -48,7 +49,12 @@ export class LateSteps {
       const draft = new Draft(lookup);
       const answer =
         'key' in step
-          ? executeItemStep(step, { draft, slot: slot + 1, nth: 0, isWrittenSince: () => false })
+          ? executeItemStep(step, {
+              draft,
+              slot: slot + 1,
+              writeIndex: 0,
+              isWrittenSince: () => false,
+            })
           : executeLedgerStep(step, draft);
       return { group, slot: slot + 1, writes: draft.writes, transactionStep: { step, answer } };
     });
@@ -67,7 +73,7 @@ export function readBehindLog(replica: Replica, keys: readonly string[], chosen:
     const latest = commands.findLast((command) => valueIn(command, key) !== undefined);
     return latest === undefined ? chosen(key) : (valueIn(latest, key) ?? null);
   };
-  const reads = keys.slice(0, stepsMax).map((key) => JSON.stringify({ is: 'read', key }));
+  const reads = keys.slice(0, stepsMax).map((key) => encodeStep({ kind: 'read', key }));
   const { call } = planSteps(
     { kind: 'change', token: 'probe', change: encodeSteps(reads) },
     { firstAttemptMs: undefined, replica, admission: { chargeStep: () => () => undefined } },

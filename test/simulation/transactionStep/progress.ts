@@ -1,7 +1,6 @@
 /**
  * Tracks the progress of a transaction from the responses to its steps. These are the variables of
- * specs/transaction/Transaction.tla that no log stores. The field `is` gives the kind of a step or
- * response.
+ * specs/transaction/Transaction.tla that no log stores.
  *
  * Invariant: responses are recorded as given. The spec decides whether they were correct.
  */
@@ -33,7 +32,7 @@ export const initialProgress: Progress = {
 };
 
 /** The responses to a prepare that count as a no vote. */
-const noVotes: readonly Answer['is'][] = ['failed', 'invalid', 'late', 'locked'];
+const noVotes: readonly Answer['kind'][] = ['failed', 'invalid', 'late', 'locked'];
 
 /**
  * Whether a step is the spec's `Decide`: every item voted yes (`isAgreed`), or all have voted and
@@ -42,25 +41,25 @@ const noVotes: readonly Answer['is'][] = ['failed', 'invalid', 'late', 'locked']
  * throttled.
  */
 export function isDecide({ phase, keys, votes }: Progress, step: Step): boolean {
-  if (step.is !== 'decide' || phase !== 'preparing') return false;
+  if (step.kind !== 'decide' || phase !== 'preparing') return false;
   return step.isAgreed || (votes.size === keys.length && [...votes.values()].includes('no'));
 }
 
-function recordVote(tx: Progress, key: string, { is }: Answer): Progress {
-  if (tx.phase !== 'preparing' || (is !== 'yes' && !noVotes.includes(is))) return tx;
-  return { ...tx, votes: new Map(tx.votes).set(key, is === 'yes' ? is : 'no') };
+function recordVote(tx: Progress, key: string, { kind }: Answer): Progress {
+  if (tx.phase !== 'preparing' || (kind !== 'yes' && !noVotes.includes(kind))) return tx;
+  return { ...tx, votes: new Map(tx.votes).set(key, kind === 'yes' ? kind : 'no') };
 }
 
-function recordDecision(tx: Progress, step: Step, { is }: Answer): Progress {
-  if (is !== 'commit' && is !== 'cancel') return tx;
-  const updated = { ...tx, sent: new Set(tx.sent).add(is) };
+function recordDecision(tx: Progress, step: Step, { kind }: Answer): Progress {
+  if (kind !== 'commit' && kind !== 'cancel') return tx;
+  const updated = { ...tx, sent: new Set(tx.sent).add(kind) };
   return isDecide(tx, step) ? { ...updated, phase: 'decided', votes: new Map() } : updated;
 }
 
 export function recordAnswer(tx: Progress, step: Step, answer: Answer): Progress {
-  switch (step.is) {
+  switch (step.kind) {
     case 'begin': {
-      if (answer.is !== 'begun') return tx;
+      if (answer.kind !== 'begun') return tx;
       const keys = step.parts.map(({ key }) => key);
       return { ...tx, phase: 'preparing', keys, hasToken: step.digest !== undefined };
     }
@@ -70,9 +69,9 @@ export function recordAnswer(tx: Progress, step: Step, answer: Answer): Progress
     case 'recover':
       return recordDecision(tx, step, answer);
     case 'release':
-      return answer.is === 'done' ? { ...tx, released: new Set(tx.released).add(step.key) } : tx;
+      return answer.kind === 'done' ? { ...tx, released: new Set(tx.released).add(step.key) } : tx;
     case 'finish':
-      return answer.is === 'done' ? { ...tx, isFinished: true } : tx;
+      return answer.kind === 'done' ? { ...tx, isFinished: true } : tx;
     default:
       return tx;
   }

@@ -10,7 +10,6 @@ import type {
 } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import type { Reply } from '../../../src/api/global/calls.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { Tables } from '../../../src/api/table/tables.ts';
 import { encodeChange } from '../../../src/item/change.ts';
@@ -357,7 +356,7 @@ it('rejects an inter-region call that is unsigned, wrongly signed, expired or mi
 });
 
 it('fails over to the next endpoint of a region after one returns a server error', async () => {
-  const reply: Reply = { is: 'error', status: 503, body: { message: 'no node answers' } };
+  const reply = { is: 'error', status: 503, body: { message: 'no node answers' } };
   const failingServer = createServer((_, response) => response.end(JSON.stringify(reply)));
   await once(failingServer.listen(0, '127.0.0.1'), 'listening');
   const { port } = failingServer.address() as AddressInfo;

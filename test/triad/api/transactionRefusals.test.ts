@@ -61,7 +61,7 @@ async function reasonsOf(call: Promise<unknown>): Promise<unknown> {
  * applies the writes and unlocks the items ('release').
  */
 async function pauseAt(
-  kind: Step['is'],
+  kind: Step['kind'],
   send: () => Promise<unknown>,
 ): Promise<() => Promise<unknown>> {
   const { ask } = StepClient.prototype;
@@ -71,7 +71,7 @@ async function pauseAt(
   spy.mockImplementation(async function (this: StepClient, step, ...rest) {
     // Pause only the first transaction that gets here, which its timestamp identifies.
     const isStepToPause =
-      step.is === kind && 'stamp' in step && step.stamp === (stamp ??= step.stamp);
+      step.kind === kind && 'stamp' in step && step.stamp === (stamp ??= step.stamp);
     if (isStepToPause) await new Promise<void>((resume) => paused.push(resume));
     return ask.call(this, step, ...rest);
   });

@@ -63,7 +63,13 @@ function put(world: World, args: Args): World | undefined {
   const call = args['c'] as string;
   if (world.made.includes(call)) return undefined;
   const next = actions.perform(world, replicaIn(args), (state) =>
-    epoch.put(state, { call, key: 'k', value: call, applied: () => null, deduplicationTable: noKnownCalls }),
+    epoch.put(state, {
+      call,
+      key: 'k',
+      value: call,
+      applied: () => null,
+      deduplicationTable: noKnownCalls,
+    }),
   );
   return next && { ...next, made: [...next.made, call] };
 }

@@ -78,7 +78,10 @@ function recognize(world: World, args: Args): WorldChange | undefined {
   const c = callIn(args);
   if (!canReceiveWrite(world, args)) return undefined;
   const change = steps.perform(world, replicaIn(args), (state) =>
-    clientCalls.recognize(state, { call: c, deduplicationTable: steps.knownCallsOf(state, world.model) }),
+    clientCalls.recognize(state, {
+      call: c,
+      deduplicationTable: steps.knownCallsOf(state, world.model),
+    }),
   );
   return steps.markReceived(world, change, c);
 }

@@ -1,8 +1,7 @@
 /**
  * Global tables when an endpoint is paused, a clock jumps or a group is unavailable. A site is one
- * region with its endpoints. A merge step stores a replicated write in one region. The field `is`
- * gives the kind of a step or of a call between regions, and `aheadMs` offsets an endpoint's wall
- * clock.
+ * region with its endpoints. A merge step stores a replicated write in one region. `aheadMs`
+ * offsets an endpoint's wall clock.
  */
 import { expect, it, vi } from 'vitest';
 import { allKeys, readMetadataPage } from '../../../src/api/global/itemSteps.ts';
@@ -10,7 +9,7 @@ import { remoteMembers } from '../../../src/api/table/replication.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { writeItem } from '../../../src/api/items/itemWrite.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
-import type { Call } from '../../../src/api/global/calls.ts';
+import { parseCall } from '../../../src/api/global/callCodec.ts';
 import {
   ask,
   create,
@@ -41,7 +40,7 @@ function pauseFirstMerge({ context }: SimulatedEndpoint): readonly (() => void)[
   const sendItemStep = steps.sendItemStep.bind(steps);
   const resumeCallbacks: (() => void)[] = [];
   vi.spyOn(steps, 'sendItemStep').mockImplementation(async (step) => {
-    if (step.is === 'merge' && resumeCallbacks.length === 0)
+    if (step.kind === 'merge' && resumeCallbacks.length === 0)
       await new Promise<void>((resume) => resumeCallbacks.push(resume));
     return sendItemStep(step);
   });
@@ -103,7 +102,7 @@ it('an endpoint that resumes from a pause does not rely on a table record from b
 it('does not abandon a replica because a clock jumps during its creation', () =>
   inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
-    const isCreate = (call: string): boolean => (JSON.parse(call) as Call).is === 'create';
+    const isCreate = (call: string): boolean => parseCall(call).kind === 'create';
     for (const endpoint of north.endpoints.all) {
       const reply = endpoint.reply.bind(endpoint);
       vi.spyOn(endpoint, 'reply').mockImplementation(async (call) => {

@@ -31,7 +31,7 @@ import type { MultiRegionSimulation, Site } from '../../simulation/multiRegion.t
 async function pauseTransactionsAt(
   simulation: MultiRegionSimulation,
   { endpoints }: Site,
-  kinds: readonly Step['is'][],
+  kinds: readonly Step['kind'][],
 ): Promise<readonly (() => Promise<string | undefined>)[]> {
   // Disable the recovery sweep, which would finish the paused transactions.
   for (const { context } of endpoints.all)
@@ -41,7 +41,7 @@ async function pauseTransactionsAt(
   const send = steps.ask.bind(steps);
   const resumeCallbacks: (() => void)[] = [];
   vi.spyOn(steps, 'ask').mockImplementation(async (step, group) => {
-    if (step.is === kinds[resumeCallbacks.length])
+    if (step.kind === kinds[resumeCallbacks.length])
       await new Promise<void>((resume) => resumeCallbacks.push(resume));
     return send(step, group);
   });

@@ -3,6 +3,7 @@
  * endpoints. Regions call each other to `join` a global table and to `merge` replicated items.
  */
 import { expect, it, vi } from 'vitest';
+import { parseCall } from '../../../src/api/global/callCodec.ts';
 import type { Call } from '../../../src/api/global/calls.ts';
 import {
   ask,
@@ -30,13 +31,13 @@ async function createEverywhere(simulation: MultiRegionSimulation): Promise<void
 }
 
 /** Blocks calls of one kind in a region, until the returned function is called. */
-function blockCalls({ endpoints }: Site, kind: Call['is']): () => void {
+function blockCalls({ endpoints }: Site, kind: Call['kind']): () => void {
   let unblock = (): void => undefined;
   const blocked = new Promise<void>((resolve) => (unblock = resolve));
   for (const endpoint of endpoints.all) {
     const reply = endpoint.reply.bind(endpoint);
     vi.spyOn(endpoint, 'reply').mockImplementation(async (call) => {
-      if ((JSON.parse(call) as Call).is === kind) await blocked;
+      if (parseCall(call).kind === kind) await blocked;
       return reply(call);
     });
   }

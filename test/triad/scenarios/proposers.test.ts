@@ -21,11 +21,11 @@ class RegionAcceptor {
 
   vote({ ballot, proposal }: VoteRequest): VoteReply {
     const { state } = this;
-    if (ballot === undefined) return { is: 'vote', vote: state.vote };
+    if (ballot === undefined) return { kind: 'vote', vote: state.vote };
     const after = proposal ? accept(state, voteFor(proposal, ballot)) : promise(state, ballot);
-    if (after === undefined) return { is: 'refused', promised: state.promised };
+    if (after === undefined) return { kind: 'refused', promised: state.promised };
     this.state = after;
-    return proposal ? { is: 'done' } : { is: 'vote', vote: after.vote };
+    return proposal ? { kind: 'done' } : { kind: 'vote', vote: after.vote };
   }
 
   learn(chosen: ItemCopy): Promise<void> {

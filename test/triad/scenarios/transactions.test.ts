@@ -20,7 +20,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { encodeChange } from '../../../src/item/change.ts';
 import { stamp } from '../../../src/protocol/transaction.ts';
-import { parseSteps } from '../../../src/services/transactions/parseSteps.ts';
+import { parseSteps } from '../../../src/services/transactions/stepCodec.ts';
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Step } from '../../../src/services/transactions/steps.ts';
 import {
@@ -283,13 +283,13 @@ it(
       changeSpy.mock.calls
         .filter(([key]) => key === stepsKey)
         .map(([, text]) => parseSteps(text))
-        .filter((steps) => steps.some(({ is: stepKind }) => stepKind === 'finish'));
+        .filter((steps) => steps.some(({ kind }) => kind === 'finish'));
     await first.ask('TransactWriteItems', transfer);
     await seconds(0.01);
     expect(finishBatches()).toEqual([]);
     // The same idempotency token maps to the same ledger group.
     await first.ask('TransactWriteItems', transfer);
-    expect(finishBatches()).toMatchObject([[{ is: 'finish' }, { is: 'begin' }]]);
+    expect(finishBatches()).toMatchObject([[{ kind: 'finish' }, { kind: 'begin' }]]);
     await first.ask('TransactWriteItems', { TransactItems: [releaseClaim('c', 'd')] });
     await seconds(1);
     expect(finishBatches().at(-1)).toHaveLength(1);
@@ -333,7 +333,7 @@ it(
     const change = encodeChange({ kind: 'delete', values: new Map() });
     const holder = { token: 'lost', stamp: stamp(1, 'gone') };
     await transactions.steps.sendItemStep({
-      is: 'prepare',
+      kind: 'prepare',
       ...holder,
       key,
       change,
@@ -341,7 +341,7 @@ it(
       shape: { version: 0 },
       isCheck: false,
       // The vote need not include the current item.
-      tellsSeen: false,
+      returnsItem: false,
     });
     expect((await first.ask('UpdateItem', booking('a', 1, 0))).error).toBe('TransactionConflict');
     await seconds(3);

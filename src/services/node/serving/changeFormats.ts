@@ -9,7 +9,7 @@ import {
   mayWriteMultipleKeys,
 } from '../../../item/change.ts';
 import type { FormatName } from '../../region/formats.ts';
-import { isStepBatch } from '../../transactions/steps.ts';
+import { isStepBatch } from '../../transactions/stepCodec.ts';
 
 /** Ordered from the newest format to the oldest. */
 const formatRules: readonly { format: FormatName; matches: (change: string) => boolean }[] = [

@@ -6,7 +6,7 @@
  */
 import { keysSetByChange } from '../../../item/change.ts';
 import { hasKeyHash } from '../../../storage/placement.ts';
-import { isStepBatch } from '../../transactions/steps.ts';
+import { isStepBatch } from '../../transactions/stepCodec.ts';
 import type { Step } from '../../transactions/steps.ts';
 import { parseClientInput } from './writePlan.ts';
 import type { Write } from './writePlan.ts';
@@ -26,7 +26,7 @@ export function writeAddsData(op: Write, key: string): boolean {
  * copy or `vote` for a proposal.
  */
 export function stepAddsData(step: Step): boolean {
-  if (step.is === 'prepare') return !step.isCheck && storesItems(step.change, step.key);
-  if (step.is === 'merge') return step.copy.value !== null;
-  return step.is === 'vote' && (step.proposal?.value ?? null) !== null;
+  if (step.kind === 'prepare') return !step.isCheck && storesItems(step.change, step.key);
+  if (step.kind === 'merge') return step.copy.value !== null;
+  return step.kind === 'vote' && (step.proposal?.value ?? null) !== null;
 }

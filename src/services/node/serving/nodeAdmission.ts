@@ -179,19 +179,20 @@ export class NodeAdmission {
    * executes the step, and at once reports its cost to the returned function.
    */
   chargeStep(replica: Replica, step: StepOf<'read' | 'prepare'>): SettleStep | undefined {
-    // The wire format calls a step's capacity charge `toll`.
-    const { key, toll } = step;
-    const kind = step.is === 'read' ? 'read' : 'write';
+    const { key, charge } = step;
+    const kind = step.kind === 'read' ? 'read' : 'write';
     // A read step does not name its transaction, whose 4 MB cost less than a partition's ceiling.
-    const id = step.is === 'prepare' ? `${replica.group} ${step.stamp}` : undefined;
+    const id = step.kind === 'prepare' ? `${replica.group} ${step.stamp}` : undefined;
     const earlier = id === undefined ? undefined : this.#transactions.get(id);
     if (earlier !== undefined) {
-      const isPaid = this.#addCosts(replica, { key, kind }, earlier, { carried: toll?.cost ?? 0 });
+      const isPaid = this.#addCosts(replica, { key, kind }, earlier, {
+        carried: charge?.cost ?? 0,
+      });
       if (!isPaid) return undefined;
-    } else if (toll === undefined) return skipSettling;
-    else if (!this.#admit(replica, { key, kind, capacityCharge: toll })) return undefined;
-    else if (!toll.isHeld) return skipSettling;
-    const costs = earlier ?? { capacityCharge: toll!, carried: toll!.cost, measured: 0 };
+    } else if (charge === undefined) return skipSettling;
+    else if (!this.#admit(replica, { key, kind, capacityCharge: charge })) return undefined;
+    else if (!charge.isEnforced) return skipSettling;
+    const costs = earlier ?? { capacityCharge: charge!, carried: charge!.cost, measured: 0 };
     if (id !== undefined && earlier === undefined) this.#remember(id, costs);
     return (measure) =>
       void this.#addCosts(replica, { key, kind }, costs, { measured: toTokens(measure()) });
@@ -222,7 +223,7 @@ export class NodeAdmission {
   /** Returns false if the partition is throttled. */
   #admit(replica: Replica, operation: ChargedOperation): boolean {
     const { key, kind, capacityCharge, others } = operation;
-    const { cost, isHeld: isEnforced } = capacityCharge;
+    const { cost, isEnforced } = capacityCharge;
     const usage = { group: replica.group, key, kind, cost, others } as const;
     if (
       isEnforced &&

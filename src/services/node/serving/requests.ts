@@ -46,7 +46,7 @@ import { wrongGroupResponse, planWrite } from './writePlan.ts';
 import type { ClientResponse, Write } from './writePlan.ts';
 import { formatOfChange } from './changeFormats.ts';
 import type { FormatName } from '../../region/formats.ts';
-import { isStepBatch } from '../../transactions/steps.ts';
+import { isStepBatch } from '../../transactions/stepCodec.ts';
 
 /**
  * The most writes of one group that may be in flight. With more, all of them would miss their
@@ -266,7 +266,7 @@ export class RequestHandler {
             calls,
             isCharged: request.charge !== undefined,
             settle:
-              request.charge?.isHeld === true
+              request.charge?.isEnforced === true
                 ? (units, charged) => admission.settleWrite(request, replica, units, charged)
                 : undefined,
           });
@@ -275,7 +275,7 @@ export class RequestHandler {
 
   /** Withholds the result of a read whose full cost the partition cannot pay. */
   #settleFirst(request: Request, replica: Replica, respond: Respond): Respond {
-    if (request.charge?.isHeld !== true) return respond;
+    if (request.charge?.isEnforced !== true) return respond;
     return (result) => {
       const { status, value } = result;
       if (status !== 'ok') return respond(result);

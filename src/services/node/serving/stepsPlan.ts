@@ -22,7 +22,7 @@ import { Draft } from '../../transactions/draft.ts';
 import { executeItemStep } from '../../transactions/itemSteps.ts';
 import type { StepContext } from '../../transactions/itemSteps.ts';
 import { executeLedgerStep } from '../../transactions/ledgerSteps.ts';
-import { parseSteps } from '../../transactions/parseSteps.ts';
+import { encodeAnswer, parseSteps } from '../../transactions/stepCodec.ts';
 import { stepsKey } from '../../transactions/steps.ts';
 import type { Answer, Step, StepOf } from '../../transactions/steps.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
@@ -42,7 +42,7 @@ const entryLengthTarget = 1 << 19;
  * of a transactional read. An older read counts as overwritten.
  */
 const lookBackSlotsMax = 10_000;
-const retryAnswer: Answer = { is: 'again' };
+const retryAnswer: Answer = { kind: 'again' };
 
 export interface StepsContext {
   readonly firstAttemptMs: number | undefined;
@@ -77,11 +77,11 @@ function mayBeWrittenSince(log: CommandLog, slot: number, key: string): boolean 
 
 /** A transaction pays twice for each item, and once for its entries in local indexes. */
 function unitsOfStep(step: StepOf<'read' | 'prepare'>, answer: Answer, draft: Draft): number {
-  if (answer.is === 'seen') return 2 * measureRead([answer.value], true);
-  if (step.is !== 'prepare' || !('bytes' in answer)) return 0;
+  if (answer.kind === 'seen') return 2 * measureRead([answer.value], true);
+  if (step.kind !== 'prepare' || !('bytes' in answer)) return 0;
   const itemUnits = writeUnits(answer.bytes);
   const { indexing } = step.shape;
-  if (answer.is !== 'yes' || step.isCheck || !indexing?.local.length) return 2 * itemUnits;
+  if (answer.kind !== 'yes' || step.isCheck || !indexing?.local.length) return 2 * itemUnits;
   const stored = draft.get(step.key);
   const before = stored === null ? undefined : decodeStoredItem(stored);
   const outcome = evaluateChange(decodeChange(step.change), before);
@@ -92,18 +92,18 @@ function unitsOfStep(step: StepOf<'read' | 'prepare'>, answer: Answer, draft: Dr
 function applyStep(step: Step, execution: StepContext, context: StepsContext): Answer {
   const { replica, admission, whyNoGrowth } = context;
   // A `mark` step writes a dummy key, so that the caller learns a slot after all earlier writes.
-  if (step.is === 'mark') {
+  if (step.kind === 'mark') {
     execution.draft.set(stepsKey, null);
-    return { is: 'marked', slot: execution.slot };
+    return { kind: 'marked', slot: execution.slot };
   }
   if (!('key' in step)) return executeLedgerStep(step, execution.draft);
   const { key } = step;
   const range = execution.draft.get(rangeKey);
-  if (!ownsKey(replica.calls.rangeIn(range), key)) return { is: 'moved', range: range! };
-  if (whyNoGrowth !== undefined && stepAddsData(step)) return { is: 'broken', why: whyNoGrowth };
-  if (step.is !== 'read' && step.is !== 'prepare') return executeItemStep(step, execution);
+  if (!ownsKey(replica.calls.rangeIn(range), key)) return { kind: 'moved', range: range! };
+  if (whyNoGrowth !== undefined && stepAddsData(step)) return { kind: 'broken', why: whyNoGrowth };
+  if (step.kind !== 'read' && step.kind !== 'prepare') return executeItemStep(step, execution);
   const settle = admission.chargeStep(replica, step);
-  if (settle === undefined) return { is: 'throttled' };
+  if (settle === undefined) return { kind: 'throttled' };
   const answer = executeItemStep(step, execution);
   settle(() => unitsOfStep(step, answer, execution.draft));
   return answer;
@@ -114,7 +114,7 @@ function tryApplyStep(step: Step, execution: StepContext, context: StepsContext)
     return applyStep(step, execution, context);
   } catch (error) {
     if (error instanceof ItemsDamaged) throw error;
-    return { is: 'broken', why: (error as Error).message };
+    return { kind: 'broken', why: (error as Error).message };
   }
 }
 
@@ -135,7 +135,7 @@ export function planSteps(
       const isFull = answersLength + draft.length >= entryLengthTarget;
       const stepAnswer = isFull
         ? retryAnswer
-        : tryApplyStep(step, { draft, slot, nth: index, isWrittenSince }, context);
+        : tryApplyStep(step, { draft, slot, writeIndex: index, isWrittenSince }, context);
       if (appliedStepsChannel.hasSubscribers) {
         const isLast = index === steps.length - 1;
         const event: AppliedStep = {
@@ -148,7 +148,7 @@ export function planSteps(
         };
         appliedStepsChannel.publish(event);
       }
-      const text = JSON.stringify(stepAnswer);
+      const text = encodeAnswer(stepAnswer);
       answersLength += text.length;
       return text;
     });

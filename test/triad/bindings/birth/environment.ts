@@ -80,7 +80,13 @@ export function lead(world: World): World | undefined {
 export function propose(world: World, r: string, value: string): World | undefined {
   const { begun, state } = world.at[r]!;
   if (state?.log.length !== splitSlot) return undefined;
-  const step = put(state, { call: value, key, value, deduplicationTable: noKnownCalls, applied: () => null });
+  const step = put(state, {
+    call: value,
+    key,
+    value,
+    deduplicationTable: noKnownCalls,
+    applied: () => null,
+  });
   if (step === undefined) return undefined;
   const sentValue = valueIn(step.state.log.at(splitSlot + 1), key)!;
   const proposed = [...world.proposed, sentValue];

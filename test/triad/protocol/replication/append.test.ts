@@ -124,7 +124,13 @@ describe('Persisted', () => {
       put(leader(), { call: 'a', key: 'k', value: 'a', applied, deduplicationTable: noKnownCalls }),
     ).state;
     const afterSecondPut = assertEnabled(
-      put(afterFirstPut, { call: 'b', key: 'k', value: 'b', applied, deduplicationTable: noKnownCalls }),
+      put(afterFirstPut, {
+        call: 'b',
+        key: 'k',
+        value: 'b',
+        applied,
+        deduplicationTable: noKnownCalls,
+      }),
     ).state;
     const afterOneSync = assertEnabled(persisted(afterSecondPut, { writes: 1 })).state;
     expect(afterOneSync.unsynced).toHaveLength(1);

@@ -38,10 +38,16 @@ describe('Put', () => {
   });
   it('is disabled for a duplicate, and for a retry whose deduplication entry may have been evicted', () => {
     const state = leader([write('b'), write('c')]);
-    expect(put(state, { ...call, deduplicationTable: { ...noKnownCalls, slotOf: () => 1 } })).toBeUndefined();
+    expect(
+      put(state, { ...call, deduplicationTable: { ...noKnownCalls, slotOf: () => 1 } }),
+    ).toBeUndefined();
     const afterEviction = { ...noKnownCalls, forgotten: 1 };
-    expect(put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 0 })).toBeUndefined();
-    expect(put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 1 })).toBeDefined();
+    expect(
+      put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 0 }),
+    ).toBeUndefined();
+    expect(
+      put(state, { ...call, deduplicationTable: afterEviction, chosenAtCallStart: 1 }),
+    ).toBeDefined();
   });
 });
 
@@ -60,7 +66,9 @@ describe('Recognize', () => {
   });
   it('is disabled for a deposed leader, and for an unknown call', () => {
     expect(recognize(leader([write('a')], { promised: b2 }), retry)).toBeUndefined();
-    expect(recognize(leader([write('a')]), { call: 'b', deduplicationTable: noKnownCalls })).toBeUndefined();
+    expect(
+      recognize(leader([write('a')]), { call: 'b', deduplicationTable: noKnownCalls }),
+    ).toBeUndefined();
   });
 });
 

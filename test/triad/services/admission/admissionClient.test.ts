@@ -62,7 +62,7 @@ it('refunds a table exactly what it paid for requests that a partition rejects',
 
 it('adds the cost that a partition did not measure to its next charge, once', () => {
   admission.addGroupDebt(1, 'write', 9_000);
-  const charge = { cost: 1_000, share: 0, isHeld: false };
+  const charge = { cost: 1_000, share: 0, isEnforced: false };
   const costs = [2, 1, 1].map((group) => admission.includeDebt(group, 'write', charge).cost);
   expect(costs).toEqual([1_000, 10_000, 1_000]);
 });

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { encodeChange } from '../../../../src/item/change.ts';
 import type { Indexing } from '../../../../src/item/indexes.ts';
 import { formatOfChange } from '../../../../src/services/node/serving/changeFormats.ts';
-import { encodeSteps } from '../../../../src/services/transactions/steps.ts';
+import { encodeSteps } from '../../../../src/services/transactions/stepCodec.ts';
 
 const baseIndexing: Indexing = { key: 'k', end: '', local: [], global: [], marks: '', atMs: 0 };
 const streamSettings = { records: 'r', view: 'KEYS_ONLY', keys: [], since: 0 } as const;

@@ -52,9 +52,8 @@ it.each([
     const members = ['a', 'b', 'c'];
     const state = { phase: 'leader', group: { id: 'a', members, storage: members } };
     const replica = { group: 1, stateWithoutLeases: state } as unknown as Replica;
-    // The cost is in thousandths of a unit, for a tenth of a second. `isHeld: false` means that the
-    // charge is counted but not enforced.
-    const charge = { cost: units * 100, share: 0, isHeld: false };
+    // The cost is in thousandths of a unit, for a tenth of a second.
+    const charge = { cost: units * 100, share: 0, isEnforced: false };
     for (let i = 0; i < 110; i += 1) {
       const key = partitionPrefix('a'.repeat(16), `${i}`);
       admission.admits({ id: i, group: 1, key, op: { kind: 'item', isEventual }, charge }, replica);

@@ -1,18 +1,37 @@
 /**
- * Parses and validates the transaction steps that a node receives, treating them as untrusted
- * input. The steps are defined in src/services/transactions/steps.ts, and the field `is` holds a
- * step's type.
+ * The JSON encoding of transaction steps and their answers (steps.ts). A node treats the steps that
+ * it receives as untrusted input.
  *
  * The validators are plain functions, because a transaction has seven steps and a schema library
  * takes longer to validate a step than the node takes to execute it.
  *
  * Invariant: Every field of a step has a validator.
  */
+import { fieldSwapper } from '../../platform/fieldSwapper.ts';
 import { hasKeyHash } from '../../storage/placement.ts';
 import { copySchema } from '../global/copies.ts';
 import { keyBytesMax } from '../requests/requestLimits.ts';
 import { stepsMax } from './steps.ts';
-import type { StepArguments, Step } from './steps.ts';
+import type { Answer, StepArguments, Step } from './steps.ts';
+
+const swapStepFields = fieldSwapper(
+  { kind: 'is', charge: 'toll', returnsItem: 'tellsSeen' },
+  { charge: fieldSwapper({ isEnforced: 'isHeld' }) },
+);
+const swapAnswerFields = fieldSwapper({ kind: 'is' });
+
+export const encodeStep = (step: Step): string => JSON.stringify(swapStepFields(step));
+
+/** Joins the results of `encodeStep` into a batch. */
+export const encodeSteps = (steps: readonly string[]): string => `{"steps":[${steps.join()}]}`;
+
+export const isStepBatch = (text: string): boolean => text.startsWith('{"steps"');
+
+export const encodeAnswer = (answer: Answer): string => JSON.stringify(swapAnswerFields(answer));
+
+/** Parses a JSON list of the results of `encodeAnswer`. */
+export const parseAnswers = (json: string): readonly Answer[] =>
+  swapAnswerFields(JSON.parse(json)) as readonly Answer[];
 
 type Validator = (value: unknown) => boolean;
 
@@ -45,11 +64,7 @@ const decision: Validator = (value) => value === 'commit' || value === 'cancel';
 const itemCopy: Validator = (value) => copySchema.safeParse(value).success;
 /** The version of an item that was sent to another region of a global table. */
 const itemVersion: Validator = (value) => versionSchema.safeParse(value).success;
-/**
- * A `CapacityCharge`: its cost, the partition's allocated rate (`share`), and whether that rate is
- * enforced (`isHeld`).
- */
-const capacityCharge = optional(record({ cost: count, share: count, isHeld: flag }));
+const capacityCharge = optional(record({ cost: count, share: count, isEnforced: flag }));
 /**
  * A `TableShape`: the version and indexes of the table's definition. Its `indexing` is not
  * validated here. A malformed one is detected when it is used, and fails only its own step.
@@ -57,12 +72,6 @@ const capacityCharge = optional(record({ cost: count, share: count, isHeld: flag
 const tableDefinition = record({ version: count });
 const transactionIdFields = { token: identifier, stamp: identifier };
 
-/**
- * The validators of each kind of step. The field names are part of the wire format, and
- * `StepArguments` documents them. `stamp` is a transaction's timestamp and `parts` are its items.
- * `tellsSeen` asks for the current item in the vote, and `marks` lists the regional replicas still
- * to be updated.
- */
 const fieldValidators: {
   readonly [K in keyof StepArguments]: Readonly<Record<keyof StepArguments[K], Validator>>;
 } = {
@@ -70,13 +79,13 @@ const fieldValidators: {
     ...transactionIdFields,
     key,
     shape: tableDefinition,
-    toll: capacityCharge,
+    charge: capacityCharge,
     change: text,
     isCheck: flag,
-    tellsSeen: flag,
+    returnsItem: flag,
   },
   release: { stamp: identifier, key, shape: tableDefinition, decision },
-  read: { key, toll: capacityCharge },
+  read: { key, charge: capacityCharge },
   confirm: { key, position: count },
   begin: {
     ...transactionIdFields,
@@ -97,10 +106,10 @@ const fieldValidators: {
 };
 
 function stepValidator(fields: Readonly<Record<string, Validator>>): Validator {
-  // A node routes a step by `key` and charges capacity by `toll`, so a step whose kind does not
+  // A node routes a step by `key` and charges capacity by `charge`, so a step whose kind does not
   // define these fields must not carry them.
   const absent: Validator = (value) => value === undefined;
-  return record({ key: absent, toll: absent, ...fields });
+  return record({ key: absent, charge: absent, ...fields });
 }
 
 const validators = new Map<unknown, Validator>(
@@ -109,11 +118,11 @@ const validators = new Map<unknown, Validator>(
 
 /** Parses the output of `encodeSteps`, and throws on anything else. */
 export function parseSteps(json: string): readonly Step[] {
-  const { steps } = JSON.parse(json) as { readonly steps?: unknown };
+  const steps = swapStepFields((JSON.parse(json) as { readonly steps?: unknown }).steps);
   if (!Array.isArray(steps) || steps.length > stepsMax)
     throw new Error(`expected a list of at most ${stepsMax} steps`);
   const invalidIndex = steps.findIndex(
-    (step: Step | null) => validators.get(step?.is)?.(step) !== true,
+    (step: Step | null) => validators.get(step?.kind)?.(step) !== true,
   );
   if (invalidIndex >= 0)
     throw new Error(`step ${invalidIndex + 1} of ${steps.length} is not well formed`);
