@@ -35,6 +35,18 @@ function toItemWrites(commands: readonly Command[]): readonly ItemWrite<string>[
   return writes;
 }
 
+/**
+ * The group that a command creates, if it is a split. A split gives the group's range and its new
+ * child the same generation. Other writes of the range, such as a child's first entry, keep a link
+ * to an older one.
+ */
+export function childCreatedBy(command: Command): number | undefined {
+  if (command.kind !== 'write' || command.key !== rangeKey || command.value === null)
+    return undefined;
+  const { generation, child } = readRange(command.value);
+  return child?.generation === generation ? child.group : undefined;
+}
+
 /** A split that has just been applied. The child's items must be handed over synchronously. */
 export interface AppliedSplit {
   readonly slot: number;

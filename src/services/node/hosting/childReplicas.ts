@@ -6,7 +6,8 @@
  * Invariants:
  * - A disk creates each group at most once, even if the split is applied again.
  * - If a crash rolled back the items of both child and parent, the child waits until the parent has
- *   applied the split again.
+ *   applied the split again. It waits only for as long as the parent will do so: see
+ *   specs/repair/ChildRestart.tla.
  *
  * The child has a designated first leader, because an election would take 130 ms or more. That
  * leader starts once its initial state is durable. After a crash, either both groups exist on disk
@@ -16,10 +17,10 @@ import * as birth from '../../../protocol/birth.ts';
 import type { State } from '../../../protocol/membership/state.ts';
 import { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { rangeKey } from '../../../storage/placement.ts';
-import { readRange } from '../../../storage/rangeText.ts';
 import type { DeduplicationState } from '../../replica/calls.ts';
 import { toLogEntry, checkpointRecord } from '../../replica/groupRecords.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
+import { childCreatedBy } from '../../replica/items.ts';
 import type { AppliedSplit, Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
@@ -51,16 +52,14 @@ export interface ChildReplicasOptions {
    */
   readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
   readonly hostReplica: (group: number, childState: ChildState) => Replica;
-  /** Called when a child's log does not continue from its parent's items. */
+  /** Called for a child that must start without items, because its parent cannot supply them. */
   readonly onItemsLost: (group: number, childState: ChildState) => void;
 }
 
 /** The child groups that the unapplied part of a log will create. */
 function pendingChildrenIn({ log }: Pick<State, 'log'>, appliedSlot: number): readonly number[] {
-  return log.slice(Math.max(appliedSlot, log.base) + 1).flatMap((command) => {
-    if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return [];
-    return readRange(command.value).child?.group ?? [];
-  });
+  const unapplied = log.slice(Math.max(appliedSlot, log.base) + 1);
+  return unapplied.flatMap((command) => childCreatedBy(command) ?? []);
 }
 
 export class ChildReplicas {
@@ -85,26 +84,42 @@ export class ChildReplicas {
    * if no replica on this node will do so.
    */
   awaitParent(group: number, childState: Pick<ChildState, 'id' | 'isInDoubt'>): boolean {
-    const { storage, replicas, replicasInDoubt } = this.#options;
-    const image = storage.imageOf(group);
-    if (
-      image === undefined ||
-      !this.expectedChildren([...replicas.values(), ...replicasInDoubt()]).has(group)
-    )
-      return false;
+    const image = this.#options.storage.imageOf(group);
+    if (image === undefined || !this.#expectedHere().has(group)) return false;
     this.#pendingChildren.set(group, { ...childState, image });
     return true;
   }
 
   /**
-   * The child groups that these replicas have yet to create. A parent that is rebuilding its items
-   * does not count, because the items that it copies may be from after the split.
+   * Starts the children whose parent will no longer apply the split, because it has left its group,
+   * ended, or copied later items. Their groups may need their votes. Call it regularly.
+   */
+  startWithoutItems(): void {
+    const waiting = [...this.#pendingChildren].filter(([, { isNew }]) => isNew !== true);
+    if (waiting.length === 0) return;
+    const expected = this.#expectedHere();
+    for (const [group, childState] of waiting) {
+      if (expected.has(group)) continue;
+      this.#pendingChildren.delete(group);
+      this.#options.onItemsLost(group, childState);
+    }
+  }
+
+  #expectedHere(): ReadonlySet<number> {
+    const { replicas, replicasInDoubt } = this.#options;
+    return this.expectedChildren([...replicas.values(), ...replicasInDoubt()]);
+  }
+
+  /**
+   * The child groups that these replicas have yet to create. Only a parent that applies its log
+   * counts. One that was removed from its group never will, and one that is rebuilding its items may
+   * copy them from after the split.
    */
   expectedChildren(parents: readonly Replica[]): ReadonlySet<number> {
     const { storage } = this.#options;
     return new Set([
-      ...parents.flatMap(({ state, group, itemRebuild }) =>
-        itemRebuild === undefined ? pendingChildrenIn(state, storage.itemsOf(group).applied) : [],
+      ...parents.flatMap(({ stateWithoutLeases: state, group, hasItems }) =>
+        hasItems ? pendingChildrenIn(state, storage.itemsOf(group).applied) : [],
       ),
       // A waiting child may itself be a parent.
       ...[...this.#pendingChildren.values()].flatMap(({ image }) =>
@@ -162,7 +177,8 @@ export class ChildReplicas {
     const childState = childExists
       ? undefined
       : (this.#pendingChildren.get(group) ?? this.#recoverFromLog(group));
-    this.#pendingChildren.delete(group);
+    // A waiting child that has kept some outdated items is left to `startWithoutItems`.
+    if (!childExists) this.#pendingChildren.delete(group);
     if (childState?.image.log.base === split.slot) {
       split.transferItemsTo(group);
       return () => hostReplica(group, childState);

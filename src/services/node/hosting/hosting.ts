@@ -179,7 +179,7 @@ export class ReplicaHost {
         const { id, isInDoubt = false, image } = childState;
         const error = new ItemsLost(
           id,
-          { applied: 0, base: image.log.base },
+          { applied: options.storage.itemsOf(groupNumber).applied, base: image.log.base },
           image.promised.epoch > 0,
         );
         this.#continueWithoutItems(this.#groups.all.get(groupNumber)!, id, error, {
@@ -348,6 +348,7 @@ export class ReplicaHost {
 
   /** Call this every `tickMs`. */
   tick(nowMs: number): void {
+    this.childReplicas.startWithoutItems();
     this.#ticks.run(nowMs, (group) => {
       return this.replicas.get(group)?.tick(nowMs) ?? this.doubts.tick(group, nowMs);
     });

@@ -11,8 +11,7 @@ import type { State } from '../../../protocol/membership/state.ts';
 import { sameCommand } from '../../../protocol/replication/commandLog.ts';
 import type { Command } from '../../../protocol/replication/commandLog.ts';
 import type { Message } from '../../../protocol/replication/state.ts';
-import { rangeKey } from '../../../storage/placement.ts';
-import { readRange } from '../../../storage/rangeText.ts';
+import { childCreatedBy } from '../items.ts';
 import type { Items } from '../items.ts';
 import type { ItemsMessage, ItemsRequest } from '../messageCodec.ts';
 import type { CopySemaphore, Permit } from './copySemaphore.ts';
@@ -24,15 +23,7 @@ import { SnapshotReceiver } from './snapshotReceiver.ts';
  */
 const archiveDelayMs = ({ group }: State): number => 1_000 + 2 * group.leaseMs;
 
-/**
- * A split gives the group's range and its new child the same generation. Other writes of the range,
- * such as a child's first entry, keep a link to an older one.
- */
-function isSplit(command: Command): boolean {
-  if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return false;
-  const { generation, child } = readRange(command.value);
-  return child?.generation === generation;
-}
+const isSplit = (command: Command): boolean => childCreatedBy(command) !== undefined;
 
 function firstSplitSlot({ log }: State): number {
   for (let slot = log.base + 1; slot <= log.length; slot += 1)

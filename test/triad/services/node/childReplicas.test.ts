@@ -12,6 +12,7 @@ import {
   splitGroup,
 } from '../../../../src/services/node/serving/splitting.ts';
 import type { CallResult } from '../../../../src/services/replica/calls.ts';
+import { Items } from '../../../../src/services/replica/items.ts';
 import { defaultLimits } from '../../../../src/services/replica/limits.ts';
 import type { Replica } from '../../../../src/services/replica/replica.ts';
 import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
@@ -422,5 +423,83 @@ describe('a group that splits', () => {
       const remainingKeys = await engine.keys().all();
       expect(remainingKeys.filter((key) => key.includes(keyOf('m')))).toEqual([]);
     }
+  });
+});
+
+describe('a child whose node has lost its items', () => {
+  /** Replaces the item store of one node with an empty one. */
+  async function withoutItems(
+    durable: readonly DurableState[],
+    index: number,
+  ): Promise<readonly DurableState[]> {
+    return durable.with(index, { disk: durable[index]!.disk, engine: await persistentEngine() });
+  }
+
+  async function expectRebuilt({ hosting, storage }: Node, group: number, keyHash: string) {
+    await expect.poll(() => hosting.replicas.get(group)?.hasItems, { timeout: 20_000 }).toBe(true);
+    expect(storage.itemsOf(group).get(keyOf(keyHash))).toBe(keyHash);
+  }
+
+  /** Runs `work` after n3 has restarted with a parent that has yet to learn that it has split. */
+  async function withWaitingChildren(work: (cluster: Cluster, node: Node) => Promise<void>) {
+    const durable = await newDurableStates();
+    // The logs record no commit index, as after a crash just after the splits.
+    const knownChosen = vi.spyOn(Items.prototype, 'knownChosen', 'get').mockReturnValue(0);
+    await withCluster(durable, async (cluster) => {
+      await cluster.createParent();
+      await cluster.put(parent, keyOf('t'), 't');
+      await cluster.splitParent();
+      await cluster.splitChild();
+      await expect.poll(() => cluster.nodes[2]!.hosting.replicas.has(grandchild), { timeout: 20_000 }).toBe(true);
+    }).finally(() => knownChosen.mockRestore());
+    await withCluster(await withoutItems(durable, 2), async (cluster) => {
+      const node = cluster.nodes[2]!;
+      cluster.unreachableNode = node.id;
+      node.hosting.tick(realClock.nowMs());
+      const { childReplicas } = node.hosting;
+      expect([child, grandchild].map((group) => childReplicas.isPending(group))).toEqual([
+        true,
+        true,
+      ]);
+      await work(cluster, node);
+    });
+  }
+
+  it('does not wait for a parent that has stopped applying its log', async () => {
+    const durable = await newDurableStates();
+    const index = await withCluster(durable, async (cluster) => {
+      await cluster.createAndSplitParent();
+      const { id, replica } = await cluster.leaderOf(parent);
+      const leaving = cluster.nodes.find((node) => node.id !== id)!;
+      await expect.poll(() => leaving.hosting.replicas.has(child), { timeout: 20_000 }).toBe(true);
+      const storage = members.filter((member) => member !== `${leaving.id}-a`);
+      await expect.poll(() => replica.reconfigure({ epoch: 1, members, storage }), { timeout: 20_000 }).toBe(true);
+      await expect
+        .poll(() => leaving.hosting.replicas.get(parent)!.state.epoch, { timeout: 20_000 })
+        .toBe(2);
+      return cluster.nodes.indexOf(leaving);
+    });
+    await withCluster(await withoutItems(durable, index), async (cluster) => {
+      const node = cluster.nodes[index]!;
+      expect(node.hosting.rebuildingReplicas.map(({ group }) => group)).toEqual([child]);
+      await expectRebuilt(node, child, 'm');
+    });
+  });
+
+  it('stops waiting when its parent is retired, and so does its own child', async () => {
+    await withWaitingChildren(async (cluster, node) => {
+      expect(await node.hosting.retire(parent, 'n3-a', 1)).toBe(true);
+      cluster.unreachableNode = undefined;
+      await expectRebuilt(node, child, 'm');
+      await expectRebuilt(node, grandchild, 't');
+    });
+  });
+
+  it('stops waiting if it still has outdated items when its parent applies the split', async () => {
+    await withWaitingChildren(async (cluster, node) => {
+      node.storage.itemsOf(child).copy(1, [{ kind: 'noop' }]);
+      cluster.unreachableNode = undefined;
+      await expectRebuilt(node, child, 'm');
+    });
   });
 });
