@@ -6,12 +6,15 @@
  * - No record claims that a position is durable when it is not.
  */
 import type { Log } from '../../src/storage/log/log.ts';
+import { noGroup } from '../../src/storage/log/record.ts';
+import type { RecordHeader } from '../../src/storage/log/record.ts';
 import {
   decodeSegmentHeader,
   scanSegment,
   parseFirstPosition,
   segmentHeaderBytes,
 } from '../../src/storage/log/segment.ts';
+import type { ScannedRecord } from '../../src/storage/log/segment.ts';
 import type { Machine } from './machine.ts';
 
 /**
@@ -32,27 +35,52 @@ export function checkDurableRecords(
   );
 }
 
+function scanFile(name: string, bytes: Buffer): readonly ScannedRecord[] {
+  const header =
+    parseFirstPosition(name) === undefined ? undefined : decodeSegmentHeader(bytes, name);
+  if (header === undefined) return [];
+  const start = { position: header.first, previous: undefined };
+  return [...scanSegment({ bytes, salt: header.salt }, start)];
+}
+
 /**
- * The spec (Wal.tla) requires the groups of a damaged log to be quarantined. A torn tail that names
- * no group may belong to any group, so this checks that all of them are quarantined.
+ * Whether an intact record shows that the group wrote nothing at `position`. Each record points to
+ * the previous one of its group, and this one points past that position or is the group's first.
+ */
+function skipsPosition(header: RecordHeader, position: number): boolean {
+  const { position: next, groupBackDistance } = header;
+  return next > position && (groupBackDistance === 0 || next - groupBackDistance < position);
+}
+
+/**
+ * The spec (Wal.tla) requires the groups of a damaged log to be quarantined. A torn record that
+ * names no group may belong to any, so this checks that all of them are quarantined. The sectors of
+ * a write persist in any order, so intact records may follow it, and these can clear their groups.
  */
 export function checkQuarantine(
-  { id, tornTails }: Machine,
-  log: Log,
-  groups: readonly number[],
+  { id, tornTails, disk }: Pick<Machine, 'id' | 'tornTails' | 'disk'>,
+  log: Pick<Log, 'damage' | 'modeOf'>,
+  configuredGroups: readonly number[],
 ): string | undefined {
   const newTornTails = log.damage.filter(
     ({ reason, group, position }) =>
       reason === 'torn' && group === undefined && !tornTails.has(position),
   );
+  if (newTornTails.length === 0) return undefined;
   for (const { position } of newTornTails) tornTails.add(position);
-  const group =
-    newTornTails.length === 0
-      ? undefined
-      : groups.find((each) => log.modeOf(each) !== 'quarantined');
-  return group === undefined
-    ? undefined
-    : `the log of ${id} ends in damage, and group ${group} is not quarantined`;
+  const headers = [...disk.files]
+    .flatMap(([name, { cached }]) => scanFile(name, cached))
+    .flatMap(({ valid, header }) => (valid && header!.group !== noGroup ? header! : []));
+  for (const group of new Set([...configuredGroups, ...headers.map((each) => each.group)])) {
+    if (log.modeOf(group) === 'quarantined') continue;
+    const ownHeaders = headers.filter((each) => each.group === group);
+    const suspect = newTornTails.find(
+      ({ position }) => !ownHeaders.some((each) => skipsPosition(each, position)),
+    );
+    if (suspect !== undefined)
+      return `the log of ${id} is torn at position ${suspect.position}, and group ${group} is not quarantined`;
+  }
+  return undefined;
 }
 
 /**
@@ -64,10 +92,7 @@ function findFalseDurabilityClaim(
   cached: Buffer,
   durable: Buffer,
 ): number | undefined {
-  const header = decodeSegmentHeader(cached, name);
-  if (header === undefined) return undefined;
-  const start = { position: header.first, previous: undefined };
-  const records = [...scanSegment({ bytes: cached, salt: header.salt }, start)];
+  const records = scanFile(name, cached);
   const claimedPosition = records.findLast(({ valid }) => valid)?.header?.durableThrough;
   const end = records.find(({ position }) => position === claimedPosition)?.end;
   if (end === undefined) return undefined;
@@ -82,7 +107,7 @@ function findFalseDurabilityClaim(
 export function checkDurabilityClaims({ id, isDiskDamaged, disk }: Machine): string | undefined {
   if (isDiskDamaged) return undefined;
   for (const [name, { cached, durable, pending }] of disk.files) {
-    if (pending.length === 0 || parseFirstPosition(name) === undefined) continue;
+    if (pending.length === 0) continue;
     const position = findFalseDurabilityClaim(name, cached, durable);
     if (position !== undefined)
       return `the log of ${id} calls position ${position} durable, and it is not`;
