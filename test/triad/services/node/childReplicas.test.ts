@@ -450,7 +450,9 @@ describe('a child whose node has lost its items', () => {
       await cluster.put(parent, keyOf('t'), 't');
       await cluster.splitParent();
       await cluster.splitChild();
-      await expect.poll(() => cluster.nodes[2]!.hosting.replicas.has(grandchild), { timeout: 20_000 }).toBe(true);
+      await expect
+        .poll(() => cluster.nodes[2]!.hosting.replicas.has(grandchild), { timeout: 20_000 })
+        .toBe(true);
     }).finally(() => knownChosen.mockRestore());
     await withCluster(await withoutItems(durable, 2), async (cluster) => {
       const node = cluster.nodes[2]!;
@@ -473,7 +475,9 @@ describe('a child whose node has lost its items', () => {
       const leaving = cluster.nodes.find((node) => node.id !== id)!;
       await expect.poll(() => leaving.hosting.replicas.has(child), { timeout: 20_000 }).toBe(true);
       const storage = members.filter((member) => member !== `${leaving.id}-a`);
-      await expect.poll(() => replica.reconfigure({ epoch: 1, members, storage }), { timeout: 20_000 }).toBe(true);
+      await expect
+        .poll(() => replica.reconfigure({ epoch: 1, members, storage }), { timeout: 20_000 })
+        .toBe(true);
       await expect
         .poll(() => leaving.hosting.replicas.get(parent)!.state.epoch, { timeout: 20_000 })
         .toBe(2);
