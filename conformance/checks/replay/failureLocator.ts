@@ -97,7 +97,10 @@ export class FailureLocator {
     return [...labels].map((label) => labelText(this.graph, label));
   }
 
-  /** Returns a step's changes. `code` is the value after the step, and `model` the value before. */
+  /**
+   * Returns a step's changes. In each, `code` is the value after the step, and `model` the value
+   * before.
+   */
   changes(before: Int32Array, after: Int32Array): readonly PartDifference[] {
     return this.differences(after, before).flatMap(({ parts }) => parts);
   }

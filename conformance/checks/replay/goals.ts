@@ -13,7 +13,10 @@ import type { ReplayContext } from './strategies.ts';
 
 const goalsModule = () => import('../../tla/transitions/goals.ts');
 
-/** Like the function of system/goals.ts, but a replay without goals does not load the compiler. */
+/**
+ * Like the function of tla/transitions/goals.ts, but a replay without goals does not load the
+ * compiler.
+ */
 export const prepareGoals: Awaited<ReturnType<typeof goalsModule>>['prepareGoals'] = async (
   files,
   names = [],

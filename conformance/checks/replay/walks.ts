@@ -176,7 +176,7 @@ class EdgeChooser {
   private readonly exhaustedNodes: Uint8Array;
   private readonly avoidedEdges = new Set<number>();
 
-  /** `ignored` is 1 for each label whose edges are never taken. */
+  /** `isLabelIgnored` is 1 for each label whose edges are never taken. */
   constructor(graph: StateGraph, isLabelIgnored: Uint8Array) {
     this.graph = graph;
     this.isLabelIgnored = isLabelIgnored;

@@ -41,7 +41,7 @@ export function callOf(
 }
 
 /**
- * Returns a copy of `whole` in which its operand or body `oldChild` is replaced. The copy has the
+ * Returns a copy of `parent` in which its operand or body `oldChild` is replaced. The copy has the
  * location of the replacement.
  */
 export function replaceChild(
@@ -69,7 +69,8 @@ export function replaceChild(
 const comparePositions = (a: Span, b: Span): number => a.line - b.line || a.column - b.column;
 
 /**
- * The text of `whole`, in which the spans of its rewritten descendants replace the original text.
+ * The text of `parentSpan`, in which the spans of its rewritten descendants replace the original
+ * text.
  */
 export function spliceSpans(parentSpan: Span, changedSpans: readonly Span[]): TextParts {
   const parts: Span[] = [];

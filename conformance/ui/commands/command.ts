@@ -24,7 +24,7 @@ export interface CommandEnvironment {
   readonly signal: AbortSignal;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** The stream that receives progress output (see report/progress.ts). */
+  /** The stream that receives progress output (see report/text/progress.ts). */
   readonly progress: ProgressSink;
 }
 

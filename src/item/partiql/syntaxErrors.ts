@@ -36,8 +36,8 @@ const infixTokens: readonly TokenType[] = [
 const operators: readonly TokenType[] = [t.Comparator, t.Equals, t.Plus, t.Minus, t.Star];
 
 /**
- * Chooses the message for a syntax error. `at` is the position of the first unexpected token, or
- * past the last token if the statement ends too early.
+ * Chooses the message for a syntax error. `errorIndex` is the position of the first unexpected
+ * token, or past the last token if the statement ends too early.
  */
 function describeErrorAt(tokens: readonly IToken[], errorIndex: number): string {
   const [first, previous, unexpected] = [0, errorIndex - 1, errorIndex].map(

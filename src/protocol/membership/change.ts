@@ -3,9 +3,7 @@
  * configuration, replicas announce the epoch that it opens, and the members of that epoch install
  * it. Spec: specs/membership/Membership.tla.
  *
- * The guards are named after the spec's operators. `settled` means that the leader has committed an
- * entry of its own ballot and that all earlier leaders' leases have expired. `open` means that the
- * log does not yet end with a reconfiguration.
+ * The guards are named after the spec's operators.
  */
 import { hasLease, otherMembers, hasPromisedOwnBallot, write } from '../replication/operators.ts';
 import type { Accept } from '../replication/state.ts';

@@ -60,7 +60,7 @@ const readCalls: Readonly<Record<string, string>> = {
   EventualRead: 'eventual',
 };
 
-/** Finds the last write to a key in the slots up to `last`. */
+/** Finds the last write to a key in the slots up to `lastSlot`. */
 function findLastWrite({ log }: State, key: string, lastSlot: number): VisibleValue | undefined {
   for (let slot = lastSlot; slot > log.base; slot--) {
     const command = log.at(slot);

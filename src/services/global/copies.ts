@@ -144,8 +144,8 @@ export function buildStampWrite(
 }
 
 /**
- * Returns the writes of the marks that queue a write for the other regions. `others` holds the
- * table IDs of the replicas in those regions.
+ * Returns the writes of the marks that queue a write for the other regions. `otherTableIds` holds
+ * the table IDs of the replicas in those regions.
  */
 export function buildMarkWrites(
   key: string,

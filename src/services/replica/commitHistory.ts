@@ -27,7 +27,7 @@ export class CommitHistory {
   }
 
   /**
-   * Copies the history for the new group that a split at slot `last` creates. That group continues
+   * Copies the history for the new group that a split at `splitSlot` creates. That group continues
    * its parent's slot numbering.
    */
   fork(splitSlot: number): CommitHistory {

@@ -4,7 +4,7 @@
  * tokens from before the split.
  *
  * Invariants:
- * - A token is remembered while it is among the latest `max` tokens and these fit in
+ * - A token is remembered while it is among the latest `tokensMax` tokens and these fit in
  *   `tokensBytesMax`, even if its slot has been truncated from the log.
  * - Only the tokens of the slots up to `forgotten` may be missing.
  */
@@ -81,10 +81,7 @@ export class DeduplicationTable implements KnownCalls {
   #log: CommandLog | undefined;
   readonly #tokensMax: number;
 
-  /**
-   * `truncatedTokens` lists the tokens of slots that were truncated from the log. `max` is the most tokens
-   * to remember.
-   */
+  /** `truncatedTokens` lists the tokens of slots that were truncated from the log. */
   constructor(truncatedTokens: readonly TokenSlot[] = [], tokensMax = defaultLimits.tokens) {
     this.#tokensMax = tokensMax;
     const pageSize = Math.ceil(tokensMax / pageCount);
@@ -211,8 +208,8 @@ export class DeduplicationTable implements KnownCalls {
   }
 
   /**
-   * Creates the table for the child of a split at the committed slot `last`. The tokens up to that
-   * slot are shared, not copied.
+   * Creates the table for the child of a split at the committed slot `splitSlot`. The tokens up to
+   * that slot are shared, not copied.
    */
   fork(splitSlot: number): DeduplicationTable {
     const child = new DeduplicationTable([], this.#tokensMax);
@@ -240,12 +237,12 @@ export class DeduplicationTable implements KnownCalls {
     return child;
   }
 
-  /** The tokens of the slots up to `last`, encoded as by `writeTokens`. */
+  /** The tokens of the slots up to `lastSlot`, encoded as by `writeTokens`. */
   encodedThrough(lastSlot: number): Buffer {
     return this.#encoded.encodeThrough(lastSlot);
   }
 
-  /** The tokens of the slots up to `last`, which have been or will soon be truncated. */
+  /** The tokens of the slots up to `lastSlot`, which have been or will soon be truncated. */
   tokensThrough(lastSlot: number): TokenSlot[] {
     const found: TokenSlot[] = [];
     for (const entry of this.#tokenQueue) {

@@ -125,7 +125,8 @@ export class ItemClient {
   }
 
   /**
-   * Routes the index `id` like the table of `key`, even if the index was not registered with it.
+   * Routes the index `indexId` like the table of `key`, even if the index was not registered with
+   * it.
    */
   routeIndexWithTable(indexId: string, key: string): void {
     this.#routes.registerIndex(indexId, tableOfKey(key));

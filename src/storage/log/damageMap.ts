@@ -108,7 +108,7 @@ export class DamageMap {
   }
 
   /**
-   * Records that the group restarted from a complete copy of its state at position `at`, which
+   * Records that the group restarted from a complete copy of its state at `restartPosition`, which
    * clears its earlier damage.
    */
   markRestarted(group: number, restartPosition: number): void {

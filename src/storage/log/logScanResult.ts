@@ -248,8 +248,7 @@ export class LogScanResult {
   }
 
   /**
-   * Returns the range that each damaged position makes unreliable. `bad` lists the group's damaged
-   * positions in order.
+   * Returns the range that each damaged position makes unreliable. `badPositions` must be in order.
    */
   #unreliableRangesOf(group: number, badPositions: readonly number[]): readonly UnreliableRange[] {
     const positionsIn = (covers: readonly Cover[]): number[] =>
