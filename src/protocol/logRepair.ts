@@ -1,6 +1,7 @@
 /**
- * Repairs the damaged log records of one replica from copies elsewhere; spec: specs/repair/LogRepair.tla. A copy is
- * accepted only if it has the checksum of the record that was written, so the replica gets back exactly its own log.
+ * Repairs the damaged log records of one replica from copies elsewhere; spec:
+ * specs/repair/LogRepair.tla. A copy is accepted only if it has the checksum of the record that was
+ * written, so the replica gets back exactly its own log.
  */
 
 /** A record's contents, and their checksum as the receiver has computed it. */

@@ -162,7 +162,8 @@ const longFiles = [
   'toolkit/goals',
   'toolkit/checks/replay/blockedCode',
   'toolkit/checks/replay/runningProject',
-  // `toolkit/checks/replay/schedules`, `toolkit/checks/replay/network`, `toolkit/checks/replay/guided/guided` and the case study of a job queue
+  // `toolkit/checks/replay/schedules`, `toolkit/checks/replay/network`,
+  // `toolkit/checks/replay/guided/guided` and the case study of a job queue
   'toolkit/checks/replay/guided/choicesAndBranches',
   'toolkit/checks/replay/networksPage',
   'toolkit/checks/replay/savedSchedules',

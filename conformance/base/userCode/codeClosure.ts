@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { hashFiles, hashParts } from '../cache/contentHash.ts';
 import { findPackage, hashPackages, ioModules, isLinked } from './installedPackages.ts';
 
+/** A source file together with everything that it imports, transitively. */
 export interface CodeClosure {
   readonly entry: string;
   /** Sorted absolute paths, including the entry. */

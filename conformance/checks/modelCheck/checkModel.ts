@@ -1,7 +1,6 @@
 /**
  * The single entry point for model checking: every command, `verify`, Vitest and the library call
- * `checkModel`. There are two model checkers: TLC, and the engine, which is Bisim's own TLA+
- * evaluator.
+ * `checkModel`.
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),

@@ -23,7 +23,9 @@ import type { ModelFiles, ModelInput } from './modelInput.ts';
 import type { SharedGap } from './sharedGaps.ts';
 import type { Lint } from './warnings.ts';
 
-/** Which model checkers run: Bisim's own engine, TLC, or the engine and then TLC. */
+/**
+ * Which model checkers run. The engine is Bisim's own TLA+ evaluator. `both` runs it and then TLC.
+ */
 export type Checker = 'engine' | 'tlc' | 'both';
 
 export interface CheckOptions {

@@ -46,7 +46,7 @@ export interface RepeatedSimulation {
 }
 
 export type ConfirmOptions = TlcQueryOptions & {
-  /** Skips the confirmation by the engine, Bisim's own TLA+ evaluator. */
+  /** Skips the confirmation by the engine. */
   readonly isTlcOnly?: boolean;
   /** Set for a simulation: generates the same random behaviours again. */
   readonly repeatSimulation?: () => Promise<RepeatedSimulation>;

@@ -1,5 +1,5 @@
 /**
- * Runs the checkers that the options select: TLC, the engine (Bisim's own TLA+ evaluator), or both.
+ * Runs the checkers that the options select: TLC, the engine, or both.
  *
  * Unless TLC alone was asked for, the engine decides whenever TLC cannot run or evaluate the model.
  * An error in the spec remains an error, because the engine hits it too. If only TLC fails, the

@@ -1,7 +1,6 @@
 /**
- * Checks a model with the engine (Bisim's own TLA+ evaluator) alone, for `--checker engine`. The
- * fast search of engineSearch.ts is used if it covers the whole cfg, and otherwise that of
- * hostedCheck.ts.
+ * Checks a model with the engine alone, for `--checker engine`. The fast search of engineSearch.ts
+ * is used if it covers the whole cfg, and otherwise that of hostedCheck.ts.
  *
  * Invariant: the verdict is ok only if every property of the cfg was checked.
  */

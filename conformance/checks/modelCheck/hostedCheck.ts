@@ -1,7 +1,7 @@
 /**
- * Checks a model with the engine (Bisim's own TLA+ evaluator) in place of TLC. This search is
- * slower than that of engineSearch.ts, but also checks temporal properties and postconditions, and
- * evaluates the operators that need a host. If it cannot check the model, the result is inconclusive.
+ * Checks a model with the engine in place of TLC. This search is slower than that of
+ * engineSearch.ts, but also checks temporal properties and postconditions, and evaluates the
+ * operators that need a host. If it cannot check the model, the result is inconclusive.
  *
  * The `Host` gives the spec what TLC's runtime normally would, such as files, environment variables
  * and TLCGet. A `HostedModel` is a model that is compiled to use a host.

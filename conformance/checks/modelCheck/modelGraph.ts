@@ -195,9 +195,9 @@ export function projectModelInputs({
 }
 
 /**
- * How long the engine (Bisim's own TLA+ evaluator) may search. With `brief`, it stops when TLC has
- * finished, and `complete` allows the model's whole time limit. `none` is for tasks that run after
- * the model's own check, and reuse its result.
+ * How long the engine may search. With `brief`, it stops when TLC has finished, and `complete`
+ * allows the model's whole time limit. `none` is for tasks that run after the model's own check,
+ * and reuse its result.
  */
 type SecondOpinionEffort = 'none' | 'brief' | 'complete';
 

@@ -41,8 +41,8 @@ export const isRandom = ({ unrepeatableOperator = '' }: ModelInput): boolean =>
 type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
 /**
- * Returns the caveats of one run, which TLC or the engine (Bisim's own evaluator) decided.
- * `original.closure` lists the files of the spec and of the modules that it imports.
+ * Returns the caveats of one run, which TLC or the engine decided. `original.closure` lists the
+ * files of the spec and of the modules that it imports.
  */
 export function modelNotes(
   tlc: TlcResult,

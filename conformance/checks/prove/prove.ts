@@ -29,7 +29,7 @@ import { AnswerCache } from './solver/answerCache.ts';
 export interface Proof {
   readonly verdict: ProofReport['result'];
   readonly report: ProofReport;
-  /** The counterexamples that the engine, Bisim's own evaluator, confirmed. */
+  /** The counterexamples that the engine confirmed. */
   readonly refutations: readonly Refutation[];
   /** The scope for which the verdict holds. Undefined if the spec cannot be translated. */
   readonly scope?: Scope;

@@ -45,7 +45,7 @@ async function modelOf(
 
 /**
  * Looks for a counterexample in each special case of the scope, such as small sets. Returns the
- * first that the engine (Bisim's own evaluator) confirms, or else the first unconfirmed one.
+ * first that the engine confirms, or else the first unconfirmed one.
  */
 export async function refute(
   run: ProofRun,

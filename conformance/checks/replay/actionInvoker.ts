@@ -1,8 +1,7 @@
 /**
- * Calls the actions of a pure binding (functions from state to state) in a given state, whether or
- * not the model enables the call. A "label" is an action together with its arguments. If the
- * binding lists "choices" for an action, which stand for its nondeterminism, the action is called
- * once with each.
+ * Calls the actions of a pure binding in a given state, whether or not the model enables the call.
+ * A "label" is an action together with its arguments. If the binding lists "choices" for an action,
+ * which stand for its nondeterminism, the action is called once with each.
  */
 import type { EdgeLabel } from '../../tla/graph/graph.ts';
 import type { TlaValue } from '../../tla/value/value.ts';

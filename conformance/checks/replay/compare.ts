@@ -2,8 +2,8 @@
  * Compares code with its model. Every driver and strategy reports a mismatch through these
  * functions, so a bug has the same kind and text in every mode.
  *
- * The model is a state graph. Each edge has a label, which is an action with its arguments. A "row"
- * is a state as an array with one interned value ID per variable. A step can mismatch in two ways:
+ * The model is a state graph. Each edge has a label, which is an action with its arguments. A step
+ * can mismatch in two ways:
  * - `missing`: the model has an edge, and no result of the code's action matches its target.
  * - `forbidden`: the code has a result, and no edge with its label leads there.
  */

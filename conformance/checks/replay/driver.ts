@@ -6,7 +6,7 @@
  * Terms:
  * - Pure code consists of functions from state to state. Running code is stateful, so each path
  *   needs a new instance of it.
- * - A label is an action with its arguments, and a row is a state as one value ID per variable.
+ * - A label is an action with its arguments.
  * - A tour is one of a set of paths that together cover the graph.
  * - A trace is a single behaviour, which does not say what else the model allows.
  * - Hidden variables are those that the code does not expose.

@@ -1,7 +1,6 @@
 /**
  * Describes a node of a state graph for a failure report: its state, the path to it, and the calls
- * that the model enables there. A "row" is a state as an array with one value ID per variable, and
- * a "label" is an action with its arguments.
+ * that the model enables there. A "label" is an action with its arguments.
  */
 import { inspect } from 'node:util';
 import {

@@ -141,9 +141,8 @@ class HistoryCheck {
   }
 
   /**
-   * Builds a known-bad case (a deliberately wrong case that the checker must reject, `knownBad`
-   * in the result), by making the first read of a real history return a value that was never
-   * written.
+   * Builds a known-bad case by making the first read of a real history return a value that was
+   * never written.
    */
   #knownBad(): KnownBadCase[] {
     const history = this.#historyWithRead;

@@ -1,6 +1,6 @@
 /**
- * Known-bad cases ("known-bad cases" in reports). After a replay has passed, it is repeated on
- * corrupted copies of the model. A replay that accepts one of them checks nothing.
+ * The known-bad cases of replay. After a replay has passed, it is repeated on corrupted copies of
+ * the model. A replay that accepts one of them checks nothing.
  *
  * A variable is "visible" if the code exposes it, and otherwise "hidden". A "tour" is one of the
  * paths that together cover the state graph. A "guided walk" evaluates the model on demand, without
@@ -25,7 +25,7 @@ import { runPaths } from './runner.ts';
 import type { ReplayContext } from './strategies.ts';
 import { toursOf } from './tours.ts';
 
-/** A deliberately wrong input to a check, and whether the check rejected it. */
+/** A negative control: a deliberately wrong input to a check, which the check must reject. */
 export interface KnownBadCase {
   readonly check: string;
   readonly rejected: boolean;

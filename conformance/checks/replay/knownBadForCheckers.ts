@@ -1,7 +1,7 @@
 /**
- * Known-bad cases (deliberately wrong inputs, "known-bad cases" in reports) that do not depend on
- * the project. TLC must reject a spec whose invariant, action property and liveness property are
- * false, and the history checker must reject a stale read. Otherwise the run fails.
+ * Known-bad cases that do not depend on the project. TLC must reject a spec whose invariant, action
+ * property and liveness property are false, and the history checker must reject a stale read.
+ * Otherwise the run fails.
  */
 import { Cache } from '../../base/cache/cache.ts';
 import { kv } from '../linearize/models/kv.ts';

@@ -3,11 +3,10 @@
  * implementation behind `bisim replay`, `verify`, `mutate`, `coverage`, Vitest and the library.
  * Entry points choose a target and settings, and present the result.
  *
- * The work is split into shards, which run in separate threads or on separate machines. A negative
- * control (`knownBad` in results) is a deliberately corrupted model that replay must reject.
+ * The work is split into shards, which run in separate threads or on separate machines.
  *
- * Invariant: a replay's verdict is concluded from its findings. It passes only if the code took a step, nothing was left undecided, and at least
- * one known-bad case ran and all were rejected.
+ * Invariant: a replay's verdict is concluded from its findings. It passes only if the code took a
+ * step, nothing was left undecided, and at least one known-bad case ran and all were rejected.
  */
 import { boundsOf } from '../modelCheck/modelFindings.ts';
 import type { ModelFacts } from '../modelCheck/modelGraph.ts';

@@ -6,8 +6,6 @@
 // - A tour is a planned path through the graph, and a walk is a random one. Guided walks evaluate
 //   the model on demand instead of using a stored graph.
 // - A shard is the part of the work that one machine or thread does.
-// - A known-bad case (`knownBad`, "known-bad cases" in the text) is a deliberately corrupted
-//   model that the replay must reject.
 
 import { randomUUID } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -38,7 +36,7 @@ import {
 } from './shards/shard.ts';
 
 interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'seconds'> {
-  /** The binding, which connects the code to the spec, and the model's files. */
+  /** The binding and the model's files. */
   readonly bound: BoundModel;
   readonly settings: ReplaySettings;
   /** The verdict on the model and the replay together, under the project's policy. */

@@ -4,8 +4,8 @@
  * one interned value ID per variable (column).
  *
  * If a variable's value is identical (`===`) to its value in the base view, which is that of the
- * state before the step, and is deeply frozen, it is not interned again. Most actions change few variables, so code that
- * shares structure pays only for those.
+ * state before the step, and is deeply frozen, it is not interned again. Most actions change few
+ * variables, so code that shares structure pays only for those.
  */
 import type { ValueTable } from '../../tla/value/table.ts';
 import type { TlaValue } from '../../tla/value/value.ts';

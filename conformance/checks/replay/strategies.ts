@@ -8,7 +8,6 @@
  * - Tours are planned paths that together cover the state graph, and walks are random paths.
  * - A probe is one extra call after the last step of a trace.
  * - A shard is the part of the work that one thread does.
- * - A known-bad case (`knownBad` in results) is a corrupted model that replay must reject.
  */
 import type { ModelSource } from '../../tla/engine/entry/programs.ts';
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';

@@ -189,8 +189,8 @@ function modelRejectedError(tlc: TlcResult): Error {
 }
 
 /**
- * The number of known-bad cases per validation: corrupted copies of traces, which must be
- * rejected. The toolkit's own evaluator (the engine) and TLC each get at least one.
+ * The number of known-bad cases per validation: corrupted copies of traces, which must be rejected.
+ * The engine and TLC each get at least one.
  */
 const corruptedTraceCount = 3;
 const corruptedPrefixLength = 20;

@@ -47,9 +47,10 @@ import {
   type TracePlan,
 } from './tracePlan.ts';
 
-// A false guard is found from the prefixes of an action's definition: `A1`, `A1 /\ A2`, …, also inside its
-// quantifiers and LETs. The first prefix that is not ENABLED ends in that guard. Each prefix consists of the spec's
-// own text, so it has the spec's meaning, and no conjunct is evaluated unless those before it are true.
+// A false guard is found from the prefixes of an action's definition: `A1`, `A1 /\ A2`, …, also
+// inside its quantifiers and LETs. The first prefix that is not ENABLED ends in that guard. Each
+// prefix consists of the spec's own text, so it has the spec's meaning, and no conjunct is
+// evaluated unless those before it are true.
 
 interface Guard {
   /** The last conjunct of the prefix, as the spec writes it, on one line. */

@@ -1,5 +1,5 @@
-// Accepts or rejects recorded runs with the engine, the toolkit's own TLA+ evaluator, which needs
-// no JVM. Runs that it cannot decide go to TLC.
+// Accepts or rejects recorded runs with the engine, which needs no JVM. Runs that it cannot decide
+// go to TLC.
 //
 // Terms:
 // - A run is one execution of the system under test.
@@ -63,7 +63,7 @@ interface EngineResults {
   readonly decided: ReadonlyMap<PlannedTrace, TraceResult>;
   /** Why the engine left a trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
-  /** The known-bad cases: corrupted copies of traces, which must all be rejected. */
+  /** Corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
 }
 

@@ -36,7 +36,7 @@ interface ModelSource {
   readonly module: string;
   readonly cfg: string;
   readonly libraryPaths: readonly string[];
-  /** The action names that the binding (the map from the spec to code) uses. */
+  /** The action names that the binding uses. */
   readonly bound?: readonly string[] | undefined;
   readonly jar?: JarOptions;
   readonly signal?: AbortSignal;

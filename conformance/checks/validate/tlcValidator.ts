@@ -1,6 +1,6 @@
-// Validates with TLC the recorded runs that the engine, the toolkit's own TLA+ evaluator, could not
-// decide. Many traces share one JVM, together with corrupted copies of some of them, which serve as
-// known-bad cases. A run may start from a snapshot, a recorded state that replaces Init.
+// Validates with TLC the recorded runs that the engine could not decide. Many traces share one JVM,
+// together with corrupted copies of some of them, which serve as known-bad cases. A run may start
+// from a snapshot, a recorded state that replaces Init.
 
 import { LimitReached } from '../../tla/engine/entry/values.ts';
 import { locationPrefix } from '../../base/errors/diagnostic.ts';

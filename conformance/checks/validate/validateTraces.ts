@@ -1,6 +1,6 @@
 /**
- * Trace validation: checks that recorded runs are behaviours of a spec. The engine, the toolkit's
- * own TLA+ evaluator, goes first, and TLC checks the runs that it cannot decide.
+ * Trace validation: checks that recorded runs are behaviours of a spec. The engine goes first, and
+ * TLC checks the runs that it cannot decide.
  *
  * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
  * every trace matched to its end, and all corrupted copies (the known-bad cases) were rejected.

@@ -134,7 +134,7 @@ export function concludeValidation(
 interface TraceFindingsInput {
   readonly subject: string;
   readonly traces: readonly Pick<ValidatedTrace, 'name' | 'events' | 'matched' | 'rejection'>[];
-  /** The known-bad cases: corrupted copies of traces, which must all be rejected. */
+  /** Corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
   readonly gaps: readonly Gap[];
 }

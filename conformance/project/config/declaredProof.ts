@@ -1,6 +1,6 @@
 /**
- * The proofs declared in models.json, each with the mutants (seeded bugs) that it must kill, that
- * is, detect. A mutant's `control` names the check that must pass without the mutation.
+ * The proofs declared in models.json, each with the mutants that it must kill. A mutant's `control`
+ * names the check that must pass without the mutation.
  */
 import { join, relative, resolve } from 'node:path';
 import { includesModule, moduleFile, specClosure } from '../../tla/modules/specClosure.ts';

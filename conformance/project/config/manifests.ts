@@ -1,8 +1,8 @@
 /**
  * Reads the manifests in a spec directory: models.json, which lists the models and their expected
- * results, and mutants.json, which lists seeded bugs and the models that kill (detect) them. A row
- * is one entry of such a list, and its `tier` says which runs of `verify` check it. Parsing is
- * strict, so a misspelt key is an error instead of falling back to a default.
+ * results, and mutants.json, which lists seeded bugs and the models that kill them. A row is one
+ * entry of such a list, and its `tier` says which runs of `verify` check it. Parsing is strict, so
+ * a misspelt key is an error instead of falling back to a default.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';

@@ -1,8 +1,6 @@
 /**
- * Loads a project from its config. It links each model to its modules and to the binding (the
- * module that maps a spec to code) that replays it, and each mutant (a seeded bug) to the model
- * that must kill it, that is, detect it. A closure is a file together with all files that it
- * imports or extends, transitively.
+ * Loads a project from its config. It links each model to its modules and to the binding that
+ * replays it, and each mutant to the model that must kill it.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, isAbsolute, join, parse, relative, resolve } from 'node:path';
@@ -43,7 +41,7 @@ export interface Model {
   readonly name: string;
   /** Its entry in models.json. */
   readonly row: ModelRow;
-  /** The spec directory, relative to the root. The config lists these directories under `rooms`. */
+  /** Relative to the root. The config lists these directories under `rooms`. */
   readonly specDirectory: string;
   readonly module: string;
   readonly cfg: string;
@@ -59,6 +57,7 @@ export interface Model {
   readonly exec?: string;
 }
 
+/** A deliberately seeded bug in a spec or in code, which is killed when a check detects it. */
 export interface Mutant {
   /** Its entry in mutants.json. */
   readonly row: MutantRow;
@@ -73,7 +72,7 @@ export interface Mutant {
 export interface DeclaredHarness {
   /** The name of its file, without the extension. */
   readonly name: string;
-  /** The spec directory, relative to the root. */
+  /** Relative to the root. */
   readonly specDirectory: string;
   readonly path: string;
 }

@@ -1,7 +1,6 @@
 /**
- * Discovers the binding (the module that maps a spec to code) of a new spec, in the folders of the
- * bindings that the config names. A file is loaded only if its text suggests that it is such a
- * binding.
+ * Discovers the binding of a new spec, in the folders of the bindings that the config names. A file
+ * is loaded only if its text suggests that it is such a binding.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,7 +1,6 @@
 /**
  * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
- * case for each item that was checked, and the sections of the HTML page. The report's `knownBad`
- * counts the known-bad cases: deliberately wrong cases that the checks must reject.
+ * case for each item that was checked, and the sections of the HTML page.
  */
 import { combinationsSummary, combinationsWarnings } from '../text/combinationsText.ts';
 import type { CombinationsReport } from '../schemas/combinationsReport.ts';

@@ -118,8 +118,8 @@ const checkRun = z.object({
   /** Whether every reachable state of the model was searched. */
   exhaustive: z.boolean(),
   /**
-   * Whether the engine, Bisim's own TLA+ evaluator, confirms the result. Present only if TLC found
-   * no error, or rejected the engine's counterexample.
+   * Whether the engine confirms the result. Present only if TLC found no error, or rejected the
+   * engine's counterexample.
    */
   secondOpinion: secondOpinionSchema.optional(),
   /**

@@ -1,5 +1,5 @@
-// The second opinion on a model in which TLC found no error: the result of searching it with
-// the engine, Bisim's own TLA+ evaluator. Part of the reports of `bisim check` and `bisim verify`.
+// The second opinion on a model in which TLC found no error: the result of searching it with the
+// engine. Part of the reports of `bisim check` and `bisim verify`.
 
 import { z } from 'zod';
 import { count } from './fields.ts';

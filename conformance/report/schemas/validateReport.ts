@@ -87,10 +87,7 @@ const trace = z.object({
   notes: z.array(z.string()),
   /** The diagnosis, which is computed only for the first few rejected traces. */
   rejection: rejection.optional(),
-  /**
-   * Which evaluator reached the verdict. TLC judges the runs that the engine, Bisim's own
-   * evaluator, cannot decide.
-   */
+  /** Which evaluator reached the verdict. TLC judges the runs that the engine cannot decide. */
   judgedBy: z.enum(['engine', 'tlc']).optional(),
 });
 

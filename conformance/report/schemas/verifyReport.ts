@@ -35,10 +35,7 @@ const modelReport = z.object({
   source: z.enum(['tlc', 'recording', 'none']),
   /** Whether the model was checked. False if only a recorded graph was replayed. */
   modelChecked: z.boolean(),
-  /**
-   * Which model checker reached the verdict. It is the engine, Bisim's own evaluator, if TLC cannot
-   * evaluate the model.
-   */
+  /** Which model checker reached the verdict. It is the engine if TLC cannot evaluate the model. */
   decidedBy: z.enum(['tlc', 'engine']).optional(),
   /** Whether the engine confirms the result. Present only if TLC found no error. */
   secondOpinion: secondOpinionSchema.optional(),

@@ -48,7 +48,8 @@ export function solverText({ solver }: ProofReport): string {
 /**
  * The scope of a proof, such as `for any Member that ASSUME allows, with Limit fixed`. An open
  * constant ranges over all allowed values, and a restored definition is the spec's original instead
- * of the cfg's override. Assumptions that the spec does not state come last. Empty if the spec has no constants.
+ * of the cfg's override. Assumptions that the spec does not state come last. Empty if the spec has
+ * no constants.
  */
 export function scopeText({ constants, assumed = [] }: ProofReport): string {
   const names = (isOpen: boolean, isRestored = false): string =>

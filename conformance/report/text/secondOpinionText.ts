@@ -1,5 +1,5 @@
 // Describes whether a result comes from TLC alone, or is confirmed by a second opinion from the
-// engine, Bisim's own TLA+ evaluator.
+// engine.
 
 import { formatInteger } from './columns.ts';
 import type { SecondOpinion } from '../schemas/secondOpinion.ts';

@@ -1,9 +1,6 @@
 /**
  * The text report that `bisim verify` prints: every failure in full, the work that was done, what
  * it established, and its gaps.
- *
- * In the report, `room` is a spec directory, which usually holds one protocol, and `knownBad`
- * counts the known-bad cases: deliberately wrong cases that the checks must reject.
  */
 import { counted, formatColumns, formatInteger, formatSeconds } from './columns.ts';
 import {
@@ -336,7 +333,7 @@ function hasRunCode({ edges, behaviours, harnesses = [], clusters = [] }: Verify
   return edges + behaviours + harnesses.length + clusters.length > 0;
 }
 
-/** A table with one row for each spec directory, which the JSON report calls a `room`. */
+/** A table with one row for each spec directory. */
 function protocolTable(report: VerifyReport): string {
   const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
   for (const { name: directory, checks, verdict } of checksByDirectory(report)) {

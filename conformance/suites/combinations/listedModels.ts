@@ -45,7 +45,7 @@ const checksAll = (cfg: Checks, required: Checks): boolean =>
 /**
  * Returns the models that search all states of the module and check everything that the entry's cfg
  * (`base`) checks. A model with a constraint that the entry does not name is excluded, because the
- * constraint may hide the relevant behaviours. `row` is a model's entry in models.json.
+ * constraint may hide the relevant behaviours.
  */
 export function comparableModels(
   models: readonly Model[],

@@ -1,7 +1,6 @@
 /**
- * Searches one generated model with the engine (Bisim's own TLA+ evaluator), up to a limit on
- * states. The engine alone never decides a failure: TLC must accept its counterexample, or find a
- * failure in the same model.
+ * Searches one generated model with the engine, up to a limit on states. The engine alone never
+ * decides a failure: TLC must accept its counterexample, or find a failure in the same model.
  */
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,10 +1,9 @@
 /**
  * Runs a harness, which is user code that drives a whole system, and decides its verdict. The
  * harness steers the system along tours of the models (paths through their state graphs) and along
- * the counterexamples of spec mutants (specs with a deliberate bug), and also runs it freely from
- * random seeds. A run has "followed" a behaviour if the system took all of its steps, and otherwise
- * reports a deviation. Finally, the harness's known-bad cases, which are runs that must fail,
- * show that it can detect a failure.
+ * the counterexamples of spec mutants, and also runs it freely from random seeds. A run has
+ * "followed" a behaviour if the system took all of its steps, and otherwise reports a deviation.
+ * Finally, the harness's known-bad cases show that it can detect a failure.
  *
  * Results are never cached, because a whole system reads files that its imports do not reveal.
  */
@@ -166,7 +165,6 @@ async function* plannedRuns(
   const mutants = mutantSlots.map(({ mutant }) => mutant);
   const counterexampleOf = counterexamplesOf(mutants, runContext);
   for (const { kind, mutant, seed } of mutantSlots) {
-    // A mutant's `row` is its entry in mutants.json.
     const { id } = mutant.row;
     const behaviour = await counterexampleOf(mutant);
     if (behaviour === undefined)

@@ -1,7 +1,6 @@
 /**
- * Finds the counterexample of a spec mutant (a spec with a deliberately seeded bug), with the
- * action and arguments of each step. Bisim's own evaluator, the engine, tries first, and TLC is the
- * fallback.
+ * Finds the counterexample of a spec mutant, with the action and arguments of each step. The engine
+ * tries first, and TLC is the fallback.
  */
 import type { ModelBehaviour } from '../../project/binding/harness.ts';
 import type { TlcRequest } from '../../checks/modelCheck/divergence.ts';

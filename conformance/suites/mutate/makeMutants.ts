@@ -1,6 +1,6 @@
-// Generates every mutant (a copy with one small deliberate bug) of a binding's spec and code. Code
-// mutants come from the syntax tree of the user's TypeScript. Types, imports, assertions and thrown
-// values are not mutated, because replay cannot observe them.
+// Generates every mutant of a binding's spec and code. Code mutants come from the syntax tree of
+// the user's TypeScript. Types, imports, assertions and thrown values are not mutated, because
+// replay cannot observe them.
 
 import { readFileSync } from 'node:fs';
 import { basename, sep } from 'node:path';

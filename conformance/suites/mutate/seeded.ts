@@ -1,8 +1,7 @@
 /**
  * Judges the seeded mutants, which are the hand-written bugs in mutants.json, caches their kills
- * and reports them. Each mutant has an entry (`row`) with a patch, and names the model and the
- * property that must kill (detect) it. Spec mutants are checked by TLC or by the engine, Bisim's
- * own evaluator; code mutants are checked by replay.
+ * and reports them. Each mutant has a patch, and names the model and the property that must kill
+ * it. Spec mutants are checked by TLC or by the engine; code mutants are checked by replay.
  *
  * Invariant: a mutant is killed only by the property that it names. A limit, a crash or a patch
  * that no longer applies is an error.

@@ -3,10 +3,8 @@
  * in models.json, replays every edge of the state graph on the code, and checks the client
  * histories of the model's behaviours.
  *
- * A model's `row` is its entry in models.json, and its `room` is its spec directory. An exploration
- * is a run of the model checker: its `facts` are the result, or else `missing` says why it could
- * not run. `knownBad` lists the known-bad cases, and `pictures` are the attachments for the
- * report.
+ * An exploration is a run of the model checker: its `facts` are the result, or else `missing` says
+ * why it could not run. `pictures` are the attachments for the report.
  *
  * Invariants:
  * - A part that did not run is reported as skipped.

@@ -2,9 +2,7 @@
  * Plans the tasks of a `verify` run: which checks run, and in what order.
  *
  * A check is a model, a proof, a `combinations` entry (models generated from combinations of
- * settings), a harness (runs of a whole system) or a cluster to fuzz. A mutant is a seeded bug that
- * a check must detect, or kill. A check's `room` is its spec directory, and its `row` is its entry in
- * models.json or mutants.json.
+ * settings), a harness (runs of a whole system) or a cluster to fuzz.
  *
  * Models, proofs and clusters declare their tier. A mutant has the tier of the check that kills it.
  * Combinations belong to the fast tier, and so does a harness, except that it makes some of its runs
@@ -216,8 +214,8 @@ function exclusiveResourceOf({ binding, exec }: Model): { exclusiveResource?: st
 }
 
 /**
- * Plans the tasks for spec mutants. Each waits for its models, because the toolkit's own evaluator
- * (the engine) judges mutants only after it has agreed with TLC on the unmutated model.
+ * Plans the tasks for spec mutants. Each waits for its models, because the engine judges mutants
+ * only after it has agreed with TLC on the unmutated model.
  */
 function specMutantTasks(
   project: Project,

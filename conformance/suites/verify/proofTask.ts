@@ -1,7 +1,6 @@
 /**
  * Runs a proof from models.json and its mutants (seeded bugs that must make the proof fail) as a
- * task of `verify`. They share one solver process. A `row` is the entry of a proof in models.json,
- * or of a mutant in mutants.json, and a `room` is a spec directory.
+ * task of `verify`. They share one solver process.
  */
 import { existsSync } from 'node:fs';
 import type { DeclaredProof } from '../../project/config/declaredProof.ts';

@@ -1,7 +1,7 @@
 /**
  * Calls `replay`, which runs the code along the steps of a model, for a model of `verify`, and
- * converts the result to plain data for the report. A model's `row` is its entry in models.json,
- * and its `facts` are what the model checker found out about it.
+ * converts the result to plain data for the report. A model's `facts` are what the model checker
+ * found out about it.
  */
 import type { AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import { modelBehaviours, projectModelInputs } from '../../checks/modelCheck/modelGraph.ts';
@@ -41,7 +41,6 @@ export interface ModelReplayResult extends Pick<
   readonly seconds: number;
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
-  /** The known-bad cases: deliberately wrong inputs, which replay must reject. */
   readonly knownBad: readonly KnownBadCase[];
   readonly counterexamples: readonly BehaviourView[];
   readonly timelines: readonly HistoryView[];

@@ -47,7 +47,6 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
       return (await import('./clusterTask.ts')).runClusterTask(task, context, tools);
     case 'proof':
       return (await import('./proofTask.ts')).runProof(task, context, tools);
-    // The known-bad cases: deliberately wrong inputs, which the checkers must reject.
     case 'known-bad': {
       const knownBad = await runCheckerKnownBad(context, tools);
       const rejectedCount = knownBad.filter(({ rejected }) => rejected).length;

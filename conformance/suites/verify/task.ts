@@ -1,7 +1,6 @@
 /**
  * The tasks that `verify` sends to its workers, and their results. Both are plain data, because
- * they cross thread boundaries. A model's `room` is its spec directory, and its `row` is its entry
- * in models.json.
+ * they cross thread boundaries.
  */
 import type { SharedGap } from '../../checks/modelCheck/sharedGaps.ts';
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
@@ -31,8 +30,8 @@ export interface ModelTask {
   readonly name: string;
   readonly model: Model;
   /**
-   * If true, the engine (the toolkit's own evaluator) must search the whole model, because only
-   * then is it trusted to judge the model's spec mutants, which are seeded bugs in the spec.
+   * If true, the engine must search the whole model, because only then is it trusted to judge the
+   * model's spec mutants.
    */
   readonly hasSpecMutants?: boolean;
   /** True in the long tier, in which the code runs every step, even with `memoizeSteps`. */
@@ -90,9 +89,7 @@ export interface ProofTask {
   readonly mutants: readonly MutantRow[];
 }
 
-/**
- * Runs the known-bad cases: inputs that are known to be wrong, which the checkers must reject.
- */
+/** Runs the known-bad cases of the checkers. */
 interface KnownBadTask {
   readonly kind: 'known-bad';
   readonly name: string;

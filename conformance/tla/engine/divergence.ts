@@ -1,6 +1,6 @@
-// Finds where the engine (Bisim's own TLA+ evaluator) diverges from TLC. It walks TLC's
-// counterexample or graph as the engine's own search would, up to the first point at which the two
-// disagree. A program's `steps` are its action properties.
+// Finds where the engine diverges from TLC. It walks TLC's counterexample or graph as the engine's
+// own search would, up to the first point at which the two disagree. A program's `steps` are its
+// action properties.
 //
 // Invariant: no divergence is reported if the two agree.
 

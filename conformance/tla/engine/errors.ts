@@ -1,5 +1,5 @@
-// The errors of the engine, Bisim's own TLA+ evaluator. Their `name` strings differ from the class
-// names, but are visible to users of `createOracle` and are therefore fixed.
+// The errors of the engine. Their `name` strings differ from the class names, but are visible to
+// users of `createOracle` and are therefore fixed.
 
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { Span } from '../spec/syntax.ts';

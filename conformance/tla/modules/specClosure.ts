@@ -8,6 +8,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
 
+/** A module together with every module that it extends or instantiates, transitively. */
 export interface SpecClosure {
   readonly module: string;
   /** Sorted absolute paths of .tla files. */

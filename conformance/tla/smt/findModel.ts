@@ -1,7 +1,7 @@
 // Turns a satisfiable SMT query into small TLA+ states, with few elements, short sequences and
 // numbers near zero. The solver is asked only for the values of its symbols at literal arguments,
-// which all solvers print in the same way. The result is not trusted: the engine, Bisim's own
-// evaluator, confirms the states. Strings and model values are called atoms.
+// which all solvers print in the same way. The result is not trusted: the engine confirms the
+// states. Strings and model values are called atoms.
 
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';

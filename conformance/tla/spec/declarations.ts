@@ -90,7 +90,7 @@ export async function readSpec(source: SpecSource): Promise<SpecDeclarations> {
 
 export type BehaviourSource = SpecSource & {
   readonly cfg: Cfg;
-  /** The action names that the binding (the map from the spec to code) uses, if there is one. */
+  /** The action names that the binding uses, if there is one. */
   readonly bound?: readonly string[] | undefined;
 };
 

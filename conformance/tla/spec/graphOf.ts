@@ -37,7 +37,7 @@ import { boundMarker, wrap, type Wrapper } from './wrap.ts';
 export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
   /** Caches the parsed spec between runs. Default: no caching. */
   readonly cache?: Cache;
-  /** The action names that the binding (the map from the spec to code) uses, if there is one. */
+  /** The action names that the binding uses, if there is one. */
   readonly bound?: readonly string[] | undefined;
   /**
    * Evaluates constants without TLC. This saves a JVM start if the cfg alone does not give the

@@ -34,8 +34,8 @@ export interface SplitRules {
   /** The operators that the cfg overrides, whose bodies therefore do not apply. */
   readonly overriddenNames: ReadonlySet<string>;
   /**
-   * The action names that the binding (the map from the spec to code) uses. Such an operator is not
-   * expanded, unless the binding also names one of the actions that it groups.
+   * The action names that the binding uses. Such an operator is not expanded, unless the binding
+   * also names one of the actions that it groups.
    */
   readonly bindingActions: ReadonlySet<string>;
 }

@@ -231,8 +231,8 @@ export function findExtraSafetyConjunct(syntax: SpecSyntax, cfg: Cfg): Span | un
     });
     return required[0] ? spanOf(required[0].expression) : unsupported[0]?.span;
   } catch (error) {
-    // Some specs that the toolkit's own evaluator accepts cannot be split into conjuncts as text,
-    // so a failure to split is not an error here.
+    // Some specs that the engine accepts cannot be split into conjuncts as text, so a failure to
+    // split is not an error here.
     if (error instanceof SpecError) return undefined;
     throw error;
   }

@@ -1,6 +1,6 @@
 // Builds expressions that are not in the XML that SANY, the TLA+ parser, exports. Each has a tree
-// for the toolkit's own evaluator and a text for TLC. The text is the concatenation of its span's
-// `parts`, which are literal strings and other spans.
+// for the engine and a text for TLC. The text is the concatenation of its span's `parts`, which are
+// literal strings and other spans.
 
 import { spanOf, type Definition, type Rewritten, type Span } from './syntax.ts';
 import type { XmlElement } from './xml.ts';

@@ -15,7 +15,7 @@ export interface CfgSection {
   readonly needsRolling?: true;
   /**
    * Whether a model can be checked without the section. If TLC does not support a section that is
-   * not optional, the toolkit's own evaluator checks the model instead.
+   * not optional, the engine checks the model instead.
    */
   readonly isOptional?: true;
 }

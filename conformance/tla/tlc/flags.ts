@@ -89,7 +89,8 @@ export function jvmFlags(options: TlcOptions, stage: Stage): string[] {
     // Exit immediately: a TLC thread that runs out of memory was observed to leave the others
     // waiting forever.
     '-XX:+ExitOnOutOfMemoryError',
-    // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short run's CPU time.
+    // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short
+    // run's CPU time.
     '-Djfr.unsupported.vm=true',
     ...(stopsItself(options)
       ? [`-Dtlc2.TLC.stopAfter=${Math.ceil(options.timeoutMs / 1_000)}`]

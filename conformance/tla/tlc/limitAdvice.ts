@@ -1,4 +1,5 @@
-// Recognizes errors that TLC reports for valid TLA+: its own limits and bugs, and features that need a newer TLC.
+// Recognizes errors that TLC reports for valid TLA+: its own limits and bugs, and features that
+// need a newer TLC.
 
 export const useNewerTlc =
   'download the tla2tools.jar of TLC 1.8 and pass it with --jar FILE (or set TLA2TOOLS_JAR)';

@@ -25,7 +25,7 @@ export type TlcKind =
   | 'doubtful'
   /** The result may rest on steps that a conjunct such as `[]P` of the specification excludes. */
   | 'excluded'
-  /** TLC and the toolkit's own evaluator give different results. */
+  /** TLC and the engine give different results. */
   | 'disagreement'
   /** The spec uses an operator whose Java code is not loaded. */
   | 'unsupported'

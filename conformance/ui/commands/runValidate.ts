@@ -1,7 +1,6 @@
 /**
  * Implements `bisim validate BINDING|SPEC TRACE…`, and converts its result to an outcome for the
- * reporters. In that result, `knownBad` counts the known-bad cases: deliberately corrupted copies
- * of the traces, which must be rejected.
+ * reporters.
  *
  * Invariant: the exit code is 0 only if every trace was accepted and something was checked.
  */

@@ -1,7 +1,6 @@
 /**
- * Membership changes. An epoch is a period of fixed membership. The leader proposes a new
- * configuration, replicas announce the epoch that it opens, and the members of that epoch install
- * it. Spec: specs/membership/Membership.tla.
+ * Membership changes. The leader proposes a new configuration, replicas announce the epoch that it
+ * opens, and the members of that epoch install it. Spec: specs/membership/Membership.tla.
  *
  * The guards are named after the spec's operators.
  */

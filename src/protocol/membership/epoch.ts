@@ -1,7 +1,7 @@
 /**
- * Replication within an epoch (a period of fixed membership). These functions wrap the actions of
- * src/protocol/replication, so that only the members of a ballot's epoch take part in that ballot.
- * Spec: specs/membership/Membership.tla.
+ * Replication within an epoch. These functions wrap the actions of src/protocol/replication, so
+ * that only the members of a ballot's epoch take part in that ballot. Spec:
+ * specs/membership/Membership.tla.
  */
 import * as append from '../replication/append.ts';
 import type { Ballot } from '../replication/ballot.ts';

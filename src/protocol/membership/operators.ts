@@ -1,7 +1,6 @@
 /**
  * The operators of specs/membership/Membership.tla over one replica's state, under the spec's
- * names. An epoch is a period of fixed membership, which ends with a reconfiguration entry in the
- * log. state.ts describes how this module builds on src/protocol/replication.
+ * names. state.ts describes how this module builds on src/protocol/replication.
  */
 import type { Ballot } from '../replication/ballot.ts';
 import type { CommandLog } from '../replication/commandLog.ts';

@@ -1,6 +1,6 @@
 /**
- * Crash recovery: a replica restarts in the epoch (the period of fixed membership) of the ballot
- * that it durably promised. Spec: specs/membership/Membership.tla, `Crash` and `Restart`.
+ * Crash recovery: a replica restarts in the epoch of the ballot that it durably promised. Spec:
+ * specs/membership/Membership.tla, `Crash` and `Restart`.
  */
 import * as recovery from '../replication/recovery.ts';
 import type { Image } from '../replication/state.ts';

@@ -4,7 +4,10 @@
 import type { Space } from '../../platform/freeSpace.ts';
 
 export interface ArchiveStatus {
-  /** The archive holds every write acknowledged before this time. Absent until the control plane has confirmed one. */
+  /**
+   * The archive holds every write acknowledged before this time. Absent until the control plane has
+   * confirmed one.
+   */
   readonly throughMs?: number;
   /** Seconds since `throughMs` or, without it, since the control plane started. */
   readonly lagSeconds: number;

@@ -1,6 +1,6 @@
 /**
- * Tells replicas that missed a membership change about the new epoch (period of fixed membership)
- * and the log that precedes it, and handles such announcements from other replicas.
+ * Tells replicas that missed a membership change about the new epoch and the log that precedes it,
+ * and handles such announcements from other replicas.
  */
 import type { EpochMessage, State } from '../../protocol/membership/state.ts';
 import { actions } from './actions.ts';

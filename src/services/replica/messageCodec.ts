@@ -1,7 +1,7 @@
 /**
  * The types and binary encoding of the messages between a group's replicas. The Paxos messages
  * themselves are defined in src/protocol. A network frame carries many messages, each with its
- * group number. A "chosen" slot is a committed one, and an epoch is a period of fixed membership.
+ * group number. A "chosen" slot is a committed one.
  *
  * Invariant: `readMessage` returns what `writeMessage` was given, or throws `Malformed`.
  */

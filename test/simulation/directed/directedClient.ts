@@ -71,8 +71,8 @@ export class DirectedClient {
   }
 
   /**
-   * Lets one attempt reach this node. If `shouldIntercept`, the request is stored in `redeliverByNode` instead
-   * of being delivered.
+   * Lets one attempt reach this node. If `shouldIntercept`, the request is stored in
+   * `redeliverByNode` instead of being delivered.
    */
   admitTo(node: string, shouldIntercept = false): void {
     this.#admittedNodes = new Set([node]);

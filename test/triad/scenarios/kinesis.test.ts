@@ -22,9 +22,9 @@ async function setUpDestination(fixture: RegionFixture) {
   const delivered: ChangeRecord<unknown>[] = [];
   const warnings: unknown[] = [];
   /**
-   * The state of the fake Kinesis. When `unavailablePartition`, it refuses connections. When `silent`, it accepts
-   * records but its responses are lost. When `busy`, it accepts two records per request. It rejects
-   * every request whose first record contains the text in `rejectedText`.
+   * The state of the fake Kinesis. When `unavailablePartition`, it refuses connections. When
+   * `silent`, it accepts records but its responses are lost. When `busy`, it accepts two records
+   * per request. It rejects every request whose first record contains the text in `rejectedText`.
    */
   const service = {
     mode: 'healthy' as 'healthy' | 'unavailable' | 'silent' | 'busy',

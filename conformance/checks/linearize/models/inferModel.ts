@@ -54,8 +54,8 @@ function onlyReadsZero(columns: Columns): boolean {
 }
 
 /**
- * Other data types have `readOpIndex` and `writeOpIndex` too. Returns true if reads return lists or maps although
- * none were written, which rules out a register.
+ * Other data types have `readOpIndex` and `writeOpIndex` too. Returns true if reads return lists or
+ * maps although none were written, which rules out a register.
  */
 function readsCollections(columns: Columns): boolean {
   const { count, op, names, value, table } = columns;

@@ -255,9 +255,9 @@ export class Search {
   }
 
   /**
-   * Moves to the front a candidate that produces the state that `firstReturningOp` needs. `firstReturningOp` is the
-   * operation that returns first, so it must be linearized soon. This only reorders candidates, and
-   * drops none.
+   * Moves to the front a candidate that produces the state that `firstReturningOp` needs.
+   * `firstReturningOp` is the operation that returns first, so it must be linearized soon. This
+   * only reorders candidates, and drops none.
    */
   #prioritizeProducer(start: number, firstReturningOp: number): void {
     const neededState =

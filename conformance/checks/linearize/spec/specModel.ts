@@ -1,7 +1,7 @@
 /**
  * Builds the model for `bisim linearize --spec`, which uses a TLA+ spec as the sequential
- * specification of a history. The spec is evaluated by Bisim's own engine. Silent actions are
- * internal steps of the spec that no operation records.
+ * specification of a history. The spec is evaluated by the engine. Silent actions are internal
+ * steps of the spec that no operation records.
  */
 import { basename } from 'node:path';
 import {

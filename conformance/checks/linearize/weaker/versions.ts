@@ -51,9 +51,9 @@ const readOperations = new Set(['get', 'read']);
 const writeOperations = new Set(['put', 'write', 'delete']);
 
 /**
- * Computes the reads-from relation. If `requiresUniqueValues` is true, a value that is written twice to one key
- * is an error, and values alone determine the source of a read. Otherwise the source must have
- * begun by the end of the read, and it is ambiguous if several writes qualify.
+ * Computes the reads-from relation. If `requiresUniqueValues` is true, a value that is written
+ * twice to one key is an error, and values alone determine the source of a read. Otherwise the
+ * source must have begun by the end of the read, and it is ambiguous if several writes qualify.
  */
 export function versionsOf(
   history: readonly Operation[],

@@ -1,7 +1,7 @@
 // Searches for lemmas that make the user's invariant inductive, in increasingly expressive
-// grammars. Lemmas are added until the engine (Bisim's own evaluator) finds no more counterexamples
-// to induction. The engine samples those by random walks within the invariant, so the result is a
-// conjecture that the SMT solver must check.
+// grammars. Lemmas are added until the engine finds no more counterexamples to induction. The
+// engine samples those by random walks within the invariant, so the result is a conjecture that the
+// SMT solver must check.
 //
 // An "instance" is the spec under one choice of constants, and a "sample" is a state of an
 // instance. A sample is "allowed" if no lemma may exclude it, for example because it is reachable.

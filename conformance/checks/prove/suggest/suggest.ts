@@ -1,7 +1,6 @@
 // Implements `bisim prove --suggest`, which proposes lemmas that complete a failed inductive proof.
-// It alternates between conjecturing lemmas with the engine (Bisim's own evaluator) and checking
-// them with the SMT solver. The solver checks exactly the text that is printed, in a copy of the
-// spec.
+// It alternates between conjecturing lemmas with the engine and checking them with the SMT solver.
+// The solver checks exactly the text that is printed, in a copy of the spec.
 
 import { orderRules } from '../../../tla/engine/entry/terms.ts';
 import { LimitReached } from '../../../tla/engine/entry/values.ts';

@@ -1,9 +1,8 @@
 /**
  * A model that is evaluated one state at a time, for guided walks, which test code without a stored
- * state graph. It adds to `EngineSystem` (Bisim's own TLA+ evaluator) the cfg's bounds and
- * properties, and the guard outcomes behind each step. A guard is a condition in an action, and its
- * outcome is whether it was true. The steps of a state are exactly the edges that TLC's graph would
- * have there.
+ * state graph. It adds to `EngineSystem` the cfg's bounds and properties, and the guard outcomes
+ * behind each step. A guard is a condition in an action, and its outcome is whether it was true.
+ * The steps of a state are exactly the edges that TLC's graph would have there.
  */
 import {
   leafRoute,

@@ -33,10 +33,7 @@ export interface WalkSetting {
   readonly strategy: Strategy;
   readonly random: Random;
   readonly limits: WalkLimits;
-  /**
-   * Lets a known-bad case (a deliberately wrong model that the check must reject) replace or
-   * remove a step of the model.
-   */
+  /** Lets a known-bad case replace or remove a step of the model. */
   readonly corrupt?: (step: Visit) => readonly Visit[];
   readonly goals?: Goals | undefined;
   readonly onProgress?: ((steps: number) => void) | undefined;

@@ -1,8 +1,7 @@
 /**
  * The replay driver for pure code, which consists of functions from state to state. It runs the
  * code along paths of the model's graph and compares the two. It carries the code's state along the
- * path, instead of decoding it from the model's state. A "row" is a state as one value ID per
- * variable.
+ * path, instead of decoding it from the model's state.
  */
 import type { ModelState } from '../../../project/binding/binding.ts';
 import type { AnyBinding } from '../../../project/binding/loadBinding.ts';

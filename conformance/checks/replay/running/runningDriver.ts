@@ -8,7 +8,6 @@
 // - `offers` means that the actions that the model disables in a state are called too, to check
 //   that the code refuses them.
 // - A probe is one extra call after the last step of a path.
-// - A row is a state as an array with one value ID per variable.
 // - A remote instance runs in another process. Its calls are announced in advance, so that they can
 //   be sent in batches.
 

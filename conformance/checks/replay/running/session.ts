@@ -2,7 +2,7 @@
  * Drives one instance of running (stateful) code through a model's state graph. A session requests
  * steps, observes the code after each one, and tracks the set of nodes at which the model can be.
  * There are several such nodes if the code hides some variables. A "rejection" is a mismatch
- * between code and model, and a "row" is a state as one value ID per variable.
+ * between code and model.
  */
 import { checkView, type CodeView } from '../../../project/binding/binding.ts';
 import { type EdgeLabel, edgeSource, stateOf } from '../../../tla/graph/graph.ts';

@@ -119,7 +119,10 @@ export interface ShardJob {
   readonly facts: ModelFacts;
   /** The spec and cfg, if the cfg has properties that the engine may need to evaluate. */
   readonly source?: ModelSource | undefined;
-  /** A job has a graph, traces or a guided model; a simulation has the last two. A graph is packed to cross threads. */
+  /**
+   * A job has a graph, traces or a guided model; a simulation has the last two. A graph is packed
+   * to cross threads.
+   */
   readonly graph?: StateGraph | undefined;
   readonly traces?: PackedTraces | undefined;
   readonly guided?: GuidedModel | undefined;
@@ -197,7 +200,6 @@ export interface ShardResult {
   readonly failureCount?: number;
   /** The number of failures for each kind and action. */
   readonly counts?: readonly FailureCount[];
-  /** The known-bad cases: deliberately wrong cases that the check must reject. */
   readonly knownBad?: readonly KnownBadCase[];
   readonly seconds?: number;
 }

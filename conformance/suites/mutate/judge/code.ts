@@ -1,6 +1,6 @@
 /**
- * Decides whether replay kills (detects) a mutant of the code. Mutants run in worker threads, so
- * that one that never returns can be stopped.
+ * Decides whether replay kills a mutant of the code. Mutants run in worker threads, so that one
+ * that never returns can be stopped.
  *
  * Invariants:
  * - A timeout counts as a kill only during the mutant's first replay, and only if the unchanged

@@ -1,8 +1,8 @@
 /**
- * Decides whether the checks kill (detect) a mutant of a spec. Bisim's own evaluator, the engine,
- * tries first, because it needs no JVM per mutant. The engine can only kill: TLC judges every
- * mutant in which the engine finds no violation. A "seeded" mutant is written by hand in
- * mutants.json, and a "generated" one comes from the spec's syntax tree.
+ * Decides whether the checks kill a mutant of a spec. The engine tries first, because it needs no
+ * JVM per mutant. The engine can only kill: TLC judges every mutant in which the engine finds no
+ * violation. A "seeded" mutant is written by hand in mutants.json, and a "generated" one comes from
+ * the spec's syntax tree.
  *
  * Invariants:
  * - The engine is used only if it agrees with TLC on the unchanged model. Otherwise a bug in the

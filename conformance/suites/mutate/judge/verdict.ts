@@ -1,6 +1,6 @@
 /**
- * The verdicts on mutants (deliberately seeded bugs), and the caching of those verdicts. A mutant
- * is killed if a check detects it, and otherwise survives.
+ * The verdicts on mutants, and the caching of those verdicts. A mutant is killed if a check detects
+ * it, and otherwise survives.
  */
 import type { Mutant, Project } from '../../../project/config/project.ts';
 import type { Breach, ModelReport, MutantReport } from '../../../report/schemas/verifyReport.ts';

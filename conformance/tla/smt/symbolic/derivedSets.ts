@@ -44,8 +44,8 @@ function replaceInSet(
 }
 
 /**
- * Sets and functions are evaluated on demand, so `argumentSubstitution` is applied to their arguments, and `substitution`
- * to their results.
+ * Sets and functions are evaluated on demand, so `argumentSubstitution` is applied to their
+ * arguments, and `substitution` to their results.
  */
 function replaceIn(
   value: Value,

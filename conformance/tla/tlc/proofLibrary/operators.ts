@@ -1,5 +1,6 @@
-// The operators that the proof library exports, by module. A model may evaluate them, so each has its real meaning.
-// No definition uses another, so that any of them can be left out when a spec defines the same name.
+// The operators that the proof library exports, by module. A model may evaluate them, so each has
+// its real meaning. No definition uses another, so that any of them can be left out when a spec
+// defines the same name.
 
 /** Splits TLA+ text into definitions; an indented line continues the previous one. */
 const tla = (text: TemplateStringsArray): string[] =>

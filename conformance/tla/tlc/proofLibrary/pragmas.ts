@@ -1,4 +1,5 @@
-// The definitions of module TLAPS: pragmas that select a prover or tactic. Their values are those of the real module.
+// The definitions of module TLAPS: pragmas that select a prover or tactic. Their values are those
+// of the real module.
 
 const provers = [
   'SMT',

@@ -1,7 +1,7 @@
 /**
- * Implements `bisim check --watch`. The engine (Bisim's own TLA+ evaluator) reports at once whether
- * the model is safe, TLC confirms that, and both restart whenever a file of the model changes. A
- * result for outdated files is never printed.
+ * Implements `bisim check --watch`. The engine reports at once whether the model is safe, TLC
+ * confirms that, and both restart whenever a file of the model changes. A result for outdated files
+ * is never printed.
  */
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname } from 'node:path';

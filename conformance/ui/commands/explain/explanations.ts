@@ -138,10 +138,6 @@ function explainSimulate(report: SimulateReport): Explanation {
   };
 }
 
-/**
- * `knownBad` lists the known-bad cases: faults that were injected on purpose (`what` describes
- * each), and that a check must reject.
- */
 function explainReplay(report: ReplayReport): Explanation {
   const { verdict, failures, edges, replayed, binding, model, knownBad } = report;
   const findings = failures.map(({ kind, summary, text, repeat }) => ({

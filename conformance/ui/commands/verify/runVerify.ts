@@ -62,7 +62,7 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
 
 /**
  * Builds the outcome of a run that could not be completed. The error goes to stderr, and the text
- * on stdout is empty. `knownBad` counts the known-bad cases.
+ * on stdout is empty.
  */
 function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSink): Outcome {
   const text = formatError(failure, debug);

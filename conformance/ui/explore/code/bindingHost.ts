@@ -1,5 +1,5 @@
-// The entry point of the child process in which the explorer runs a binding (the user's adapter
-// between a spec and the code under test). The parent's side is bindingProcess.ts.
+// The entry point of the child process in which the explorer runs a binding. The parent's side is
+// bindingProcess.ts.
 
 // The timers are imported because the code under test may replace the globals with fakes.
 import { clearInterval, setInterval } from 'node:timers';

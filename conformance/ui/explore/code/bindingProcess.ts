@@ -1,7 +1,6 @@
-// Runs a binding (the user's adapter between a spec and the code under test) in a child process,
-// for two reasons. An endless loop or a crash is then only an error at one step. And a reload sees
-// every edit, which it would not in this process, because Node never evaluates a JavaScript module
-// twice.
+// Runs a binding in a child process, for two reasons. An endless loop or a crash is then only an
+// error at one step. And a reload sees every edit, which it would not in this process, because Node
+// never evaluates a JavaScript module twice.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { type Reply, deserializeError } from '../../../project/tasks/workerJob.ts';

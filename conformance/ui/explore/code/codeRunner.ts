@@ -5,7 +5,6 @@
 // Terms:
 // - Running code is a live instance whose state cannot be copied. It stays open between requests,
 //   and going back restarts it and replays the calls.
-// - A row is a state, stored as one value id per variable.
 // - A label is an action's name with its arguments.
 
 import type { EdgeLabel } from '../../../tla/graph/graph.ts';

@@ -1,5 +1,4 @@
-// The messages between the explorer's server and the child process that hosts a binding (the user's
-// adapter between a spec and the code under test).
+// The messages between the explorer's server and the child process that hosts a binding.
 
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import type { Reply } from '../../../project/tasks/workerJob.ts';

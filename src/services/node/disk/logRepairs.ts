@@ -214,7 +214,10 @@ export class LogRepairs {
     if (step !== undefined) this.#groups.set(damagedRecord.group, step.state);
   }
 
-  /** Writes the copies to the log. Call it only when nothing else uses the log any more, just before closing it. */
+  /**
+   * Writes the copies to the log. Call it only when nothing else uses the log any more, just before
+   * closing it.
+   */
   async writeCopies(): Promise<void> {
     const { log } = this.#options;
     for (const group of log.mode === 'quarantined' ? this.#repairableGroups() : []) {

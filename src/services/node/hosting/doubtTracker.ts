@@ -106,8 +106,7 @@ function senderOf(message: GroupMessage): string | undefined {
 
 /**
  * Messages that a replica in doubt may handle, because they make no member rely on it: failure
- * detection, the end of a ballot, catching up with a later epoch (membership configuration), and
- * rebuilding lost items.
+ * detection, the end of a ballot, catching up with a later epoch, and rebuilding lost items.
  */
 const messageTypesSafeInDoubt: ReadonlySet<GroupMessage['type']> = new Set([
   ...([

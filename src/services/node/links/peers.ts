@@ -132,7 +132,8 @@ class Peer {
   }
 
   /**
-   * Call this every `heartbeatIntervalMs`. It sends a heartbeat, or reconnects if too many have gone unanswered.
+   * Call this every `heartbeatIntervalMs`. It sends a heartbeat, or reconnects if too many have
+   * gone unanswered.
    */
   sendHeartbeat(): void {
     const link = this.#link;

@@ -1,7 +1,7 @@
 /**
- * Brings a replica up to date with an epoch (a period of fixed group membership) that it has not
- * entered yet. A replica that has never been a member is in epoch 0. The replica requests the
- * chosen (committed) log from a source node in chunks, and enters the epoch once it has all of it.
+ * Brings a replica up to date with an epoch that it has not entered yet. A replica that has never
+ * been a member is in epoch 0. The replica requests the chosen (committed) log from a source node
+ * in chunks, and enters the epoch once it has all of it.
  *
  * If the source has truncated the missing slots, a log replica, which stores only the log, skips
  * them. A storage replica first copies a snapshot of the items. This class also answers such

@@ -18,8 +18,8 @@ const root = mkdtempSync(join(tmpdir(), 'triad-log-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 /**
- * Makes the disk operations that match `operationPattern` fail with a system error code, starting with attempt
- * number `firstFailingAttempt`. Returns a live count of the matching attempts.
+ * Makes the disk operations that match `operationPattern` fail with a system error code, starting
+ * with attempt number `firstFailingAttempt`. Returns a live count of the matching attempts.
  */
 function injectFailures(
   disk: SimulatedDisk,
