@@ -135,7 +135,6 @@ export interface EncodingOptions {
   readonly limit?: WriteLimit | undefined;
 }
 
-/** Encodes a change for the leader. */
 export function encodeChange(change: Change, { isBlind, limit }: EncodingOptions = {}): string {
   const { condition, values, indexing, version } = change;
   const json: ChangeJson = {

@@ -4,7 +4,6 @@
  */
 import { spawn } from 'node:child_process';
 
-/** How the child process exited. */
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: string | null;

@@ -6,7 +6,6 @@
  */
 import type { Disk, DiskFile } from '../platform/disk.ts';
 
-/** The suffix of temporary files. */
 export const temporarySuffix = '.new';
 
 /** Writes all the bytes, continuing after short writes. */

@@ -51,7 +51,6 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
 
 const uncoveredLabelsMax = 100;
 
-/** Builds the JSON report. */
 export function buildReplayReport(run: ReplayRun, options: ReportOptions): ReplayReport {
   const { bound, settings, shard, conclusion } = options;
   const { claims, gaps, strict } = conclusion;

@@ -456,7 +456,6 @@ function planClusters({ clusters }: Project, options: PlanOptions): Plan {
 
 interface Selectable {
   readonly name: string;
-  /** The spec directory. */
   readonly specDirectory: string;
   /** The check's entry in models.json. */
   readonly row?: object & { readonly tier?: Tier };

@@ -9,7 +9,6 @@ import type { ModelReport } from '../../report/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 
 export interface UnreachedAction {
-  /** The spec directory. */
   readonly specDirectory: string;
   readonly action: string;
   readonly text: string;

@@ -46,7 +46,6 @@ export class LimitReached extends Error {
   override readonly name = 'LimitReached';
 }
 
-/** Whether the caller should fall back to TLC. */
 export const shouldFallBackToTlc = (error: unknown): boolean =>
   error instanceof UnsupportedError ||
   error instanceof EvaluationError ||

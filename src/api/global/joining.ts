@@ -182,7 +182,6 @@ interface JoinPlan {
    * created.
    */
   readonly ids?: ReadonlyMap<string, string>;
-  /** Creates one member in its region. */
   readonly createMember: (member: Member) => Promise<unknown>;
 }
 

@@ -22,7 +22,6 @@ import type { Index, IndexWork, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
 const pagePauseMs = 2;
-/** How often an endpoint checkpoints its progress. */
 const checkpointIntervalMs = 1_000;
 /** An endpoint that has not checkpointed for this long is presumed to have failed. */
 const takeoverTimeoutMs = 5_000;

@@ -156,7 +156,6 @@ export interface Backup {
   readonly expiresMs?: number;
 }
 
-/** The origin of a restored table. */
 export interface RestoreOrigin {
   /** The name of the source table. */
   readonly table: string;

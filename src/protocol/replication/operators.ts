@@ -144,7 +144,6 @@ export function valueAt(
   return applied(key);
 }
 
-/** The other members of the group. */
 export function otherMembers(state: State): readonly ReplicaId[] {
   return state.group.members.filter((member) => member !== state.group.id);
 }

@@ -172,7 +172,6 @@ export class Consumption {
     counters.recordAdmitted('read', cost, this.#second);
   }
 
-  /** Records a request that was admitted. */
   recordAdmitted(request: MeteredRequest): void {
     this.recordSettled(request);
     this.#recordKeyHash(request.group, request.key);

@@ -19,7 +19,6 @@ const takeoverWindowMs = 60_000;
 export class PeakTracker {
   /** The peak of all earlier windows, in units per second. */
   #earlierPeak = 0;
-  /** The peak of the current window. */
   #currentPeak = 0;
   #windowStartMs: number;
   #spanStartMs: number;

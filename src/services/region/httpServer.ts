@@ -18,7 +18,6 @@ export interface Page {
   readonly body: string;
   /** Default: 200. */
   readonly status?: 400 | 413 | 415 | 503;
-  /** The Content-Security-Policy header. */
   readonly contentSecurityPolicy?: string;
   /** The ETag header. It must change whenever the body does. */
   readonly tag?: string;

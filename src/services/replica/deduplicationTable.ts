@@ -22,7 +22,6 @@ import { EncodedTokens } from './encodedTokens.ts';
  * bytes.
  */
 const tokensBytesMax = 4 << 20;
-/** The encoding overhead of one token. */
 const tokenOverheadBytes = 4;
 /**
  * The table is encoded incrementally, in about this many pages. Each page is encoded as soon as it

@@ -47,7 +47,6 @@ interface Prepare extends Holder, ItemTarget {
   readonly returnsItem: boolean;
 }
 
-/** The arguments of each kind of step. */
 export interface StepArguments {
   /** Phase one of a write: evaluates the condition, stages the change and locks the item. */
   readonly prepare: Prepare;

@@ -86,7 +86,6 @@ const spaceOf = (group: number, extent: Extent | undefined, key: string): number
 export const storedKey = (group: number, extent: Extent | undefined, key: string): Buffer =>
   itemKey(spaceOf(group, extent, key), key);
 
-/** A range of stored keys. */
 export interface StoredKeyRange {
   readonly gte: Buffer;
   readonly lt: Buffer;

@@ -62,7 +62,6 @@ export class LogFolder {
     return new LogFolder(disk, { log: logId, generation: 0, segments: [] }, []);
   }
 
-  /** The log's unique id. */
   get logId(): string {
     return this.#manifest.log;
   }

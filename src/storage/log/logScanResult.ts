@@ -83,7 +83,6 @@ export class LogScanResult {
     return this.#badRecords.has(position);
   }
 
-  /** The first bad position. */
   get firstBadPosition(): number | undefined {
     return this.#recoveryRecords[0]?.position;
   }

@@ -1,6 +1,5 @@
 import type { GapKindTable } from './gapKind.ts';
 
-/** The gaps of model checking. */
 export const checkGaps = {
   'no-property': {
     meaning: 'The cfg names no invariant, property or postcondition.',

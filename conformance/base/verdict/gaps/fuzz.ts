@@ -1,6 +1,5 @@
 import type { GapKindTable } from './gapKind.ts';
 
-/** The gaps of fuzzing a cluster. */
 export const fuzzGaps = {
   'no-rule-applies': {
     meaning: 'The views lack a field for every rule of the spec.',

@@ -1,6 +1,5 @@
 import type { GapKindTable } from './gapKind.ts';
 
-/** The gaps of replay. */
 export const replayGaps = {
   'ignored-action': {
     meaning: 'A binding lists an action in `ignored`, so no code was compared with its steps.',

@@ -66,7 +66,6 @@ class PlacementSearch {
   /** The unwritten versions of each key, sorted by their writers' earliest and latest times. */
   readonly #writesByEarliest: BacktrackingLists;
   readonly #writesByLatest: BacktrackingLists;
-  /** The current version of each key. */
   readonly #currentVersion: Int32Array;
   /** For each version, the version that it overwrote. */
   readonly #overwritten: Int32Array;

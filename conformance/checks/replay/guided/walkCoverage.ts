@@ -12,7 +12,6 @@ const statesMax = 4_000_000;
 export class WalkCoverage {
   readonly #model: SteppedModel;
   readonly #states = new Set<number>();
-  /** The number of steps taken with each label. */
   readonly #stepsByLabel: Float64Array;
   /**
    * 1 for each guard outcome that has occurred. The index is twice the guard's index, plus 1 for

@@ -113,7 +113,6 @@ export class Expansion<S> {
       this.reportMutation();
   }
 
-  /** Groups the node's edges by label. */
   private groupEdgesByLabel(): void {
     const { edgeOffset, edgeLabel } = this.graph;
     this.firstEdge = edgeOffset[this.node]!;

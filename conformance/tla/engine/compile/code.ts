@@ -51,7 +51,6 @@ export class Code {
     this.#topLevel.push(`function ${name}(${params.join(', ')}) {\n${lines}\n}`);
   }
 
-  /** Adds a top-level statement. */
   addTopLevel(line: string): void {
     this.#topLevel.push(line);
   }

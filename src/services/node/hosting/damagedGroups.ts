@@ -22,7 +22,6 @@ export interface DamagedGroupsOptions {
 
 export class DamagedGroups {
   readonly #options: DamagedGroupsOptions;
-  /** The groups whose items are damaged. */
   readonly #groupsWithDamagedItems = new Set<number>();
   /** The groups whose replica started without its items. Some may have rebuilt them since. */
   readonly #startedWithoutItems = new Set<number>();

@@ -57,7 +57,6 @@ export interface DoubtTrackerOptions {
   readonly nodeOf: (group: number, replica: string) => string;
   /** Whether enough members have disk space for an election without the given member. */
   readonly canElect?: ((replica: Replica, excluded: string) => boolean) | undefined;
-  /** Called when a replica is no longer in doubt. */
   readonly onDoubtResolved: (group: number, replica: Replica) => void;
 }
 

@@ -26,7 +26,6 @@ function encodeHeartbeat(): Buffer {
   return writer.take();
 }
 
-/** The interval between heartbeats. */
 export const heartbeatIntervalMs = 500;
 /**
  * A connection is closed after this many unanswered heartbeats. The limit doubles, up to the
