@@ -15,7 +15,7 @@ import { Compiler, type Declared } from './compile/compiler.ts';
 import { NextActions } from './compile/nextActions.ts';
 import { UnchangedAnalysis } from './compile/unchanged.ts';
 import { StepCheckCompiler } from './compile/stepCheck.ts';
-import { Branches, Guards, type Instrumentation } from './compile/probes.ts';
+import { Branches, Guards, type Probes } from './compile/probes.ts';
 import { rootScope, withNames, type ScopeEntry, type Scope } from './compile/scope.ts';
 import { compileComposition, compileEnabled, SearchCompiler } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
@@ -161,7 +161,7 @@ export class ProgramWriter {
   defineActions(
     actions: readonly ActionSteps[],
     guards?: Guards,
-    probes?: Instrumentation,
+    probes?: Probes,
   ): readonly string[] {
     const { c } = this;
     const search = new SearchCompiler(c, undefined, guards, probes);
@@ -376,7 +376,7 @@ export interface WriteOptions {
   /** Omits the search of Next as a whole, because an earlier program of the same model has it. */
   readonly omitsNext?: boolean;
   /** Instruments the actions so that they report each conjunct, with its operands. */
-  readonly probes?: Instrumentation | undefined;
+  readonly probes?: Probes | undefined;
   /** Instruments the actions so that they report the truth value of each guard. */
   readonly reportsGuards: boolean;
   /** Formulas to check on each step instead of the cfg's action properties. */

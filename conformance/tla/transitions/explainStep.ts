@@ -113,11 +113,11 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
     return this.#failure?.depth ?? -1;
   }
 
-  enter(probeIndex: number, next: PartialState): void {
+  enter(probeIndex: number, next: () => PartialState): void {
     const probe = this.probes[probeIndex]!;
     this.passedProbes.push({
       probe,
-      next,
+      next: next(),
       depth: this.#depth + (probe.param ? argumentWeight : 1),
     });
   }

@@ -211,7 +211,7 @@ export class Compiler {
   isInTlcOrder = false;
 
   /**
-   * Wraps the expression for the array of values that `x' \in S` tries, so that a caller can
+   * Wraps the expression for the array of values that `x' \in S` or a probed `\E` tries, so that a caller can
    * reorder them.
    */
   reorderChoices: (items: string) => string = (items) => items;

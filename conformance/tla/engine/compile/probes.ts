@@ -1,15 +1,15 @@
 // Instruments the generated code that searches for the steps of an action, so that it reports on
 // the action's conjuncts. There are two kinds of instrumentation:
-// - `Probes` report each conjunct that holds or fails, with the values of its operands. They are
-//   used to explain why an action is disabled, or a property is false.
+// - `Probes` report each conjunct that holds or fails, and each element that `\E` chooses, to a
+//   listener. Listeners explain a disabled action or a false property, and label the explorer's steps.
 // - `Guards` report only truth values, and are cheap enough to use on every step. So are
 //   `Branches`, which record the alternatives through which a step was found.
 
 import type { Span } from '../../spec/syntax.ts';
 import { builtin, isFilterParameterId, parameter } from '../actionSteps.ts';
-import type { Term } from '../term.ts';
-import type { Value } from '../value/value.ts';
-import { forEachBinding } from './bindings.ts';
+import type { Parameter, Term } from '../term.ts';
+import { string, type Atom, type Value } from '../value/value.ts';
+import { forEachNarrowed } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
 import { definitionOf, FalsePartWriter, nameOf, type Descent, type Operand } from './falsePart.ts';
 import type { Scope } from './scope.ts';
@@ -29,14 +29,31 @@ export interface Probe {
    * trace.
    */
   readonly param?: string;
+  /**
+   * Set if the probe tests that a set of `\E` has an element. `span` runs from the `\E` to the end of
+   * that set, and `variable` is the set's name if it is a variable.
+   */
+  readonly quantifier?: { readonly span: Span; readonly variable: string | undefined };
 }
+
+export interface ProbeOptions {
+  /** Reports each guard as a whole, without values or causes, for much less code. */
+  readonly isBrief?: boolean;
+  /** The terms around which an `ActionListener` is told the arguments. */
+  readonly actions?: ReadonlySet<Term>;
+}
+
+/** The names that `\E` has just bound, with their values. */
+export type BoundValues = readonly (readonly [Atom, Value])[];
+/** Lazy, because an argument may have no value behind a false guard. */
+export type LazyArguments = readonly (readonly [Atom, () => Value])[];
 
 export interface ProbeListener {
   /**
    * Called when a conjunct holds. The following conjuncts are then searched, until `leave` is
-   * called. `next` has the next-state variables that are assigned so far.
+   * called. `next` returns the next-state variables that are assigned so far.
    */
-  enter(probe: number, next: readonly (Value | undefined)[]): void;
+  enter(probe: number, next: () => readonly (Value | undefined)[], bound?: BoundValues): void;
   leave(): void;
   /**
    * Called when a conjunct is false. `values` are those of its operands. The listener may call
@@ -45,11 +62,14 @@ export interface ProbeListener {
   fail(probe: number, values: readonly (() => Value)[], searchDefinition?: () => void): void;
 }
 
+export interface ActionListener extends ProbeListener {
+  enterAction(args: LazyArguments): void;
+  leaveAction(): void;
+}
+
 type Continuation = () => void;
 /** Writes the search for the solutions of `term`. `then` writes the code that runs for each one. */
-export type Search = (term: Term, scope: Scope, then: Continuation) => void;
-export type { Operand };
-export type Instrumentation = Pick<Probes, 'writeInstrumented'>;
+type Search = (term: Term, scope: Scope, then: Continuation) => void;
 
 const branching = new Set(['=>', '$IfThenElse', '$Case', '$BoundedForall']);
 const selections = new Set(['$FcnApply', '$RcdSelect', 'DOMAIN', "'", '$Except']);
@@ -64,7 +84,7 @@ function hasDefinition(c: Compiler, term: Term): boolean {
  * Whether a term's parts are reported instead of the term: true of a conjunction, or an action that
  * branches.
  */
-export function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
+function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
   const name = nameOf(term);
   if (name === '\\land' || term.kind === 'let' || term.kind === 'instance') return true;
   const isCompound =
@@ -99,11 +119,23 @@ function parametersOf(term: Term, scope: Scope): readonly Term[] {
   return isValue && !isFilterParameterId(term.id) ? [term] : [];
 }
 
+/** The elements of `LazyArguments`, without the arguments that are operators or actions. */
+function argumentsOf(c: Compiler, [action, scope]: Operand): string[] {
+  if (action.kind !== 'call') return [];
+  return action.args.flatMap((arg, i) => {
+    if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
+    const name = c.literal(string(action.operator.params[i]!.name));
+    return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
+  });
+}
+
 export class Probes {
   /** Indexed by the probe numbers that the listener receives. */
   readonly definitions: Probe[] = [];
   /** The names of the definitions around the term that is being written. */
   #callers: readonly string[] = [];
+
+  constructor(private readonly options: ProbeOptions = {}) {}
 
   /**
    * Writes code that reports the innermost false part of a property and returns, if the property is
@@ -162,10 +194,14 @@ export class Probes {
    * Writes the search of `term`, wrapped in a probe. The `search` callback writes the search
    * without that probe, but with probes on the term's parts.
    */
-  writeInstrumented(c: Compiler, search: Search, [term, scope]: Operand, then: Continuation): void {
-    const name = nameOf(term);
-    if (term.kind === 'binding' && name === '$BoundedExists')
-      return this.#writeExists(c, search, [term, scope], then);
+  writeInstrumented(c: Compiler, search: Search, operand: Operand, then: Continuation): void {
+    if (!this.options.actions?.has(operand[0])) return this.#writeTerm(c, search, operand, then);
+    c.code.add(`listener.enterAction([${argumentsOf(c, operand).join(', ')}]);`);
+    this.#writeTerm(c, search, operand, then);
+    c.code.add('listener.leaveAction();');
+  }
+
+  #writeTerm(c: Compiler, search: Search, [term, scope]: Operand, then: Continuation): void {
     if (isTransparent(c, [term, scope])) {
       if (term.kind !== 'call') return search(term, scope, then);
       const callers = this.#callers;
@@ -174,12 +210,16 @@ export class Probes {
       );
     }
     const isAction = c.level(term, scope).mayPrime;
+    const entersGuards = !this.options.isBrief;
+    const name = nameOf(term);
+    if (term.kind === 'binding' && name === '$BoundedExists' && (isAction || entersGuards))
+      return this.#writeExists(c, search, [term, scope], then);
     const isCompound = hasDefinition(c, term) || branching.has(name);
     const write = (next: Continuation): void =>
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
     const definition = definitionOf(term, scope);
     const inside = (): void => this.#writeGuardCause(c, search, [term, scope]);
-    const canSearchDefinition = !isAction && (isCompound || definition !== undefined);
+    const canSearchDefinition = entersGuards && !isAction && (isCompound || definition !== undefined);
     this.#writeProbe(c, [term, scope], { write, then, ...(canSearchDefinition && { inside }) });
   }
 
@@ -204,12 +244,20 @@ export class Probes {
       parts: [isTuple ? `<<${names}>>` : names, ' \\in ', domain.span],
     };
     const operands = nameOf(domain) === '$Narrowed' ? partsOf(domain) : [domain];
+    const { endLine, endColumn } = domain.span;
+    const variable = domain.kind === 'variable' ? domain.name : undefined;
     let inner = scope;
     this.#writeProbe(c, [builtin('\\in', operands, span), scope], {
+      quantifier: { span: { ...term.span, endLine, endColumn }, variable },
       write: (next) =>
-        forEachBinding(c, [binder], scope, (bound) => {
-          inner = bound;
-          next();
+        forEachNarrowed(c, [binder], scope, {
+          narrowItems: (_, items) => c.reorderChoices(items),
+          write: (bound) => {
+            inner = bound;
+            const entryOf = (param: Parameter): string =>
+              `[${c.literal(string(param.name))}, ${c.value(parameter(param, span), bound)}]`;
+            next(`[${params.map(entryOf).join(', ')}]`);
+          },
         }),
       then: () => this.#writeExists(c, search, [{ ...term, binders: others }, inner], then),
     });
@@ -219,7 +267,9 @@ export class Probes {
     c: Compiler,
     [term, scope]: Operand,
     options: {
-      readonly write: (then: Continuation) => void;
+      /** Writes the search of the conjunct. `bound` is an expression for `BoundValues`. */
+      readonly write: (then: (bound?: string) => void) => void;
+      readonly quantifier?: Probe['quantifier'];
       readonly then: Continuation;
       /**
        * Writes the search of the conjunct's definition, which the listener may run after a failure.
@@ -233,7 +283,7 @@ export class Probes {
       first?.kind === 'parameter' && isFilterParameterId(first.id) ? first.name : undefined;
     const isArgument = nameOf(term) === '$Accepts';
     const span = isArgument ? { ...term.span, parts: [`${param} = `, term.span] } : term.span;
-    const operands = operandsOf(c, term, scope);
+    const operands = this.options.isBrief ? [] : operandsOf(c, term, scope);
     const shown = operands.map((operand) => operand.span);
     const probe = {
       span,
@@ -241,12 +291,13 @@ export class Probes {
       witnesses: [],
       definitions: this.#callers,
       ...(param && { param }),
+      ...(options.quantifier && { quantifier: options.quantifier }),
     };
     const number = this.definitions.push(probe) - 1;
     const heldFlag = code.fresh('q');
     code.add(`let ${heldFlag} = false;`);
-    options.write(() => {
-      code.add(`${heldFlag} = true; listener.enter(${number}, assigned());`);
+    options.write((bound = '') => {
+      code.add(`${heldFlag} = true; listener.enter(${number}, assigned, ${bound});`);
       options.then();
       code.add('listener.leave();');
     });

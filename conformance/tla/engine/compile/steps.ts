@@ -25,7 +25,7 @@ import type { Compiler } from './compiler.ts';
 import { levelOf, dependsOnNext } from './analysis.ts';
 import { countWays, mayHoldInSeveralWays, repeatForEachWay } from './multiplicity.ts';
 import type { NextActions } from './nextActions.ts';
-import type { Branch, Guards, Instrumentation } from './probes.ts';
+import type { Branch, Guards, Probes } from './probes.ts';
 import {
   withoutLocals,
   withinEnabled,
@@ -141,7 +141,7 @@ export class SearchCompiler {
   readonly #isInsideExpression: boolean;
   readonly #isInTlcOrder: boolean;
   readonly #guards: Guards | undefined;
-  readonly #probes: Instrumentation | undefined;
+  readonly #probes: Probes | undefined;
 
   /** Set for a search that counts the ways in which a guard holds. */
   #isCounting = false;
@@ -154,7 +154,7 @@ export class SearchCompiler {
    * for each step. `guards` and `probes` instrument the search so that it reports which conjuncts
    * hold.
    */
-  constructor(c: Compiler, innerStatement?: string, guards?: Guards, probes?: Instrumentation) {
+  constructor(c: Compiler, innerStatement?: string, guards?: Guards, probes?: Probes) {
     this.#probes = probes;
     this.#c = c;
     this.#guards = guards;

@@ -8,17 +8,15 @@ export {
   type Subformula,
 } from '../behaviour.ts';
 export { Analysis } from '../compile/analysis.ts';
-export { forEachNarrowed } from '../compile/bindings.ts';
 export type { Compiler, Declared } from '../compile/compiler.ts';
 export {
-  isTransparent,
   Probes,
+  type ActionListener,
   type Branch,
-  type Instrumentation,
-  type Operand,
+  type BoundValues,
+  type LazyArguments,
   type Probe,
   type ProbeListener,
-  type Search,
 } from '../compile/probes.ts';
 export { rootScope, type Scope } from '../compile/scope.ts';
 export { isJavaOnly, isStandard } from '../compile/standard.ts';

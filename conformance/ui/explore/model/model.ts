@@ -17,13 +17,13 @@ import {
   tlcText,
   truth,
   UnsupportedError,
-  type Atom,
   type OrderRules,
   type PlainLiterals,
   type ProbeLabels,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
 import type { PartialState, State } from '../../../tla/engine/entry/programs.ts';
+import type { ActionListener, BoundValues, LazyArguments } from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { FalsePart } from '../api.ts';
 
@@ -143,14 +143,12 @@ export interface NamedValue {
   readonly value: Value;
 }
 
-type LazyArguments = readonly (readonly [Atom, () => Value])[];
-
 /** The evaluation of an action for one list of arguments. */
 class Attempt {
   args: readonly NamedValue[] = [];
   /** Whether each conjunct that was reached ever held. */
   readonly outcomes = new Map<number, boolean>();
-  lastConjunct: number | undefined;
+  lastFailed: number | undefined;
 
   /**
    * The conjuncts that never held. A conjunct that held for some choice does not disable the
@@ -162,25 +160,27 @@ class Attempt {
 
   /**
    * The conjuncts to blame if the action is disabled. Under `\A`, the one that failed may have held
-   * for an earlier element, so this falls back to the last conjunct reached.
+   * for an earlier element, so this falls back to the last conjunct that failed.
    */
   get falseConjuncts(): number[] {
-    const { neverHeld, lastConjunct } = this;
-    return neverHeld.length > 0 || lastConjunct === undefined ? neverHeld : [lastConjunct];
+    const { neverHeld, lastFailed } = this;
+    return neverHeld.length > 0 || lastFailed === undefined ? neverHeld : [lastFailed];
   }
 }
 
 /**
  * Records the evaluation of an action: its arguments, the values that `\E` has chosen, and which
- * conjuncts hold. Compiled code calls its methods by name.
+ * conjuncts hold.
  */
-export class Trail {
+export class Trail implements ActionListener {
   readonly picked: NamedValue[] = [];
   /** The evaluation of the quantifiers and conjuncts that enclose the action in Next. */
   readonly enclosing = new Attempt();
   readonly attempts: Attempt[] = [];
   current: Attempt | undefined;
   #args: LazyArguments = [];
+  /** The length of `picked` before each conjunct that holds. */
+  readonly #pickedCounts: number[] = [];
 
   /**
    * Conjuncts are recorded for at most `attemptsMax` lists of arguments, and by default for none.
@@ -202,7 +202,7 @@ export class Trail {
     return args;
   }
 
-  enter(args: LazyArguments): void {
+  enterAction(args: LazyArguments): void {
     this.#args = args;
     this.current = undefined;
     if (this.attempts.length >= this.attemptsMax) return;
@@ -211,27 +211,25 @@ export class Trail {
     this.attempts.push(this.current);
   }
 
-  leave(): void {
+  leaveAction(): void {
     if (this.attemptsMax > 0) this.current = this.enclosing;
   }
 
-  pick({ text: name }: Atom, value: Value): void {
-    this.picked.push({ name, value });
+  enter(conjunct: number, _next: unknown, bound?: BoundValues): void {
+    this.#pickedCounts.push(this.picked.length);
+    if (bound) for (const [{ text: name }, value] of bound) this.picked.push({ name, value });
+    this.current?.outcomes.set(conjunct, true);
   }
 
-  unpick(count: number): void {
-    this.picked.length -= count;
+  leave(): void {
+    this.picked.length = this.#pickedCounts.pop()!;
   }
 
-  reach(conjunct: number): void {
+  fail(conjunct: number): void {
     const { current } = this;
     if (current === undefined) return;
-    current.lastConjunct = conjunct;
+    current.lastFailed = conjunct;
     if (!current.outcomes.has(conjunct)) current.outcomes.set(conjunct, false);
-  }
-
-  pass(conjunct: number): void {
-    this.current?.outcomes.set(conjunct, true);
   }
 }
 

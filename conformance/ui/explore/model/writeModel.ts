@@ -1,22 +1,15 @@
 // Compiles a spec under a cfg into the JavaScript functions that the explorer calls. A unit is one
 // compilation: the whole model, or expressions that a user adds later.
 
-import { actionSteps, parameter } from '../../../tla/engine/entry/programs.ts';
+import { actionSteps } from '../../../tla/engine/entry/programs.ts';
 import {
-  forEachNarrowed,
-  isTransparent,
   Probes,
   readBehaviour,
   rootScope,
   writerFor,
   type Behaviour,
-  type Compiler,
-  type Instrumentation,
-  type Operand,
   type ProgramWriter,
   type Property,
-  type Scope,
-  type Search,
   type Subformula,
   type Term,
   type TermReader,
@@ -24,7 +17,6 @@ import {
 import {
   encodeLiterals,
   factoryText,
-  string,
   UnsupportedError,
 } from '../../../tla/engine/entry/values.ts';
 import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
@@ -42,91 +34,6 @@ import type {
 } from './model.ts';
 
 const plainSpan = ({ parts: _, ...span }: Span): Span => span;
-
-function argumentsOf(c: Compiler, action: Term, scope: Scope): string[] {
-  if (action.kind !== 'call') return [];
-  return action.args.flatMap((arg, i) => {
-    if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
-    const name = c.literal(string(action.operator.params[i]!.name));
-    // Lazy, because an argument may have no value behind a false guard.
-    return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
-  });
-}
-
-/**
- * Instruments actions so that they report their arguments, their `\E` choices and their conjuncts
- * at run time to a listener, the `Trail` of conformance/ui/explore/model/model.ts.
- */
-class TrailWriter implements Instrumentation {
-  readonly conjuncts: Span[] = [];
-  readonly pickedFrom = new Set<string>();
-
-  /** `actions` are the terms in Next after which steps are named. */
-  constructor(private readonly actions: ReadonlySet<Term>) {}
-
-  writeInstrumented(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
-    if (!this.actions.has(term)) return this.#writeConjunct(c, search, [term, scope], then);
-    c.code.add(`listener.enter([${argumentsOf(c, term, scope).join(', ')}]);`);
-    this.#writeConjunct(c, search, [term, scope], then);
-    c.code.add('listener.leave();');
-  }
-
-  #writeConjunct(c: Compiler, search: Search, [term, scope]: Operand, then: () => void): void {
-    if (isTransparent(c, [term, scope])) return search(term, scope, then);
-    const isGuard = !c.level(term, scope).mayPrime;
-    if (!isGuard && term.kind === 'binding' && term.name === '$BoundedExists')
-      return this.#writeExists(c, term, scope, (inner) =>
-        this.writeInstrumented(c, search, [term.args[0]!, inner], then),
-      );
-    const passStatement = this.#writeReach(c, term.span);
-    const proceed = (): void => {
-      c.code.add(passStatement);
-      then();
-    };
-    if (isGuard) c.code.block(`if (${c.truth(term, scope)})`, proceed);
-    else search(term, scope, proceed);
-  }
-
-  /**
-   * Instruments an `\E`. The quantifier itself fails only if a set is empty, so its reported span
-   * ends with the last set.
-   */
-  #writeExists(
-    c: Compiler,
-    { binders, span }: Extract<Term, { kind: 'binding' }>,
-    scope: Scope,
-    body: (scope: Scope) => void,
-  ): void {
-    const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
-    const passStatement = this.#writeReach(c, { ...span, endLine, endColumn });
-    const params = binders.flatMap((binder) => binder.params);
-    for (const { domain } of binders)
-      if (domain?.kind === 'variable') this.pickedFrom.add(domain.name);
-    const write = (inner: Scope): void => {
-      c.code.add(passStatement);
-      for (const param of params) {
-        const value = c.value(parameter(param, span), inner);
-        c.code.add(`listener.pick(${c.literal(string(param.name))}, ${value});`);
-      }
-      body(inner);
-      c.code.add(`listener.unpick(${params.length});`);
-    };
-    forEachNarrowed(c, binders, scope, {
-      narrowItems: (_, items) => c.reorderChoices(items),
-      write,
-    });
-  }
-
-  /**
-   * Writes the report that a conjunct is reached, and returns the statement that reports its
-   * success.
-   */
-  #writeReach(c: Compiler, span: Span): string {
-    const number = this.conjuncts.push(plainSpan(span)) - 1;
-    c.code.add(`listener.reach(${number});`);
-    return `listener.pass(${number});`;
-  }
-}
 
 export interface Source<Data> {
   readonly data: Data;
@@ -250,12 +157,12 @@ function writeDisjuncts(
   ];
   const steps = terms.map((term, i) => {
     if (namedDisjuncts === undefined) return { filters: [], term };
-    // The trail recognizes an action by the identity of its term.
+    // The probes recognize an action by the identity of its term.
     const routes = [{ ...namedDisjuncts[i]!.leaf, buildTerm: () => term }];
     return actionSteps(reader, { name: namedDisjuncts[i]!.action, params: [], routes }, i);
   });
-  const trail = new TrailWriter(new Set(terms));
-  const entries = writer.defineActions(steps, undefined, trail);
+  const probes = new Probes({ isBrief: true, actions: new Set(terms) });
+  const entries = writer.defineActions(steps, undefined, probes);
   exported.push(...entries);
   return {
     disjuncts: terms.map((term, i) => ({
@@ -263,8 +170,8 @@ function writeDisjuncts(
       span: plainSpan(term.kind === 'call' ? term.operator.span : term.span),
       entry: entries[i]!,
     })),
-    conjuncts: trail.conjuncts,
-    pickedFrom: [...trail.pickedFrom],
+    conjuncts: probes.definitions.map(({ span, quantifier }) => plainSpan(quantifier?.span ?? span)),
+    pickedFrom: [...new Set(probes.definitions.flatMap(({ quantifier }) => quantifier?.variable ?? []))],
     parameterNames: Object.fromEntries(
       namedDisjuncts?.flatMap(({ action, params }) => (params ? [[action, params]] : [])) ?? [
         ['Next', []],
