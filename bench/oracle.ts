@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { loadProgram as LoadProgram } from '../conformance/tla/engine/loadProgram.ts';
-import type { Oracle as EngineOracle } from '../conformance/tla/engine/oracle.ts';
 import type { toTla as ToTla } from '../conformance/tla/engine/tlaValues.ts';
 import type { createOracle as CreateOracle } from '../conformance/checks/validate/createOracle.ts';
 import type { Program } from '../conformance/tla/engine/program.ts';
@@ -24,7 +23,6 @@ import type { TlaValue } from '../conformance/tla/value/value.ts';
 const built = new URL('../dist/conformance/', import.meta.url).href;
 const load = async <T>(path: string): Promise<T> => (await import(`${built}${path}.js`)) as T;
 const { loadProgram } = await load<{ loadProgram: typeof LoadProgram }>('tla/engine/loadProgram');
-const { Oracle } = await load<{ Oracle: typeof EngineOracle }>('tla/engine/oracle');
 const { toTla } = await load<{ toTla: typeof ToTla }>('tla/engine/tlaValues');
 const { createOracle } = await load<{ createOracle: typeof CreateOracle }>('index');
 
@@ -99,10 +97,9 @@ async function measure(
   const cfgText = readFileSync(cfg, 'utf8');
   const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true });
   const steps = stepsOf(program);
-  const oracle = new Oracle(program);
   const all = (): void => {
     for (const [before, after] of steps)
-      if (oracle.findAllowingAction(before, after) === undefined)
+      if (program.judge(before, after) === undefined)
         throw new Error('the oracle rejected a step');
   };
   addRow(label, measureRate(steps.length, all));

@@ -15,7 +15,7 @@ import {
   divergenceInGraph,
   type Counterexample,
   type Divergence,
-} from '../../tla/engine/entry/terms.ts';
+} from '../../tla/transitions/divergence.ts';
 import { shouldFallBackToTlc, textOf } from '../../tla/engine/entry/values.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { formatInteger } from '../../report/text/columns.ts';
@@ -31,7 +31,7 @@ import { ValueError } from '../../tla/value/valueError.ts';
 import { searchWithOutput } from './tlcSearch.ts';
 
 export interface EngineSearch {
-  /** Must be compiled with `withStepCheck`, so that it can explain why it rejects a step. */
+  /** Must be compiled with `explainsSteps`, so that it can explain why it rejects a step. */
   readonly program: Program;
   /** The result of the engine's search. */
   readonly explored: Pick<EngineSearchResult, 'trace'>;

@@ -307,7 +307,7 @@ class SecondOpinionSearch {
     const { onProgress: _onProgress, ...request } = tlcOptions(this.#context);
     return describeDivergence(
       async () => ({
-        program: await loadProgram({ ...modelSource(this.#context), withStepCheck: true }),
+        program: await loadProgram({ ...modelSource(this.#context), explainsSteps: true }),
         explored: run.error ? { trace: [] } : run,
       }),
       finding,

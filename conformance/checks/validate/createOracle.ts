@@ -1,5 +1,5 @@
 // Checks code against its spec step by step while it runs, in a test or a simulation. A step that the
-// spec does not allow is reported at once, with the position of the false conjunct.
+// spec does not allow is reported at once, with the false conjunct.
 
 import { readFile } from 'node:fs/promises';
 import type { CodeView } from '../../project/binding/binding.ts';
@@ -18,13 +18,16 @@ import {
   runYielding,
   type Program,
 } from '../../tla/engine/entry/programs.ts';
-import { Oracle, type Refusal } from '../../tla/engine/entry/searches.ts';
 import { modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { shareClass } from '../../base/errors/sharedClass.ts';
+import { readSources } from '../../tla/spec/sourceText.ts';
+import type { Span } from '../../tla/spec/syntax.ts';
+import { formatActionCall, nearestAction } from '../../tla/transitions/nearestAction.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
+import { guardLines } from './rejection.ts';
 
 /**
  * The parts of a binding (the map from a spec to code) that are needed to check individual steps.
@@ -53,6 +56,15 @@ export interface StepOracle<S> {
   step(before: S, after: S, expected?: string): JudgedStep;
 }
 
+interface Refusal {
+  readonly action: string;
+  readonly args: readonly Value[];
+  /** The location of the false conjunct. */
+  readonly at: Span;
+  /** The lines that quote it, with its values and its cause. */
+  readonly reason?: readonly string[] | undefined;
+}
+
 /** Thrown when no action of the spec allows a step. */
 export class StepRefused extends Error {
   override readonly name = 'StepRefused';
@@ -60,13 +72,16 @@ export class StepRefused extends Error {
   readonly action: string;
   readonly location: { readonly file: string; readonly line: number; readonly column: number };
 
-  constructor({ action, args, at: span }: Refusal, changes: readonly string[]) {
+  constructor(refusal: Refusal, changes: readonly string[]) {
+    const { action, at: span, reason = [] } = refusal;
     const location = { file: `${span.module}.tla`, line: span.line, column: span.column };
-    const callText = args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
     const { file, line, column } = location;
-    const changed = changes.length === 0 ? 'It changes nothing.' : changes.join('\n');
     super(
-      `no action allows this step. The nearest is ${callText}: ${file}:${line}:${column} is false.\n${changed}`,
+      [
+        `no action allows this step. The nearest is ${formatActionCall(refusal)}: ${file}:${line}:${column} is false.`,
+        ...(changes.length === 0 ? ['It changes nothing.'] : changes),
+        ...reason,
+      ].join('\n'),
     );
     this.action = action;
     this.location = location;
@@ -127,27 +142,28 @@ export async function createOracle<S>(
   const files = await modelFiles(binding, { from }, projectRoot(from));
   const { module, libraryPaths, cfg } = files;
   const cfgText = await readFile(cfg, 'utf8');
-  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true });
+  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true, explainsSteps: true });
   const { restriction } = program.behaviour;
   if (restriction !== undefined)
     throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
   await checkAssumptions(program, files);
-  const oracle = new Oracle(program);
+  const text = await readSources({ module, libraryPaths, names: program.modules });
   const views = new StepViews(program.variables, files.name);
   const findMatchingAction = (expected: string | undefined): JudgedStep | undefined => {
     const { current, next } = views;
     const expectedMatch =
       expected === undefined ? undefined : program.judge(current, next, expected);
-    const match = expectedMatch ?? oracle.findAllowingAction(current, next);
+    const match = expectedMatch ?? program.judge(current, next);
     return match && { action: match.action, args: match.args.map(toTla) };
   };
   const stepLimits = { ...defaultLimits, timeoutMs };
   const throwRefusal = (): never => {
     const explainLimits = { ...defaultLimits, timeoutMs: Math.min(timeoutMs, explainTimeoutMs) };
-    const refusal = withinLazyBudget(explainLimits, () =>
-      oracle.explainRefusal(views.current, views.next),
+    const { action, args, span, conjunct, isDisabled } = withinLazyBudget(explainLimits, () =>
+      nearestAction(program, views.current, views.next, { text }),
     );
-    throw new StepRefused(refusal, views.changes());
+    const reason = conjunct && guardLines({ ...conjunct, action }, isDisabled ? 'guard' : 'conjunct');
+    throw new StepRefused({ action, args, at: conjunct?.span ?? span, reason }, views.changes());
   };
   const step = (before: S, after: S, expected?: string): JudgedStep => {
     if (expected !== undefined) requireKnownAction(expected, program);

@@ -127,13 +127,13 @@ function conjunctLines(title: string, conjunct: Conjunct | undefined): string[] 
   ];
 }
 
-function guardLines(guard: FalseGuard): string[] {
+export function guardLines(guard: FalseGuard, kind = 'guard'): string[] {
   const { action, cause, nearest } = guard;
   const nearestLines = nearest
     ? [`nearest element: ${truncate(nearest.expected)}`, ...indented(nearest.parts.map(truncate))]
     : [];
   return [
-    ...conjunctLines(`false guard of ${action}`, guard),
+    ...conjunctLines(`false ${kind} of ${action}`, guard),
     ...indented([...conjunctLines('because this is false', cause), ...nearestLines]),
   ];
 }

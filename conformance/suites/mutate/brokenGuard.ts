@@ -46,31 +46,23 @@ export async function findViolatedConjunct(
     const filters = args.map(({ name, value }) => [name, exactly(parseValue(value))] as const);
     const call = { action, args: new Map(filters) };
     const [expectedState] = system.successors(stateBefore, call);
-    // The spec disables the action. Code that threw instead of declining also failed to enforce the
-    // guard.
-    if (expectedState === undefined)
-      return kind === 'missing'
-        ? undefined
-        : breachAt('guard', system.explain([stateBefore], call)?.conjuncts[0]);
-    const operator = syntax.operator(expression);
-    if (kind !== 'forbidden')
-      return breachAt(
-        'refusal',
-        spanLocation(operator?.kind === 'operator' ? operator.span : spanOf(expression)),
-      );
+    if (expectedState === undefined && kind === 'missing') return undefined;
+    if (expectedState !== undefined && kind !== 'forbidden') {
+      const operator = syntax.operator(expression);
+      return breachAt('refusal', spanLocation(operator?.kind === 'operator' ? operator.span : spanOf(expression)));
+    }
+    // Code that threw instead of declining a disabled action also failed to enforce the guard.
     const observed = system.variables.map((name) =>
       after[name] === undefined ? undefined : parseValue(after[name]),
     );
+    const conjunct = system.explain([stateBefore], call, observed)?.conjuncts[0];
+    if (expectedState === undefined) return breachAt('guard', conjunct);
     // If an observed value has the wrong type, no conjunct evaluates to false. In that case, blame
     // the conjunct that assigns the variable.
     const mismatchIndex = observed.findIndex(
       (value, i) => value !== undefined && !isSame(expectedState[i]!, value),
     );
-    const falseEffect = system.explain([stateBefore], call, observed)?.conjuncts[0];
-    return breachAt(
-      'effect',
-      falseEffect ?? system.assignments(stateBefore, call, expectedState)[mismatchIndex],
-    );
+    return breachAt('effect', conjunct ?? system.assignments(stateBefore, call, expectedState)[mismatchIndex]);
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof ValueError) return undefined;
     throw error;

@@ -11,7 +11,7 @@ import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Action } from './actionSteps.ts';
 import type { MemoizedCode } from './memo/searchMemo.ts';
-import { startProgram, fromBytes, toBytes, type Program, type ProgramHost } from './program.ts';
+import { startProgram, fromBytes, toBytes, type ProbedActions, type Program, type ProgramHost } from './program.ts';
 import type { ProgramWithSource } from './readProgram.ts';
 import { withPortableForm } from './search/portableProgram.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
@@ -21,6 +21,8 @@ export interface ModelSource extends SpecSource {
   readonly cfgText: string;
   /** Also compiles the functions that find which action, if any, allows a given step. */
   readonly withStepCheck?: boolean;
+  /** Also provides `Program.probedActions`, which explain why no action allows a given step. */
+  readonly explainsSteps?: boolean;
   /** Finds successors in the order in which TLC does. */
   readonly inTlcOrder?: boolean;
   /**
@@ -53,6 +55,8 @@ interface CachedProgram {
   readonly trackingVariant: Uint8Array;
   /** The serialized `MemoizedCode`, if there is any. It is compressed, because only a long search needs it. */
   readonly memoizedCode: Uint8Array | undefined;
+  /** The serialized `ProbedActions`, if there are any. They are compressed, because only a rejected step needs them. */
+  readonly probedActions: Uint8Array | undefined;
   /** The rules that reproduce TLC's order of values. */
   readonly rules: OrderRules;
   /** V8's code cache. */
@@ -69,6 +73,7 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     ...engineVersion,
     source.cfgText,
     String(source.withStepCheck === true),
+    String(source.explainsSteps === true),
     String(source.inTlcOrder === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
@@ -90,14 +95,15 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
 async function storeProgram(
   cache: Cache,
   key: string,
-  { program, compiledSpec, trackingVariant, memoizedCode, rules }: ProgramWithSource,
+  { program, compiledSpec, trackingVariant, memoizedCode, probedActions, rules }: ProgramWithSource,
 ): Promise<void> {
   await setImmediate();
-  const memoized = memoizedCode();
+  const [memoized, probed] = [memoizedCode(), probedActions()];
   const cached: CachedProgram = {
     compiledSpec: toBytes(compiledSpec),
     trackingVariant: deflateRawSync(toBytes(trackingVariant()), { level: 1 }),
     memoizedCode: memoized && deflateRawSync(toBytes(memoized), { level: 1 }),
+    probedActions: probed && deflateRawSync(toBytes(probed), { level: 1 }),
     rules,
     codeCache: program.compiled(),
   };
@@ -108,6 +114,7 @@ function restoreProgram({
   compiledSpec,
   trackingVariant,
   memoizedCode,
+  probedActions,
   rules,
   codeCache,
 }: CachedProgram): Program {
@@ -121,6 +128,7 @@ function restoreProgram({
     order,
     trackingVariant: startTracking,
     memoizedCode: () => memoizedCode && fromBytes<MemoizedCode>(inflateRawSync(memoizedCode)),
+    probedActions: () => probedActions && fromBytes<ProbedActions>(inflateRawSync(probedActions)),
     compiled: Buffer.from(codeCache),
   });
   return withPortableForm(program, () => ({

@@ -5,15 +5,13 @@
 // - `listen` sets the callback for each state that is found.
 // - `setStep` sets the current state, and `assign` the values of the next state that are already known.
 // - `allowing` finds the disjunct of Next that allows a step, and `lastTried` returns its number.
-// - `refusing` reports which conjuncts of each disjunct hold on a step.
 // - `place` returns the number of the source position that was evaluated last.
 
-import type { Branch } from './compile/probes.ts';
 import { deserialize, serialize } from 'node:v8';
 import { Script } from 'node:vm';
 import type { Span } from '../spec/syntax.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
-import type { ProbeListener } from './compile/probes.ts';
+import type { Branch, Probe, ProbeListener } from './compile/probes.ts';
 import { decodeLiterals, encodeLiterals, type PlainLiterals } from './literals.ts';
 import {
   AssertFailed,
@@ -53,8 +51,6 @@ interface CompiledProperty {
 export interface Leaf {
   readonly action: string;
   readonly span: Span;
-  /** Its conjuncts, in the order of their evaluation. */
-  readonly conjuncts: readonly Span[];
 }
 
 /** An action as TLC's coverage table lists it. The span starts where TLC locates the action. */
@@ -90,10 +86,22 @@ export interface CompiledCode {
 }
 
 /**
+ * The disjuncts of Next, with probes. The function `forEachCall` passes three things to its callback
+ * for each disjunct and list of arguments: the index in `leaves`, a function that returns the
+ * arguments, and a function that searches for the steps.
+ */
+export interface ProbedActions extends CompiledCode {
+  readonly leaves: readonly Leaf[];
+  readonly probes: readonly Probe[];
+}
+
+/**
  * A program as plain data, which can be cached and started again without the spec or the compiler.
  */
 export interface CompiledSpec extends CompiledCode {
   readonly variables: readonly string[];
+  /** The names of the spec's modules. */
+  readonly modules: readonly string[];
   readonly behaviour: BehaviourInfo;
   /** The properties, by kind. */
   readonly properties: Readonly<Record<PropertyKind, readonly CompiledProperty[]>>;
@@ -102,8 +110,6 @@ export interface CompiledSpec extends CompiledCode {
   readonly isInTlcOrder: boolean;
   /** The disjuncts of Next that are tried to find the action of a step, by number. */
   readonly stepCheckLeaves: readonly Leaf[];
-  /** The disjuncts of Next that are reported on to explain a rejected step, by number. */
-  readonly explanationLeaves: readonly Leaf[];
   /** The source positions that the position-tracking variant reports, by number. */
   readonly trackedSpans: readonly Span[];
   /** The guards that the program reports, by number. */
@@ -139,15 +145,9 @@ interface TemporalFormulas {
   readonly properties: readonly Formula[];
 }
 
-export interface AllowedStep {
+interface AllowedStep {
   readonly action: string;
   readonly args: readonly Value[];
-}
-
-/** One candidate action for a rejected step, with the conjuncts that hold and those that do not. */
-export interface Reason extends AllowedStep, Leaf {
-  /** Whether each conjunct holds, as far as they were evaluated. */
-  readonly conjunctResults: readonly boolean[];
 }
 
 export interface TrackedValue {
@@ -157,6 +157,7 @@ export interface TrackedValue {
 
 export interface Program {
   readonly variables: readonly string[];
+  readonly modules: CompiledSpec['modules'];
   readonly behaviour: BehaviourInfo;
   /**
    * Calls `onState` for each initial state, which is then stored in `next`. A program with actions
@@ -217,8 +218,8 @@ export interface Program {
   setStep(current: readonly Value[], next: readonly Value[]): void;
   /** The names of the actions that `judge` can return. */
   readonly judgeableActions: ReadonlySet<string>;
-  /** Explains a rejected step: for each action, which of its conjuncts hold. */
-  reasons(current: readonly Value[], next: readonly Value[]): readonly Reason[];
+  /** Starts the code that explains a rejected step, if the program was loaded with `explainsSteps`. */
+  probedActions(): (ProbedActions & { readonly functions: CompiledFunctions }) | undefined;
   /** The state that was just found. The array is reused. */
   readonly next: Value[];
   readonly invariants: readonly EvaluableProperty[];
@@ -265,6 +266,8 @@ export interface StartOptions {
   readonly trackingVariant: () => Program;
   /** Called when a search has run long enough to need it. */
   readonly memoizedCode?: (() => MemoizedCode | undefined) | undefined;
+  /** Called when a step is first explained. */
+  readonly probedActions?: (() => ProbedActions | undefined) | undefined;
   /** A code cache for the same text. Another version of V8 ignores it. */
   readonly compiled?: Buffer | undefined;
 }
@@ -283,8 +286,8 @@ function withActionContext(error: unknown, leaf: Leaf | undefined): unknown {
 
 function createStepCheckers(
   functions: CompiledFunctions,
-  { stepCheckLeaves, explanationLeaves }: CompiledSpec,
-): Pick<Program, 'judge' | 'judgeableActions' | 'reasons'> {
+  { stepCheckLeaves }: CompiledSpec,
+): Pick<Program, 'judge' | 'judgeableActions'> {
   const setStep = functions['setStep']!;
   const lastTriedLeaf = (): Leaf | undefined =>
     stepCheckLeaves[functions['lastTried']!() as number];
@@ -302,19 +305,6 @@ function createStepCheckers(
       } catch (error) {
         throw withActionContext(error, lastTriedLeaf());
       }
-    },
-    reasons: (current, next) => {
-      setStep(current, next);
-      const reasons: Reason[] = [];
-      const addReason = (
-        leaf: number,
-        args: readonly Value[],
-        conjunctResults: readonly boolean[],
-      ): void => {
-        reasons.push({ ...explanationLeaves[leaf]!, args, conjunctResults });
-      };
-      functions['refusing']!(addReason);
-      return reasons;
     },
   };
 }
@@ -344,6 +334,7 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
     /^action\d/.test(name) ? functions[name]! : [],
   );
   let temporal: TemporalFormulas | undefined;
+  let probed: ReturnType<Program['probedActions']>;
   const bindProperties = (kind: PropertyKind): readonly EvaluableProperty[] =>
     compiledSpec.properties[kind].map((property, i) => ({
       ...property,
@@ -351,6 +342,7 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
     }));
   const program: Program = {
     variables: compiledSpec.variables,
+    modules: compiledSpec.modules,
     behaviour: compiledSpec.behaviour,
     nextActions: compiledSpec.nextActions,
     next,
@@ -384,6 +376,10 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
     watchGuards: (onGuard) => void functions['watch']!(onGuard),
     setStep: (current, after) => void functions['setStep']!(current, after),
     ...createStepCheckers(functions, compiledSpec),
+    probedActions() {
+      const code = probed ? undefined : options.probedActions?.();
+      return (probed ??= code && { ...code, ...instantiateCode(code, { order: options.order }) });
+    },
     invariants: bindProperties('invariants'),
     initialProperties: bindProperties('initialProperties'),
     steps: bindProperties('steps'),

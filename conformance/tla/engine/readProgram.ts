@@ -7,6 +7,7 @@ import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import { getJar } from '../tlc/jar.ts';
 import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/specOrder.ts';
 import type { Action } from './actionSteps.ts';
+import { ifEvaluable } from './filters.ts';
 import { Lasso } from './lasso.ts';
 import type { ModelSource } from './loadProgram.ts';
 import {
@@ -15,6 +16,7 @@ import {
   toBytes,
   type Program,
   type CompiledSpec,
+  type ProbedActions,
 } from './program.ts';
 import type { MemoizedCode } from './memo/searchMemo.ts';
 import { UnsupportedError } from './errors.ts';
@@ -24,6 +26,7 @@ import { parseState } from './tlaValues.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { Value } from './value/value.ts';
 import { writeMemoized } from './memo/writeMemoized.ts';
+import { writeProbedActions } from './writeProbed.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
 
 /** Returns the rules for TLC's order of values, which differ in TLC 1.8 (`jar.rolling`). */
@@ -96,6 +99,8 @@ export interface ProgramWithSource {
   readonly trackingVariant: () => CompiledSpec;
   /** Compiles the code for `Program.startMemoized` once. Returns undefined if there can be none. */
   readonly memoizedCode: () => MemoizedCode | undefined;
+  /** Compiles the code for `Program.probedActions` once, if the source has `explainsSteps`. */
+  readonly probedActions: () => ProbedActions | undefined;
   readonly rules: OrderRules;
   /** Compiles further actions of the same model, without its properties. */
   readonly withActions: (options: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
@@ -129,6 +134,10 @@ export async function readProgram(
       assumed: assumptions,
       ...optionOverrides,
     });
+  let probed: ProbedActions | undefined;
+  // A spec whose probes cannot be compiled still has its steps checked.
+  const probedActions = (): ProbedActions | undefined =>
+    source.explainsSteps ? (probed ??= ifEvaluable(() => writeProbedActions(syntax, cfg, replacements))) : undefined;
   const start = (
     compiled: CompiledSpec,
     optionOverrides: Partial<WriteOptions>,
@@ -139,6 +148,7 @@ export async function readProgram(
       host,
       trackingVariant: () => start(compile(true, optionOverrides), optionOverrides),
       memoizedCode,
+      probedActions,
     });
   const compiled = compile(false, {});
   // These options serve other uses than a search, and the memoized code does not implement them.
@@ -158,6 +168,7 @@ export async function readProgram(
     compiledSpec: compiled,
     trackingVariant: () => compile(true, {}),
     memoizedCode,
+    probedActions,
     rules,
     withActions: (options) => {
       const optionOverrides = { ...options, omitsNext: true, requirements: [], assumed: [] };

@@ -1,6 +1,7 @@
 // Converts between the engine's values and the ids of a ValueTable, the table of interned values
 // that state graphs and bindings use.
 
+import type { StateRows } from '../graph/graph.ts';
 import type { ValueId, ValueTable } from '../value/table.ts';
 import { modelValue } from '../value/value.ts';
 import { fromTla } from './fromTla.ts';
@@ -59,3 +60,14 @@ export class ValueIds {
     return domain.isSequence ? store.finishSequence(base) : store.finishFunction(base);
   }
 }
+
+/** Converts the nodes of a state graph to states of a program. */
+export function graphStateReader(
+  program: { readonly variables: readonly string[] },
+  { values, variables, states }: StateRows,
+): (node: number) => readonly Value[] {
+  const columns = program.variables.map((name) => variables.indexOf(name));
+  const ids = new ValueIds(values);
+  return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
+}
+

@@ -184,18 +184,14 @@ export class ProgramWriter {
   }
 
   /**
-   * Defines a function that finds the action of Next that allows a given step. With `explains`, the
-   * function instead reports which conjuncts of each action hold. Returns the actions into which
-   * Next was split.
+   * Defines a function that finds the action of Next that allows a given step. Returns the actions
+   * into which Next was split.
    */
-  defineStepCheck(name: string, next: Subformula | undefined, explains: boolean): readonly Leaf[] {
+  defineStepCheck(name: string, next: Subformula | undefined): readonly Leaf[] {
     const { c } = this;
     const stepCheck = new StepCheckCompiler(c);
-    c.code.defineFunction(name, [explains ? 'report' : 'only'], () => {
-      if (next === undefined) return;
-      const scope = this.enterInstances(next, rootScope);
-      if (explains) stepCheck.writeExplanation(next.term, scope);
-      else stepCheck.writeMatch(next.term, scope);
+    c.code.defineFunction(name, ['only'], () => {
+      if (next !== undefined) stepCheck.writeMatch(next.term, this.enterInstances(next, rootScope));
     });
     return stepCheck.leaves;
   }
@@ -450,9 +446,7 @@ export function writeProgram(
     writer.defineSearch('step', [behaviour.next], false, 'writeSolutions', nextActions);
   else c.code.defineFunction('step', [], () => undefined);
   const checkedNext = withStepCheck ? behaviour.next : undefined;
-  // `allowing` finds the action that allows a step, and `refusing` explains why none does.
-  const stepCheckLeaves = writer.defineStepCheck('allowing', checkedNext, false);
-  const explanationLeaves = writer.defineStepCheck('refusing', checkedNext, true);
+  const stepCheckLeaves = writer.defineStepCheck('allowing', checkedNext);
   const assumptions = assumed.flatMap(({ body, name }) =>
     // Each conjunct is compiled separately, so that the false one can be reported.
     body === undefined
@@ -469,7 +463,7 @@ export function writeProgram(
   const actions = instrumentedActions ?? writer.defineActions(terms, guards, options.probes);
   writer.defineValue('view', behaviour.view);
   writer.defineValue('symmetry', behaviour.symmetry);
-  const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
+  const exported = ['init', 'step', 'allowing', 'view', 'symmetry', ...actions];
   if (options.hasHost && behaviour.temporal.length > 0)
     exported.push(writer.defineTemporal(behaviour));
   const compileProperties = (
@@ -499,11 +493,11 @@ export function writeProgram(
   return {
     ...writer.finish(exported),
     variables,
+    modules: syntax.modules,
     properties,
     nextActions: nextActions.all,
     isInTlcOrder: c.isInTlcOrder,
     stepCheckLeaves,
-    explanationLeaves,
     behaviour: {
       unsupportedFeatures,
       temporal: temporal.map(({ name }) => name),

@@ -6,8 +6,10 @@ import { readBehaviour, type Subformula } from './behaviour.ts';
 import type { Operand } from './compile/falsePart.ts';
 import { Probes, type Probe } from './compile/probes.ts';
 import { rootScope } from './compile/scope.ts';
+import { StepCheckCompiler } from './compile/stepCheck.ts';
 import { SearchCompiler } from './compile/steps.ts';
-import type { CompiledCode } from './program.ts';
+import type { CompiledCode, ProbedActions } from './program.ts';
+import type { DefinitionReplacements } from './term.ts';
 import { writerFor } from './write.ts';
 
 export interface ProbedCode extends CompiledCode {
@@ -74,4 +76,23 @@ export function writeProbedStep(syntax: SpecSyntax, cfg: Cfg): ProbedCode {
     ]);
   });
   return finish('step');
+}
+
+/** Compiles the actions of the step check as searches, with probes. */
+export function writeProbedActions(syntax: SpecSyntax, cfg: Cfg, replacements: DefinitionReplacements | undefined): ProbedActions {
+  const { reader, c, writer } = writerFor(syntax, cfg, replacements);
+  const { next } = readBehaviour(reader, cfg, c.declared);
+  const probes = new Probes({ isResumable: true });
+  const search = new SearchCompiler(c, undefined, undefined, probes);
+  const stepCheck = new StepCheckCompiler(c);
+  c.code.defineFunction('forEachCall', ['visit'], () => {
+    if (next === undefined) return;
+    const nextScope = writer.enterInstances(next, { ...rootScope, isSearching: true });
+    stepCheck.forEachLeaf(next.term, nextScope, (number, leaf, scope, args) => {
+      const { lines } = c.code.capture(() => search.writeCompletions(leaf, scope));
+      const argumentList = c.thunk(() => `[${args().join(', ')}]`);
+      c.code.add(`visit(${number}, ${argumentList}, () => {\n${lines}\n});`);
+    });
+  });
+  return { ...writer.finish(['forEachCall']), probes: probes.definitions, leaves: stepCheck.leaves };
 }

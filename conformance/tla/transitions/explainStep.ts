@@ -12,7 +12,9 @@ import {
 import {
   anyValue,
   ifEvaluable,
+  isEvaluationFailure,
   probeValues,
+  UnsupportedError,
   type ProbeLabels,
   type Value,
 } from '../engine/entry/values.ts';
@@ -152,6 +154,36 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
   }
 }
 
+const stepFoundSignal = new Error('a step was found');
+
+/**
+ * Explains why none of the candidates, which are states or calls, has a step to `next`. If they have
+ * no step at all, a guard is blamed, even one that follows a false effect. The listener then has the
+ * conjuncts. `search` runs a candidate's probes, given the known values of the next state.
+ */
+export function explainStep<T, C extends Conjunct>(
+  listener: DeepestFailure<C>,
+  candidates: readonly T[],
+  next: PartialState,
+  search: (candidate: T, known: PartialState, onStep: () => void) => void,
+): { readonly closest: T | undefined; readonly isDisabled: boolean } {
+  let isDisabled = true;
+  const closestWith = (known: PartialState): T | undefined =>
+    listener.closest(candidates, (candidate) => {
+      try {
+        search(candidate, known, () => {
+          throw stepFoundSignal;
+        });
+      } catch (error) {
+        const isUnevaluable = isEvaluationFailure(error) || error instanceof UnsupportedError;
+        if (error !== stepFoundSignal && !isUnevaluable) throw error;
+        isDisabled = false;
+      }
+    });
+  const closest = closestWith([]);
+  return { closest: isDisabled || next.length === 0 ? closest : closestWith(next), isDisabled };
+}
+
 export class ActionProbe {
   readonly #program: Program;
   readonly #listener: DeepestFailure<Conjunct>;
@@ -179,8 +211,8 @@ export class ActionProbe {
   }
 
   explain(states: readonly State[], call: Call, next: PartialState): Explanation | undefined {
-    const state = this.#listener.closest(states, (each) =>
-      this.#run(each, call, next, () => undefined),
+    const { closest: state } = explainStep(this.#listener, states, next, (each, known, onStep) =>
+      this.#run(each, call, known, onStep),
     );
     const [{ conjuncts }, argument] = [this.#listener, this.#argument];
     return state && { state, conjuncts, ...(argument && { argument }) };
@@ -192,9 +224,10 @@ export class ActionProbe {
     isNext: (state: State) => boolean,
   ): (Conjunct | undefined)[] {
     let path: readonly PassedProbe[] = [];
-    this.#run(current, call, [], () => {
+    const onStep = (): void => {
       if (isNext(this.#program.next)) path = [...this.#listener.passedProbes];
-    });
+    };
+    ifEvaluable(() => this.#run(current, call, [], onStep));
     return current.map((_, i) => {
       const assigningProbe = path.find((each) => each.next[i] !== undefined);
       return assigningProbe && conjunctAt(this.text, assigningProbe.probe.span);
@@ -215,6 +248,6 @@ export class ActionProbe {
     this.#listener.passedProbes = [];
     this.#domains.clear();
     const step = { now: current, known: knownNext };
-    ifEvaluable(() => this.#program.probe({ action: 0, filters }, step, this.#listener, onStep));
+    this.#program.probe({ action: 0, filters }, step, this.#listener, onStep);
   }
 }

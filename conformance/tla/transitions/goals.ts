@@ -3,8 +3,9 @@
  * count. A check reports the states and steps that it has covered, and `Goals` records which goals
  * hold in any of them.
  */
-import { graphStateReader, readProgram } from '../engine/entry/terms.ts';
+import { readProgram } from '../engine/entry/terms.ts';
 import {
+  graphStateReader,
   isEvaluationFailure,
   shouldFallBackToTlc,
   UnsupportedError,

@@ -41,6 +41,11 @@ export interface ProbeOptions {
   readonly isBrief?: boolean;
   /** The terms around which an `ActionListener` is told the arguments. */
   readonly actions?: ReadonlySet<Term>;
+  /**
+   * Lets the listener resume the search after a false conjunct. The search must be one of
+   * completions, because the code after a conjunct is then written before the conjunct itself.
+   */
+  readonly isResumable?: boolean;
 }
 
 /** The names that `\E` has just bound, with their values. */
@@ -57,9 +62,10 @@ export interface ProbeListener {
   leave(): void;
   /**
    * Called when a conjunct is false. `values` are those of its operands. The listener may call
-   * `searchDefinition` to evaluate the conjunct's definition too, with probes on its parts.
+   * `searchDefinition` to evaluate the conjunct's definition too, with probes on its parts, and
+   * `resume` to search the following conjuncts as if this one held.
    */
-  fail(probe: number, values: readonly (() => Value)[], searchDefinition?: () => void): void;
+  fail(probe: number, values: readonly (() => Value)[], searchDefinition?: () => void, resume?: () => void): void;
 }
 
 export interface ActionListener extends ProbeListener {
@@ -128,6 +134,9 @@ function argumentsOf(c: Compiler, [action, scope]: Operand): string[] {
     return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
   });
 }
+
+const closureOf = ({ code }: Compiler, write: Continuation): string =>
+  `() => {\n${code.capture(write).lines}\n}`;
 
 export class Probes {
   /** Indexed by the probe numbers that the listener receives. */
@@ -210,17 +219,20 @@ export class Probes {
       );
     }
     const isAction = c.level(term, scope).mayPrime;
+    const resume = this.options.isResumable ? c.code.toVariable(closureOf(c, then)) : undefined;
+    const proceed = resume === undefined ? then : (): void => c.code.add(`${resume}();`);
     const entersGuards = !this.options.isBrief;
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists' && (isAction || entersGuards))
-      return this.#writeExists(c, search, [term, scope], then);
+      // Without an element, the effects inside an `\E` cannot be evaluated.
+      return this.#writeExists(c, search, [term, scope], proceed, isAction ? undefined : resume);
     const isCompound = hasDefinition(c, term) || branching.has(name);
     const write = (next: Continuation): void =>
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
     const definition = definitionOf(term, scope);
     const inside = (): void => this.#writeGuardCause(c, search, [term, scope]);
     const canSearchDefinition = entersGuards && !isAction && (isCompound || definition !== undefined);
-    this.#writeProbe(c, [term, scope], { write, then, ...(canSearchDefinition && { inside }) });
+    this.#writeProbe(c, [term, scope], { write, then: proceed, resume, ...(canSearchDefinition && { inside }) });
   }
 
   /**
@@ -232,6 +244,7 @@ export class Probes {
     search: Search,
     [term, scope]: readonly [Extract<Term, { kind: 'binding' }>, Scope],
     then: Continuation,
+    resume: string | undefined,
   ): void {
     const [binder, ...others] = term.binders;
     if (binder === undefined)
@@ -259,7 +272,8 @@ export class Probes {
             next(`[${params.map(entryOf).join(', ')}]`);
           },
         }),
-      then: () => this.#writeExists(c, search, [{ ...term, binders: others }, inner], then),
+      then: () => this.#writeExists(c, search, [{ ...term, binders: others }, inner], then, resume),
+      resume,
     });
   }
 
@@ -275,6 +289,8 @@ export class Probes {
        * Writes the search of the conjunct's definition, which the listener may run after a failure.
        */
       readonly inside?: Continuation;
+      /** The function that searches the following conjuncts, if the listener may call it. */
+      readonly resume: string | undefined;
     },
   ): void {
     const { code } = c;
@@ -302,8 +318,9 @@ export class Probes {
       code.add('listener.leave();');
     });
     const values = operands.map((operand) => c.thunk(() => c.value(operand, scope)));
-    const inside = options.inside ? `, () => {\n${code.capture(options.inside).lines}\n}` : '';
-    code.add(`if (!${heldFlag}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
+    const inside = options.inside && closureOf(c, options.inside);
+    const callbacks = `${inside ?? 'undefined'}, ${options.resume ?? ''}`;
+    code.add(`if (!${heldFlag}) listener.fail(${number}, [${values.join(', ')}], ${callbacks});`);
   }
 }
 

@@ -1,6 +1,6 @@
 // Compiles the check of a given step (a pair of states) against Next. The generated code finds the
-// action that allows the step, or else the conjuncts that are false. A leaf is an action that
-// remains after Next is split at its disjunctions and `\E` quantifiers.
+// action that allows the step. A leaf is an action that remains after Next is split at its
+// disjunctions and `\E` quantifiers.
 //
 // Sets of variables are bit masks. To skip actions early, the generated code reads `surelyChanged`,
 // the variables that the step changes, and `changedKeys`, the key at which it changes each
@@ -8,10 +8,9 @@
 //
 // Invariant: a step passes if and only if the search for successors would find it.
 
-import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Parameter, Term } from '../term.ts';
 import type { Leaf } from '../program.ts';
-import { forEachBinding, forEachNarrowed } from './bindings.ts';
+import { forEachNarrowed } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
 import { UnchangedAnalysis } from './unchanged.ts';
 import { withoutLocals, type Scope } from './scope.ts';
@@ -35,9 +34,9 @@ export class StepCheckCompiler {
     this.#unchanged = new UnchangedAnalysis(c);
   }
 
-  #addLeaf(term: Term, conjuncts: readonly Span[]): number {
+  #addLeaf(term: Term): number {
     const span = isCall(term) ? term.operator.span : term.span;
-    return this.leaves.push({ action: nameOf(term), span, conjuncts }) - 1;
+    return this.leaves.push({ action: nameOf(term), span }) - 1;
   }
 
   /**
@@ -47,9 +46,8 @@ export class StepCheckCompiler {
    */
   writeMatch(term: Term, scope: Scope): void {
     this.#isPruning = true;
-    this.#forEachLeaf(term, scope, (leaf, innerScope, args) => {
+    this.forEachLeaf(term, scope, (number, leaf, innerScope, args) => {
       const { code } = this.#c;
-      const number = this.#addLeaf(leaf, []);
       code.block(this.#indexGuard(leaf, innerScope), () => {
         // Set first, so that an evaluation error can name its action.
         code.add(`triedLeaf = ${number};`);
@@ -95,120 +93,6 @@ export class StepCheckCompiler {
     );
   }
 
-  /**
-   * Writes a call `report(leaf, arguments, which conjuncts hold)` for each action and each list of
-   * arguments.
-   */
-  writeExplanation(term: Term, scope: Scope): void {
-    const { code } = this.#c;
-    this.#forEachLeaf(term, scope, (leaf, innerScope, args) => {
-      const spans: Span[] = [];
-      const number = this.#addLeaf(leaf, spans);
-      const conjunctResults = code.fresh('h');
-      code.add(`const ${conjunctResults} = [];`);
-      // Errors are ignored, because the conjuncts after a false guard may have no value.
-      code.add(`falseOnError(() => {`);
-      this.#writeConjuncts(leaf, innerScope, conjunctResults, spans);
-      code.add('return true;\n});');
-      const argumentList = code.fresh('m');
-      code.add(`const ${argumentList} = [];`);
-      code.add('falseOnError(() => {');
-      code.add(`${argumentList}.push(${args().join(', ')});\nreturn true;\n});`);
-      code.add(`report(${number}, ${argumentList}, ${conjunctResults});`);
-    });
-  }
-
-  #writeConjuncts(term: Term, scope: Scope, conjunctResults: string, spans: Span[]): void {
-    const { code, calls } = this.#c;
-    if (term.kind === 'let') {
-      return this.#writeConjuncts(
-        term.body,
-        calls.bindDefinitions(term, scope),
-        conjunctResults,
-        spans,
-      );
-    }
-    if (term.kind === 'builtin' && term.name === '\\land') {
-      for (const part of term.args) this.#writeConjuncts(part, scope, conjunctResults, spans);
-      return;
-    }
-    if (term.kind === 'call' && this.#canInline(term.operator, scope)) {
-      const innerScope = calls.bindParameters(
-        term.operator,
-        term.args,
-        scope,
-        withoutLocals(scope),
-      );
-      return this.#writeConjuncts(term.operator.body, innerScope, conjunctResults, spans);
-    }
-    if (term.kind === 'binding' && term.name === '$BoundedExists')
-      return this.#writeExists(term, scope, conjunctResults, spans);
-    if (term.kind === 'builtin' && term.name === '$IfThenElse')
-      return this.#writeIf(term.args, scope, conjunctResults, spans);
-    if (term.kind === 'builtin' && term.name === '$Case' && term.args.length > 1)
-      return this.#writeConjuncts(caseToIf(term.args), scope, conjunctResults, spans);
-    spans.push(term.span);
-    code.add(
-      `${conjunctResults}.push(falseOnError(${this.#c.thunk(() => this.#c.truth(term, scope))}));`,
-    );
-  }
-
-  /**
-   * For `\E m \in msgs : ...`, records whether the set has an element, and then the conjuncts for
-   * the element that satisfies the longest prefix of them.
-   */
-  #writeExists(
-    term: Extract<Term, { kind: 'binding' }>,
-    scope: Scope,
-    conjunctResults: string,
-    spans: Span[],
-  ): void {
-    const { code } = this.#c;
-    spans.push(term.span);
-    const [spanCountBefore, best] = [spans.length, code.fresh('h')];
-    code.add(`let ${best};\nfalseOnError(() => {`);
-    forEachBinding(this.#c, term.binders, scope, (innerScope) => {
-      const results = code.fresh('h');
-      code.add(`const ${results} = [];\nfalseOnError(() => {`);
-      this.#writeConjuncts(term.args[0]!, innerScope, results, spans);
-      code.add(`return true;\n});\n${best} = longerTruePrefix(${results}, ${best});`);
-    });
-    code.add(`return true;\n});\n${conjunctResults}.push(${best} !== undefined);`);
-    const count = spans.length - spanCountBefore;
-    code.add(`for (let i = 0; i < ${count}; i++) ${conjunctResults}.push(${best}?.[i] === true);`);
-  }
-
-  /**
-   * For an IF, records whether its condition has a value, and then the conjuncts of the branch that
-   * is taken.
-   */
-  #writeIf(
-    [condition, thenBranch, elseBranch]: readonly Term[],
-    scope: Scope,
-    conjunctResults: string,
-    spans: Span[],
-  ): void {
-    const { code } = this.#c;
-    const outcome = code.fresh('q');
-    spans.push(condition!.span);
-    code.add(`let ${outcome};\nfalseOnError(() => {`);
-    code.add(`${outcome} = ${this.#c.truth(condition!, scope)};\nreturn true;\n});`);
-    code.add(`${conjunctResults}.push(${outcome} !== undefined);`);
-    for (const [branch, wanted] of [
-      [thenBranch!, true],
-      [elseBranch!, false],
-    ] as const) {
-      const [spanCountBefore, results] = [spans.length, code.fresh('h')];
-      code.add(`const ${results} = [];`);
-      code.block(`if (${outcome} === ${wanted})`, () =>
-        this.#writeConjuncts(branch, scope, results, spans),
-      );
-      const count = spans.length - spanCountBefore;
-      code.add(`for (let i = 0; i < ${count}; i++)`);
-      code.add(`${conjunctResults}.push(${outcome} === ${!wanted} || ${results}[i] === true);`);
-    }
-  }
-
   /** Whether the operator is an action that can be inlined. */
   #canInline(operator: Operator, scope: Scope): boolean {
     const { declared, analysis, calls } = this.#c;
@@ -234,21 +118,22 @@ export class StepCheckCompiler {
     return unchanged === 0 ? '' : `if ((surelyChanged & ${unchanged}) === 0)`;
   }
 
-  #forEachLeaf(
+  /** Writes the loops that enclose each leaf. `args` compiles the leaf's arguments. */
+  forEachLeaf(
     term: Term,
     scope: Scope,
-    writeLeaf: (term: Term, scope: Scope, args: () => readonly string[]) => void,
+    writeLeaf: (number: number, term: Term, scope: Scope, args: () => readonly string[]) => void,
   ): void {
     const { code, calls } = this.#c;
     if (term.kind === 'builtin' && term.name === '\\lor') {
       for (const part of term.args)
         code.block(this.#unchangedGuard(part, scope), () =>
-          this.#forEachLeaf(part, scope, writeLeaf),
+          this.forEachLeaf(part, scope, writeLeaf),
         );
       return;
     }
     if (term.kind === 'instance')
-      return this.#forEachLeaf(term.body, this.#c.enterInstance(term, scope), writeLeaf);
+      return this.forEachLeaf(term.body, this.#c.enterInstance(term, scope), writeLeaf);
     if (term.kind === 'binding' && term.name === '$BoundedExists') {
       const body = term.args[0]!;
       // If the step changes a variable at one index, other arguments are skipped.
@@ -257,7 +142,7 @@ export class StepCheckCompiler {
         this.#narrowedBy.set(id, indexedVariables);
         return indexedVariables === 0 ? items : `changedKeys.narrow(${indexedVariables}, ${items})`;
       };
-      const write = (innerScope: Scope): void => this.#forEachLeaf(body, innerScope, writeLeaf);
+      const write = (innerScope: Scope): void => this.forEachLeaf(body, innerScope, writeLeaf);
       return forEachNarrowed(this.#c, term.binders, scope, { narrowItems, write });
     }
     if (
@@ -265,17 +150,13 @@ export class StepCheckCompiler {
       this.#canInline(term.operator, scope) &&
       isActionGroup(term.operator)
     ) {
-      const innerScope = calls.bindParameters(
-        term.operator,
-        term.args,
-        scope,
-        withoutLocals(scope),
-      );
-      return this.#forEachLeaf(term.operator.body, innerScope, writeLeaf);
+      const bodyScope = { ...withoutLocals(scope), isSearching: scope.isSearching };
+      const innerScope = calls.bindParameters(term.operator, term.args, scope, bodyScope);
+      return this.forEachLeaf(term.operator.body, innerScope, writeLeaf);
     }
     const allArgs = term.kind === 'call' ? term.args : [];
     const valueArgs = allArgs.filter(({ kind }) => kind !== 'operator');
-    writeLeaf(term, scope, () => valueArgs.map((arg) => this.#c.value(arg, scope)));
+    writeLeaf(this.#addLeaf(term), term, scope, () => valueArgs.map((arg) => this.#c.value(arg, scope)));
   }
 }
 
@@ -285,17 +166,6 @@ export class StepCheckCompiler {
  */
 const isActionGroup = ({ name, body }: Operator): boolean =>
   isChoice(body) && !(body.kind === 'instance' && name.includes('!'));
-
-/** Rewrites a CASE as nested IFs, which are false if no arm applies. */
-function caseToIf([pair, ...others]: readonly Term[]): Term {
-  const { span } = pair!;
-  const [condition, value] = (pair as Extract<Term, { kind: 'builtin' }>).args;
-  // SANY writes OTHER as a string.
-  if (condition!.kind === 'string') return value!;
-  const falseTerm: Term = { kind: 'builtin', name: 'FALSE', args: [], span };
-  const args = [condition!, value!, others.length === 0 ? falseTerm : caseToIf(others)];
-  return { kind: 'builtin', name: '$IfThenElse', args, span };
-}
 
 /** Whether the term only chooses among other actions. */
 function isChoice(term: Term): boolean {

@@ -7,7 +7,6 @@ export {
   type ReachedStates,
   type SearchCounts,
 } from '../explore.ts';
-export { Oracle, type Refusal } from '../oracle.ts';
 export type { Permutation } from '../search/symmetry.ts';
 export { SymmetryTest, type Asymmetry } from '../symmetryTest.ts';
 export {

@@ -22,14 +22,6 @@ export { rootScope, type Scope } from '../compile/scope.ts';
 export { isJavaOnly, isStandard } from '../compile/standard.ts';
 export { constantValues } from '../constantValues.ts';
 export {
-  divergenceAlongTrace,
-  divergenceAtTraceEnd,
-  divergenceInGraph,
-  graphStateReader,
-  type Counterexample,
-  type Divergence,
-} from '../divergence.ts';
-export {
   checkedAssumptions,
   orderRules,
   readConstants,

@@ -60,5 +60,5 @@ export {
   type TlcOrder,
   type Value,
 } from '../value/value.ts';
-export { ValueIds } from '../valueIds.ts';
+export { graphStateReader, ValueIds } from '../valueIds.ts';
 export { variableBit, volatileBit } from '../variableBit.ts';

@@ -30,23 +30,6 @@ export function falseOnError(evaluate: () => boolean): boolean {
   }
 }
 
-/**
- * Of two lists of conjunct results, returns the one that starts with more true values, or the
- * second on a tie.
- */
-export function longerTruePrefix(
-  candidate: readonly boolean[],
-  best: readonly boolean[] | undefined,
-): readonly boolean[] {
-  const truePrefixLength = (results: readonly boolean[]): number => {
-    const at = results.indexOf(false);
-    return at < 0 ? results.length : at;
-  };
-  return best === undefined || truePrefixLength(candidate) > truePrefixLength(best)
-    ? candidate
-    : best;
-}
-
 /** A cheap, one-sided comparison: true proves that the values differ, but false proves nothing. */
 export const hashesDiffer = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
 

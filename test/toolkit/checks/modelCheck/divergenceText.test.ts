@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
-import { divergenceInGraph } from '../../../../conformance/tla/engine/divergence.ts';
+import { divergenceInGraph } from '../../../../conformance/tla/transitions/divergence.ts';
 import { runYielding } from '../../../../conformance/tla/engine/runYielding.ts';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
 import {
@@ -46,7 +46,7 @@ const requestFor = (constants: string) => ({
   tiny: true,
 });
 const programOf = (constants: string) =>
-  loadProgram({ module, cfgText: cfgOf(constants), withStepCheck: true });
+  loadProgram({ module, cfgText: cfgOf(constants), explainsSteps: true });
 
 async function divergenceFor(
   engineConstants: string,

@@ -5,7 +5,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { createOracle, StepRefused, type StepOracle } from '../../../../conformance/index.ts';
+import { guardLines } from '../../../../conformance/checks/validate/rejection.ts';
+import { createOracle, StepRefused, validateTraces, type StepOracle } from '../../../../conformance/index.ts';
+import { modelFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import '../../../../conformance/vitest.ts';
 import { twoPhase } from '../../examples/twoPhase/binding.ts';
 import { begin, decide, prepare, readVote, type System } from '../../examples/twoPhase/twoPhase.ts';
@@ -44,6 +46,40 @@ describe.skipIf(!hasJava)('an oracle', () => {
     expect(takeForbiddenStep).toThrow(
       /The nearest is Commit: TwoPhase\.tla:\d+:\d+ is false\.\ndecision: "none" -> "commit"/,
     );
+  });
+
+  it('gives the same reason as validate, also if a false effect precedes the guard', async () => {
+    const [model, recording] = [join(folder, 'Gate.cfg'), join(folder, 'gate.ndjson')];
+    await writeFile(model, 'INIT Init\nNEXT Next\n');
+    await writeFile(recording, '{"bisim":"trace","version":1,"process":"gate"}\n{"action":"Open"}\n');
+    const spec = await writeModule(
+      'Gate',
+      String.raw`VARIABLES ready, gate
+Init == ready = [a |-> TRUE, b |-> FALSE] /\ gate = "shut"
+AllReady == \A m \in DOMAIN ready : ready[m]
+Open == gate' = "open" /\ AllReady /\ UNCHANGED ready
+Next == Open`,
+    );
+    const ready = { a: true, b: false };
+    const binding = { spec, model, view: (gate: string) => ({ ready, gate }) };
+    const files = await modelFiles(binding, { from: folder }, folder);
+    const { traces } = await validateTraces({ files }, [recording]);
+    const guard = traces[0]!.rejection!.falseGuard!;
+    expect(guard).toMatchObject({
+      text: 'AllReady',
+      cause: { text: 'ready[m]', witnesses: [{ name: 'm', value: '"b"' }] },
+    });
+    const { file, line, column } = guard;
+    for (const after of ['open', 'ajar']) {
+      const gateOracle = await createOracle(binding, { from: folder });
+      expect(() => gateOracle.step('shut', after)).toThrow(
+        expect.objectContaining({
+          action: 'Open',
+          location: { file, line, column },
+          message: expect.stringContaining(guardLines(guard).join('\n')),
+        }),
+      );
+    }
   });
 
   it('works as a Vitest matcher', () => {

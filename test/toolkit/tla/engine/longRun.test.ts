@@ -8,7 +8,6 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
-import { Oracle } from '../../../../conformance/tla/engine/oracle.ts';
 import { fromTla } from '../../../../conformance/tla/engine/fromTla.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -40,13 +39,13 @@ describe.skipIf(!hasJava)('an oracle', () => {
   it('uses no more memory after 120,000 steps than after 20,000', async () => {
     const module = await writeModule('Notes', notesSpec);
     const cfgText = 'INIT Init\nNEXT Next\n';
-    const oracle = new Oracle(await loadProgram({ module, cfgText, withStepCheck: true }));
+    const program = await loadProgram({ module, cfgText, withStepCheck: true });
     const text = (step: number): string => `${step} ${'note '.repeat(20)}`;
     const checkSteps = async (from: number, to: number): Promise<void> => {
       for (let step = from; step < to; step++) {
         const log = fromTla(Array<string>(step % 10).fill('x'));
         const longerLog = fromTla(Array<string>((step % 10) + 1).fill('x'));
-        const allowed = oracle.findAllowingAction(
+        const allowed = program.judge(
           [fromTla(text(step)), log],
           [fromTla(text(step + 1)), longerLog],
         );

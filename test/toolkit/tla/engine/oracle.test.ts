@@ -4,7 +4,6 @@
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
-import { Oracle } from '../../../../conformance/tla/engine/oracle.ts';
 import type { Program } from '../../../../conformance/tla/engine/program.ts';
 import { fromTla } from '../../../../conformance/tla/engine/fromTla.ts';
 import {
@@ -14,6 +13,7 @@ import {
   tuple,
   type Value,
 } from '../../../../conformance/tla/engine/value/value.ts';
+import { nearestAction } from '../../../../conformance/tla/transitions/nearestAction.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -63,11 +63,9 @@ function reachableStates(program: Program): ReadonlyMap<string, State> {
 
 describe.skipIf(!hasJava)('the oracle', () => {
   let program: Program;
-  let oracle: Oracle;
   beforeAll(async () => {
     const module = await writeModule('Lock', lockSpec);
-    program = await loadProgram({ module, cfgText, withStepCheck: true });
-    oracle = new Oracle(program);
+    program = await loadProgram({ module, cfgText, withStepCheck: true, explainsSteps: true });
   });
 
   it.each(['Next', 'Apart'])(
@@ -93,12 +91,11 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
         withStepCheck: true,
       });
       const states = reachableStates(functionsProgram);
-      const functionsOracle = new Oracle(functionsProgram);
       for (const [, before] of states) {
         const successors = new Set<string>();
         functionsProgram.step(before, () => successors.add(formatState(functionsProgram.next)));
         for (const [name, after] of states)
-          expect(functionsOracle.findAllowingAction(before, after) !== undefined).toBe(
+          expect(functionsProgram.judge(before, after) !== undefined).toBe(
             successors.has(name),
           );
       }
@@ -112,7 +109,7 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
       const successors = new Set<string>();
       program.step(before, () => successors.add(formatState(program.next)));
       for (const after of states) {
-        const isAllowed = oracle.findAllowingAction(before, after) !== undefined;
+        const isAllowed = program.judge(before, after) !== undefined;
         expect(isAllowed, `${formatState(before)} to ${formatState(after)}`).toBe(
           successors.has(formatState(after)),
         );
@@ -133,13 +130,13 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
       withStepCheck: true,
     });
     const allows = (y: number): boolean =>
-      new Oracle(innerProgram).findAllowingAction([0, y], [1, y]) !== undefined;
+      innerProgram.judge([0, y], [1, y]) !== undefined;
     expect([allows(0), allows(1)]).toEqual([true, false]);
   });
 
   it('names the action and its arguments', () => {
     const [a, none] = [string('a'), string('none')];
-    const step = oracle.findAllowingAction([none, tuple([]), 0], [none, tuple([a]), 0]);
+    const step = program.judge([none, tuple([]), 0], [none, tuple([a]), 0]);
     expect(step).toEqual({ action: 'Ask', args: [a] });
   });
 
@@ -149,11 +146,19 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
       [none, tuple([a, b]), 0],
       [a, tuple([b]), 2],
     ];
-    expect(oracle.findAllowingAction(before, after)).toBeUndefined();
-    const { action, at } = oracle.explainRefusal(before, after);
+    expect(program.judge(before, after)).toBeUndefined();
+    const { action, conjunct } = nearestAction(program, before, after);
     // Subtract one for the MODULE line that `writeModule` adds, and one because lines count from 1.
-    const line = lockSpec.split('\n')[at.line - 2];
+    const line = lockSpec.split('\n')[conjunct!.line - 2];
     expect([action, line]).toEqual(['Grant', String.raw`  /\ turns' \in {turns, (turns + 1) % 3}`]);
+  });
+
+  it('prefers the action whose effects hold to one whose guards hold', () => {
+    const [a, b] = [string('a'), string('b')];
+    // Release(b) is enabled, and Grant fails at its first conjunct.
+    const nearest = nearestAction(program, [b, tuple([a]), 0], [a, tuple([]), 1]);
+    expect(nearest).toMatchObject({ action: 'Grant', isDisabled: true });
+    expect(lockSpec.split('\n')[nearest.conjunct!.line - 2]).toBe(String.raw`  /\ holder = None`);
   });
 
   it('names the false conjunct within a quantifier, for the element that satisfies the most conjuncts', async () => {
@@ -173,15 +178,16 @@ Next == Take`;
       module,
       cfgText: 'INIT Init\nNEXT Next',
       withStepCheck: true,
+      explainsSteps: true,
     });
     const [now] = reachableStates(mailProgram).values();
     const lineOf = (got: number, messages = now![0]!): string | undefined =>
       body
         .split('\n')
         [
-          new Oracle(mailProgram).explainRefusal([messages, 0], [messages, got]).at.line - 2
+          nearestAction(mailProgram, [messages, 0], [messages, got]).conjunct!.line - 2
         ]?.trim();
-    expect(new Oracle(mailProgram).findAllowingAction(now!, [now![0]!, 5])).toMatchObject({
+    expect(mailProgram.judge(now!, [now![0]!, 5])).toMatchObject({
       action: 'Take',
     });
     expect(lineOf(1)).toBe(String.raw`/\ got' = m[2]`);
@@ -202,11 +208,9 @@ Go ==
          [] OTHER -> x' = 8
 Next == Go`;
     const module = await writeModule('Branch', body);
-    const branchOracle = new Oracle(
-      await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', withStepCheck: true }),
-    );
+    const branchProgram = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', explainsSteps: true });
     const lineOf = (now: number, next: number): string | undefined =>
-      body.split('\n')[branchOracle.explainRefusal([now], [next]).at.line - 2]?.trim();
+      body.split('\n')[nearestAction(branchProgram, [now], [next]).conjunct!.line - 2]?.trim();
     expect([lineOf(1, 1), lineOf(1, 3)]).toEqual([
       String.raw`THEN /\ x' > x`,
       String.raw`/\ x' = x + 1`,
@@ -231,7 +235,7 @@ Next == Go`;
       cfgText: 'INIT Init\nNEXT Next',
       withStepCheck: true,
     });
-    expect(() => new Oracle(failingProgram).findAllowingAction([0], [0])).toThrow(reason);
+    expect(() => failingProgram.judge([0], [0])).toThrow(reason);
   });
 
   it('rejects a state that contains a function, a fraction or a cycle', () => {

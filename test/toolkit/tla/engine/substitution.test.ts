@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import type { Program } from '../../../../conformance/tla/engine/program.ts';
+import { nearestAction } from '../../../../conformance/tla/transitions/nearestAction.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
@@ -72,7 +73,7 @@ async function load(cfg: string): Promise<Program> {
   await writeModule('Pair', 'VARIABLES x, y\n');
   await writeModule('Swapped', swappedSpec);
   const cfgText = `${cfg}\nCONSTANT F <- Ahead\n`;
-  return loadProgram({ module: await writeModule('Handed', spec), cfgText, withStepCheck: true });
+  return loadProgram({ module: await writeModule('Handed', spec), cfgText, withStepCheck: true, explainsSteps: true });
 }
 
 const states = [0, 1, 2].flatMap((x) => [0, 1, 2].map((y) => [x, y]));
@@ -139,10 +140,9 @@ describe.skipIf(!hasJava)('a substituted expression', () => {
     await expect(load(cfg)).rejects.toThrow(message);
   });
 
-  it('may recurse forever behind a false guard, and is then reported as a false conjunct', async () => {
+  it('may recurse forever behind a false guard, and the guard is then blamed', async () => {
     const program = await load('INIT Init\nNEXT Guarded');
-    expect(program.reasons([0, 0], [1, 0]).map(({ conjunctResults }) => conjunctResults)).toEqual([
-      [false, false],
-    ]);
+    const { line, column } = nearestAction(program, [0, 0], [1, 0]).conjunct!;
+    expect(spec.split('\n')[line - 2]!.slice(column - 1)).toBe("x' = 7 /\\ y' = Endless(x)");
   });
 });

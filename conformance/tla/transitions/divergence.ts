@@ -4,19 +4,11 @@
 //
 // Invariant: no divergence is reported if the two agree.
 
-import type { StateGraph, StateRows } from '../graph/graph.ts';
+import { expansionEvaluation, withErrorPosition, type Program, type State } from '../engine/entry/programs.ts';
+import { graphStateReader, parseState, StateTable, textOf } from '../engine/entry/values.ts';
+import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';
-import {
-  formatActionCall,
-  falseConjunctSpans,
-  matchesActionLabel,
-  closestRejection,
-  type ActionLabel,
-} from './oracle.ts';
-import { expansionEvaluation, withErrorPosition, type Program, type State } from './program.ts';
-import { StateTable } from './stateTable.ts';
-import { parseState } from './tlaValues.ts';
-import { ValueIds } from './valueIds.ts';
+import { formatActionCall, nearestAction, type ActionCall } from './nearestAction.ts';
 
 type Property = Program['invariants'][number];
 
@@ -27,6 +19,12 @@ export interface Divergence {
   readonly description: string;
   /** The state in which they diverge, or the two states of the step. */
   readonly states: readonly State[];
+}
+
+interface ActionLabel {
+  readonly action?: string | undefined;
+  /** The arguments as TLA+ text, if they are known. */
+  readonly args?: readonly string[] | undefined;
 }
 
 export interface Counterexample {
@@ -96,17 +94,15 @@ class Comparison {
         description: 'TLC begins in this state, the engine does not',
         states,
       };
-    const reasons = this.#program.reasons(current, next);
-    const matchingReasons = reasons.filter((each) => matchesActionLabel(each, label));
-    const reason = closestRejection(matchingReasons.length > 0 ? matchingReasons : reasons);
-    const falseConjunctSpan = reason && (falseConjunctSpans(reason)[0] ?? reason.span);
-    const name = reason === undefined ? 'Next' : formatActionCall(reason);
-    const description = `TLC takes this step, the engine rejects it as a step of ${name}`;
-    return { at: falseConjunctSpan ?? this.#program.behaviour.next, description, states };
+    const isPreferred = ({ action, args }: ActionCall): boolean =>
+      action === label.action && (!label.args || args.map(textOf).join() === label.args.join());
+    const nearest = nearestAction(this.#program, current, next, { isPreferred });
+    const description = `TLC takes this step, the engine rejects it as a step of ${formatActionCall(nearest)}`;
+    return { at: nearest.conjunct?.span ?? nearest.span, description, states };
   }
 
   stepOnlyInEngine(current: State | undefined, next: State): Divergence {
-    const { constraints, stepConstraints, behaviour } = this.#program;
+    const { constraints, stepConstraints } = this.#program;
     const constraintNames = [...constraints, ...stepConstraints].map(({ name }) => name);
     const constraintsText =
       constraintNames.length === 0 ? '' : ` within ${constraintNames.join(', ')}`;
@@ -117,10 +113,9 @@ class Comparison {
         description: `the engine begins in this state${constraintsText}, TLC does not`,
         states,
       };
-    const reason = closestRejection(this.#program.reasons(current, next));
-    const name = reason === undefined ? 'Next' : formatActionCall(reason);
-    const description = `the engine takes this step of ${name}${constraintsText}, TLC does not`;
-    return { at: reason?.span ?? behaviour.next, description, states };
+    const nearest = nearestAction(this.#program, current, next);
+    const description = `the engine takes this step of ${formatActionCall(nearest)}${constraintsText}, TLC does not`;
+    return { at: nearest.span, description, states };
   }
 
   falseOnlyInEngine({ name, span }: Property, states: readonly State[]): Divergence {
@@ -206,16 +201,6 @@ function divergenceAtState(
       return comparison.falseOnlyInEngine(falseProperty, stepStates(current, state));
   }
   return undefined;
-}
-
-/** Converts the nodes of TLC's graph to states of the program. */
-export function graphStateReader(
-  program: Program,
-  { values, variables, states }: StateRows,
-): (node: number) => State {
-  const columns = program.variables.map((name) => variables.indexOf(name));
-  const ids = new ValueIds(values);
-  return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
 }
 
 /**
