@@ -4,6 +4,9 @@
 // A pick is such a choice, like `m` in `\E m \in msgs : Receive(m)`. The candidates of an action
 // are the combinations of values that its picks range over, whether or not they enable the action.
 // A guard is a conjunct that does not refer to the next state.
+//
+// Probes cannot list the candidates, because they evaluate the whole action: an empty set or an
+// undefined condition in a conjunct that picks nothing would hide them.
 
 import {
   accepts,
@@ -12,8 +15,10 @@ import {
   parameter,
   type Action,
   type ActionRoute,
+  type ArgumentFilter,
+  type Evaluation,
 } from '../engine/entry/programs.ts';
-import { asFunction, EvaluationError, type Value } from '../engine/entry/values.ts';
+import { anyValue, exactly, valueIfAny, type Value } from '../engine/entry/values.ts';
 import { TermReader, type Operator, type Parameter, type Term } from '../engine/entry/terms.ts';
 import { formatCfg, withoutChecks } from '../spec/cfg.ts';
 import { leavesOf, readSpecBehaviour, type BehaviourSource } from '../spec/declarations.ts';
@@ -31,12 +36,11 @@ type ParametersByName = ReadonlyMap<string, Parameter>;
 type Quantifier = Extract<Term, { kind: 'binding' }>;
 type Call = Extract<Term, { kind: 'call' }>;
 
-/** Options for enumerating the candidates of one action. */
-interface EnumerationOptions {
-  /** Whether to evaluate guards. Without them, a set that uses `Head(queue)` may be undefined. */
-  readonly isGuarded: boolean;
-  /** Builds the term that reports one combination of the picked values. */
-  readonly report: (boundParameters: ParametersByName) => Term;
+/** Says what becomes of the parts of an action that pick none of the wanted names. */
+interface Remainder {
+  /** Replaces the body of the innermost pick. */
+  readonly body: (term: Term) => Term;
+  readonly conjunct: (term: Term, precedesPick: boolean) => Term;
 }
 
 const isBuiltin = <Name extends string>(
@@ -48,8 +52,8 @@ const paramsOf = ({ binders }: Quantifier): Parameter[] => binders.flatMap(({ pa
 const nextStateOperators = ["'", 'UNCHANGED', '$SquareAct', '$AngleAct'] as const;
 
 /**
- * Rewrites an action either to enumerate its picks or to take them as arguments. A quantifier is a
- * pick only if its body changes the state, so a quantifier inside a guard is not one.
+ * Rewrites an action to take its picks as arguments. A quantifier is a pick only if its body changes
+ * the state, so a quantifier inside a guard is not one.
  */
 class PickRewriter {
   readonly #refersToNextStateByOperator = new Map<string, boolean>();
@@ -87,83 +91,27 @@ class PickRewriter {
     return pickedNames;
   }
 
-  /** Restricts the term to the steps in which each of the `pickNames` names passes its filter. */
-  restrictPicks(term: Term, pickNames: readonly string[], filters: ParametersByName): Term {
-    if (pickNames.length === 0) return term;
+  /** Passes each of the picked `names` through its filter. */
+  filterPicks(term: Term, names: readonly string[], filters: ParametersByName, remainder: Remainder): Term {
+    if (names.length === 0) return remainder.body(term);
+    const rewrite = (inner: Term, innerNames = names): Term =>
+      this.filterPicks(inner, innerNames, filters, remainder);
     const { span } = term;
     if (this.#isPick(term)) {
-      const ownParameters = paramsOf(term).filter(({ name }) => pickNames.includes(name));
+      const ownParameters = paramsOf(term).filter(({ name }) => names.includes(name));
       const checks = ownParameters.map((each) =>
         accepts(filters.get(each.name)!, parameter(each, span)),
       );
-      const body = this.restrictPicks(
-        term.args[0]!,
-        excludeParams(pickNames, ownParameters),
-        filters,
-      );
+      const body = rewrite(term.args[0]!, excludeParams(names, ownParameters));
       return { ...term, args: [builtin('\\land', [...checks, body], span)] };
     }
-    if (isBuiltin(term, '\\land')) {
-      const namesByConjunct = this.#assignNames(term.args, pickNames);
-      return {
-        ...term,
-        args: term.args.map((each, i) => this.restrictPicks(each, namesByConjunct[i]!, filters)),
-      };
-    }
-    return this.#rewriteInside(term, (inner) => this.restrictPicks(inner, pickNames, filters));
-  }
-
-  /**
-   * Returns a term with one step for each combination of values of the `pickNames` names, whether or
-   * not that combination enables the original term. `boundParameters` has the names picked so far.
-   */
-  enumerateCandidates(
-    term: Term,
-    pickNames: readonly string[],
-    enumeration: EnumerationOptions,
-    boundParameters: ParametersByName,
-  ): Term {
-    if (pickNames.length === 0) return enumeration.report(boundParameters);
-    if (this.#isPick(term)) {
-      const ownParameters = paramsOf(term).filter(({ name }) => pickNames.includes(name));
-      const extended = new Map([
-        ...boundParameters,
-        ...ownParameters.map((each) => [each.name, each] as const),
-      ]);
-      return {
-        ...term,
-        args: [
-          this.enumerateCandidates(
-            term.args[0]!,
-            excludeParams(pickNames, ownParameters),
-            enumeration,
-            extended,
-          ),
-        ],
-      };
-    }
-    if (isBuiltin(term, '\\land')) {
-      const namesByConjunct = this.#assignNames(term.args, pickNames);
-      const rewriteFrom = (index: number, boundSoFar: ParametersByName): Term => {
-        if (namesByConjunct.slice(index).every(({ length }) => length === 0))
-          return enumeration.report(boundSoFar);
-        const [conjunct, conjunctNames] = [term.args[index]!, namesByConjunct[index]!];
-        const report = (extended: ParametersByName): Term => rewriteFrom(index + 1, extended);
-        if (conjunctNames.length > 0)
-          return this.enumerateCandidates(
-            conjunct,
-            conjunctNames,
-            { ...enumeration, report },
-            boundSoFar,
-          );
-        if (!enumeration.isGuarded || this.refersToNextState(conjunct)) return report(boundSoFar);
-        return builtin('\\land', [conjunct, report(boundSoFar)], term.span);
-      };
-      return rewriteFrom(0, boundParameters);
-    }
-    return this.#rewriteInside(term, (inner) =>
-      this.enumerateCandidates(inner, pickNames, enumeration, boundParameters),
+    if (!isBuiltin(term, '\\land')) return this.#rewriteInside(term, (inner) => rewrite(inner));
+    const namesByConjunct = this.#assignNames(term.args, names);
+    const lastPick = namesByConjunct.findLastIndex(({ length }) => length > 0);
+    const args = term.args.map((each, i) =>
+      namesByConjunct[i]!.length > 0 ? rewrite(each, namesByConjunct[i]) : remainder.conjunct(each, i < lastPick),
     );
+    return { ...term, args };
   }
 
   #isPick(term: Term): term is Quantifier {
@@ -207,7 +155,7 @@ class PickRewriter {
     if (isBuiltin(term, '\\lor')) return { ...term, args: term.args.map(rewrite) };
     if (term.kind === 'let' || term.kind === 'instance')
       return { ...term, body: rewrite(term.body) };
-    // A local copy of the operator, in whose body the values picked so far remain in scope.
+    // A local copy of the operator, in whose body the filters remain in scope.
     const { operator, span } = term as Call;
     const id = `${operator.id} picking ${++this.#copyCount}`;
     const copy: Operator = { ...operator, id, body: rewrite(operator.body) };
@@ -234,8 +182,8 @@ interface PickingLeaf {
 }
 
 /**
- * The three versions of an action with picks: one that lists its candidates, one that lists them
- * while evaluating guards, and one that takes the picked values as arguments and makes the step.
+ * The three versions of an action with picks: one that has a step for each candidate, one that also
+ * evaluates the guards before the picks, and one that makes the action's own steps.
  */
 type Searches<T> = Readonly<Record<'candidates' | 'guardedCandidates' | 'steps', T>>;
 
@@ -254,19 +202,25 @@ export class Picks {
   /** Every combination that the action's quantifiers range over, possibly with repeats. */
   candidates(action: string, args: readonly Value[], current: State): (readonly Value[])[] {
     const { system } = this;
-    const { program } = system;
+    const picked: Value[] = [];
+    const recorders = this.names[action]!.map((_, i): ArgumentFilter => ({
+      ...anyValue,
+      accepts: (operand) => {
+        picked[i] = operand();
+        return true;
+      },
+    }));
+    const filters = [...args.map(exactly), ...recorders];
+    const found: (readonly Value[])[] = [];
+    const listWith = ({ name, params }: Action): Evaluation<typeof found> => (program) => {
+      const call = { action: name, args: new Map(params.map((param, i) => [param, filters[i]!])) };
+      system.search(call)!(program, current, () => found.push([...picked]));
+      return found;
+    };
     const { candidates, guardedCandidates } = this.searches.get(action)!;
-    let found: State[] = [];
-    try {
-      // Try without guards first. That may fail, so no time is spent on locating the error.
-      system.search(exactCall(candidates, args))!(program, current, () =>
-        found.push([...program.next]),
-      );
-    } catch (error) {
-      if (!(error instanceof EvaluationError)) throw error;
-      found = found.concat(system.successors(current, exactCall(guardedCandidates, args)));
-    }
-    return found.map(([picked]) => asFunction(picked!).values);
+    // Without guards, a set that uses `Head(queue)` may be undefined. No time is spent on locating
+    // that error.
+    return valueIfAny(() => listWith(candidates)(system.program)) ?? system.evaluate(listWith(guardedCandidates));
   }
 
   /** The states to which the action leads, given its constant and then its picked arguments. */
@@ -301,15 +255,15 @@ export async function loadPicks(
     if (picked.length === 0) continue;
     names[name] = picked;
     const routes = actionLeaves.map((leaf) => routesOf(reader, rewriter, leaf, picked));
-    const search = (kind: keyof Searches<Action>, searchParams = params): Action => ({
+    const search = (kind: keyof Searches<Action>): Action => ({
       name: `${name} ${kind}`,
-      params: searchParams,
+      params: [...params, ...picked],
       routes: routes.map((each) => each[kind]),
     });
     searches.set(name, {
       candidates: search('candidates'),
       guardedCandidates: search('guardedCandidates'),
-      steps: search('steps', [...params, ...picked]),
+      steps: search('steps'),
     });
   }
   if (searches.size === 0) return undefined;
@@ -359,19 +313,12 @@ function routesOf(
   names: readonly string[],
 ): Searches<ActionRoute> {
   const { span } = term;
-  const variables = reader.syntax.visible
+  // The evaluator reports only complete next states, so a candidate assigns every variable.
+  const truth = builtin('TRUE', [], span);
+  const assignments = reader.syntax.visible
     .filter(({ kind }) => kind === 'variable')
-    .sort((a, b) => Number(a.id) - Number(b.id));
-  // The evaluator reports only next states, so the picked values are returned by assigning their
-  // tuple to every variable.
-  const report = (boundParameters: ReadonlyMap<string, Parameter>): Term => {
-    const picked = names.map((name) => parameter(boundParameters.get(name)!, span));
-    const assignments = variables.map(({ id, name }) => {
-      const primed = builtin("'", [{ kind: 'variable', id, name, args: [], span }], span);
-      return builtin('=', [primed, builtin('$Tuple', picked, span)], span);
-    });
-    return builtin('\\land', assignments, span);
-  };
+    .map(({ id, name }) => builtin("'", [{ kind: 'variable', id, name, args: [], span }], span))
+    .map((primed) => builtin('=', [primed, truth], span));
   // Conditions that Next conjoins with the action, such as `bag[m] > 0`, limit the candidates. Each
   // route below replaces the action's own term with a rewritten term.
   const isCondition = (each: Leaf['expression']): boolean => levelOf(each) < 2;
@@ -380,12 +327,21 @@ function routesOf(
       ? { ...each, before: each.before.filter(isCondition), after: each.after.filter(isCondition) }
       : each,
   );
-  const candidateRoute = (isGuarded: boolean): ActionRoute => ({
-    ...leafRoute(reader.syntax, { ...leaf, path }, params),
-    buildTerm: () => rewriter.enumerateCandidates(term, names, { isGuarded, report }, new Map()),
+  const route = (routeLeaf: Leaf, remainder: Remainder): ActionRoute => ({
+    ...leafRoute(reader.syntax, routeLeaf, params),
+    buildTerm: (filters) =>
+      rewriter.filterPicks(term, names, new Map(filters.map((each) => [each.name, each])), remainder),
   });
-  const buildTerm = (filters: readonly Parameter[]): Term =>
-    rewriter.restrictPicks(term, names, new Map(filters.map((filter) => [filter.name, filter])));
-  const steps: ActionRoute = { ...leafRoute(reader.syntax, leaf, params), buildTerm };
+  const guardsOf = (part: Term): Term => {
+    if (!rewriter.refersToNextState(part)) return part;
+    return isBuiltin(part, '\\land') ? { ...part, args: part.args.map(guardsOf) } : truth;
+  };
+  const candidateRoute = (isGuarded: boolean): ActionRoute =>
+    route({ ...leaf, path }, {
+      body: () => builtin('\\land', assignments, span),
+      conjunct: (each, precedesPick) =>
+        isGuarded && precedesPick ? guardsOf(each) : truth,
+    });
+  const steps = route(leaf, { body: (each) => each, conjunct: (each) => each });
   return { candidates: candidateRoute(false), guardedCandidates: candidateRoute(true), steps };
 }

@@ -8,7 +8,7 @@ import { modelGraph } from '../../../../conformance/checks/modelCheck/modelGraph
 import { exactly } from '../../../../conformance/tla/engine/filters.ts';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { textOf } from '../../../../conformance/tla/engine/tlaValues.ts';
-import { tuple } from '../../../../conformance/tla/engine/value/value.ts';
+import { setOf, tuple } from '../../../../conformance/tla/engine/value/value.ts';
 import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import {
@@ -129,6 +129,23 @@ Next == Pop`;
       () => explore(system.program, { checkDeadlock: false }),
     ])
       expect(step).toThrow(/^Failing\.tla:5:37: Head of the empty sequence$/);
+  }, 60_000);
+
+  it('lists the candidates of picks past effects, and evaluates guards only if a set needs them', async () => {
+    const module = await writeModule(
+      'Picking',
+      String.raw`EXTENDS Sequences
+VARIABLES queue, last
+Init == queue = <<>> /\ last = 0
+Pop == /\ queue # <<>> /\ queue' = Tail(queue)
+       /\ \E n \in Head(queue) : n # 2 /\ last' = n
+Next == Pop`,
+    );
+    const picks = (await loadPicks({ module, cfg: parseCfg(cfgText) }, []))!;
+    const state = [tuple([setOf([1, 2])]), 0];
+    expect(picks.candidates('Pop', [], [tuple([]), 0])).toEqual([]);
+    expect(new Set(picks.candidates('Pop', [], state).flat())).toEqual(new Set([1, 2]));
+    expect([1, 2].map((n) => picks.successors('Pop', [n], state).length)).toEqual([1, 0]);
   }, 60_000);
 
   it('gives a trace the same verdict in both systems, and unknown at the step limit', () => {
