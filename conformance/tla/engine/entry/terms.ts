@@ -8,7 +8,7 @@ export {
   type Subformula,
 } from '../behaviour.ts';
 export { Analysis } from '../compile/analysis.ts';
-export type { Compiler, Declared } from '../compile/compiler.ts';
+export type { Declared } from '../compile/compiler.ts';
 export {
   Probes,
   type ActionListener,
@@ -18,7 +18,7 @@ export {
   type Probe,
   type ProbeListener,
 } from '../compile/probes.ts';
-export { rootScope, type Scope } from '../compile/scope.ts';
+export { rootScope } from '../compile/scope.ts';
 export { isJavaOnly, isStandard } from '../compile/standard.ts';
 export { constantValues } from '../constantValues.ts';
 export {
