@@ -99,8 +99,7 @@ async function measure(
   const steps = stepsOf(program);
   const all = (): void => {
     for (const [before, after] of steps)
-      if (program.judge(before, after) === undefined)
-        throw new Error('the oracle rejected a step');
+      if (program.judge(before, after) === undefined) throw new Error('the oracle rejected a step');
   };
   addRow(label, measureRate(steps.length, all));
   const view = (state: Readonly<Record<string, TlaValue>>): typeof state => state;

@@ -11,7 +11,11 @@
  * states every step of the model was requested.
  */
 import { dirname } from 'node:path';
-import { graphStateReader, isStackOverflow, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
+import {
+  graphStateReader,
+  isStackOverflow,
+  shouldFallBackToTlc,
+} from '../../tla/engine/entry/values.ts';
 import { HostedModel } from '../../tla/engine/entry/hosted.ts';
 import { runYielding, type ModelSource, type Program } from '../../tla/engine/entry/programs.ts';
 import {

@@ -142,7 +142,13 @@ export async function createOracle<S>(
   const files = await modelFiles(binding, { from }, projectRoot(from));
   const { module, libraryPaths, cfg } = files;
   const cfgText = await readFile(cfg, 'utf8');
-  const program = await loadProgram({ module, libraryPaths, cfgText, withStepCheck: true, explainsSteps: true });
+  const program = await loadProgram({
+    module,
+    libraryPaths,
+    cfgText,
+    withStepCheck: true,
+    explainsSteps: true,
+  });
   const { restriction } = program.behaviour;
   if (restriction !== undefined)
     throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
@@ -162,7 +168,8 @@ export async function createOracle<S>(
     const { action, args, span, conjunct, isDisabled } = withinLazyBudget(explainLimits, () =>
       nearestAction(program, views.current, views.next, { text }),
     );
-    const reason = conjunct && guardLines({ ...conjunct, action }, isDisabled ? 'guard' : 'conjunct');
+    const reason =
+      conjunct && guardLines({ ...conjunct, action }, isDisabled ? 'guard' : 'conjunct');
     throw new StepRefused({ action, args, at: conjunct?.span ?? span, reason }, views.changes());
   };
   const step = (before: S, after: S, expected?: string): JudgedStep => {

@@ -49,7 +49,10 @@ export async function findViolatedConjunct(
     if (expectedState === undefined && kind === 'missing') return undefined;
     if (expectedState !== undefined && kind !== 'forbidden') {
       const operator = syntax.operator(expression);
-      return breachAt('refusal', spanLocation(operator?.kind === 'operator' ? operator.span : spanOf(expression)));
+      return breachAt(
+        'refusal',
+        spanLocation(operator?.kind === 'operator' ? operator.span : spanOf(expression)),
+      );
     }
     // Code that threw instead of declining a disabled action also failed to enforce the guard.
     const observed = system.variables.map((name) =>
@@ -62,7 +65,10 @@ export async function findViolatedConjunct(
     const mismatchIndex = observed.findIndex(
       (value, i) => value !== undefined && !isSame(expectedState[i]!, value),
     );
-    return breachAt('effect', conjunct ?? system.assignments(stateBefore, call, expectedState)[mismatchIndex]);
+    return breachAt(
+      'effect',
+      conjunct ?? system.assignments(stateBefore, call, expectedState)[mismatchIndex],
+    );
   } catch (error) {
     if (shouldFallBackToTlc(error) || error instanceof ValueError) return undefined;
     throw error;

@@ -11,7 +11,14 @@ import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Action } from './actionSteps.ts';
 import type { MemoizedCode } from './memo/searchMemo.ts';
-import { startProgram, fromBytes, toBytes, type ProbedActions, type Program, type ProgramHost } from './program.ts';
+import {
+  startProgram,
+  fromBytes,
+  toBytes,
+  type ProbedActions,
+  type Program,
+  type ProgramHost,
+} from './program.ts';
 import type { ProgramWithSource } from './readProgram.ts';
 import { withPortableForm } from './search/portableProgram.ts';
 import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';

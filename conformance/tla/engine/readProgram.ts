@@ -137,7 +137,9 @@ export async function readProgram(
   let probed: ProbedActions | undefined;
   // A spec whose probes cannot be compiled still has its steps checked.
   const probedActions = (): ProbedActions | undefined =>
-    source.explainsSteps ? (probed ??= ifEvaluable(() => writeProbedActions(syntax, cfg, replacements))) : undefined;
+    source.explainsSteps
+      ? (probed ??= ifEvaluable(() => writeProbedActions(syntax, cfg, replacements)))
+      : undefined;
   const start = (
     compiled: CompiledSpec,
     optionOverrides: Partial<WriteOptions>,

@@ -70,4 +70,3 @@ export function graphStateReader(
   const ids = new ValueIds(values);
   return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
 }
-

@@ -79,7 +79,11 @@ export function writeProbedStep(syntax: SpecSyntax, cfg: Cfg): ProbedCode {
 }
 
 /** Compiles the actions of the step check as searches, with probes. */
-export function writeProbedActions(syntax: SpecSyntax, cfg: Cfg, replacements: DefinitionReplacements | undefined): ProbedActions {
+export function writeProbedActions(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  replacements: DefinitionReplacements | undefined,
+): ProbedActions {
   const { reader, c, writer } = writerFor(syntax, cfg, replacements);
   const { next } = readBehaviour(reader, cfg, c.declared);
   const probes = new Probes({ isResumable: true });
@@ -94,5 +98,9 @@ export function writeProbedActions(syntax: SpecSyntax, cfg: Cfg, replacements: D
       c.code.add(`visit(${number}, ${argumentList}, () => {\n${lines}\n});`);
     });
   });
-  return { ...writer.finish(['forEachCall']), probes: probes.definitions, leaves: stepCheck.leaves };
+  return {
+    ...writer.finish(['forEachCall']),
+    probes: probes.definitions,
+    leaves: stepCheck.leaves,
+  };
 }

@@ -4,7 +4,12 @@
 //
 // Invariant: no divergence is reported if the two agree.
 
-import { expansionEvaluation, withErrorPosition, type Program, type State } from '../engine/entry/programs.ts';
+import {
+  expansionEvaluation,
+  withErrorPosition,
+  type Program,
+  type State,
+} from '../engine/entry/programs.ts';
 import { graphStateReader, parseState, StateTable, textOf } from '../engine/entry/values.ts';
 import type { StateGraph } from '../graph/graph.ts';
 import type { Span } from '../spec/syntax.ts';

@@ -121,7 +121,10 @@ export function nearestAction(
   program: Program,
   current: State,
   next: State,
-  { text = () => '', isPreferred = () => true }: { readonly text?: TextAt; readonly isPreferred?: (call: ActionCall) => boolean } = {},
+  {
+    text = () => '',
+    isPreferred = () => true,
+  }: { readonly text?: TextAt; readonly isPreferred?: (call: ActionCall) => boolean } = {},
 ): NearestAction {
   const wholeNext = { action: 'Next', args: [], span: program.behaviour.next! };
   const probed = program.probedActions();
@@ -129,10 +132,15 @@ export function nearestAction(
   const all = candidatesOf(probed, current, next);
   const candidates = all.some(isPreferred) ? all.filter(isPreferred) : all;
   const best = ifInTime(() => withFewestFalse(candidates, next));
-  const listener = new DeepestFailure(probed.probes, text, (_, { span }) => ({ ...conjunctAt(text, span), span }));
+  const listener = new DeepestFailure(probed.probes, text, (_, { span }) => ({
+    ...conjunctAt(text, span),
+    span,
+  }));
   const { closest, isDisabled = false } =
     ifInTime(() =>
-      explainStep(listener, best ? [best] : candidates, next, (each, known, onStep) => each.search(listener, known, onStep)),
+      explainStep(listener, best ? [best] : candidates, next, (each, known, onStep) =>
+        each.search(listener, known, onStep),
+      ),
     ) ?? {};
   const { action, args, span } = closest ?? best ?? wholeNext;
   return { action, args, span, conjunct: closest && listener.conjuncts[0], isDisabled };

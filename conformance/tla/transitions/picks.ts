@@ -92,7 +92,12 @@ class PickRewriter {
   }
 
   /** Passes each of the picked `names` through its filter. */
-  filterPicks(term: Term, names: readonly string[], filters: ParametersByName, remainder: Remainder): Term {
+  filterPicks(
+    term: Term,
+    names: readonly string[],
+    filters: ParametersByName,
+    remainder: Remainder,
+  ): Term {
     if (names.length === 0) return remainder.body(term);
     const rewrite = (inner: Term, innerNames = names): Term =>
       this.filterPicks(inner, innerNames, filters, remainder);
@@ -109,7 +114,9 @@ class PickRewriter {
     const namesByConjunct = this.#assignNames(term.args, names);
     const lastPick = namesByConjunct.findLastIndex(({ length }) => length > 0);
     const args = term.args.map((each, i) =>
-      namesByConjunct[i]!.length > 0 ? rewrite(each, namesByConjunct[i]) : remainder.conjunct(each, i < lastPick),
+      namesByConjunct[i]!.length > 0
+        ? rewrite(each, namesByConjunct[i])
+        : remainder.conjunct(each, i < lastPick),
     );
     return { ...term, args };
   }
@@ -212,15 +219,23 @@ export class Picks {
     }));
     const filters = [...args.map(exactly), ...recorders];
     const found: (readonly Value[])[] = [];
-    const listWith = ({ name, params }: Action): Evaluation<typeof found> => (program) => {
-      const call = { action: name, args: new Map(params.map((param, i) => [param, filters[i]!])) };
-      system.search(call)!(program, current, () => found.push([...picked]));
-      return found;
-    };
+    const listWith =
+      ({ name, params }: Action): Evaluation<typeof found> =>
+      (program) => {
+        const call = {
+          action: name,
+          args: new Map(params.map((param, i) => [param, filters[i]!])),
+        };
+        system.search(call)!(program, current, () => found.push([...picked]));
+        return found;
+      };
     const { candidates, guardedCandidates } = this.searches.get(action)!;
     // Without guards, a set that uses `Head(queue)` may be undefined. No time is spent on locating
     // that error.
-    return valueIfAny(() => listWith(candidates)(system.program)) ?? system.evaluate(listWith(guardedCandidates));
+    return (
+      valueIfAny(() => listWith(candidates)(system.program)) ??
+      system.evaluate(listWith(guardedCandidates))
+    );
   }
 
   /** The states to which the action leads, given its constant and then its picked arguments. */
@@ -330,18 +345,25 @@ function routesOf(
   const route = (routeLeaf: Leaf, remainder: Remainder): ActionRoute => ({
     ...leafRoute(reader.syntax, routeLeaf, params),
     buildTerm: (filters) =>
-      rewriter.filterPicks(term, names, new Map(filters.map((each) => [each.name, each])), remainder),
+      rewriter.filterPicks(
+        term,
+        names,
+        new Map(filters.map((each) => [each.name, each])),
+        remainder,
+      ),
   });
   const guardsOf = (part: Term): Term => {
     if (!rewriter.refersToNextState(part)) return part;
     return isBuiltin(part, '\\land') ? { ...part, args: part.args.map(guardsOf) } : truth;
   };
   const candidateRoute = (isGuarded: boolean): ActionRoute =>
-    route({ ...leaf, path }, {
-      body: () => builtin('\\land', assignments, span),
-      conjunct: (each, precedesPick) =>
-        isGuarded && precedesPick ? guardsOf(each) : truth,
-    });
+    route(
+      { ...leaf, path },
+      {
+        body: () => builtin('\\land', assignments, span),
+        conjunct: (each, precedesPick) => (isGuarded && precedesPick ? guardsOf(each) : truth),
+      },
+    );
   const steps = route(leaf, { body: (each) => each, conjunct: (each) => each });
   return { candidates: candidateRoute(false), guardedCandidates: candidateRoute(true), steps };
 }

@@ -65,7 +65,12 @@ export interface ProbeListener {
    * `searchDefinition` to evaluate the conjunct's definition too, with probes on its parts, and
    * `resume` to search the following conjuncts as if this one held.
    */
-  fail(probe: number, values: readonly (() => Value)[], searchDefinition?: () => void, resume?: () => void): void;
+  fail(
+    probe: number,
+    values: readonly (() => Value)[],
+    searchDefinition?: () => void,
+    resume?: () => void,
+  ): void;
 }
 
 export interface ActionListener extends ProbeListener {
@@ -231,8 +236,14 @@ export class Probes {
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
     const definition = definitionOf(term, scope);
     const inside = (): void => this.#writeGuardCause(c, search, [term, scope]);
-    const canSearchDefinition = entersGuards && !isAction && (isCompound || definition !== undefined);
-    this.#writeProbe(c, [term, scope], { write, then: proceed, resume, ...(canSearchDefinition && { inside }) });
+    const canSearchDefinition =
+      entersGuards && !isAction && (isCompound || definition !== undefined);
+    this.#writeProbe(c, [term, scope], {
+      write,
+      then: proceed,
+      resume,
+      ...(canSearchDefinition && { inside }),
+    });
   }
 
   /**

@@ -156,7 +156,9 @@ export class StepCheckCompiler {
     }
     const allArgs = term.kind === 'call' ? term.args : [];
     const valueArgs = allArgs.filter(({ kind }) => kind !== 'operator');
-    writeLeaf(this.#addLeaf(term), term, scope, () => valueArgs.map((arg) => this.#c.value(arg, scope)));
+    writeLeaf(this.#addLeaf(term), term, scope, () =>
+      valueArgs.map((arg) => this.#c.value(arg, scope)),
+    );
   }
 }
 

@@ -23,7 +23,11 @@ import {
   type Value,
 } from '../../../tla/engine/entry/values.ts';
 import type { PartialState, State } from '../../../tla/engine/entry/programs.ts';
-import type { ActionListener, BoundValues, LazyArguments } from '../../../tla/engine/entry/terms.ts';
+import type {
+  ActionListener,
+  BoundValues,
+  LazyArguments,
+} from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
 import type { FalsePart } from '../api.ts';
 

@@ -14,11 +14,7 @@ import {
   type Term,
   type TermReader,
 } from '../../../tla/engine/entry/terms.ts';
-import {
-  encodeLiterals,
-  factoryText,
-  UnsupportedError,
-} from '../../../tla/engine/entry/values.ts';
+import { encodeLiterals, factoryText, UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import type { Leaf } from '../../../tla/spec/nextLeaves.ts';
 import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
@@ -170,8 +166,12 @@ function writeDisjuncts(
       span: plainSpan(term.kind === 'call' ? term.operator.span : term.span),
       entry: entries[i]!,
     })),
-    conjuncts: probes.definitions.map(({ span, quantifier }) => plainSpan(quantifier?.span ?? span)),
-    pickedFrom: [...new Set(probes.definitions.flatMap(({ quantifier }) => quantifier?.variable ?? []))],
+    conjuncts: probes.definitions.map(({ span, quantifier }) =>
+      plainSpan(quantifier?.span ?? span),
+    ),
+    pickedFrom: [
+      ...new Set(probes.definitions.flatMap(({ quantifier }) => quantifier?.variable ?? [])),
+    ],
     parameterNames: Object.fromEntries(
       namedDisjuncts?.flatMap(({ action, params }) => (params ? [[action, params]] : [])) ?? [
         ['Next', []],

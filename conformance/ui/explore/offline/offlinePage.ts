@@ -123,7 +123,7 @@ function browserModules(binding: string, nodeImports: Set<string>): Rolldown.Plu
       if (id === 'bisim') return libraryId;
       if (importer === libraryId) return this.resolve(id, toolkitFile('index'));
       if (!isBuiltin(id)) return null;
-      if (importer.startsWith(dirname(toolkitFile('replay/driver')))) return nodeId;
+      if (importer.startsWith(dirname(toolkitFile('checks/replay/driver')))) return nodeId;
       nodeImports.add(`${relative('.', importer)} imports ${id}`);
       return { id, external: true };
     },

@@ -6,7 +6,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { guardLines } from '../../../../conformance/checks/validate/rejection.ts';
-import { createOracle, StepRefused, validateTraces, type StepOracle } from '../../../../conformance/index.ts';
+import {
+  createOracle,
+  StepRefused,
+  validateTraces,
+  type StepOracle,
+} from '../../../../conformance/index.ts';
 import { modelFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import '../../../../conformance/vitest.ts';
 import { twoPhase } from '../../examples/twoPhase/binding.ts';
@@ -51,7 +56,10 @@ describe.skipIf(!hasJava)('an oracle', () => {
   it('gives the same reason as validate, also if a false effect precedes the guard', async () => {
     const [model, recording] = [join(folder, 'Gate.cfg'), join(folder, 'gate.ndjson')];
     await writeFile(model, 'INIT Init\nNEXT Next\n');
-    await writeFile(recording, '{"bisim":"trace","version":1,"process":"gate"}\n{"action":"Open"}\n');
+    await writeFile(
+      recording,
+      '{"bisim":"trace","version":1,"process":"gate"}\n{"action":"Open"}\n',
+    );
     const spec = await writeModule(
       'Gate',
       String.raw`VARIABLES ready, gate

@@ -95,9 +95,7 @@ Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {
         const successors = new Set<string>();
         functionsProgram.step(before, () => successors.add(formatState(functionsProgram.next)));
         for (const [name, after] of states)
-          expect(functionsProgram.judge(before, after) !== undefined).toBe(
-            successors.has(name),
-          );
+          expect(functionsProgram.judge(before, after) !== undefined).toBe(successors.has(name));
       }
     },
   );
@@ -129,8 +127,7 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
       cfgText: 'INIT Init\nNEXT Next',
       withStepCheck: true,
     });
-    const allows = (y: number): boolean =>
-      innerProgram.judge([0, y], [1, y]) !== undefined;
+    const allows = (y: number): boolean => innerProgram.judge([0, y], [1, y]) !== undefined;
     expect([allows(0), allows(1)]).toEqual([true, false]);
   });
 
@@ -184,9 +181,7 @@ Next == Take`;
     const lineOf = (got: number, messages = now![0]!): string | undefined =>
       body
         .split('\n')
-        [
-          nearestAction(mailProgram, [messages, 0], [messages, got]).conjunct!.line - 2
-        ]?.trim();
+        [nearestAction(mailProgram, [messages, 0], [messages, got]).conjunct!.line - 2]?.trim();
     expect(mailProgram.judge(now!, [now![0]!, 5])).toMatchObject({
       action: 'Take',
     });
@@ -208,7 +203,11 @@ Go ==
          [] OTHER -> x' = 8
 Next == Go`;
     const module = await writeModule('Branch', body);
-    const branchProgram = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', explainsSteps: true });
+    const branchProgram = await loadProgram({
+      module,
+      cfgText: 'INIT Init\nNEXT Next',
+      explainsSteps: true,
+    });
     const lineOf = (now: number, next: number): string | undefined =>
       body.split('\n')[nearestAction(branchProgram, [now], [next]).conjunct!.line - 2]?.trim();
     expect([lineOf(1, 1), lineOf(1, 3)]).toEqual([

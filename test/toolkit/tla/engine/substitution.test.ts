@@ -73,7 +73,12 @@ async function load(cfg: string): Promise<Program> {
   await writeModule('Pair', 'VARIABLES x, y\n');
   await writeModule('Swapped', swappedSpec);
   const cfgText = `${cfg}\nCONSTANT F <- Ahead\n`;
-  return loadProgram({ module: await writeModule('Handed', spec), cfgText, withStepCheck: true, explainsSteps: true });
+  return loadProgram({
+    module: await writeModule('Handed', spec),
+    cfgText,
+    withStepCheck: true,
+    explainsSteps: true,
+  });
 }
 
 const states = [0, 1, 2].flatMap((x) => [0, 1, 2].map((y) => [x, y]));
