@@ -1,6 +1,6 @@
-// Finds the expression on which TLC and the engine (Bisim's own TLA+ evaluator) diverge, for the
-// message that reports their disagreement. It never changes a verdict and stays within the given
-// limits. If it finds no expression, the message gives the reason.
+// Finds the expression on which TLC and the engine diverge, for the message that reports their
+// disagreement. It never changes a verdict and stays within the given limits. If it finds no
+// expression, the message gives the reason.
 
 import {
   falseAssumption,

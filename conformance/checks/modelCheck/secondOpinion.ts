@@ -1,7 +1,7 @@
 /**
- * Checks a model with both checkers: the engine (Bisim's own TLA+ evaluator) first, and then TLC.
- * Both have had bugs that hide violations, and they share no evaluation code, so a disagreement
- * between them is never reported as ok.
+ * Checks a model with both checkers: the engine first, and then TLC. Both have had bugs that hide
+ * violations, and they share no evaluation code, so a disagreement between them is never reported
+ * as ok.
  *
  * TLC does only the work that the engine has left. It follows the engine's counterexample instead
  * of searching, and it neither counts actions nor dumps a large graph if the engine has done so.

@@ -139,8 +139,8 @@ export function typeInvariants(syntax: SpecSyntax, invariants: readonly string[]
 }
 
 /**
- * Adds to `found` the variable types that conjuncts of the form `v \in S` or `v \subseteq S`
- * declare.
+ * Adds to `declaredTypes` the variable types that conjuncts of the form `v \in S` or `v \subseteq
+ * S` declare.
  */
 function collectDeclaredTypes(
   types: ExpressionTypes,

@@ -29,9 +29,7 @@ import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { guardLines } from './rejection.ts';
 
-/**
- * The parts of a binding (the map from a spec to code) that are needed to check individual steps.
- */
+/** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
   readonly spec: string;
   readonly model?: string;

@@ -1,7 +1,6 @@
 /**
- * Loads a binding (the module that maps a spec to code) from its path, together with its model's
- * files and its closure, which is the set of source files that it imports transitively. The hash of
- * those sources is part of the cache key for its results.
+ * Loads a binding from its path, together with its model's files and its closure. The hash of those
+ * sources is part of the cache key for its results.
  */
 import { statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -136,8 +135,8 @@ export function closureOf(binding: CodeBinding | RecordedSpec, path: string): Co
 }
 
 /**
- * Marks the closure of a running binding (one that drives a live system) as opaque if it imports a
- * third-party package, through which it may reach a server whose code is not in the closure.
+ * Marks the closure of a running binding as opaque if it imports a third-party package, through
+ * which it may reach a server whose code is not in the closure.
  */
 function markOpaqueIfExternal(closure: CodeClosure): CodeClosure {
   const externalPackage = closure.packages.find(

@@ -1,7 +1,7 @@
 /**
- * Mutation testing of one binding: generates mutants (deliberate bugs) of its spec and code, and
- * judges in parallel whether a check kills each one. A survivor is `equivalent` if it changes no
- * behaviour, `outside` if the model never reaches it, and otherwise a `hole`: a gap in the checks.
+ * Mutation testing of one binding: generates mutants of its spec and code, and judges in parallel
+ * whether a check kills each one. A survivor is `equivalent` if it changes no behaviour, `outside`
+ * if the model never reaches it, and otherwise a `hole`: a gap in the checks.
  *
  * Invariants:
  * - No mutant is judged unless the unchanged code conforms to the unchanged model.

@@ -473,8 +473,8 @@ export function withErrorPosition(error: unknown, program: Program, evaluate: Ev
 }
 
 /**
- * Returns an evaluation of everything that a search may evaluate when it expands `now`, or when it
- * finds the initial states if `now` is empty.
+ * Returns an evaluation of everything that a search may evaluate when it expands `current`, or when
+ * it finds the initial states if `current` is empty.
  */
 export function expansionEvaluation(current: State): Evaluation {
   const isInitial = current.length === 0;

@@ -1,7 +1,7 @@
 /**
- * Registers a Vitest suite for a binding, which maps a spec to code. The suite checks the model
- * itself, runs trace files and replays the model's steps on the code. A pure binding wraps
- * functions on immutable states, and a running binding drives a live system.
+ * Registers a Vitest suite for a binding. The suite checks the model itself, runs trace files and
+ * replays the model's steps on the code. A pure binding wraps functions on immutable states, and a
+ * running binding drives a live system.
  *
  * A suite is never empty. If the model cannot be explored, a single test gives the reason. That
  * test is skipped if Java is missing, unless the project is strict about gaps, and fails otherwise.

@@ -3,8 +3,7 @@
  * or one per tour and strategy.
  *
  * Tours are paths that together cover every edge of the state graph. A strategy is a way to choose
- * paths, such as tours or random walks, and a part is the share of a replay that one test runs. In
- * a result, `knownBad` holds the known-bad cases: corrupted graphs that replay must reject.
+ * paths, such as tours or random walks, and a part is the share of a replay that one test runs.
  */
 import { afterAll, it, type TestContext } from 'vitest';
 import type { ModelFacts } from '../../checks/modelCheck/modelGraph.ts';

@@ -1,7 +1,7 @@
 // Turns the model (satisfying assignment) that the SMT solver found for a failed proof obligation
-// into a counterexample for the report. The engine, Bisim's own TLA+ evaluator, first reproduces
-// the failure independently of the SMT translation. If the engine cannot check some part of it, the
-// counterexample is reported as unconfirmed.
+// into a counterexample for the report. The engine first reproduces the failure independently of
+// the SMT translation. If the engine cannot check some part of it, the counterexample is reported
+// as unconfirmed.
 //
 // An obligation fails in one of two ways: its goal (a lemma or a property) is false, or an
 // expression is undefined, such as a function applied outside its domain.

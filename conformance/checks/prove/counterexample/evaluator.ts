@@ -1,5 +1,4 @@
-// Evaluates individual terms of a spec with the engine, Bisim's own TLA+ evaluator, independently
-// of the SMT translation.
+// Evaluates individual terms of a spec with the engine independently of the SMT translation.
 
 import { builtin, instantiateCode } from '../../../tla/engine/entry/programs.ts';
 import {

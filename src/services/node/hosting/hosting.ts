@@ -4,7 +4,7 @@
  *
  * Terms:
  * - A storage replica holds its group's log and items. A log replica holds only the log.
- * - An epoch is a period of fixed membership. A replica in epoch 0 is not a member yet.
+ * - A replica in epoch 0 is not a member yet.
  * - A group is quarantined if damage to the node's log may have affected its records.
  * - A replica is in doubt if a torn write may have cost it its last promises.
  *

@@ -1,7 +1,7 @@
 /**
- * Tests the order of the tasks of `bisim verify`, and which spec mutants are sampled for a
- * cross-check by TLC. No task is actually run. A model's `room` is its spec directory, and `row` is
- * its entry in models.json. The task 'known-bad cases' checks that faulty inputs are rejected.
+ * Tests the order of the tasks of `bisim verify`, and which spec mutants are sampled for
+ * confirmation by TLC. No task is actually run. The task 'known-bad cases' checks that faulty
+ * inputs are rejected.
  */
 import { describe, expect, it } from 'vitest';
 import type { Model, Mutant, Project } from '../../../../conformance/project/config/project.ts';

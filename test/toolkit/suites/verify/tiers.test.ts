@@ -1,7 +1,4 @@
-/**
- * Tests which checks each value of `--tier` plans, and what its report claims. No task is run. A
- * model's `room` is its spec directory, and `row` is its entry in models.json.
- */
+/** Tests which checks each value of `--tier` plans, and what its report claims. No task is run. */
 import { describe, expect, it } from 'vitest';
 import { runSlots } from '../../../../conformance/suites/harness/runHarness.ts';
 import { modelRow } from '../../../../conformance/project/config/manifests.ts';
