@@ -1,38 +1,60 @@
 /**
  * Bundles the two commands, the toolkit's workers and triad's test mode: Node spends about a millisecond
  * of CPU per module, which is most of a short run. `conformance/base/installation/bundle.ts` and
- * `src/main/bundle.ts` load a bundle unless something was compiled after it. The package omits the
- * compiled modules of triad that only its bundles use (see `files` in package.json).
+ * `src/main/bundle.ts` load a bundle unless something was compiled after it.
+ *
+ * A bundle inlines every package that is not installed with Bisim, which is how triad comes without
+ * dependencies of its own.
  */
-import { readdirSync, readFileSync } from 'node:fs';
-import { isAbsolute, join, relative } from 'node:path';
+import { appendFileSync, cpSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'rolldown';
+import { build, defineConfig } from 'rolldown';
 
+export const manifest = JSON.parse(
+  readFileSync(new URL('../package.json', import.meta.url), 'utf8'),
+);
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 const toolkitFolder = join(dist, 'bundle');
 const triadFolder = join(dist, 'bundle-triad');
 
 /**
  * Each chunk holds the matching modules and whatever they import that no earlier chunk has. The first
- * chunk is all that `bisim linearize` needs for an easy history.
+ * two are all that `bisim linearize` needs to read a history and decide an easy one.
  */
 const toolkitChunks = {
-  easy: /commands.(runCommandLine|linearize)\.js$|linearize.linearize\.js$|models.inferModel\.js$/,
+  start: /commands.(runCommandLine|linearize)\.js$/,
+  easy: /linearize.(linearize|models.inferModel|file.(\w+.)?(detectFormat|fieldNames))\.js$/,
   search: /linearize.linearizability\.js$|prefixLines\.js$/,
+  // The flags and the help of the other subcommands.
+  commands: /ui.commands.(?!run[A-Z]|saveTest)\w+\.js$/,
   base: /base.\w+.(loadModule|cacheFolder|packageVersion)\.js$|tasks.taskError\.js$/,
   threads: /tasks.workerPool\.js$/,
   // All that a thread of the engine's search needs.
   expander: /engine.search.(expander|portableProgram|batch)\.js$/,
   spec: /spec.(graphOf|declarations)\.js$/,
   engine: /engine.(readProgram|loadProgram)\.js$/,
-  zod: /node_modules.zod/,
   // Bindings call these, and their stack frames must not be mistaken for replay's.
   traces: /graph.traces.\w+\.js$/,
+  check:
+    /commands.check.runCheck\.js$|modelCheck.(\w+.)?(decideAndLint|engineCheck|tlcInputs)\.js$/,
   // `conformance/checks/replay/failure.ts` recognizes replay's stack frames by this name.
   tasks: /verify.runTask\.js$/,
+  verify: /commands.verify.runVerify\.js$/,
+  subjects: /commands.run(Replay|Fuzz)\.js$/,
   library: /conformance.index\.js$/,
 };
+
+/** Half of Zod, mostly its locales, is loaded only for the package's export `z`. */
+const zodChunks = {
+  zodExtras:
+    /node_modules.zod.*(locales.(?!en\.)[\w-]+|index|external|compile|from-json-schema)\.js$/,
+  zod: /node_modules.zod/,
+};
+
+const chunkGroups = (chunks, options) =>
+  Object.entries(chunks).map(([name, test]) => ({ name, test, ...options }));
 
 /** V8 scans ASCII source faster. Names and lines are kept for stack traces. */
 const readable = {
@@ -53,13 +75,15 @@ const originalUrls = (dir) => ({
   },
 });
 
+const isLicence = (fileName) => /^(licen[cs]e|notice|copying)/i.test(fileName);
+
 /** The licences of the packages that these modules belong to, with each text only once. */
 export function licenceText(moduleIds) {
   const packageOf = /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
   const matches = [...moduleIds].map((id) => packageOf.exec(id)).filter(Boolean);
   const namesByText = new Map();
   for (const [folder, name] of [...new Map(matches)].sort()) {
-    for (const file of readdirSync(folder).filter((each) => /^(licen[cs]e|notice)/i.test(each))) {
+    for (const file of readdirSync(folder).filter(isLicence)) {
       const text = readFileSync(join(folder, file), 'utf8');
       namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
     }
@@ -76,10 +100,19 @@ const licences = {
   },
 };
 
-/** Inlines only the named packages, their dependencies and the bundler's own helpers. */
-const packagesExcept = (inlined) => (id, importer) =>
-  !(id.startsWith('.') || isAbsolute(id) || id.includes('@oxc-project') || inlined.includes(id)) &&
-  importer?.startsWith(dist) === true;
+/** Whether an import names Bisim itself or a package that is installed with it. */
+export const isInstalled = (id) =>
+  [manifest.name, ...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })].some(
+    (name) => belongsTo(id, name),
+  );
+
+const belongsTo = (id, packageName) => id === packageName || id.startsWith(`${packageName}/`);
+
+/** Leaves our imports of installed packages to Node, except those that are inlined for a faster start. */
+const installedExcept = (inlined) => (id, importer) =>
+  importer?.startsWith(dist) === true &&
+  isInstalled(id) &&
+  !inlined.some((name) => belongsTo(id, name));
 
 /** Includes the package's entry points, so a binding shares modules with the running command. */
 const toolkitEntries = [
@@ -104,7 +137,17 @@ const toolkit = defineConfig({
   ),
   platform: 'node',
   plugins: [originalUrls(toolkitFolder), licences],
-  external: packagesExcept(['zod']),
+  external: installedExcept([
+    '@sinonjs/fake-timers',
+    '@stricli/core',
+    'env-paths',
+    'signal-exit',
+    'zod',
+  ]),
+  // No module is imported for its effects. Otherwise one name from an entry file of the engine would
+  // load all that the file exports.
+  treeshake: { moduleSideEffects: (id) => (id.startsWith(dist) ? false : undefined) },
+  preserveEntrySignatures: 'allow-extension',
   transform: { define: { 'import.meta.bundled': 'true' } },
   checks: { ineffectiveDynamicImport: false },
   output: {
@@ -112,23 +155,40 @@ const toolkit = defineConfig({
     cleanDir: true,
     ...readable,
     codeSplitting: {
-      groups: Object.entries(toolkitChunks).map(([name, test]) => ({ name, test })),
+      groups: [
+        ...chunkGroups(zodChunks, { includeDependenciesRecursively: false }),
+        ...chunkGroups(toolkitChunks),
+      ],
     },
   },
 });
 
-/** Test mode never opens a store on disk, so it need not load the native addon. */
-const withoutDiskStore = {
-  name: 'without-disk-store',
-  resolveId: (id) => (id === 'classic-level' ? '\0no-disk-store' : null),
-  load: (id) => (id === '\0no-disk-store' ? 'export const ClassicLevel = undefined;' : null),
+/**
+ * Writes a copy of `classic-level` that needs no install script, for src/platform/levelDb.ts. It stays
+ * CommonJS, because it looks for the prebuilt addons in `__dirname`.
+ */
+const levelDb = {
+  name: 'leveldb',
+  async writeBundle() {
+    const input = createRequire(import.meta.url).resolve('classic-level');
+    const [from, dir] = [dirname(input), join(triadFolder, 'leveldb')];
+    const output = { dir, format: 'cjs', entryFileNames: 'index.cjs', ...readable };
+    await build({ input, platform: 'node', plugins: [licences], output });
+    cpSync(join(from, 'prebuilds'), join(dir, 'prebuilds'), { recursive: true });
+    // The addons contain LevelDB and Snappy.
+    for (const file of readdirSync(join(from, 'deps'), { recursive: true })) {
+      if (!isLicence(basename(file))) continue;
+      const text = readFileSync(join(from, 'deps', file), 'utf8');
+      appendFileSync(join(dir, 'LICENSES.txt'), `\n\n${basename(dirname(file))}\n\n${text}`);
+    }
+  },
 };
 
 /** Loaded by src/main/testServer.ts. Dependencies are inlined: Chevrotain alone has hundreds of modules. */
 const testMode = defineConfig({
   input: join(dist, 'src/main/testEndpoint.js'),
   platform: 'node',
-  plugins: [originalUrls(triadFolder), withoutDiskStore, licences],
+  plugins: [originalUrls(triadFolder), licences],
   output: {
     dir: triadFolder,
     cleanDir: true,
@@ -144,8 +204,10 @@ const testMode = defineConfig({
 const triad = defineConfig({
   input: join(dist, 'src/main/commandLine.js'),
   platform: 'node',
-  plugins: [originalUrls(join(triadFolder, 'cli')), licences],
-  external: packagesExcept(['chevrotain', 'prom-client', 'zod/v3']),
+  plugins: [originalUrls(join(triadFolder, 'cli')), licences, levelDb],
+  external: installedExcept(['@stricli/core', 'ini', 'zod']),
+  // The AWS SDK's ES modules shrink to the commands that triad sends.
+  resolve: { mainFields: ['module', 'main'] },
   checks: { ineffectiveDynamicImport: false },
   output: { dir: join(triadFolder, 'cli'), ...readable },
 });

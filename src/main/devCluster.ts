@@ -35,8 +35,16 @@ interface StartContext {
   readonly onClose: OnClose;
 }
 
-function layoutOf({ groups, inMemory, control, port }: DevFlags, folder: string): DevLayoutOptions {
-  return { folder, groups, inMemory, controlPort: control, hasMetadata: port !== undefined };
+function layoutOf(flags: DevFlags, folder: string): DevLayoutOptions {
+  const { data, groups, inMemory, control, port } = flags;
+  return {
+    folder,
+    isTemporary: data === undefined,
+    groups,
+    inMemory,
+    controlPort: control,
+    hasMetadata: port !== undefined,
+  };
 }
 
 async function startProcesses(flags: DevFlags, context: StartContext): Promise<RegionConfig> {

@@ -5,9 +5,9 @@
  * Node has no API for such locks, but LevelDB takes one on opening. We therefore open an empty
  * LevelDB whose lock file is a hard link to the file that we want to lock.
  */
-import { ClassicLevel } from 'classic-level';
 import { link, mkdtemp, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { loadLevelDb } from './levelDb.ts';
 
 /** The file that LevelDB locks in its folder. */
 const lockName = 'LOCK';
@@ -37,6 +37,7 @@ export async function acquireKernelLock(
   path: string,
   temporaryPrefix: string,
 ): Promise<KernelLock | 'taken' | 'missing'> {
+  const { ClassicLevel } = loadLevelDb();
   const folder = await mkdtemp(temporaryPrefix);
   const hardLink = join(folder, lockName);
   try {

@@ -11,6 +11,7 @@ import { link, readdir, readFile, realpath, rename, rm, writeFile } from 'node:f
 import { basename, dirname, join } from 'node:path';
 import { hasCode, acquireKernelLock } from './kernelLock.ts';
 import type { KernelLock } from './kernelLock.ts';
+import { loadLevelDb } from './levelDb.ts';
 import { hasLiveOwner, formatLockOwner } from './lockOwner.ts';
 import { refuseNetworkFolder } from './networkFolder.ts';
 
@@ -24,6 +25,8 @@ const attemptsMax = 100;
 
 /** Returns the function that releases the lock, or undefined if a live process holds it. */
 export async function lockFile(path: string): Promise<(() => Promise<void>) | undefined> {
+  // Without LevelDB, fail before the lock file is written.
+  loadLevelDb();
   const folder = await realpath(dirname(path));
   const lockPath = join(folder, basename(path));
   if (claimedPaths.has(lockPath)) return undefined;

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -16,18 +17,22 @@ import {
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { ImportTableInput } from '@aws-sdk/client-dynamodb';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
+import { layOutAwsRegion, startDev, triadOf } from './installedTriad.ts';
 import { packedLinks, publicExports } from './packedDocs.ts';
 import {
   installTimeoutMs,
   installWithNpm,
   packRepository,
+  registryEnvironment,
   repository,
   run,
 } from './packedPackage.ts';
 import type { ProcessResult } from './packedPackage.ts';
+import { plainTable } from '../triad/api/officialClient.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 
 const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
@@ -54,14 +59,9 @@ const npmInstallWrapper = `npm() {
 const bisim = (...args: string[]): ProcessResult =>
   run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
 
-function megabytes(path: string): number {
-  const bytes = (entryPath: string): number => {
-    const stats = statSync(entryPath, { throwIfNoEntry: false });
-    if (stats?.isDirectory() !== true) return stats?.size ?? 0;
-    return readdirSync(entryPath).reduce((sum, name) => sum + bytes(join(entryPath, name)), 0);
-  };
-  return bytes(path) / 2 ** 20;
-}
+/** The space that a folder takes on disk, where each small file takes a whole block. */
+const megabytes = (path: string): number =>
+  Number.parseInt(run('du', ['-sk', path], folder).out) / 1024;
 
 /**
  * Copies one of the repository's examples into a standalone project, which imports `bisim` as a
@@ -90,15 +90,40 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
 describe('the packed package', () => {
-  it('is at most 60 MB, and contains no sources, source maps or build info', () => {
-    expect(megabytes(join(productionProject, 'node_modules'))).toBeLessThanOrEqual(60);
+  it('installs at most 60 packages and 60 MB, none of them with an install script', () => {
+    const modules = join(productionProject, 'node_modules');
+    const { packages } = JSON.parse(readFileSync(join(modules, '.package-lock.json'), 'utf8')) as {
+      packages: Record<string, { hasInstallScript?: boolean }>;
+    };
+    const installed = Object.keys(packages);
+    expect(installed).toEqual(expect.arrayContaining(['node_modules/bisim', 'node_modules/zod']));
+    expect(installed.length).toBeLessThanOrEqual(60);
+    expect(megabytes(modules)).toBeLessThanOrEqual(60);
+    expect(installed.filter((path) => packages[path]!.hasInstallScript)).toEqual([]);
+  });
+
+  it('has the licences of what its bundles inline', () => {
+    const licences = (bundle: string): string =>
+      readFileSync(
+        join(productionProject, 'node_modules/bisim/dist', bundle, 'LICENSES.txt'),
+        'utf8',
+      );
+    expect(licences('bundle')).toContain('zod');
+    for (const name of ['@aws-sdk/client-s3', 'big.js', 'csv-parse', 'pino', 'selfsigned'])
+      expect(licences('bundle-triad/cli')).toContain(name);
+    for (const name of ['classic-level', 'The LevelDB Authors', 'snappy'])
+      expect(licences('bundle-triad/leveldb')).toContain(name);
+  });
+
+  it('contains no sources, source maps or build info', () => {
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
     const allowedPaths = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|png|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(browser|conformance|bundle|src)\/.*\.(js|d\.ts)$/,
       /^dist\/bundle-triad\/(testEndpoint|cli\/[\w-]+)\.js$/,
-      /^dist\/(bundle|bundle-triad|bundle-triad\/cli)\/LICENSES\.txt$/,
+      /^dist\/bundle-triad\/leveldb\/(index\.cjs|prebuilds\/.*\.node)$/,
+      /^dist\/bundle(-triad(\/cli|\/leveldb)?)?\/LICENSES\.txt$/,
       /^conformance\/templates\//,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
@@ -387,6 +412,126 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
   });
 });
 
+describe('the installed triad', () => {
+  const polling = { timeout: 90_000, interval: 200 };
+
+  it('runs a region on disk with certificates, logs, an S3 archive, a CSV import and Kinesis', async () => {
+    const data = join(folder, 'region');
+    const { config, environment, s3, archive, kinesis } = await layOutAwsRegion(data);
+    const keys = run(
+      process.execPath,
+      [triadOf(productionProject), 'keys', '--config', config],
+      folder,
+    );
+    expect(keys.exit, keys.err).toBe(0);
+    const region = await startDev(productionProject, ['--data', data, '--in-process'], environment);
+    const { client } = region;
+    const [TableName, StreamName] = ['prices', 'changes'];
+
+    const Key = `${archive.prefix}buckets/files/in/prices.csv`;
+    await s3.putObject({ Bucket: archive.bucket, Key, Body: 'k,note\ntea,"hot, green"\n' });
+    const request: ImportTableInput = {
+      ClientToken: 'once',
+      S3BucketSource: { S3Bucket: 'files', S3KeyPrefix: 'in/' },
+      InputFormat: 'CSV',
+      TableCreationParameters: plainTable(TableName),
+    };
+    // The archive is unavailable until the nodes of a new region have all met.
+    const started = (await vi.waitFor(() => client.importTable(request), polling))
+      .ImportTableDescription;
+    await vi.waitFor(async () => {
+      const { ImportTableDescription } = await client.describeImport({
+        ImportArn: started!.ImportArn,
+      });
+      expect(ImportTableDescription).toMatchObject({
+        ImportStatus: 'COMPLETED',
+        ImportedItemCount: 1,
+      });
+    }, polling);
+
+    await kinesis.createStream({ StreamName, ShardCount: 1 });
+    const StreamArn = `arn:aws:kinesis:us-east-1:000000000000:stream/${StreamName}`;
+    await client.enableKinesisStreamingDestination({ TableName, StreamArn });
+    await vi.waitFor(async () => {
+      const described = await client.describeKinesisStreamingDestination({ TableName });
+      expect(described.KinesisDataStreamDestinations).toMatchObject([
+        { DestinationStatus: 'ACTIVE' },
+      ]);
+    }, polling);
+    const { Attributes } = await client.updateItem({
+      TableName,
+      Key: { k: { S: 'tea' } },
+      UpdateExpression: 'SET price = :a + :b',
+      ExpressionAttributeValues: { ':a': { N: '0.1' }, ':b': { N: '0.2' } },
+      ReturnValues: 'ALL_NEW',
+    });
+    expect(Attributes).toEqual({ k: { S: 'tea' }, note: { S: 'hot, green' }, price: { N: '0.3' } });
+    const { ShardIterator } = await kinesis.getShardIterator({
+      StreamName,
+      ShardId: 'shardId-000000000000',
+      ShardIteratorType: 'TRIM_HORIZON',
+    });
+    await vi.waitFor(async () => {
+      const { Records = [] } = await kinesis.getRecords({ ShardIterator });
+      expect(Records.map(({ Data }) => Buffer.from(Data!).toString()).join()).toContain('"0.3"');
+    }, polling);
+
+    expect(region.log()).toMatch(/^\{"level":/m);
+    expect(readdirSync(join(data, 'n1/items'))).toContain('CURRENT');
+  });
+});
+
+describe('the package under pnpm, and then without the addon of LevelDB', () => {
+  let project = '';
+
+  beforeAll(() => {
+    const tools = join(folder, 'pnpm');
+    installWithNpm(tools, 'pnpm@12.31.0');
+    project = join(folder, 'pnpm project');
+    copyExample('twoPhase', project);
+    writeFileSync(join(project, 'package.json'), '{"name":"stranger","private":true}');
+    // pnpm runs no install script by default, and fails if a dependency has one.
+    const args = ['add', '--store-dir', join(tools, 'store'), tarball];
+    const environment = { ...registryEnvironment, XDG_CACHE_HOME: join(tools, 'cache') };
+    const added = run(join(tools, 'node_modules/.bin/pnpm'), args, project, environment);
+    expect(added.exit, added.out + added.err).toBe(0);
+    const addons = 'node_modules/bisim/dist/bundle-triad/leveldb/prebuilds';
+    rmSync(join(project, addons), { recursive: true });
+  }, installTimeoutMs);
+
+  it.skipIf(!hasJava)('verifies an example', () => {
+    const { out, err } = run(
+      join(project, 'node_modules/.bin/bisim'),
+      ['verify', '--json'],
+      project,
+    );
+    expect(JSON.parse(out), err).toMatchObject({ verdict: 'ok' });
+  });
+
+  it.each([['--test'], ['--in-memory']])('serves tables with triad dev %s', async (flag) => {
+    const { client } = await startDev(project, [flag]);
+    await client.createTable(plainTable('music'));
+    expect((await client.listTables({})).TableNames).toEqual(['music']);
+  });
+
+  it('refuses a region on disk until classic-level is installed, as its error advises', async () => {
+    const data = join(project, 'region');
+    const { exit, err } = run(process.execPath, [triadOf(project), 'dev', '--data', data], project);
+    const library = join(repository, 'node_modules/classic-level');
+    const { version } = JSON.parse(readFileSync(join(library, 'package.json'), 'utf8')) as {
+      version: string;
+    };
+    expect([exit, err]).toEqual([
+      1,
+      expect.stringContaining(`npm install classic-level@${version}`),
+    ]);
+    expect(existsSync(data)).toBe(false);
+    symlinkSync(library, join(project, 'node_modules/classic-level'));
+    await startDev(project, ['--data', data, '--in-process']);
+    expect(readdirSync(join(data, 'n1/items'))).toContain('CURRENT');
+  });
+});
+
 describe('the tarball that init adds to a project', () => {
   function unpack(input: Buffer): string {
     const target = mkdtempSync(join(folder, 'unpacked-'));
@@ -400,6 +545,12 @@ describe('the tarball that init adds to a project', () => {
       const difference = run('diff', ['-rq', expected, unpack(packTarball(root))], folder);
       expect(difference).toEqual({ exit: 0, out: '', err: '' });
     }
+  });
+
+  it('is refused in a clone that was compiled after it was bundled', () => {
+    const clone = unpack(readFileSync(tarball));
+    writeFileSync(join(clone, 'package/dist/conformance/.tsbuildinfo'), '');
+    expect(() => packTarball(join(clone, 'package'))).toThrow('bundles are older');
   });
 });
 

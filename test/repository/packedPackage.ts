@@ -50,7 +50,7 @@ function isBundleStale(): boolean {
     statSync(join(dist, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const projects = readdirSync(join(dist, 'src')).filter((name) => !name.includes('.'));
   return ['conformance', 'src', ...projects.map((name) => `src/${name}`)].some(
-    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('bundle/index.js'),
+    (project) => modifiedMs(`${project}/.tsbuildinfo`) > modifiedMs('.npmignore'),
   );
 }
 

@@ -26,6 +26,8 @@ const defaultHosts: readonly Host[] = [
 
 export interface DevLayoutOptions {
   readonly folder: string;
+  /** Whether the caller created the folder for this run alone, so that no other region can use it. */
+  readonly isTemporary?: boolean;
   readonly groups: number;
   readonly inMemory: boolean;
   readonly controlPort: number;

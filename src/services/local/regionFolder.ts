@@ -34,9 +34,11 @@ type StartRegion<T> = (lockedFolder: LockedFolder) => Promise<T>;
  * released automatically.
  */
 async function lockFolder(
-  folder: string,
+  { folder, inMemory, isTemporary }: DevLayoutOptions,
   createdFolders: readonly string[],
 ): Promise<() => Promise<void>> {
+  // A lock needs LevelDB's addon, which such a region can otherwise do without.
+  if (inMemory && isTemporary === true) return () => Promise.resolve();
   const release = await lockFile(join(folder, 'region.lock')).catch(async (error: unknown) => {
     await removeCreatedFolders(createdFolders);
     throw unusableFolderError(folder, error as NodeJS.ErrnoException);
@@ -61,7 +63,7 @@ export async function inRegionFolder<T extends { close(): Promise<void> }>(
   const createdFolders = await makeFolder(options.folder).catch((error: NodeJS.ErrnoException) => {
     throw unusableFolderError(options.folder, error);
   });
-  const release = await lockFolder(options.folder, createdFolders);
+  const release = await lockFolder(options, createdFolders);
   let runningRegion: T | undefined;
   try {
     runningRegion = await startOrUndo(options, release, start);

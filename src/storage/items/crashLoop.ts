@@ -6,9 +6,9 @@
  * Invariant: A store is declared damaged only if it also fails in a child process that does nothing
  * but open and compact it, so that an unrelated bug never costs a node its items.
  */
-import { createRequire } from 'node:module';
 import type { Clock } from '../../platform/clock.ts';
 import type { Disk } from '../../platform/disk.ts';
+import { loadLevelDb } from '../../platform/levelDb.ts';
 import { runIsolated } from '../../platform/runIsolated.ts';
 import { readWhole, replaceFile } from '../wholeFile.ts';
 
@@ -39,8 +39,7 @@ const probeScript = `
  * Returns whether opening and compacting the store crashes a child process or reports corruption.
  */
 export async function isUnusable(folder: string): Promise<boolean> {
-  const library = createRequire(import.meta.url).resolve('classic-level');
-  const { code, signal } = await runIsolated(probeScript, [library, folder]);
+  const { code, signal } = await runIsolated(probeScript, [loadLevelDb().path, folder]);
   return code === corruptExitCode || ['SIGABRT', 'SIGSEGV', 'SIGBUS'].includes(signal ?? '');
 }
 

@@ -4,9 +4,9 @@
  * Invariant: A folder that has a newer format or is in use by another process is rejected before
  * anything in it is modified.
  */
-import { ClassicLevel } from 'classic-level';
 import { realDisk } from '../../platform/disk.ts';
 import type { Disk } from '../../platform/disk.ts';
+import { loadLevelDb } from '../../platform/levelDb.ts';
 import { hasPrefix, prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { ItemsDamaged } from './itemCodec.ts';
@@ -87,6 +87,7 @@ async function requireCurrentFile(folder: string): Promise<void> {
  * next to it, on `disk`.
  */
 export async function diskEngine(disk: Disk, folder: string): Promise<Engine> {
+  const { ClassicLevel } = loadLevelDb();
   const isInitialized = await isStoreInitialized(disk);
   await requireCurrentFile(folder);
   const level = new ClassicLevel<Buffer, Buffer>(folder, { ...encodings, ...tuning });

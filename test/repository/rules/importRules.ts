@@ -5,6 +5,7 @@
  */
 import type { FileSet, Violation } from './fileSet.ts';
 import { importsOf, isCode } from './fileSet.ts';
+import { runtimeImports } from './runtimeImports.ts';
 
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   main: ['services', 'recorded', 'api', 'platform'],
@@ -90,22 +91,44 @@ const pureImports: Readonly<Record<string, readonly string[]>> = {
   item: ['big.js', 'chevrotain'],
 };
 
+interface Manifest {
+  readonly bin?: Record<string, string>;
+  readonly exports?: Record<string, { readonly default?: string }>;
+  readonly dependencies?: Record<string, string>;
+  readonly peerDependencies?: Record<string, string>;
+  readonly devDependencies?: Record<string, string>;
+}
+
+/** The files of triad that an installed package loads outside the bundles. See scripts/packageFiles.js. */
+function unbundledSources(files: FileSet, { bin = {}, exports = {} }: Manifest): Set<string> {
+  const entries = [...Object.values(bin), ...Object.values(exports).map((to) => to.default ?? '')];
+  const reached = new Set([
+    ...entries.map((path) => path.replace(/^(?:\.\/)?dist\/(.*)\.js$/, '$1.ts')),
+    ...[...files.keys()].filter((path) => path.startsWith('src/recorded/')),
+  ]);
+  for (const path of reached) {
+    if (!path.startsWith('src/') || !isCode(path)) continue;
+    for (const target of runtimeImports(files, path)) reached.add(target);
+  }
+  return reached;
+}
+
 /**
- * The toolkit and the database may import only declared packages, and pure directories only pure
- * ones.
+ * The toolkit and the database may import only packages that are installed with them, and pure
+ * directories only pure ones. Code that ships only in triad's bundles may also import development
+ * dependencies, which the bundles inline.
  */
 export function packagesAreDeclared(files: FileSet): Violation[] {
-  const manifest = JSON.parse(files.get('package.json') ?? '{}') as {
-    dependencies?: Record<string, string>;
-    peerDependencies?: Record<string, string>;
-  };
-  const { dependencies, peerDependencies } = manifest;
-  const declared = Object.keys({ ...dependencies, ...peerDependencies });
+  const manifest = JSON.parse(files.get('package.json') ?? '{}') as Manifest;
+  const installed = Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies });
+  const inlinable = [...installed, ...Object.keys(manifest.devDependencies ?? {})];
+  const unbundled = unbundledSources(files, manifest);
   const violations: Violation[] = [];
   for (const [path, text] of files) {
     const directory = directoryOf(path);
     if (!isCode(path) || ['test', 'bench', 'scripts', 'root'].includes(directory)) continue;
     const purePackages = pureImports[directory];
+    const declared = path.startsWith('src/') && !unbundled.has(path) ? inlinable : installed;
     for (const { target, relative } of importsOf(path, text)) {
       if (relative) continue;
       // A template becomes part of a user's project, which depends on this package.
@@ -122,9 +145,6 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
 
 function isDeclared(target: string, declared: readonly string[], directory: string): boolean {
   if (target.startsWith('node:')) return true;
-  // An installed triad runs from bundles that include these packages. See scripts/rolldown.config.js.
-  if (['services', 'api'].includes(directory) && target === 'prom-client') return true;
-  if (directory === 'item' && target === 'chevrotain') return true;
   if (directory === 'main' && /^bisim(\/recorder|\/history)?$/.test(target)) return true;
   if (directory === 'recorded' && /^bisim(\/recorder)?$/.test(target)) return true;
   return declared.some((name) => target === name || target.startsWith(`${name}/`));

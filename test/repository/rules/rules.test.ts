@@ -29,7 +29,11 @@ const mutant = {
 };
 
 const cleanFiles: Record<string, string> = {
-  'package.json': JSON.stringify({ dependencies: { zod: '4.6.7' } }),
+  'package.json': JSON.stringify({
+    bin: { triad: 'dist/src/main.js' },
+    dependencies: { zod: '4.6.7' },
+    devDependencies: { pino: '10.4.0' },
+  }),
   'bisim.config.ts':
     "import { defineConfig } from './conformance/config.ts';\nexport default defineConfig({});\n",
   'specs/README.md':
@@ -142,6 +146,13 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
     importRules.packagesAreDeclared,
     {
       'an undeclared package': repository({ 'conformance/x.ts': "import ts from 'typescript';\n" }),
+      'a development dependency in the toolkit': repository({
+        'conformance/x.ts': "import pino from 'pino';\n",
+      }),
+      'a development dependency outside the bundles of triad': repository({
+        'src/main.ts': "import { a } from './services/x.ts';\n",
+        'src/services/x.ts': "import pino from 'pino';\n",
+      }),
       'node: in a pure directory': repository({
         'src/protocol/x.ts': "import { readFileSync } from 'node:fs';\n",
       }),

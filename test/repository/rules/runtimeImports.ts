@@ -69,7 +69,7 @@ function loadedSpecifier(statement: ts.Statement): ts.Expression | undefined {
     : undefined;
 }
 
-function runtimeImports(files: FileSet, path: string): string[] {
+export function runtimeImports(files: FileSet, path: string): string[] {
   return parse(path, files.get(path) ?? '').statements.flatMap((statement) => {
     const specifier = loadedSpecifier(statement);
     const isRelative = specifier && ts.isStringLiteral(specifier) && specifier.text.startsWith('.');

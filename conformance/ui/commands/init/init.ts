@@ -82,7 +82,6 @@ export function writeProject(
   const example = {
     ...content.files,
     ...(needsWorkflow && { [workflowPath]: workflow.text }),
-    ...(isNewProject && readTemplates(manager.files)),
     ...(needsToolkit(manifestPath) &&
       needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
   };

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { filesOf, readTemplate, type TemplateFile } from './templates.ts';
+import { readTemplate, type TemplateFile } from './templates.ts';
 
 /** The commands and files that differ between npm and pnpm. */
 export interface PackageManager {
@@ -16,8 +16,6 @@ export interface PackageManager {
   readonly lockfile: string;
   /** The version that CI installs. npm comes with Node. */
   readonly version?: string;
-  /** Configuration files that a new project needs. */
-  readonly files: readonly TemplateFile[];
 }
 
 const npm: PackageManager = {
@@ -25,17 +23,15 @@ const npm: PackageManager = {
   add: 'npm install --save-dev',
   exec: 'npx',
   lockfile: 'package-lock.json',
-  files: [],
 };
 
 function pnpm(version: string): PackageManager {
   return {
     name: 'pnpm',
-    add: 'pnpm add --save-dev --allow-build=classic-level',
+    add: 'pnpm add --save-dev',
     exec: 'pnpm exec',
     lockfile: 'pnpm-lock.yaml',
     version,
-    files: filesOf('project/pnpm', ['pnpm-workspace.yaml']),
   };
 }
 

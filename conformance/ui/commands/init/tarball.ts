@@ -5,50 +5,57 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { UsageError } from '../../../base/errors/usageError.ts';
 
 const blockBytes = 512;
 const alwaysPacked = ['package.json', 'README.md', 'LICENSE'];
-
-const globTokens: Readonly<Record<string, string>> = {
-  '**/': '(?:.*/)?',
-  '*': '[^/]*',
-  '.': '\\.',
-  '{': '(?:',
-  ',': '|',
-  '}': ')',
-};
 
 /**
  * Converts an entry of `files` in package.json to a pattern. It also matches everything below a
  * folder that the entry names.
  */
-function globPattern(glob: string): RegExp {
-  const source = glob.replaceAll(/\*\*\/|[*.{,}]/g, (token) => globTokens[token] ?? token);
-  return new RegExp(`^${source}(?:/|$)`);
+const globPattern = (glob: string): RegExp =>
+  new RegExp(`^${glob.replaceAll('.', '\\.').replaceAll('*', '[^/]*')}(?:/|$)`);
+
+/**
+ * In a clone, scripts/packageFiles.js has listed what a folder of `dist` contributes, each name on a
+ * line that starts with `!/`. An installed package has nothing else, and no such lists.
+ */
+function packedNames(folder: string): string[] {
+  const list = join(folder, '.npmignore');
+  if (!existsSync(list)) return readdirSync(folder);
+  return readFileSync(list, 'utf8').match(/(?<=^!\/).+/gm) ?? [];
 }
 
 function filesAt(root: string, path: string): string[] {
   const fullPath = join(root, path);
   if (!existsSync(fullPath)) return [];
   if (!statSync(fullPath).isDirectory()) return [path];
-  return readdirSync(fullPath).flatMap((name) => filesAt(root, `${path}/${name}`));
+  return packedNames(fullPath).flatMap((name) => filesAt(root, `${path}/${name}`));
 }
 
 function packedFiles(root: string): string[] {
   const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     files: string[];
   };
-  const paths = new Set<string>();
-  for (const glob of [...alwaysPacked, ...files]) {
-    const pattern = globPattern(glob.replace(/^!/, ''));
-    if (glob.startsWith('!')) {
-      for (const path of paths) if (pattern.test(path)) paths.delete(path);
-    } else {
-      const base = glob.replace(/\/[^/]*[*{].*/, '');
-      for (const path of filesAt(root, base)) if (pattern.test(path)) paths.add(path);
-    }
-  }
-  return [...paths].sort();
+  const paths = [...alwaysPacked, ...files].flatMap((glob) => {
+    const pattern = globPattern(glob);
+    return filesAt(root, glob.replace(/\/[^/]*\*.*/, '')).filter((path) => pattern.test(path));
+  });
+  return [...new Set(paths)].sort();
+}
+
+/** An installed package trusts its bundles, so it would run old code under the new code's cache keys. */
+function rejectStaleBundles(root: string): void {
+  const modifiedMs = (path: string): number | undefined =>
+    statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs;
+  const compiledMs = modifiedMs('conformance/.tsbuildinfo') ?? 0;
+  if ((modifiedMs('bundle/index.js') ?? Infinity) >= compiledMs) return;
+  throw new UsageError(
+    'no-package',
+    `${root} cannot be packed: its bundles are older than its build`,
+    'Run npm run bundle there.',
+  );
 }
 
 /** A POSIX ustar entry. Its owner and time are fixed, so that equal files give an equal tarball. */
@@ -78,6 +85,7 @@ function tarEntry(path: string, content: Buffer): Buffer[] {
 
 /** An npm tarball of the package in the folder `root`. */
 export function packTarball(root: string): Buffer {
+  rejectStaleBundles(root);
   const entries = packedFiles(root).flatMap((path) =>
     tarEntry(`package/${path}`, readFileSync(join(root, path))),
   );

@@ -141,15 +141,12 @@ describe('init', () => {
     expect(existsSync(join(directory, tarball))).toBe(isAdded);
   });
 
-  it('writes commands, settings and a workflow for pnpm when run by pnpm', () => {
+  it('writes commands and a workflow for pnpm when run by pnpm', () => {
     const directory = createFolder('pnpm');
     const { out } = bisim(directory, ['init'], {
       npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?',
     });
     expect(out).toContain('pnpm install\n  pnpm test\n  pnpm exec bisim verify');
-    expect(readFileSync(join(directory, 'pnpm-workspace.yaml'), 'utf8')).toContain(
-      'classic-level: false',
-    );
     expect(readFileSync(join(directory, workflow), 'utf8')).toMatch(
       /pnpm@12\n[^]*--frozen-lockfile/,
     );
