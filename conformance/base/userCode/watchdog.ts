@@ -30,31 +30,43 @@ interface WatchOptions {
 /**
  * A script that runs in the blocked thread just before the interruption. It makes up for Node's own
  * `finally` blocks, which the interruption skips:
+ * - It leaves the open async contexts, because Node aborts when a callback ends inside one. No public
+ *   function does that, but Node does it after an uncaught exception that was handled. So the script
+ *   calls Node's handler for such an exception, and hides the event from the process's listeners.
  * - It closes the timer whose callback is running. That timer would stay in Node's count of
  *   referenced timers, and later timers would then fail to keep the process alive.
- * - It clears the stack of async contexts. If async hooks are enabled, as they are for a
- *   deterministic binding, Node aborts when a context is left open.
+ *
+ * The handler is internal. If a context is still open afterwards, the script prints an explanation
+ * and kills the process.
  */
 const cleanupSource = `{
-  const { noDeprecation } = process;
-  process.noDeprecation = true;
-  try {
-    const hooks = process.binding('async_wrap');
-    for (const resource of hooks.execution_async_resources ?? []) {
+  const { createHook, executionAsyncId, executionAsyncResource } = process.getBuiltinModule('node:async_hooks');
+  const closeTimers = createHook({
+    after() {
+      const resource = executionAsyncResource();
       if (resource?.constructor?.name === 'Timeout') resource.close();
-    }
-    hooks.clearAsyncIdStack();
+    },
+  });
+  const { emit } = process;
+  try {
+    closeTimers.enable();
+    process.emit = () => true;
+    process._fatalException(new Error('bisim interrupted code that blocked its thread'));
   } finally {
-    process.noDeprecation = noDeprecation;
+    process.emit = emit;
+    closeTimers.disable();
+    if (executionAsyncId() !== 0) {
+      process.getBuiltinModule('node:fs').writeSync(2, 'bisim: this version of Node cannot continue after the interruption; pass the path of the binding or cluster, which then runs in a worker\\n');
+      process.kill(process.pid, 'SIGKILL');
+    }
   }
 }`;
 
 /**
  * The script of the watchdog thread, which interrupts the watched thread if `armed` is still set
  * after the limit. The watched thread clears the flag as soon as it reaches its event loop. Only
- * the main thread can be interrupted, and Node may abort if it was inside a timer's callback, so
- * the diagnosis is printed first. A process with a debugger may be at a breakpoint, and is not
- * watched.
+ * the main thread can be interrupted, and otherwise the process is killed, so the diagnosis is
+ * printed first. A process with a debugger may be at a breakpoint, and is not watched.
  */
 const watchdogSource = `
 const { parentPort, workerData: isMainThread } = require('node:worker_threads');

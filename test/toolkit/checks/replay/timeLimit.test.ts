@@ -112,7 +112,10 @@ describe('a script whose binding loops in the callback of a timer', () => {
       };
       const paths = [{ start: 0, edges: ints(0) }];
       const options = { constants: {}, parameterNames: { Inc: [] }, offers: false, timeoutMs: 200, paths };
-      bisim.replayRunning(graph, binding, options).then(async ({ reason }) => {
+      // A first run starts the watchdog's thread, which could use up the short limit.
+      const correct = { ...binding, actions: { Inc: (s) => void (s.x = 1) } };
+      const warmUp = bisim.replayRunning(graph, correct, { ...options, timeoutMs: 60_000 });
+      warmUp.then(() => bisim.replayRunning(graph, binding, options)).then(async ({ reason }) => {
         console.log(reason);
         await new Promise((resolve) => setTimeout(resolve, 100));
         await new Promise((resolve) => setTimeout(resolve, 100));
@@ -133,16 +136,28 @@ describe('a script whose binding loops in the callback of a timer', () => {
     expect(exitCode).toBe(0);
   });
 
-  it.concurrent(
-    "fails if the interruption broke Node's timers and they cannot be repaired",
-    async () => {
-      const withoutResources = `const hooks = process.binding('async_wrap');
-      process.binding = () => ({ clearAsyncIdStack: () => hooks.clearAsyncIdStack() });`;
-      const { stderr, exitCode } = await runScript('setTimeout(spin, 5)', withoutResources);
-      expect(stderr).toContain('an interruption broke its timers');
-      expect(exitCode).toBe(1);
-    },
-  );
+  it.concurrent("needs no process.binding, and calls none of the script's handlers", async () => {
+    const prelude = `delete process.binding;
+      for (const event of ['uncaughtException', 'uncaughtExceptionMonitor'])
+        process.on(event, () => console.log(event));
+      process.on('exit', () => console.log('exit'));`;
+    const { stdout, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
+    expect([exitCode, stdout.split('\n').slice(1)]).toEqual([0, ['finished', 'exit', '']]);
+  });
+
+  it.concurrent('is killed with an explanation if Node lacks the handler that repairs it', async () => {
+    const prelude = 'delete process._fatalException;';
+    const { stdout, stderr, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
+    expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption.*\n$/);
+    expect([exitCode, stdout]).toEqual([null, '']);
+  });
+
+  it.concurrent('fails if the timer cannot be closed, because later timers are lost', async () => {
+    const prelude = 'Object.getPrototypeOf(setTimeout(() => {})).close = () => {};';
+    const { stderr, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
+    expect(stderr).toContain('an interruption broke its timers');
+    expect(exitCode).toBe(1);
+  });
 });
 
 describe('code that is merely slow', () => {
