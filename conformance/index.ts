@@ -87,6 +87,7 @@ export type {
 } from './checks/types/typedBinding.ts';
 export { typesReportSchema } from './report/schemas/typesReport.ts';
 export { mutateBinding } from './suites/mutate/mutateBinding.ts';
+export type { MutateBindingOptions } from './suites/mutate/mutateBinding.ts';
 export { mutateReportSchema } from './report/schemas/mutateReport.ts';
 export type { MutateReport } from './report/schemas/mutateReport.ts';
 /** Generated types import zod from here, so that they work wherever the toolkit is installed. */
@@ -111,6 +112,8 @@ export type {
 } from './checks/validate/validateTraces.ts';
 export { replayBinding } from './checks/replay/replayBinding.ts';
 export type { ReplayBindingOptions, ReplayOutcome } from './checks/replay/replayBinding.ts';
+export type { BindingSource } from './project/config/bindingFiles.ts';
+export { assertOk } from './ui/library/assertOk.ts';
 export { replayRunning, walkRunning } from './checks/replay/library.ts';
 export type { ReplayFindings } from './checks/replay/library.ts';
 export type { TraceCoverage } from './checks/validate/traceCoverage.ts';

@@ -3,6 +3,9 @@ export const defaultLimits = {
   /** For checking one model and replaying or validating it. */
   timeoutMs: 600_000,
   memoryMb: 2_048,
+  /** For judging one generated mutant. */
+  mutantTimeoutMs: 60_000,
+  mutantMemoryMb: 1_024,
   /** For `graph`, `simulate` and `prove`. */
   longTimeoutMs: 3_600_000,
   /** For `check` and `worker`, whose searches may be left running overnight. */

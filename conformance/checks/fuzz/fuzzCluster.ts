@@ -4,6 +4,10 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isObject } from '../../base/collections/isObject.ts';
+import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
@@ -72,15 +76,43 @@ export interface FuzzClusterOptions {
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
+const optionNames = exhaustiveFieldList<FuzzClusterOptions>()([
+  'from',
+  'rules',
+  'config',
+  'reach',
+  'waivers',
+  'seed',
+  'steps',
+  'budgetMs',
+  'depth',
+  'shard',
+  'traces',
+  'save',
+  'timeoutMs',
+  'gaps',
+  'jar',
+  'signal',
+  'onProgress',
+]);
+
 /** How long after the time limit a cluster in this thread is taken to be blocked. */
 const blockedAfterMs = 10_000;
 const limitAdvice = 'Raise --timeout or timeoutMs.';
 
-/** Runs a cluster under random schedules, like `bisim fuzz`. A failure is a result, not an error. */
+/**
+ * Runs a cluster under random schedules, like `bisim fuzz`. It takes the cluster, the path or URL of
+ * its file, or a {@link ClusterSource}. A failure is a result, not an error, so a test must pass the
+ * result to `assertOk`.
+ */
 export async function fuzzCluster<Node, Message>(
-  source: ClusterSource<Node, Message>,
+  cluster: string | URL | Cluster<Node, Message> | ClusterSource<Node, Message>,
   options: FuzzClusterOptions = {},
 ): Promise<FuzzReport> {
+  acceptMainContextInstances();
+  const source = clusterSourceOf(cluster);
+  // A released program may pass further fields along with a `ClusterSource`.
+  if (source !== cluster) rejectUnknownOptions('fuzzCluster', options, optionNames);
   const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
   const from = resolve(folder);
   const home = 'file' in source ? dirname(resolve(from, source.file)) : from;
@@ -110,6 +142,18 @@ export async function fuzzCluster<Node, Message>(
   } finally {
     realTimers.clearTimeout(timer);
   }
+}
+
+export function clusterSourceOf<Node, Message>(
+  cluster: string | URL | Cluster<Node, Message> | ClusterSource<Node, Message>,
+): ClusterSource<Node, Message> {
+  if (cluster instanceof URL) return { file: fileURLToPath(cluster) };
+  if (typeof cluster === 'string') return { file: cluster };
+  if (!isObject(cluster as unknown)) {
+    const next = 'Pass the result of defineCluster, or the file that exports it.';
+    throw new UsageError('no-cluster', 'the first argument is neither a cluster nor a path', next);
+  }
+  return 'file' in cluster || 'exec' in cluster || 'cluster' in cluster ? cluster : { cluster };
 }
 
 async function run(source: ClusterSource, search: Search, timeoutMs: number): Promise<FuzzReport> {

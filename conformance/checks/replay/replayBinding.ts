@@ -1,5 +1,5 @@
 /**
- * Runs `replay` for a binding file, on behalf of the command and the library. It obtains the state
+ * Runs `replay` for a binding, on behalf of the command and the library. It obtains the state
  * graph or the traces, caches a passing result, and builds the report. A pure binding consists of
  * functions from state to state, and a running binding drives stateful code.
  */
@@ -7,7 +7,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
-import { type BoundModel, isUnchanged } from '../../project/config/bindingFiles.ts';
+import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
+import {
+  type BindingSource,
+  type BoundModel,
+  isBoundModel,
+  isUnchanged,
+  openBinding,
+} from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
 import type { SavedSchedule } from '../../report/schemas/schedule.ts';
@@ -38,6 +46,8 @@ import { withUncheckedProperties } from './uncheckedProperties.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
+  /** A cfg to use instead of the binding's own `model`. */
+  readonly config?: string | undefined;
   /**
    * Default for a pure binding: `edges`, which checks every edge of the graph. Default for a
    * running binding: tours (paths that together cover the graph), random walks and overlapping
@@ -90,11 +100,45 @@ export interface ReplayBindingOptions {
   /** Runs in the current thread instead of a worker, for code that is already loaded. */
   readonly here?: boolean;
   readonly signal?: AbortSignal;
-  /** The base directory for relative paths. */
+  /**
+   * The base directory for relative paths. A binding that is given as a value belongs to the project
+   * of this directory. Default: the current one.
+   */
   readonly from?: string;
   readonly onDetail?: (text: string) => void;
   readonly onWarning?: (text: string) => void;
 }
+
+const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
+  'config',
+  'mode',
+  'coverage',
+  'inRow',
+  'traces',
+  'reach',
+  'num',
+  'depth',
+  'steps',
+  'budgetMs',
+  'seed',
+  'shard',
+  'parallel',
+  'offers',
+  'memoizeSteps',
+  'maxFailures',
+  'gaps',
+  'save',
+  'checker',
+  'timeoutMs',
+  'memoryMb',
+  'jar',
+  'cache',
+  'here',
+  'signal',
+  'from',
+  'onDetail',
+  'onWarning',
+]);
 
 /** The result of {@link replayBinding}. */
 export interface ReplayOutcome {
@@ -114,10 +158,26 @@ const behaviourCountDefault = 1_000;
 const simulationDepthDefault = 100;
 const cacheFormat = 'replay-4';
 
-/** Runs model-based tests of a pure or running binding, like `bisim replay`. */
-export async function replayBinding(
-  bound: BoundModel,
+/**
+ * Runs model-based tests of a pure or running binding, like `bisim replay`. A failure is a result,
+ * not an error, so a test must pass the result to `assertOk`.
+ */
+export async function replayBinding<S>(
+  source: BindingSource<S> | BoundModel,
   options: ReplayBindingOptions = {},
+): Promise<ReplayOutcome> {
+  acceptMainContextInstances();
+  if (isBoundModel(source)) return replayBoundModel(source, options);
+  rejectUnknownOptions('replayBinding', options, optionNames);
+  const { config: cfg, timeoutMs } = options;
+  const from = resolve(options.from ?? '.');
+  const bound = await openBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
+  return replayBoundModel(bound, { ...options, from, ...(bound.isInMemory && { here: true }) });
+}
+
+async function replayBoundModel(
+  bound: BoundModel,
+  options: ReplayBindingOptions,
 ): Promise<ReplayOutcome> {
   const temporaryFolder =
     options.cache === false ? mkdtempSync(join(tmpdir(), 'bisim-replay-')) : undefined;

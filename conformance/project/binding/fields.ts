@@ -111,6 +111,18 @@ export function unknownFields(
     });
 }
 
+/** JavaScript callers have no type checker, and a misspelt option would silently turn a check off. */
+export function rejectUnknownOptions(
+  functionName: string,
+  options: object,
+  validNames: readonly string[],
+): void {
+  const unknown = Object.keys(options).find((name) => !validNames.includes(name));
+  if (unknown === undefined) return;
+  const next = `Its options are ${validNames.toSorted().join(', ')}.`;
+  throw new UsageError('unknown-option', `${functionName} has no option \`${unknown}\``, next);
+}
+
 const isSimilar = (a: string, b: string): boolean =>
   a.slice(0, 4).toLowerCase() === b.slice(0, 4).toLowerCase();
 

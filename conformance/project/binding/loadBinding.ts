@@ -12,7 +12,7 @@ import type { RunningBinding } from './runningBinding.ts';
 export type AnyBinding = Binding<unknown>;
 export type AnyRunningBinding = RunningBinding<unknown>;
 
-function isPure(value: unknown): value is AnyBinding {
+export function isPure(value: unknown): value is AnyBinding {
   if (typeof value !== 'object' || value === null) return false;
   const { spec, init, actions, view } = value as Record<string, unknown>;
   return (

@@ -5,13 +5,18 @@
 import { statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { checkSubjects } from '../binding/fields.ts';
 import {
+  isPure,
   isRunning,
   loadAnyBinding,
   loadRecordedSpec,
   type AnyBinding,
   type AnyRunningBinding,
 } from '../binding/loadBinding.ts';
+import type { Binding } from '../binding/binding.ts';
+import type { RunningBinding } from '../binding/runningBinding.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
 import { codeClosure, hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
@@ -22,11 +27,19 @@ import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles
 
 type CodeBinding = AnyBinding | AnyRunningBinding;
 
+/**
+ * A binding, or the path or URL of the file that exports it. The code of a file runs in a worker
+ * thread, as it does for the commands. A value runs in the caller's thread, and is never cached.
+ */
+export type BindingSource<S = unknown> = string | URL | Binding<S> | RunningBinding<S>;
+
 /** A loaded binding and its files. By default, `B` is a binding that runs code. */
 export interface BoundModel<B = CodeBinding> {
   readonly binding: B;
-  /** Absolute path of the binding's file. */
+  /** Absolute path of the binding's file. For a binding in memory, a placeholder in its project. */
   readonly path: string;
+  /** Set if the binding was given as a value, so that no worker can load it. */
+  readonly isInMemory?: true;
   readonly files: SpecFiles;
   readonly closure: CodeClosure;
   /** The hash of all files and packages in `closure`. */
@@ -36,7 +49,7 @@ export interface BoundModel<B = CodeBinding> {
 interface BindingRequest {
   readonly path: string;
   /** A cfg to use instead of the binding's own `model`. */
-  readonly cfg?: string;
+  readonly cfg?: string | undefined;
   /** The folder against which relative paths are resolved. */
   readonly from: string;
   /** The time limit for loading the file, in seconds. */
@@ -57,6 +70,37 @@ export async function bindingFiles({
   // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
   return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
+}
+
+export function isBoundModel(source: unknown): source is BoundModel {
+  return typeof source === 'object' && source !== null && 'closure' in source && 'files' in source;
+}
+
+/** Opens what a caller of the library has passed: the path or URL of a binding's file, or its value. */
+export async function openBinding(
+  source: unknown,
+  request: Omit<BindingRequest, 'path'>,
+): Promise<BoundModel> {
+  if (source instanceof URL) return bindingFiles({ ...request, path: fileURLToPath(source) });
+  if (typeof source === 'string') return bindingFiles({ ...request, path: source });
+  if (isRunning(source)) checkSubjects(source);
+  else if (!isPure(source))
+    throw new UsageError(
+      'no-binding',
+      'the first argument is neither a binding nor a path',
+      'Pass the result of defineBinding or defineRunningBinding, or the file that exports it.',
+    );
+  const files = await modelFiles(source, request, projectRoot(request.from));
+  const path = resolve(request.from, 'BINDING');
+  const opaque = 'the binding was given as a value';
+  return {
+    binding: source,
+    path,
+    isInMemory: true,
+    files: { ...files, bound: actionNamesOf(source) },
+    closure: { entry: path, files: [], packages: [], opaque },
+    hash: '',
+  };
 }
 
 /**

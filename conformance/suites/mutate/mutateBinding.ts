@@ -8,11 +8,19 @@
  * - The score of an interrupted run excludes the mutants that it did not judge.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { availableParallelism, tmpdir } from 'node:os';
+import { dirname, join, relative, resolve } from 'node:path';
 import { capabilitiesOf } from '../../checks/replay/driver.ts';
 import { Variants } from '../../tla/engine/entry/searches.ts';
-import { type BoundModel, isUnchanged } from '../../project/config/bindingFiles.ts';
+import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
+import {
+  type BindingSource,
+  type BoundModel,
+  isBoundModel,
+  isUnchanged,
+  openBinding,
+} from '../../project/config/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../../checks/modelCheck/modelGraph.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
@@ -40,28 +48,80 @@ import { judgeGeneratedSpec } from './judge/spec.ts';
 import { firstLine, type GeneratedVerdict, judgeWithCache } from './judge/verdict.ts';
 import { makeMutants } from './makeMutants.ts';
 
-interface MutateOptions {
-  /** Whether to mutate the spec, and whether to mutate the code. */
-  readonly spec: boolean;
-  readonly code: boolean;
-  /** Selects mutants by operator, id or part of a file name. Empty means all. */
-  readonly only: readonly string[];
+/** Options for {@link mutateBinding}. Most correspond to flags of `bisim mutate`. */
+export interface MutateBindingOptions {
+  /** A cfg to use instead of the binding's own `model`. */
+  readonly config?: string | undefined;
+  /** As for `replayBinding`. */
+  readonly from?: string | undefined;
+  /** Whether to mutate the spec. Default: true, unless `code` is true. */
+  readonly spec?: boolean | undefined;
+  /** Whether to mutate the code, which needs the binding's file. Default: true, unless `spec` is true. */
+  readonly code?: boolean | undefined;
+  /** Selects mutants by operator, id or part of a file name. Default: all. */
+  readonly only?: readonly string[] | undefined;
   /** The size of the random sample of mutants to judge. Default: all of them. */
-  readonly max?: number;
-  readonly seed: number;
-  readonly parallel: number;
-  /** The time limit for one mutant. */
-  readonly timeoutMs: number;
-  readonly memoryMb: number;
-  readonly cache: boolean;
+  readonly max?: number | undefined;
+  readonly seed?: number | undefined;
+  /** How many mutants are judged at once. Default: one per core, and at most 4. */
+  readonly parallel?: number | undefined;
+  /** The time limit for one mutant. Default: one minute. */
+  readonly timeoutMs?: number | undefined;
+  /** The heap limit for one mutant. Default: 1,024. */
+  readonly memoryMb?: number | undefined;
+  /** Set to false to neither read nor write cached results. */
+  readonly cache?: boolean | undefined;
   /** Which gaps make the result inconclusive. Default: the `gaps` of the project's config. */
   readonly gaps?: GapPolicy;
   readonly jar?: string;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly onTotal?: (total: number) => void;
   readonly onStart?: (id: string) => void;
   readonly onDone?: (row: MutantRow) => void;
   readonly onWarning?: (text: string) => void;
+}
+
+const optionNames = exhaustiveFieldList<MutateBindingOptions>()([
+  'config',
+  'from',
+  'spec',
+  'code',
+  'only',
+  'max',
+  'seed',
+  'parallel',
+  'timeoutMs',
+  'memoryMb',
+  'cache',
+  'gaps',
+  'jar',
+  'signal',
+  'onTotal',
+  'onStart',
+  'onDone',
+  'onWarning',
+]);
+
+type DefaultedName =
+  'spec' | 'code' | 'only' | 'seed' | 'parallel' | 'timeoutMs' | 'memoryMb' | 'cache' | 'signal';
+
+type MutateOptions = MutateBindingOptions & {
+  readonly [Name in DefaultedName]: NonNullable<MutateBindingOptions[Name]>;
+};
+
+function withDefaults(options: MutateBindingOptions): MutateOptions {
+  return {
+    ...options,
+    spec: options.spec ?? options.code !== true,
+    code: options.code ?? options.spec !== true,
+    only: options.only ?? [],
+    seed: options.seed ?? 1,
+    parallel: options.parallel ?? Math.min(4, availableParallelism()),
+    timeoutMs: options.timeoutMs ?? defaultLimits.mutantTimeoutMs,
+    memoryMb: options.memoryMb ?? defaultLimits.mutantMemoryMb,
+    cache: options.cache ?? true,
+    signal: options.signal ?? new AbortController().signal,
+  };
 }
 
 const cacheFormat = 'mutate-7';
@@ -96,11 +156,17 @@ interface MutationRun {
 
 type MutantJudge = (mutant: Mutant) => Promise<GeneratedVerdict>;
 
-/** Runs mutation testing on a binding's spec and code, like `bisim mutate`. */
-export async function mutateBinding(
-  bound: BoundModel,
-  options: MutateOptions,
+/**
+ * Runs mutation testing on a binding's spec and code, like `bisim mutate`. A hole is a result, not an
+ * error, so a test must pass the result to `assertOk`.
+ */
+export async function mutateBinding<S>(
+  source: BindingSource<S> | BoundModel,
+  requested: MutateBindingOptions = {},
 ): Promise<MutateReport> {
+  acceptMainContextInstances();
+  const options = withDefaults(requested);
+  const bound = isBoundModel(source) ? source : await openForMutation(source, options);
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
   try {
     return await runThenClose(bound.binding, () =>
@@ -109,6 +175,18 @@ export async function mutateBinding(
   } finally {
     rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
   }
+}
+
+async function openForMutation(source: unknown, options: MutateOptions): Promise<BoundModel> {
+  rejectUnknownOptions('mutateBinding', options, optionNames);
+  const { from = '.', config: cfg, timeoutMs } = options;
+  const bound = await openBinding(source, { from: resolve(from), cfg, timeout: timeoutMs / 1_000 });
+  if (bound.isInMemory !== true || !options.code) return bound;
+  throw new UsageError(
+    'no-binding',
+    `the code of ${bound.binding.name} cannot be mutated, because the binding was given as a value`,
+    'Pass the path of its file, or `spec: true` to mutate only the spec.',
+  );
 }
 
 async function runMutationTests(
@@ -141,8 +219,8 @@ async function runMutationTests(
   });
   const code: CodeReplayOptions = {
     binding,
-    path: bound.path,
-    limitsEachCall: hasImmutableStates,
+    path: bound.isInMemory ? undefined : bound.path,
+    limitsEachCall: hasImmutableStates && !bound.isInMemory,
     reusesThread: hasImmutableStates,
     timeoutMs,
     signal,

@@ -1,4 +1,5 @@
 /** Defines the flags and help of `bisim mutate`. */
+import { defaultLimits } from '../../base/limits/limits.ts';
 import { defineCommand } from './command.ts';
 import {
   argument,
@@ -33,8 +34,14 @@ const flags = {
     64,
     'Number of mutants to test in parallel (default: one per CPU core, at most 4)',
   ),
-  timeout: withDefault('60', parsed(seconds, 'Time limit per mutant in seconds')),
-  memory: withDefault('1024', parsed(megabytes, 'Maximum heap size per mutant in MB')),
+  timeout: withDefault(
+    `${defaultLimits.mutantTimeoutMs / 1000}`,
+    parsed(seconds, 'Time limit per mutant in seconds'),
+  ),
+  memory: withDefault(
+    `${defaultLimits.mutantMemoryMb}`,
+    parsed(megabytes, 'Maximum heap size per mutant in MB'),
+  ),
   cache,
   ...jarFlags,
 } as const;

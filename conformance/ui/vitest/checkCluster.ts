@@ -2,15 +2,13 @@
 import { dirname, resolve } from 'node:path';
 import type { Cluster } from '../../checks/fuzz/cluster.ts';
 import {
+  clusterSourceOf,
   fuzzCluster,
   type ClusterSource,
   type FuzzClusterOptions,
 } from '../../checks/fuzz/fuzzCluster.ts';
-import { gapsText } from '../../report/text/conclusionText.ts';
-import { fuzzText } from '../../report/text/fuzzText.ts';
 import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
-import { terminalText } from '../../report/text/terminalText.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { assertOk } from '../library/assertOk.ts';
 import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';
 
@@ -23,11 +21,6 @@ export async function checkCluster<Node, Message>(
   options: FuzzClusterOptions = {},
 ): Promise<FuzzReport> {
   const from = resolve(dirname(testFile()), options.from ?? '.');
-  const isSource = 'file' in cluster || 'exec' in cluster || 'cluster' in cluster;
-  const search = fuzzCluster(isSource ? cluster : { cluster }, { ...options, from });
-  const report = await requireAwait('checkCluster', search);
-  if (report.verdict !== 'ok') throw new ConformanceError(fuzzText(report).trimEnd());
-  const gaps = terminalText(gapsText(report));
-  if (gaps !== '') process.stderr.write(`${report.cluster}:\n${gaps}`);
-  return report;
+  const search = fuzzCluster(clusterSourceOf(cluster), { ...options, from });
+  return assertOk(await requireAwait('checkCluster', search));
 }

@@ -7,7 +7,7 @@ import { terminalText } from '../../report/text/terminalText.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { gap, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 export const gapPolicyOf = (testFile: string): Promise<GapPolicy> =>
   readGapPolicy(dirname(testFile));

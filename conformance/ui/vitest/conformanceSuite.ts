@@ -24,7 +24,7 @@ import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/sta
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
 import {
   asTestError,

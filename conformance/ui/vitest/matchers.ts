@@ -13,7 +13,7 @@ import { GraphSystem } from '../../tla/transitions/graphSystem.ts';
 import { StepRefused, type StepOracle } from '../../checks/validate/createOracle.ts';
 import { gap, type Findings } from '../../base/verdict/findings.ts';
 import { assertConcluded, gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
 import { assertPassed, failureText, replayInThisThread, suiteSettings } from './replayTests.ts';

@@ -22,7 +22,7 @@ import { otherThanGaps } from '../../report/text/tlcOutputText.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { configNames } from '../../base/io/configNames.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 export interface ModelGraph {
   /** The cfg's file name without its extension. */

@@ -42,7 +42,7 @@ import { gap, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { assertConcluded } from './conclusion.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import type { SuiteOptions } from './conformanceSuite.ts';
 import { historyModelOf, historyText } from './histories.ts';
 

@@ -21,7 +21,7 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { assertConcluded, gapPolicyOf } from './conclusion.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { requireAwait } from './requireAwait.ts';
 import { testFile } from './testFile.ts';

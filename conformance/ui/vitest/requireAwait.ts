@@ -1,6 +1,6 @@
 /** Fails a test that ends before one of its checks. Otherwise, a missing `await` would pass anything. */
 import { onTestFinished, type TestContext } from 'vitest';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 /** Returns false if the check cannot be scheduled. */
 export function afterTestPasses(check: () => void | Promise<void>, task?: Task): boolean {

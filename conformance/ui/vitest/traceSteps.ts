@@ -23,7 +23,7 @@ import { diagnoseRuns, bindingRules } from '../../checks/validate/validateTraces
 import { sameValue } from '../../checks/linearize/interner.ts';
 import { gap, type Findings } from '../../base/verdict/findings.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
-import { ConformanceError } from './conformanceError.ts';
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { testFile } from './testFile.ts';
 
 /** Why the steps are not a behaviour of the model; undefined if they are. */

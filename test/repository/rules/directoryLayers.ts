@@ -41,7 +41,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['fuzz'],
   ],
   'conformance/suites/': [['combinations', 'coverage', 'mutate'], ['harness'], ['verify']],
-  'conformance/ui/': [['reporters', 'vitest'], ['explore'], ['commands']],
+  'conformance/ui/': [['library', 'reporters'], ['vitest'], ['explore'], ['commands']],
   'conformance/ui/explore/': [['model', 'page'], ['code', 'offline', 'results'], ['server']],
   'src/services/': [
     ['region'],

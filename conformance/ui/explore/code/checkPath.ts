@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { specFiles } from '../../../project/config/specFiles.ts';
-import { ConformanceError } from '../../vitest/conformanceError.ts';
+import { ConformanceError } from '../../../base/errors/conformanceError.ts';
 import type { ReplayTraceOptions } from '../../vitest/replayTrace.ts';
 import { requireAwait } from '../../vitest/requireAwait.ts';
 import { testFile } from '../../vitest/testFile.ts';

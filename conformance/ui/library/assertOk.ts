@@ -1,0 +1,40 @@
+/** Turns the result of a check into the outcome of a test, in any test runner. */
+import { ConformanceError } from '../../base/errors/conformanceError.ts';
+import { exitCodes } from '../../base/verdict/exitCodes.ts';
+import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
+import { formatReplayReport } from '../../checks/replay/replayReport.ts';
+import type { FuzzReport } from '../../report/schemas/fuzzReport.ts';
+import type { MutateReport } from '../../report/schemas/mutateReport.ts';
+import { gapsText } from '../../report/text/conclusionText.ts';
+import { fuzzText } from '../../report/text/fuzzText.ts';
+import { mutateText } from '../../report/text/mutateText.ts';
+import { terminalText } from '../../report/text/terminalText.ts';
+
+type Report = ReplayOutcome['report'] | FuzzReport | MutateReport;
+
+/**
+ * Throws an error with the command's text report, unless the verdict of `replayBinding`,
+ * `mutateBinding` or `fuzzCluster` is `ok`. Otherwise it prints the gaps, and returns the result.
+ * It rejects a promise at once, so that a test which forgets `await` cannot pass.
+ */
+export function assertOk<Result extends ReplayOutcome | Report>(result: Result): Result {
+  const { report = result as Report, exitCode = exitCodes.ok } = Object(
+    result,
+  ) as Partial<ReplayOutcome>;
+  const [subject, text] = describe(report);
+  if (report.verdict !== 'ok') throw new ConformanceError(terminalText(text).trimEnd());
+  // The report of a replay does not record an interruption that came after its last step.
+  if (exitCode !== exitCodes.ok) throw new ConformanceError(`${subject} was interrupted`);
+  const gaps = gapsText(report);
+  if (gaps !== '') process.stderr.write(terminalText(`${subject}:\n${gaps}`));
+  return result;
+}
+
+function describe(report: Report | undefined): [subject: string, text: string] {
+  if (report?.schema === 'bisim.replay.1') return [report.binding, formatReplayReport(report)];
+  if (report?.schema === 'bisim.mutate.1') return [report.binding, mutateText(report)];
+  if (report?.schema === 'bisim.fuzz.1') return [report.cluster, fuzzText(report)];
+  throw new TypeError(
+    'assertOk needs the result of replayBinding, mutateBinding or fuzzCluster: await that call',
+  );
+}
