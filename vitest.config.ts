@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { Plugin, TestProjectConfiguration } from 'vitest/config';
 import { parseCLI, type Reporter } from 'vitest/node';
@@ -8,6 +8,9 @@ import { isFirstTier, longTierFiles } from './test/repository/testTiers.ts';
 
 const root = import.meta.dirname;
 const compiled = /^(src|conformance|test\/simulation)\//;
+
+/** Vite's ids and the patterns below have slashes on Windows too. */
+const withSlashes = (path: string): string => path.replaceAll(sep, '/');
 
 /**
  * `npm test` has just built all: its tests take that, which Node loads and runs by itself; simulated ones
@@ -19,8 +22,10 @@ const built: Plugin = {
   apply: () => /^test(:|$)/.test(process.env['npm_lifecycle_event'] ?? ''),
   resolveId(id, importer) {
     if (importer === undefined || !id.startsWith('.') || !/\.tsx?$/.test(id)) return undefined;
-    const path = relative(root, resolve(dirname(importer), id));
-    return compiled.test(path) ? join(root, 'dist', path.replace(/tsx?$/, 'js')) : undefined;
+    const path = withSlashes(relative(root, resolve(dirname(importer), id)));
+    return compiled.test(path)
+      ? withSlashes(join(root, 'dist', path.replace(/tsx?$/, 'js')))
+      : undefined;
   },
 };
 
@@ -28,7 +33,7 @@ const built: Plugin = {
 const installed = 'test/case-studies/npm/node_modules/';
 
 const testFiles = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-  .map((name) => `test/${name}`)
+  .map((name) => `test/${withSlashes(name)}`)
   .filter((path) => path.endsWith('.test.ts') && !path.startsWith(installed));
 
 function mentions(path: string, pattern: RegExp): boolean {
@@ -43,7 +48,7 @@ const ownTime = testFiles.filter((path) => mentions(path, /useFakeTimers|spyOn\(
 
 /** Tests of commands and real processes. Those that mostly wait run alongside those that compute. */
 const endToEnd = testFiles.filter((path) =>
-  /^test\/(triad\/process\/|released\/|repository\/package\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
+  /^test\/(triad\/process\/|released\/|repository\/(package|installedPackage)\.|toolkit\/(\w+\/(commands|mutate|recording|replay|tlc|verify|vitest)\/|[^/]+$))/.test(
     path,
   ),
 );
@@ -146,17 +151,24 @@ const groups = [
   ...Object.entries(shared).map(([name, files]) => ({ name, files, isolate: false })),
 ];
 
-function projectsFor(selected: readonly string[]): TestProjectConfiguration[] {
+function projectsFor(selected: readonly string[], mode: string): TestProjectConfiguration[] {
+  const env = { ...common.env, ...(mode === 'node24' && { BISIM_EXPECTED_NODE: '24' }) };
   const unassigned = new Set(selected);
   return groups.flatMap(({ name, files, isolate }) => {
     const include = files.filter((path) => unassigned.delete(path));
     const plugins = name === 'mocking' ? [] : [built];
-    return include.length === 0 ? [] : { plugins, test: { ...common, name, include, isolate } };
+    return include.length === 0
+      ? []
+      : { plugins, test: { ...common, env, name, include, isolate } };
   });
 }
 
-/** The modes `first` and `rest` divide the test files of CI between them. Any other mode has all files. */
+/**
+ * The modes `first` and `rest` divide the test files of CI between them, and `node24` repeats the end-to-end
+ * tests of the package. Any other mode has all files.
+ */
 function filesOf(mode: string): string[] {
+  if (mode === 'node24') return ['test/repository/installedPackage.test.ts'];
   if (mode !== 'first' && mode !== 'rest') return testFiles;
   return testFiles.filter(
     (path) => !longTierFiles.includes(path) && isFirstTier(path) === (mode === 'first'),
@@ -177,13 +189,18 @@ export default defineConfig(({ mode }) => {
   const files = hasFilter ? testFiles : filesOf(mode);
   const omitted =
     mode === 'rest' && !hasFilter ? longTierFiles.length : testFiles.length - files.length;
+  const report = mode === 'rest' || mode === 'node24' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
       // One more than CI has cores: tests of real processes spend much of their time waiting.
       maxWorkers: 3,
-      reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(mode, omitted)] : [])],
-      outputFile: { json: mode === 'rest' ? 'reports/vitest-rest.json' : 'reports/vitest.json' },
-      projects: projectsFor(files),
+      reporters: [
+        'default',
+        'json',
+        ...(omitted > 0 && mode !== 'node24' ? [omissionReporter(mode, omitted)] : []),
+      ],
+      outputFile: { json: `reports/${report}.json` },
+      projects: projectsFor(files, mode),
     },
   };
 });

@@ -1,7 +1,6 @@
 // Tests the package as a user gets it: packed, installed in another folder, and run with the
 // guide's exact commands.
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import {
   cpSync,
   existsSync,
@@ -11,19 +10,17 @@ import {
   readdirSync,
   rmSync,
   statSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ImportTableInput } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
-import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { layOutAwsRegion, startDev, triadOf } from './installedTriad.ts';
 import { packedLinks, publicExports } from './packedDocs.ts';
 import {
+  copyExample,
   installTimeoutMs,
   installWithNpm,
   packRepository,
@@ -62,19 +59,6 @@ const bisim = (...args: string[]): ProcessResult =>
 /** The space that a folder takes on disk, where each small file takes a whole block. */
 const megabytes = (path: string): number =>
   Number.parseInt(run('du', ['-sk', path], folder).out) / 1024;
-
-/**
- * Copies one of the repository's examples into a standalone project, which imports `bisim` as a
- * package.
- */
-function copyExample(name: string, target: string): void {
-  mkdirSync(target);
-  const from = join(repository, 'test/toolkit/examples', name);
-  for (const file of readdirSync(from)) {
-    if (file.endsWith('.test.ts') || !/\.(ts|tla|cfg|json)$/.test(file)) continue;
-    cpSync(join(from, file), join(target, file));
-  }
-}
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
@@ -310,106 +294,6 @@ describe('the packed package', () => {
     },
     120_000,
   );
-});
-
-describe.skipIf(!hasJava)('every subcommand of the installed package, with every reporter', () => {
-  const spec = 'twoPhase/TwoPhase.tla';
-  const binding = 'twoPhase/binding.ts';
-  /** The subcommand, its arguments and its exit code. `explain` reads the report of `check`. */
-  const commands: [string, string[], number][] = [
-    ['check', [spec], 0],
-    ['explain', ['check.json'], 0],
-    ['simulate', [spec, '--num', '1', '--depth', '3'], 0],
-    ['graph', [spec], 0],
-    ['types', [spec, '--out', 'types.ts'], 0],
-    ['replay', [binding], 0],
-    ['fuzz', ['idle.mjs', '--rules', 'raft', '--steps', '20'], 4],
-    ['explore', [spec, '--out', 'explorer.html'], 0],
-    ['coverage', [binding], 0],
-    ['mutate', [binding, '--spec', '--max', '1', '--seed', '1'], 0],
-    ['validate', [spec, 'early-commit.ndjson'], 1],
-    ['verify', ['--config', 'twoPhase/bisim.config.ts'], 0],
-    ['linearize', ['phantom-read.jsonl'], 1],
-    ['fetch', [], 0],
-    ['schema', ['--list'], 0],
-    ['init', ['reported'], 0],
-    ['doctor', ['--offline'], 0],
-  ];
-
-  beforeAll(() => {
-    const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 0, return: 1, status: 'ok' };
-    const get = { process: 1, op: 'get', key: 'k', result: 2, invoke: 2, return: 3, status: 'ok' };
-    writeFileSync(
-      join(productionProject, 'phantom-read.jsonl'),
-      `${JSON.stringify(put)}\n${JSON.stringify(get)}\n`,
-    );
-    // It never applies a write, so it misses a goal of the shipped rules.
-    writeFileSync(
-      join(productionProject, 'idle.mjs'),
-      "export default { name: 'idle', start: () => ({}), receive() {}, view: () => ({ applied: [] }) };",
-    );
-    writeFileSync(
-      join(productionProject, 'early-commit.ndjson'),
-      '{"bisim":"trace","version":1,"process":"tm"}\n{"action":"Commit"}\n',
-    );
-  });
-
-  /** One run writes all the reports. */
-  function expectReports(name: string, args: readonly string[], exitCode: number): void {
-    const flags = ['json', 'junit', 'github', 'html'].flatMap((kind) => [
-      '--reporter',
-      `${kind}=${name}.${kind}`,
-    ]);
-    const { exit, out, err } = bisim(name, ...args, '--reporter', 'text', ...flags);
-    const report = (kind: string): string =>
-      readFileSync(join(productionProject, `${name}.${kind}`), 'utf8');
-    expect(exit, out + err).toBe(exitCode);
-    expect(out).not.toBe('');
-    expect(JSON.parse(report('json'))).toHaveProperty(
-      'schema',
-      expect.stringContaining(`bisim.${name}`),
-    );
-    expect(report('junit')).toContain('<testsuites');
-    expect(report('html')).toMatch(/^<!doctype html>[^]*<\/html>/i);
-    expect(report('github').includes('::error')).toBe(exitCode !== 0);
-  }
-
-  it('is listed here', async () => {
-    const tested = [...commands.map(([name]) => name), 'prove', 'worker', 'completion'];
-    expect(tested.sort()).toEqual(Object.keys(await subcommandsFor(undefined)).sort());
-  });
-
-  it.each(commands)('%s', expectReports);
-
-  it('prove, once the optional solver is installed in the project of the spec', () => {
-    const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
-    const project = join(productionProject, 'proof');
-    copyExample('twoPhase', project);
-    const { exit, err } = bisim('prove', ...args);
-    const manifest = readFileSync(join(repository, 'package.json'), 'utf8');
-    const version = /"z3-solver": "(.*)"/.exec(manifest)?.[1];
-    expect([exit, err]).toEqual([3, expect.stringContaining(`--save-exact z3-solver@${version}`)]);
-    writeFileSync(join(project, 'package.json'), '{}');
-    mkdirSync(join(project, 'node_modules'));
-    symlinkSync(
-      join(repository, 'node_modules/z3-solver'),
-      join(project, 'node_modules/z3-solver'),
-    );
-    expectReports('prove', args, 0);
-  });
-
-  it('worker, whose server does not answer', async () => {
-    const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-    onTestFinished(() => void server.close());
-    await once(server, 'listening');
-    const { port } = server.address() as AddressInfo;
-    // The command runs synchronously, so the server accepts nothing until it has timed out.
-    expectReports('worker', ['127.0.0.1', '--port', `${port}`, '--timeout', '1'], 4);
-  });
-
-  it('completion, which has no reporters', () => {
-    expect(bisim('completion', 'bash').out).toContain('__complete');
-  });
 });
 
 describe('the installed triad', () => {

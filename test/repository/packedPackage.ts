@@ -1,6 +1,6 @@
 /** Packs this checkout and installs the tarball in a new project, as a user would. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assertBuildIsFresh } from '../toolkit/toyProject.ts';
@@ -75,4 +75,17 @@ export function installWithNpm(project: string, ...packages: readonly string[]):
   const args = ['install', '--ignore-scripts', ...packages];
   const { exit, err } = run('npm', args, project, registryEnvironment);
   if (exit !== 0) throw new Error(`npm ${args.join(' ')} failed: ${err}`);
+}
+
+/**
+ * Copies one of the repository's examples into a standalone project, which imports `bisim` as a
+ * package.
+ */
+export function copyExample(name: string, target: string): void {
+  mkdirSync(target);
+  const from = join(repository, 'test/toolkit/examples', name);
+  for (const file of readdirSync(from)) {
+    if (file.endsWith('.test.ts') || !/\.(ts|tla|cfg|json)$/.test(file)) continue;
+    cpSync(join(from, file), join(target, file));
+  }
 }

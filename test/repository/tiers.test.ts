@@ -42,6 +42,15 @@ describe('the test files', () => {
     );
   });
 
+  it('write a report that the closing line of CI counts, in each of its runs', () => {
+    const reports = ['first', 'rest', 'node24'].map(
+      (mode) =>
+        (vitestConfig({ mode, command: 'serve' }).test?.outputFile as { json: string }).json,
+    );
+    expect(new Set(reports).size).toBe(reports.length);
+    expect(/^reports=\((.*)\)$/m.exec(read('.ci/run'))![1]!.split(' ')).toEqual(reports);
+  });
+
   it('exist if the first tier names them', () => {
     expect(namedFiles.filter((path) => !allFiles.includes(path))).toEqual([]);
   });
@@ -94,7 +103,7 @@ describe('the checks of verify', () => {
   });
 });
 
-it('CI runs the first tier and the rest of both commands, and lint', () => {
+it('CI runs the first tier and the rest of both commands, lint, and the package on Node 24', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
   const commands = [...read('.ci/run').matchAll(/^ *run '(.*)'$/gm)].map(([, command]) => command);
   expect(commands).toEqual([
@@ -103,6 +112,7 @@ it('CI runs the first tier and the rest of both commands, and lint', () => {
     'npm test',
     'npm run verify:rest',
     'npm run test:rest',
+    'npm run test:node24',
   ]);
   const tierOf = (name: string): unknown => /--(?:tier|mode) (\w+)/.exec(scripts[name]!)?.[1];
   for (const name of ['verify', 'test'])

@@ -121,14 +121,14 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
 }
 
 const rows: readonly Row[] = [
-  { title: 'code that conforms', verdict: 'ok', appliesTo: allEntries },
+  { title: 'code that conforms', verdict: 'ok', appliesTo: [...allEntries, 'libraryValue'] },
   {
     title: 'code that lacks a guard',
     raise: 'level + 1',
     recordedActions: ['Raise', 'Raise', 'Raise', 'Raise'],
     verdict: 'violation',
     expectedOutput: ['Raise', 'level < 3'],
-    appliesTo: [...replayingEntries, 'validate'],
+    appliesTo: [...replayingEntries, 'validate', 'libraryValue'],
   },
   {
     title: 'code that misses a step',
@@ -153,7 +153,7 @@ const rows: readonly Row[] = [
     expectedOutput: ['last started: Raise'],
     appliesTo: replayingEntries,
   },
-  ...statefulRows('running', [...replayingEntries, 'explore']),
+  ...statefulRows('running', [...replayingEntries, 'explore', 'libraryValue']),
   ...statefulRows('adapter', ['replay', 'verify', 'vitest', 'explore']),
   {
     title: 'running code that never returns',
@@ -184,7 +184,7 @@ const rows: readonly Row[] = [
     reach: ['AtTop', 'Never'],
     verdict: 'inconclusive',
     expectedOutput: ['did not reach the goal Never'],
-    appliesTo: ['check', ...goalEntries],
+    appliesTo: ['check', ...goalEntries, 'libraryValue'],
   },
   {
     title: 'a goal that only the model reaches',
@@ -356,7 +356,7 @@ function expectedExit({ title, verdict, raise: faultyRaise }: Row, entry: EntryP
   if (requiresFullCoverage && incompleteCoverageTitles.includes(title)) return 1;
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
   const requiresPassingBaseline =
-    entry === 'mutate' || (!faultyRaise && ['replay', 'library'].includes(entry));
+    entry === 'mutate' || (!faultyRaise && ['replay', 'library', 'libraryValue'].includes(entry));
   if (requiresPassingBaseline && verdict === 'violation') return 2;
   return verdictExits[verdict];
 }

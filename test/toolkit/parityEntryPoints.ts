@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { openTargets } from '../../conformance/ui/explore/results/openTargets.ts';
 import { Session } from '../../conformance/ui/explore/server/session.ts';
 import { replayBinding } from '../../conformance/index.ts';
-import { bindingFiles } from '../../conformance/project/config/bindingFiles.ts';
+import { loadAnyBinding } from '../../conformance/project/binding/loadBinding.ts';
 import { taskError } from '../../conformance/project/tasks/taskError.ts';
 import { exitCodes } from '../../conformance/base/verdict/exitCodes.ts';
 import { runInProcess } from './runInProcess.ts';
@@ -75,10 +75,14 @@ function stringsOf(value: unknown): string[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsOf) : [];
 }
 
-function runLibrary({ root, timeout, reach, checker }: Project): Promise<Observation> {
+function runLibrary(
+  { root, timeout, reach, checker }: Project,
+  form: 'path' | 'value',
+): Promise<Observation> {
   return catchAsObservation(async () => {
     const warnings: string[] = [];
-    const { report } = await replayBinding(await bindingFiles({ path: binding, from: root }), {
+    const source = form === 'path' ? binding : await loadAnyBinding(join(root, binding));
+    const { report } = await replayBinding(source, {
       from: root,
       timeoutMs: timeout * 1_000,
       reach,
@@ -200,7 +204,8 @@ export const entryPoints = {
   mutate: command('mutate', binding, '--code', '--max', '1', '--timeout', 'SECONDS'),
   verify: command('verify'),
   verifyOnly: command('verify', '--only', 'Dial'),
-  library: runLibrary,
+  library: (project: Project) => runLibrary(project, 'path'),
+  libraryValue: (project: Project) => runLibrary(project, 'value'),
 } as const;
 
 export type EntryPoint = keyof typeof entryPoints | 'vitest';

@@ -1,0 +1,233 @@
+/**
+ * End-to-end tests of the installed package: every subcommand, and the library under `node:test` and
+ * Jest. CI runs this file again on Node 24, with `npm run test:node24`.
+ */
+import { once } from 'node:events';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
+import { isLong } from '../tier.ts';
+import { hasJava } from '../toolkit/tlcPresent.ts';
+import {
+  copyExample,
+  installTimeoutMs,
+  installWithNpm,
+  packRepository,
+  repository,
+  run,
+  type ProcessResult,
+} from './packedPackage.ts';
+
+const jest = 'jest@30.5.2';
+/** vitest.config.ts sets this for the run on another Node. */
+const nodeMajor = process.env['BISIM_EXPECTED_NODE'] ?? process.versions.node.split('.')[0]!;
+
+let folder = '';
+let productionProject = '';
+
+const bisim = (...args: string[]): ProcessResult =>
+  run(join(productionProject, 'node_modules/.bin/bisim'), args, productionProject);
+
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'bisim-installed-'));
+  productionProject = join(folder, 'production install');
+  installWithNpm(productionProject, packRepository(folder));
+  copyExample('twoPhase', join(productionProject, 'twoPhase'));
+}, installTimeoutMs);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+
+describe.skipIf(!hasJava)('every subcommand of the installed package, with every reporter', () => {
+  const spec = 'twoPhase/TwoPhase.tla';
+  const binding = 'twoPhase/binding.ts';
+  /** The subcommand, its arguments and its exit code. `explain` reads the report of `check`. */
+  const commands: [string, string[], number][] = [
+    ['check', [spec], 0],
+    ['explain', ['check.json'], 0],
+    ['simulate', [spec, '--num', '1', '--depth', '3'], 0],
+    ['graph', [spec], 0],
+    ['types', [spec, '--out', 'types.ts'], 0],
+    ['replay', [binding], 0],
+    ['fuzz', ['idle.mjs', '--rules', 'raft', '--steps', '20'], 4],
+    ['explore', [spec, '--out', 'explorer.html'], 0],
+    ['coverage', [binding], 0],
+    ['mutate', [binding, '--spec', '--max', '1', '--seed', '1'], 0],
+    ['validate', [spec, 'early-commit.ndjson'], 1],
+    ['verify', ['--config', 'twoPhase/bisim.config.ts'], 0],
+    ['linearize', ['phantom-read.jsonl'], 1],
+    ['fetch', [], 0],
+    ['schema', ['--list'], 0],
+    ['init', ['reported'], 0],
+    ['doctor', ['--offline'], 0],
+  ];
+
+  beforeAll(() => {
+    const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 0, return: 1, status: 'ok' };
+    const get = { process: 1, op: 'get', key: 'k', result: 2, invoke: 2, return: 3, status: 'ok' };
+    writeFileSync(
+      join(productionProject, 'phantom-read.jsonl'),
+      `${JSON.stringify(put)}\n${JSON.stringify(get)}\n`,
+    );
+    // It never applies a write, so it misses a goal of the shipped rules.
+    writeFileSync(
+      join(productionProject, 'idle.mjs'),
+      "export default { name: 'idle', start: () => ({}), receive() {}, view: () => ({ applied: [] }) };",
+    );
+    writeFileSync(
+      join(productionProject, 'early-commit.ndjson'),
+      '{"bisim":"trace","version":1,"process":"tm"}\n{"action":"Commit"}\n',
+    );
+  });
+
+  /** One run writes all the reports. */
+  function expectReports(name: string, args: readonly string[], exitCode: number): void {
+    const flags = ['json', 'junit', 'github', 'html'].flatMap((kind) => [
+      '--reporter',
+      `${kind}=${name}.${kind}`,
+    ]);
+    const { exit, out, err } = bisim(name, ...args, '--reporter', 'text', ...flags);
+    const report = (kind: string): string =>
+      readFileSync(join(productionProject, `${name}.${kind}`), 'utf8');
+    expect(exit, out + err).toBe(exitCode);
+    expect(out).not.toBe('');
+    expect(JSON.parse(report('json'))).toHaveProperty(
+      'schema',
+      expect.stringContaining(`bisim.${name}`),
+    );
+    expect(report('junit')).toContain('<testsuites');
+    expect(report('html')).toMatch(/^<!doctype html>[^]*<\/html>/i);
+    expect(report('github').includes('::error')).toBe(exitCode !== 0);
+  }
+
+  it('is listed here', async () => {
+    const tested = [...commands.map(([name]) => name), 'prove', 'worker', 'completion'];
+    expect(tested.sort()).toEqual(Object.keys(await subcommandsFor(undefined)).sort());
+  });
+
+  it.each(commands)('%s', expectReports);
+
+  it(`runs on Node ${nodeMajor}`, () => {
+    const { out } = bisim('verify', '--config', 'twoPhase/bisim.config.ts', '--json');
+    expect(JSON.parse(out)).toHaveProperty(
+      'environment.node',
+      expect.stringMatching(`^${nodeMajor}\\.`),
+    );
+  });
+
+  it('prove, once the optional solver is installed in the project of the spec', () => {
+    const args = ['proof/TwoPhase.tla', '--invariant=TypeOK', '--property=TypeOK'];
+    const project = join(productionProject, 'proof');
+    copyExample('twoPhase', project);
+    const { exit, err } = bisim('prove', ...args);
+    const manifest = readFileSync(join(repository, 'package.json'), 'utf8');
+    const version = /"z3-solver": "(.*)"/.exec(manifest)?.[1];
+    expect([exit, err]).toEqual([3, expect.stringContaining(`--save-exact z3-solver@${version}`)]);
+    writeFileSync(join(project, 'package.json'), '{}');
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(
+      join(repository, 'node_modules/z3-solver'),
+      join(project, 'node_modules/z3-solver'),
+    );
+    expectReports('prove', args, 0);
+  });
+
+  it('worker, whose server does not answer', async () => {
+    const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    // The command runs synchronously, so the server accepts nothing until it has timed out.
+    expectReports('worker', ['127.0.0.1', '--port', `${port}`, '--timeout', '1'], 4);
+  });
+
+  it('completion, which has no reporters', () => {
+    expect(bisim('completion', 'bash').out).toContain('__complete');
+  });
+});
+
+describe.skipIf(!hasJava)('the library, in other test runners', () => {
+  /** `runnerProject/parity.mjs` makes the same checks through the library, by path and by value. */
+  const cases = [
+    { command: 'replay', file: 'binding', options: {}, verdict: 'ok' },
+    { command: 'replay', file: 'forgetful', options: {}, verdict: 'violation' },
+    { command: 'replay', file: 'running', options: { steps: 100 }, verdict: 'ok' },
+    { command: 'fuzz', file: 'cluster', options: { steps: 500 }, verdict: 'ok' },
+    {
+      command: 'fuzz',
+      file: 'reordered',
+      options: { steps: 500 },
+      verdict: 'violation',
+      long: true,
+    },
+    {
+      command: 'mutate',
+      file: 'binding',
+      options: { spec: true, max: 1 },
+      verdict: 'ok',
+      long: true,
+    },
+  ].filter(({ long }) => isLong || long !== true);
+
+  const page = readFileSync(join(repository, 'docs/bisim/ci.md'), 'utf8');
+  const section = /^## Other test runners\n[^]*?(?=^## )/m.exec(page)![0];
+  const example = /^```js\n([^]*?)^```/m.exec(section)![1]!;
+  const [nodeCommand, jestCommand] = /^```sh\n([^]*?)^```/m.exec(section)![1]!.split('\n');
+  let project = '';
+
+  beforeAll(() => {
+    // Packages resolve upwards, and the subcommands' project has no Jest among its own.
+    installWithNpm(folder, jest);
+    project = join(productionProject, 'runners');
+    cpSync(join(import.meta.dirname, 'runnerProject'), project, { recursive: true });
+    const typeScript = (define: string, file: string): string =>
+      `import { ${define} } from 'bisim';\nimport value from './${file}';\nexport default ${define}({ ...value } as never);`;
+    const files = {
+      'package.json': '{"type":"module"}',
+      'bisim.config.ts': "export default { gaps: { accept: { 'unknown-setting': 'a note' } } };",
+      'test/lockBinding.ts': typeScript('defineBinding', 'binding.mjs'),
+      'test/cluster.ts': typeScript('defineCluster', 'cluster.mjs'),
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+    const withReports = cases.map((each) => {
+      const flags = Object.entries(each.options).flatMap(([name, value]) =>
+        value === true ? [`--${name}`] : [`--${name}`, `${value}`],
+      );
+      const args = [each.command, `test/${each.file}.mjs`, ...flags, '--json'];
+      const { out } = run(join(productionProject, 'node_modules/.bin/bisim'), args, project);
+      return { ...each, expected: JSON.parse(out) as object };
+    });
+    writeFileSync(join(project, 'cases.json'), JSON.stringify(withReports));
+  }, 2 * installTimeoutMs);
+
+  it.each([
+    ['node:test', nodeCommand!, /^\S+ pass (\d+)$/m],
+    ['@jest/globals', jestCommand!, /^Tests: +(\d+) passed/m],
+  ])(
+    "passes the manual's example, and returns the commands' claims and gaps: %s",
+    (runner, command, summary) => {
+      const parity = "import { registerTests } from './parity.mjs';\nregisterTests(test);\n";
+      writeFileSync(
+        join(project, 'conformance.test.mjs'),
+        example.replace('node:test', runner) + parity,
+      );
+      const { exit, out, err } = run('bash', ['-c', command], project, {
+        EXPECTED_NODE: nodeMajor,
+      });
+      expect(exit, out + err).toBe(0);
+      // The example has two tests, and parity.mjs has four besides those of the cases.
+      expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 4 + 2 * cases.length);
+    },
+    600_000,
+  );
+});

@@ -1,0 +1,45 @@
+/** Registers tests with any runner's `test`. They compare the library's reports with the commands'. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { assertOk, fuzzCluster, mutateBinding, replayBinding } from 'bisim';
+
+const checks = { replay: replayBinding, mutate: mutateBinding, fuzz: fuzzCluster };
+const cases = JSON.parse(readFileSync('cases.json', 'utf8'));
+const load = async (file) => (await import(`./test/${file}.mjs`)).default;
+
+export function registerTests(test) {
+  test('runs on the expected Node', () =>
+    assert.equal(process.versions.node.split('.')[0], process.env.EXPECTED_NODE));
+
+  for (const { command, file, options, verdict, expected } of cases) {
+    const sources = { path: () => `test/${file}.mjs`, value: () => load(file) };
+    for (const [form, source] of Object.entries(sources)) {
+      test(`${command} ${file}, given its ${form}`, async () => {
+        const result = await checks[command](await source(), options);
+        const report = JSON.parse(JSON.stringify(result.report ?? result));
+        const { claims, gaps } = expected;
+        assert.deepEqual([report.verdict, report.claims, report.gaps], [verdict, claims, gaps]);
+        if (verdict === 'ok') assertOk(result);
+        else assert.throws(() => assertOk(result), { name: 'ConformanceError' });
+      });
+    }
+  }
+
+  test('checks the model with both checkers, if no result is cached', async () => {
+    const { report } = assertOk(await replayBinding(await load('binding'), { cache: false }));
+    assert.deepEqual(JSON.parse(JSON.stringify(report.gaps)), cases[0].expected.gaps);
+  });
+
+  test('refuses a view with a set of any context', async () => {
+    const view = ({ applied }) => ({ applied, seen: structuredClone(new Set(applied)) });
+    const cluster = { ...(await load('cluster')), view };
+    await assert.rejects(fuzzCluster(cluster, { steps: 100 }), /a view contains a Set/);
+  });
+
+  test("survives code that loops in a timer's callback", async () => {
+    const { report } = await replayBinding(await load('looping'), { timeoutMs: 5_000 });
+    assert.equal(report.verdict, 'unknown');
+    assert.match(report.reason, /last started: Release/);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  });
+}

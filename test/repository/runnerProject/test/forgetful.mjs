@@ -1,0 +1,3 @@
+import leases from './binding.mjs';
+
+export default { ...leases, actions: { ...leases.actions, Release: () => undefined } };
