@@ -24,6 +24,7 @@ const unitDirectories = [
 /** The unit tests of directories whose other files start regions, commands or TLC. */
 const unitFiles = [
   'repository/closingLine',
+  'toolkit/ui/library/anyRunner',
   'toolkit/checks/fuzz/copyView',
   'toolkit/checks/fuzz/search',
   'toolkit/checks/modelCheck/cfgWarnings',

@@ -26,7 +26,9 @@ it('runs .ci/run, which is executable', () => {
 
 it('runs the scripts of the first tiers and of the long tier', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
-  const names = commands.flatMap((command) => /^npm (?:run |(?=test))(\S+)/.exec(command)?.[1] ?? []);
+  const names = commands.flatMap(
+    (command) => /^npm (?:run |(?=test))(\S+)/.exec(command)?.[1] ?? [],
+  );
   expect(names.toSorted()).toEqual(['long', 'test', 'verify']);
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(names));
 });
@@ -37,5 +39,7 @@ it('runs every shard of the long tier, with flags that verify has', () => {
   const count = Number(/--shard \$\{\{ matrix\.shard \}\}\/(\d+)/.exec(command)?.[1]);
   expect(job.strategy?.matrix.shard).toEqual(Array.from({ length: count }, (_, i) => i + 1));
   const flags = [...command.matchAll(/--(\w+)/g)].map(([, name]) => name!);
-  expect(flags.filter((name) => !verifyCommand.usesFlag(name, 'allow-kebab-for-camel'))).toEqual([]);
+  expect(flags.filter((name) => !verifyCommand.usesFlag(name, 'allow-kebab-for-camel'))).toEqual(
+    [],
+  );
 });
