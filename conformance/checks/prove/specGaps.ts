@@ -74,6 +74,10 @@ export function specGaps(
   const isTemporal = (name: string): boolean => request.syntax.named(name)?.level === temporalLevel;
   const cfg = {
     ...request.cfg,
+    // The proof gave an open definition its original body back.
+    constants: request.cfg.constants.filter(
+      ({ name }) => !open.includes(name) || request.syntax.named(name)?.kind === 'constant',
+    ),
     invariants: checked.filter((name) => !isTemporal(name)),
     properties: checked.filter(isTemporal),
     constraints: [],
@@ -83,8 +87,7 @@ export function specGaps(
     replacedDefinitions(
       model,
       ({ name, level }, { kind, value }) =>
-        !open.includes(name) &&
-        (level > 0 || !(fixed.includes(name) || (kind === '=' && modelValuePattern.test(value)))),
+        level > 0 || !(fixed.includes(name) || (kind === '=' && modelValuePattern.test(value))),
     );
   const own: StaticLint[] = [
     replaced,
@@ -96,15 +99,13 @@ export function specGaps(
     gap === 'assumed-property' &&
     request.properties.length > 0 &&
     !request.properties.includes(property);
-  const isRestored = ({ gap, property = '' }: Lint): boolean =>
-    gap === 'replaced-definition' && open.includes(property);
   const goals = [
     ...request.cfg.invariants,
     ...request.cfg.properties,
     ...request.cfg.actionConstraints,
   ];
   const lints = staticLints({ ...request, cfg }, own, goals).filter(
-    (each) => !isAssumedLemma(each) && !isRestored(each),
+    (each) => !isAssumedLemma(each),
   );
   const repeated = repeatedConstants(cfg).filter(({ name }) => !open.includes(name!));
   return [...repeated, ...gapsOfLints(lints)];

@@ -6,6 +6,7 @@
 
 import { UnsupportedError } from '../../tla/engine/entry/values.ts';
 import {
+  byPrecedence,
   overriddenDefinitions,
   type Operator,
   type Term,
@@ -58,12 +59,10 @@ export function cfgOverrides(reader: TermReader, cfg: Cfg): Overrides {
     if (entry.kind === '=') return typeOfCfgValue(table, entry);
     return reader.named(entry.value) ?? unknownType(`the cfg substitutes ${entry.value}`);
   };
-  // An override in the root module takes precedence, so it is entered last.
-  const entries = cfg.constants.toSorted((a, b) => Number(!a.module) - Number(!b.module));
   return new Map(
-    entries.flatMap((entry) =>
+    byPrecedence(cfg.constants).flatMap((entry) =>
       orElse(
-        () => overriddenDefinitions(reader, entry),
+        () => overriddenDefinitions(reader.syntax, entry),
         () => [...reader.syntax.definitions].filter(({ name }) => name === entry.name),
       ).map(({ id }) => [id, substituteOf(entry)] as const),
     ),

@@ -230,7 +230,8 @@ export async function inferTypes(
   const declarations = declarationsOf(syntax);
   rejectUntranslatedPlusCal(declarations, files.module);
   checkCfg(cfg, syntax);
-  const reader = new TermReader(syntax);
+  // Types apply the overrides themselves, and also those that the engine refuses.
+  const reader = new TermReader(syntax, []);
   const types = new ExpressionTypes(cfgOverrides(reader, cfg));
   const text = await readSources({ ...files, names: syntax.modules });
   const behaviour = catchSpecError(() => behaviourSpec(syntax, text, cfg));

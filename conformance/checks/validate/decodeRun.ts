@@ -48,7 +48,7 @@ class ModelTypes {
   ) {
     const { syntax, text, spec } = model;
     const { invariants } = cfg;
-    const reader = (this.#reader = new TermReader(syntax));
+    const reader = (this.#reader = new TermReader(syntax, []));
     const overrides = cfgOverrides(reader, cfg);
     const behaviour = { ...formulasOf(reader, behaviourSpec(syntax, text, cfg), cfg), invariants };
     const infer = (sources: readonly Definition[]): TypedName[] =>

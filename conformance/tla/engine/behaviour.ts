@@ -3,15 +3,13 @@
 // checked on single states and steps, or listed as temporal.
 //
 // A host (see host/) lets the engine stand in for TLC entirely: with one, it also checks liveness
-// and postconditions. `Declared` has the spec's variables, and the values and overrides that the
-// cfg assigns.
+// and postconditions.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
-import type { Declared } from './compile/compiler.ts';
 import { formOf } from './compile/setForm.ts';
 import { UnsupportedError } from './errors.ts';
-import type { Operator, Term, TermReader } from './term.ts';
+import { writtenOperator, type Term, type TermReader } from './term.ts';
 
 /** A subformula, with the INSTANCEs that enclose it, innermost last. */
 export interface Subformula {
@@ -83,26 +81,23 @@ function usesOperator(
 
 export const isTemporal = (term: Term): boolean => usesOperator(temporalOperators, term);
 
-/** Returns an operator's body, which the cfg may have replaced with another definition. */
-type BodyOf = (operator: Operator) => Term;
-
-/**
- * Whether a section of the cfg that names this operator gets its original body. TLC applies the
- * override `Name <- [Module] Other` where the spec uses Name, but not where a section of the cfg
- * does.
- */
-export const keepsOwnBody = ({ id }: Operator, { moduleOverrides }: Declared): boolean =>
-  moduleOverrides?.has(id) === true;
+/** Returns the body of the definition that a name stands for. */
+function bodyOf(name: Term): Term {
+  if (name.kind === 'call') return name.operator.body;
+  const written = writtenOperator(name)!;
+  throw new UnsupportedError(`a value substituted for ${written.name}`, written.span);
+}
 
 /** Splits a formula into its conjuncts, expanding the names of temporal formulas. */
-function splitConjuncts({ term, instances }: Subformula, bodyOf: BodyOf): readonly Subformula[] {
+function splitConjuncts({ term, instances }: Subformula): readonly Subformula[] {
   const recurse = (inner: Term): readonly Subformula[] =>
-    splitConjuncts({ term: inner, instances }, bodyOf);
+    splitConjuncts({ term: inner, instances });
   if (term.kind === 'builtin' && term.name === '\\land') return term.args.flatMap(recurse);
   if (term.kind === 'instance')
-    return splitConjuncts({ term: term.body, instances: [...instances, term] }, bodyOf);
-  const isName = term.kind === 'call' && term.args.length === 0;
-  if (isName && isTemporal(term)) return recurse(bodyOf(term.operator));
+    return splitConjuncts({ term: term.body, instances: [...instances, term] });
+  const written = writtenOperator(term);
+  if (written?.params.length === 0 && (isTemporal(term) || isTemporal(written.body)))
+    return recurse(bodyOf(term));
   return [{ term, instances }];
 }
 
@@ -121,23 +116,17 @@ const isBoxedAction = ({ term }: Subformula): boolean =>
 export function extractNestedSafety(
   term: Term,
   forSteps: boolean,
-  declarations: Declared,
   callers: readonly string[] = [],
 ): Term[] {
   if (!isTemporal(term)) return [];
-  const recurse = (inner: Term): Term[] =>
-    extractNestedSafety(inner, forSteps, declarations, callers);
+  const recurse = (inner: Term): Term[] => extractNestedSafety(inner, forSteps, callers);
   if (term.kind === 'let' || term.kind === 'instance')
     return recurse(term.body).map((body) => ({ ...term, body }));
   if (term.kind === 'binding' && term.name === '$BoundedForall')
     return recurse(term.args[0]!).map((body) => ({ ...term, args: [body] }));
   if (term.kind === 'call' && !callers.includes(term.operator.id)) {
-    if (declarations.values.has(term.operator.id)) return [];
-    const operator = declarations.operators.get(term.operator.id) ?? term.operator;
-    const bodies = extractNestedSafety(operator.body, forSteps, declarations, [
-      ...callers,
-      term.operator.id,
-    ]);
+    const { operator } = term;
+    const bodies = extractNestedSafety(operator.body, forSteps, [...callers, operator.id]);
     if (term.args.length === 0) return bodies;
     return bodies.map((body, i) => ({
       ...term,
@@ -155,10 +144,10 @@ class PropertyClassifier {
   readonly steps: Property[] = [];
   readonly temporal: Property[] = [];
 
-  property(name: string, term: Term, bodyOf: BodyOf): void {
+  property(name: string, term: Term): void {
     if (usesOperator(unsupportedByTlc, term))
       throw new UnsupportedError(`the temporal formula ${name}`, term.span);
-    for (const part of splitConjuncts({ term, instances: [] }, bodyOf)) {
+    for (const part of splitConjuncts({ term, instances: [] })) {
       const inner = alwaysOperand(part);
       if (inner === undefined) {
         if (isTemporal(part.term)) this.temporal.push({ name, ...part });
@@ -174,45 +163,32 @@ class PropertyClassifier {
  * Describes a SYMMETRY that TLC would reject. TLC accepts only an operator application whose value
  * is an explicitly enumerated set.
  */
-function describeUnsupportedSymmetry(
-  symmetry: Property | undefined,
-  declarations: Declared,
-): string | undefined {
+function describeUnsupportedSymmetry(symmetry: Property | undefined): string | undefined {
   if (symmetry === undefined) return undefined;
   const { term, name } = symmetry;
-  return 'args' in term && formOf(term, declarations) === 'listed'
+  return 'args' in term && formOf(term) === 'listed'
     ? undefined
     : `the form of the SYMMETRY ${name}`;
 }
 
-export function readBehaviour(
-  reader: TermReader,
-  cfg: Cfg,
-  declarations: Declared,
-  hasHost = false,
-): Behaviour {
-  const bodyOf: BodyOf = (operator) => {
-    if (declarations.values.has(operator.id))
-      throw new UnsupportedError(`a value substituted for ${operator.name}`, operator.span);
-    return (declarations.operators.get(operator.id) ?? operator).body;
-  };
+export function readBehaviour(reader: TermReader, cfg: Cfg, hasHost = false): Behaviour {
   const resolveName = (name: string): Term => {
-    const operator = reader.named(name);
-    if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
-    return keepsOwnBody(operator, declarations) ? operator.body : bodyOf(operator);
+    const term = reader.namedInCfg(name);
+    if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
+    return bodyOf(term);
   };
   const toProperties = (names: readonly string[]): readonly Property[] =>
     names.map((name) => ({ name, term: resolveName(name), instances: [] }));
   const classifier = new PropertyClassifier();
-  for (const name of cfg.properties) classifier.property(name, resolveName(name), bodyOf);
+  for (const name of cfg.properties) classifier.property(name, resolveName(name));
   const { initial, next, fairness, unsupportedFeatures } =
-    hasHost && declarations.variables.size === 0
+    hasHost && !reader.syntax.visible.some(({ kind }) => kind === 'variable')
       ? { initial: [], next: undefined, fairness: [], unsupportedFeatures: [] }
-      : readSpecification(resolveName, bodyOf, cfg);
+      : readSpecification(resolveName, cfg);
   const isLivenessChecked = hasHost && classifier.temporal.length > 0;
   const nestedSafetyOf = <T extends Subformula>(parts: readonly T[], forSteps: boolean): T[] =>
     (isLivenessChecked ? parts : []).flatMap((part) =>
-      extractNestedSafety(part.term, forSteps, declarations).map((term) => ({ ...part, term })),
+      extractNestedSafety(part.term, forSteps).map((term) => ({ ...part, term })),
     );
   // Like TLC, reject safety formulas among the fairness conditions. As assumptions, they could rule
   // out every behaviour.
@@ -241,7 +217,7 @@ export function readBehaviour(
     unsupportedFeatures: [
       ...unsupportedFeatures,
       hasHost ? undefined : cfg.postcondition,
-      describeUnsupportedSymmetry(symmetry, declarations),
+      describeUnsupportedSymmetry(symmetry),
     ].filter((each) => each !== undefined),
     postconditions: hasHost ? toProperties(cfg.postcondition?.split(' ') ?? []) : [],
     fairness,
@@ -251,11 +227,10 @@ export function readBehaviour(
   };
 }
 
-const isNext = (term: Term): boolean => term.kind === 'call' && isNextName(term.operator.name);
+const isNext = (term: Term): boolean => isNextName(writtenOperator(term)?.name ?? '');
 
 function readSpecification(
   resolveName: (name: string) => Term,
-  bodyOf: BodyOf,
   cfg: Cfg,
 ): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'unsupportedFeatures'> {
   if (cfg.specification === undefined) {
@@ -269,7 +244,7 @@ function readSpecification(
   const initial: Subformula[] = [];
   const unsupportedFeatures: string[] = [];
   let next: Subformula | undefined;
-  const parts = splitConjuncts({ term: resolveName(cfg.specification), instances: [] }, bodyOf);
+  const parts = splitConjuncts({ term: resolveName(cfg.specification), instances: [] });
   for (const part of parts) {
     const inner = alwaysOperand(part);
     if (inner === undefined) {

@@ -2,11 +2,18 @@
 // SANY, the TLA+ parser, with its numeric references resolved, one operator at a time as they are
 // needed.
 //
+// The cfg's overrides are applied here, and nowhere else. Under `Send <- LossySend`, the text
+// `Send(m)` is read as a call of LossySend. Under `None = None`, the name of the definition None is
+// read as a constant. A term therefore has a meaning only under the cfg of its reader.
+//
 // Invariant: an unknown construct is rejected with its name and location, never guessed at.
 
+import type { CfgConstant } from '../spec/cfg.ts';
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from '../spec/syntax.ts';
 import { UnsupportedError } from './errors.ts';
+import { moduleOf, resolveOverrides, type Overrides } from './overrides.ts';
+import type { Value } from './value/value.ts';
 
 export interface Parameter {
   readonly id: string;
@@ -37,6 +44,11 @@ interface HasSpan {
   readonly span: Span;
 }
 
+interface Overridable {
+  /** The definition that the text names, if the cfg overrides it. See `writtenOperator`. */
+  readonly overridden?: Operator;
+}
+
 export type Term = HasSpan &
   (
     | { readonly kind: 'number'; readonly value: number }
@@ -55,9 +67,24 @@ export type Term = HasSpan &
         readonly binders: readonly Binder[];
         readonly args: readonly Term[];
       }
-    | { readonly kind: 'call'; readonly operator: Operator; readonly args: readonly Term[] }
+    | ({
+        readonly kind: 'call';
+        readonly operator: Operator;
+        readonly args: readonly Term[];
+      } & Overridable)
+    | ({
+        readonly kind: 'constant';
+        readonly id: string;
+        readonly name: string;
+        readonly args: readonly Term[];
+        /**
+         * The definition that the cfg substitutes. The term does not become a call, because an
+         * enclosing INSTANCE may substitute for the same constant, and takes precedence.
+         */
+        readonly operator?: Operator;
+      } & Overridable)
     | {
-        readonly kind: 'parameter' | 'constant' | 'variable';
+        readonly kind: 'parameter' | 'variable';
         readonly id: string;
         readonly name: string;
         readonly args: readonly Term[];
@@ -81,6 +108,15 @@ export type Term = HasSpan &
 
 export const operandsOf = (term: Term): readonly Term[] => ('args' in term ? term.args : []);
 
+/**
+ * The definition that a term names in the text of the spec, whether or not the cfg overrides it.
+ * This is for the names and locations that users see, and never for evaluation.
+ */
+export function writtenOperator(term: Term): Operator | undefined {
+  if (term.kind === 'call') return term.overridden ?? term.operator;
+  return term.kind === 'constant' ? term.overridden : undefined;
+}
+
 /** Maps the ID of a definition to the definition that replaces it. */
 export type DefinitionReplacements = ReadonlyMap<string, Definition>;
 
@@ -89,16 +125,41 @@ const bulletedLists: ReadonlyMap<string, string> = new Map([
   ['$DisjList', '\\lor'],
 ]);
 
+/** Shared by all readers, so that their terms can be compiled together. */
+let lambdaCount = 0;
+
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
-  #lambdaCount = 0;
+  readonly #overrides: Overrides;
 
+  /** With no `constants` from a cfg, the terms are those of the spec as it is written. */
   constructor(
     readonly syntax: SpecSyntax,
+    constants: readonly CfgConstant[],
     readonly replacements: DefinitionReplacements = new Map(),
-  ) {}
+  ) {
+    this.#overrides = resolveOverrides(syntax, constants);
+  }
 
-  /** Looks up an operator by its name in the root module. */
+  /** The value that the cfg gives each constant term, by ID. */
+  get values(): ReadonlyMap<string, Value> {
+    return this.#overrides.values;
+  }
+
+  /**
+   * Returns the term for a definition that a section of the cfg names, such as an invariant. TLC
+   * applies `Name <- [Module] Other` where the spec uses Name, but not there.
+   */
+  namedInCfg(name: string): Term | undefined {
+    const found = this.syntax.named(name);
+    if (found?.kind !== 'operator') return undefined;
+    const operator = this.operator(found);
+    const { span } = operator;
+    const keepsOwnBody = this.#overrides.withinModule.has(found.id);
+    return keepsOwnBody ? { kind: 'call', operator, args: [], span } : this.apply(found, [], span);
+  }
+
+  /** Looks up an operator by its name in the root module. It keeps its body if it is overridden. */
   named(name: string): Operator | undefined {
     const found = this.syntax.named(name);
     return found?.kind === 'operator' ? this.operator(found) : undefined;
@@ -121,7 +182,7 @@ export class TermReader {
     const operator: Operator = {
       id,
       name,
-      module: this.#moduleOf(effective),
+      module: moduleOf(effective),
       span,
       params,
       get body() {
@@ -130,13 +191,6 @@ export class TermReader {
     };
     this.#operators.set(id, operator);
     return operator;
-  }
-
-  /** Returns the module that contains an operator's body, looking through any INSTANCEs. */
-  #moduleOf({ body, span }: Definition): string {
-    let inner = body;
-    while (inner?.name === 'SubstInNode') inner = child(inner, 'body')?.children[0];
-    return (inner && spanOf(inner).module) || span.module;
   }
 
   #parameter(id: string): Parameter {
@@ -197,7 +251,7 @@ export class TermReader {
     const found = this.#resolve(child(element, 'argument')?.children[0], span);
     const { name, arity } = found;
     if (name === 'LAMBDA') return { kind: 'operator', operator: this.operator(found), span };
-    const id = `lambda ${++this.#lambdaCount}`;
+    const id = `lambda ${++lambdaCount}`;
     const params = Array.from({ length: arity }, (_, i) => ({ id: `${id} ${i}`, name, arity: 0 }));
     const args = params.map((param): Term => ({
       kind: 'parameter',
@@ -206,17 +260,26 @@ export class TermReader {
       args: [],
       span,
     }));
-    const body = this.#apply(found, args, span);
+    const body = this.apply(found, args, span);
     const operator = { id, name: 'LAMBDA', module: span.module, params, span, body };
     return { kind: 'operator', operator, span };
   }
 
-  #apply(definition: Definition, args: readonly Term[], span: Span): Term {
+  /** Returns the term for a use of a name in the spec. */
+  apply(definition: Definition, args: readonly Term[] = [], span: Span = definition.span): Term {
     const { id, name, kind } = definition;
+    const substitute = this.#overrides.definitions.get(id);
+    const operator = substitute && this.operator(substitute);
+    if (kind === 'constant') return { kind, id, name, args, span, ...(operator && { operator }) };
     // The name of an assumption or theorem stands for its formula.
     const isNamedFormula = kind === 'other' && definition.body !== undefined && args.length === 0;
-    if (kind === 'operator' || isNamedFormula)
-      return { kind: 'call', operator: this.operator(definition), args, span };
+    if (kind === 'operator' || isNamedFormula) {
+      const written = this.operator(definition);
+      if (operator) return { kind: 'call', operator, args, span, overridden: written };
+      if (this.values.has(id))
+        return { kind: 'constant', id, name, args, span, overridden: written };
+      return { kind: 'call', operator: written, args, span };
+    }
     if (kind === 'builtin') {
       const junction = bulletedLists.get(name);
       if (junction === undefined) return { kind, name, args, span };
@@ -232,13 +295,10 @@ export class TermReader {
    */
   #callWithBody({ children: [call, part] }: XmlElement, span: Span): Term {
     const callTerm = this.term(call!);
-    if (callTerm.kind !== 'call') throw new UnsupportedError('this form of call', span);
-    const operator = {
-      ...callTerm.operator,
-      id: `lambda ${++this.#lambdaCount}`,
-      body: this.term(part!),
-    };
-    return { ...callTerm, operator, span };
+    const called = writtenOperator(callTerm);
+    if (called === undefined) throw new UnsupportedError('this form of call', span);
+    const operator = { ...called, id: `lambda ${++lambdaCount}`, body: this.term(part!) };
+    return { kind: 'call', operator, args: operandsOf(callTerm), span };
   }
 
   #readLet(element: XmlElement, span: Span): Term {
@@ -275,7 +335,7 @@ export class TermReader {
     // A subexpression that is named by a label or a position.
     if (definition.name === '$Nop' && args.length === 1) return args[0]!;
     const symbols = child(element, 'boundSymbols');
-    if (symbols === undefined) return this.#apply(definition, args, span);
+    if (symbols === undefined) return this.apply(definition, args, span);
     const binders = symbols.children.map((each) => this.#readBinder(each));
     return { kind: 'binding', name: definition.name, binders, args, span };
   }

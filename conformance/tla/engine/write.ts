@@ -4,13 +4,7 @@
 
 import { type Requirement, findExtraSafetyConjunct } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
-import {
-  keepsOwnBody,
-  readBehaviour,
-  type Behaviour,
-  type Property,
-  type Subformula,
-} from './behaviour.ts';
+import { readBehaviour, type Behaviour, type Property, type Subformula } from './behaviour.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { NextActions } from './compile/nextActions.ts';
 import { UnchangedAnalysis } from './compile/unchanged.ts';
@@ -19,64 +13,22 @@ import { Branches, Guards, type Probes } from './compile/probes.ts';
 import { rootScope, withNames, type ScopeEntry, type Scope } from './compile/scope.ts';
 import { compileComposition, compileEnabled, SearchCompiler } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
-import { parseValue } from './tlaValues.ts';
 import { runtime } from './runtime.ts';
 import { UnsupportedError } from './errors.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
-import { TermReader, type DefinitionReplacements, type Operator, type Term } from './term.ts';
-import type { Value } from './value/value.ts';
+import { TermReader, writtenOperator, type DefinitionReplacements, type Term } from './term.ts';
 import { variableBit } from './variableBit.ts';
 import type { PropertyKind, CompiledCode, Leaf, CompiledSpec } from './program.ts';
 
-/** Returns the definition that an entry of the cfg overrides, and its copies in instances. */
-export function overriddenDefinitions(
-  reader: TermReader,
-  { name, module }: { readonly name: string; readonly module?: string | undefined },
-): readonly Definition[] {
-  // TLC ignores a name that the spec does not declare.
-  if (module === undefined) return [reader.syntax.named(name) ?? []].flat();
-  const found = [...reader.syntax.definitions].filter(
-    (each) =>
-      each.kind === 'operator' &&
-      each.name.split('!').at(-1) === name &&
-      reader.operator(each).module === module,
-  );
-  // The name is ambiguous if a LET in that module uses it too.
-  if (found.filter(({ span }) => span.module === module).length === 1) return found;
-  throw new UnsupportedError(`the cfg's override of ${name} in module ${module}`);
-}
-
-/** Returns the spec's variables, and the values and overrides that the cfg assigns. */
-export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
+/** Returns the spec's variables, and the values that the cfg assigns. */
+export function declaredIn({ syntax, values }: TermReader) {
   const variables = syntax.visible
     .filter(({ kind }) => kind === 'variable')
     .sort((a, b) => Number(a.id) - Number(b.id));
-  const values = new Map<string, Value>();
-  const operators = new Map<string, Operator>();
-  const moduleOverrides = new Set<string>();
-  for (const { name, kind, value, at, module } of cfg.constants) {
-    if (at !== undefined)
-      throw new UnsupportedError(`the cfg's override of ${name} for particular arguments`);
-    const replacement = kind === '<-' ? reader.named(value) : undefined;
-    for (const { id } of overriddenDefinitions(reader, { name, module })) {
-      // An override in the root module takes precedence.
-      if (module !== undefined && (values.has(id) || operators.has(id))) continue;
-      moduleOverrides[module === undefined ? 'delete' : 'add'](id);
-      values.delete(id);
-      if (replacement !== undefined) operators.set(id, replacement);
-      else if (kind === '=') values.set(id, parseValue(value));
-      else throw new UnsupportedError(`${value}, which the cfg names`);
-    }
-  }
   return {
     names: variables.map(({ name }) => name),
-    declared: {
-      variables: new Map(variables.map(({ id }, i) => [id, i])),
-      values,
-      operators,
-      moduleOverrides,
-    },
+    declared: { variables: new Map(variables.map(({ id }, i) => [id, i])), values },
   };
 }
 
@@ -258,8 +210,8 @@ function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
 
 /** Creates the objects needed to compile any part of a spec under a cfg. */
 export function writerFor(syntax: SpecSyntax, cfg: Cfg, replacements?: DefinitionReplacements) {
-  const reader = new TermReader(syntax, replacements);
-  const { names: variables, declared } = declaredIn(reader, syntax, cfg);
+  const reader = new TermReader(syntax, cfg.constants, replacements);
+  const { names: variables, declared } = declaredIn(reader);
   const c = compilerFor(syntax, declared);
   return { reader, variables, c, writer: new ProgramWriter(c, variables.length) };
 }
@@ -275,11 +227,9 @@ export function writeConstants(
 ): CompiledCode {
   const { reader, c, writer } = writerFor(syntax, cfg);
   const exported = names.map((name, i) => {
-    const { id = '', kind } = syntax.named(name) ?? {};
-    const operator = kind === 'operator' ? reader.named(name) : undefined;
-    const term: Term = operator
-      ? { kind: 'call', operator, args: [], span: noSpan }
-      : { kind: 'constant', id, name, args: [], span: noSpan };
+    const definition = syntax.named(name);
+    if (definition === undefined) throw new UnsupportedError(`${name}, which is not defined`);
+    const term = reader.apply(definition, [], noSpan);
     return writer.defineExpression(`constant${i}`, () => c.value(term, rootScope));
   });
   return writer.finish(exported);
@@ -293,10 +243,9 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   c.hasLasso = true;
   const args = cfg.properties.map((name): Term => {
-    const operator = reader.named(name);
-    if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
-    if (keepsOwnBody(operator, c.declared)) return operator.body;
-    return { kind: 'call', operator, args: [], span: operator.span };
+    const term = reader.namedInCfg(name);
+    if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
+    return term;
   });
   c.code.addTopLevel('var lasso;');
   c.code.defineFunction('holds', ['behaviour'], () => {
@@ -309,11 +258,11 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
 /** Compiles a function `alias`, which evaluates the cfg's ALIAS on a step. It needs a host. */
 export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
-  const operator = reader.named(cfg.alias ?? '');
-  if (operator?.params.length !== 0)
+  const term = reader.namedInCfg(cfg.alias ?? '');
+  if (term === undefined || writtenOperator(term)?.params.length !== 0)
     throw new UnsupportedError(`${cfg.alias}, which the cfg names`);
   c.hasHost = true;
-  writer.defineExpression('alias', () => c.calls.call(operator, [], rootScope));
+  writer.defineExpression('alias', () => c.compileUncached(term, rootScope));
   return { ...writer.finish(['alias']), variables };
 }
 
@@ -400,8 +349,7 @@ function listedVariables(c: Compiler, term: Term): readonly number[] | undefined
   }
   if (term.kind !== 'call' || term.args.length > 0) return undefined;
   const { operator } = term;
-  if (c.isOverridden(operator) || c.calls.isStandard(operator) || c.analysis.isRecursive(operator))
-    return undefined;
+  if (c.calls.isStandard(operator) || c.analysis.isRecursive(operator)) return undefined;
   return listedVariables(c, operator.body);
 }
 
@@ -419,7 +367,7 @@ export function writeProgram(
   { withStepCheck, replacements, tracksPosition, requirements, assumed, ...options }: WriteOptions,
 ): CompiledSpec {
   const { reader, variables, c, writer } = writerFor(syntax, cfg, replacements);
-  const behaviour = readBehaviour(reader, cfg, c.declared, options.hasHost);
+  const behaviour = readBehaviour(reader, cfg, options.hasHost);
   c.hasHost = options.hasHost;
   c.isInTlcOrder =
     options.inTlcOrder === true ||

@@ -26,7 +26,7 @@ function prepare(syntax: SpecSyntax, cfg: Cfg) {
     variables,
     probes: probes.definitions,
   });
-  return { c, writer, probes, finish, behaviour: readBehaviour(reader, cfg, c.declared, true) };
+  return { c, writer, probes, finish, behaviour: readBehaviour(reader, cfg, true) };
 }
 
 /**
@@ -85,7 +85,7 @@ export function writeProbedActions(
   replacements: DefinitionReplacements | undefined,
 ): ProbedActions {
   const { reader, c, writer } = writerFor(syntax, cfg, replacements);
-  const { next } = readBehaviour(reader, cfg, c.declared);
+  const { next } = readBehaviour(reader, cfg);
   const probes = new Probes({ isResumable: true });
   const search = new SearchCompiler(c, undefined, undefined, probes);
   const stepCheck = new StepCheckCompiler(c);

@@ -5,7 +5,7 @@
 // called atoms.
 
 import { toTla, UnsupportedError } from '../engine/entry/values.ts';
-import { declaredIn, TermReader, type Term } from '../engine/entry/terms.ts';
+import { TermReader, type Term } from '../engine/entry/terms.ts';
 import type { Cfg, CfgConstant } from '../spec/cfg.ts';
 import type { Span, SpecSyntax } from '../spec/syntax.ts';
 import { binderRules } from './evaluate/binders.ts';
@@ -46,32 +46,31 @@ const throwMissingValue = (name: string): never => {
 };
 
 export function createEnvironment(
-  reader: TermReader,
+  syntax: SpecSyntax,
   cfg: Cfg,
   atoms: Atoms = new Atoms(),
   openConstant: (name: string) => Value = throwMissingValue,
 ): Environment {
-  const { syntax } = reader;
   for (const { name, kind, value } of declaredEntries(syntax, cfg))
-    if (kind === '<-' && reader.named(value) === undefined)
+    if (kind === '<-' && syntax.named(value)?.kind !== 'operator')
       throw new Untranslatable(
         `the cfg replaces ${name} by ${value}, which the spec does not define`,
       );
-  const isVariable = (id: string): boolean => syntax.definition(id)?.kind === 'variable';
-  const names = new NameResolver(declaredIn(reader, syntax, cfg).declared, isVariable);
+  const names = new NameResolver(new TermReader(syntax, cfg.constants));
   const [choices, definedness] = [new Choices(), new Definedness()];
   return { names, atoms, choices, counting: new Counting(), definedness, rules, openConstant };
 }
 
 /** The values that the cfg gives to names without parameters, where they can be translated. */
-function cfgValues(reader: TermReader, cfg: Cfg): ReadonlyMap<string, Value> {
-  const evaluator = new Evaluator(createEnvironment(reader, cfg), noState);
+function cfgValues(syntax: SpecSyntax, cfg: Cfg): ReadonlyMap<string, Value> {
+  const evaluator = new Evaluator(createEnvironment(syntax, cfg), noState);
   const values = new Map<string, Value>();
-  for (const { id, name, arity, span } of reader.syntax.visible) {
+  const { reader, root } = evaluator.environment.names;
+  for (const definition of syntax.visible) {
+    const { name, arity } = definition;
     if (arity > 0 || !cfg.constants.some((each) => each.name === name)) continue;
-    const term = { kind: 'constant', id, name, args: [], span } as const;
     try {
-      values.set(name, evaluator.value({ term, scope: evaluator.environment.names.root }));
+      values.set(name, evaluator.value({ term: reader.apply(definition), scope: root }));
     } catch (error) {
       if (!(error instanceof Untranslatable)) throw error;
     }
@@ -82,12 +81,12 @@ function cfgValues(reader: TermReader, cfg: Cfg): ReadonlyMap<string, Value> {
 const declaredEntries = (syntax: SpecSyntax, cfg: Cfg): readonly CfgConstant[] =>
   cfg.constants.filter(({ name, module }) => module !== undefined || syntax.named(name));
 
-function isUnboundedSet(reader: TermReader, cfg: Cfg, name: string): boolean {
+function isUnboundedSet(syntax: SpecSyntax, cfg: Cfg, name: string): boolean {
   if (standardSets.includes(name)) return true;
   const constants = cfg.constants.filter((each) => ![name, ...standardSets].includes(each.name));
-  const evaluator = new Evaluator(createEnvironment(reader, { ...cfg, constants }), noState);
+  const evaluator = new Evaluator(createEnvironment(syntax, { ...cfg, constants }), noState);
   try {
-    const value = evaluator.value(definitionNamed(reader, evaluator.environment.names, name));
+    const value = evaluator.value(definitionNamed(evaluator.environment.names, name));
     return value.kind === 'set' && !isEnumerated(value.parts(maxListSize));
   } catch (error) {
     if (error instanceof Untranslatable) return false;
@@ -101,11 +100,10 @@ function isUnboundedSet(reader: TermReader, cfg: Cfg, name: string): boolean {
  * for TLC, since any other override changes the design.
  */
 export function openableEntries(syntax: SpecSyntax, cfg: Cfg): string[] {
-  const reader = new TermReader(syntax);
-  const values = cfgValues(reader, cfg);
+  const values = cfgValues(syntax, cfg);
   const names = new Set(declaredEntries(syntax, cfg).map(({ name }) => name));
   return [...names].filter((name) => {
-    if (syntax.named(name)?.kind !== 'constant') return isUnboundedSet(reader, cfg, name);
+    if (syntax.named(name)?.kind !== 'constant') return isUnboundedSet(syntax, cfg, name);
     const value = values.get(name);
     return value !== undefined && atomText(value) === undefined;
   });
@@ -122,13 +120,9 @@ interface Assumption {
  * `None == CHOOSE v : v \notin Value` is the usual way to define a null value, which the cfg then
  * replaces by a model value. The replacement must stay outside `Value` when that is open.
  */
-function nullValueFacts(
-  reader: TermReader,
-  cfg: Cfg,
-  { names, atoms }: Environment,
-): readonly Assumption[] {
+function nullValueFacts(cfg: Cfg, { names, atoms }: Environment): readonly Assumption[] {
   return cfg.constants.flatMap(({ name }) => {
-    const operator = reader.named(name);
+    const operator = names.reader.named(name);
     const value = operator && names.declared.values.get(operator.id);
     const choice = value !== undefined && unlessUnsupported(() => operator!.body);
     if (!choice || choice.kind !== 'binding' || choice.name !== '$UnboundedChoose') return [];
@@ -158,13 +152,13 @@ function unlessUnsupported<T>(read: () => T, onFailure?: (reason: string) => voi
 
 /** The formula that holds if `term` is undefined or false for the given values of the constants. */
 export function assumptionFailure(
-  reader: TermReader,
+  syntax: SpecSyntax,
   cfg: Cfg,
   constants: State,
   term: Term,
 ): Expr {
   const atoms = new Atoms();
-  const environment = createEnvironment(reader, cfg, atoms, (name) =>
+  const environment = createEnvironment(syntax, cfg, atoms, (name) =>
     atoms.constant(constants[name] ?? throwMissingValue(name)),
   );
   const { result, conditions } = environment.definedness.collect(() =>
@@ -191,7 +185,6 @@ export class Constants {
 
   /** The assumptions with an index in `skipped` are not evaluated. */
   constructor(
-    reader: TermReader,
     { syntax, cfg, open, maxSize, merges }: TranslationInput,
     skipped: ReadonlySet<number> = new Set(),
   ) {
@@ -199,11 +192,11 @@ export class Constants {
     const openConstantNames = open.filter((name) => syntax.named(name)?.kind === 'constant');
     for (const name of open)
       if (!entries.some((each) => each.name === name)) throwMissingValue(name);
-    this.#samples = cfgValues(reader, cfg);
+    this.#samples = cfgValues(syntax, cfg);
     this.samples = new Map([...this.#samples].map(([name, each]) => [name, describeSample(each)]));
     const samples = openConstantNames.map((name) => this.samples.get(name)?.atoms ?? []);
     this.environment = createEnvironment(
-      reader,
+      syntax,
       { ...cfg, constants: entries.filter(({ name }) => !open.includes(name)) },
       new Atoms(samples, maxSize, merges),
       (name) =>
@@ -214,12 +207,12 @@ export class Constants {
     const assumptionConjuncts = syntax.assumptions.flatMap(
       ({ body, span }) =>
         this.#unlessUnusable(span, () =>
-          names.conjuncts({ term: reader.term(body!), scope: names.root }),
+          names.conjuncts({ term: names.reader.term(body!), scope: names.root }),
         ) ?? [],
     );
     const assumptions: readonly Assumption[] = [
       ...assumptionConjuncts.map((formula) => ({ formula })),
-      ...(openConstantNames.length > 0 ? nullValueFacts(reader, cfg, this.environment) : []),
+      ...(openConstantNames.length > 0 ? nullValueFacts(cfg, this.environment) : []),
     ];
     this.#typedValues = new TypedValues(
       'constant',

@@ -2,7 +2,7 @@
 // among them, such as `x \in S`, give variables and open (arbitrary) constants their symbolic
 // values for the SMT solver. A `Closure` is a term together with the scope of its names.
 
-import type { TermReader } from '../engine/entry/terms.ts';
+import { writtenOperator } from '../engine/entry/terms.ts';
 import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure, type NameResolver } from './evaluate/scope.ts';
 import { arbitrary, FreeUnknowns, Slot } from './symbolic/arbitrary.ts';
@@ -130,16 +130,16 @@ export interface Invariant {
 
 export const typeInvariantName = /Type(OK|Ok|Inv|Invariant|Correct)$/;
 
-export function definitionNamed(reader: TermReader, names: NameResolver, name: string): Closure {
-  const operator = reader.named(name);
-  if (operator === undefined) throw new Untranslatable(`the spec does not define ${name}`);
-  const { params, span } = operator;
-  if (params.length > 0) throw new Untranslatable(`${name} has parameters`, undefined, span);
-  return { term: { kind: 'call', operator, args: [], span }, scope: names.root };
+export function definitionNamed({ reader, root }: NameResolver, name: string): Closure {
+  const term = reader.namedInCfg(name);
+  if (term === undefined) throw new Untranslatable(`the spec does not define ${name}`);
+  const closure = { term, scope: root };
+  if (isReferenceToDefinition(closure)) return closure;
+  throw new Untranslatable(`${name} has parameters`, undefined, term.span);
 }
 
 const isReferenceToDefinition = ({ term }: Closure): boolean =>
-  term.kind === 'call' && term.args.length === 0;
+  writtenOperator(term)?.params.length === 0;
 
 /** Splits a conjunction without looking into definitions. */
 function directConjuncts(names: NameResolver, formula: Closure): readonly Closure[] {
@@ -160,8 +160,7 @@ function splitIntoLemmas(
   isRoot = true,
 ): LemmaFormula[] {
   const { term } = formula;
-  const { name, span } =
-    term.kind === 'call' ? term.operator : { name: invariant, span: term.span };
+  const { name, span } = writtenOperator(term) ?? { name: invariant, span: term.span };
   const body = names.unfold(formula);
   const conjuncts = body === undefined ? [] : directConjuncts(names, body);
   const isListOfDefinitions = body !== undefined && conjuncts.every(isReferenceToDefinition);
@@ -192,15 +191,11 @@ function distinctLemmas(
   return [...byName.values()];
 }
 
-export function readInvariant(
-  reader: TermReader,
-  environment: Environment,
-  invariants: readonly string[],
-): Invariant {
+export function readInvariant(environment: Environment, invariants: readonly string[]): Invariant {
   const { names } = environment;
-  const { syntax } = reader;
+  const { syntax } = names.reader;
   const variables = [...names.declared.variables.keys()].map((id) => syntax.definition(id)!.name);
-  const formulaOf = (name: string): Closure => definitionNamed(reader, names, name);
+  const formulaOf = (name: string): Closure => definitionNamed(names, name);
   const countUntyped = (...others: string[]): number => {
     const typed = typeFacts(names, [...invariants, ...others].map(formulaOf));
     return variables.filter((variable) => !typed.some(({ name }) => name === variable)).length;

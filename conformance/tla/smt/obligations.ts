@@ -8,7 +8,7 @@
 // step. For any other lemma, definedness is proved only once, for all representable states that
 // satisfy the lemmas before it.
 
-import type { Behaviour } from '../engine/entry/terms.ts';
+import { writtenOperator, type Behaviour } from '../engine/entry/terms.ts';
 import type { Span } from '../spec/syntax.ts';
 import type { Constants } from './constants.ts';
 import {
@@ -76,7 +76,7 @@ export function readInit(
   const { names, definedness, atoms } = environment;
   const first = initial[0]?.term;
   if (first === undefined) throw new Untranslatable('the specification has no initial predicate');
-  const { name, span } = first.kind === 'call' ? first.operator : { ...first, name: cfgName };
+  const { name, span } = writtenOperator(first) ?? { ...first, name: cfgName };
   const brancher = new Brancher(environment, undefined, skolemWitnesses(atoms.maxSize));
   const formulas = initial.map((part) => names.closureOf(part));
   const { result, conditions } = definedness.collect(() =>
@@ -111,8 +111,9 @@ export function readActions(
     const definition = names.unfold(formula);
     const operands = operandsOf(formula);
     if (definition !== undefined) {
-      if (term.kind !== 'call') return visit(definition, call, from);
-      const { name, span } = term.operator;
+      const written = writtenOperator(term);
+      if (written === undefined) return visit(definition, call, from);
+      const { name, span } = written;
       return visit(definition, { name, span, args: operands }, from);
     }
     if (builtinOf(formula) === '\\lor') return operands.forEach((each) => visit(each, call, from));

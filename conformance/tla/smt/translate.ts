@@ -3,7 +3,6 @@
 import {
   isTemporal,
   readBehaviour,
-  TermReader,
   type Behaviour,
   type Subformula,
   type Term,
@@ -45,25 +44,18 @@ function runTranslation<T>(run: () => T): T {
   }
 }
 
-function behaviourOf(
-  reader: TermReader,
-  names: NameResolver,
-  cfg: Cfg,
-  properties: string[],
-): Behaviour {
+function behaviourOf(names: NameResolver, cfg: Cfg, properties: string[]): Behaviour {
   const { symmetry: _symmetry, view: _view, ...rest } = cfg;
   const checks = { invariants: [], properties, constraints: [], actionConstraints: [] };
-  return readBehaviour(reader, { ...rest, ...checks }, names.declared);
+  return readBehaviour(names.reader, { ...rest, ...checks });
 }
 
-function readProperty(reader: TermReader, names: NameResolver, cfg: Cfg, name: string): Property {
-  const formula = definitionNamed(reader, names, name);
+function readProperty(names: NameResolver, cfg: Cfg, name: string): Property {
+  const formula = definitionNamed(names, name);
   const { span } = formula.term;
   if (!isTemporal(formula.term))
     return { name, span, always: [formula], initially: [], eachStep: [] };
-  const { invariants, initialProperties, steps, temporal } = behaviourOf(reader, names, cfg, [
-    name,
-  ]);
+  const { invariants, initialProperties, steps, temporal } = behaviourOf(names, cfg, [name]);
   if (temporal.length > 0)
     throw new Untranslatable(
       `${name} is not of the form P, []P or [][A]_v`,
@@ -84,24 +76,21 @@ function readProperty(reader: TermReader, names: NameResolver, cfg: Cfg, name: s
 const toNamed = ({ name, span }: Named): Named => ({ name, span });
 
 function translateWith(
-  reader: TermReader,
   constants: Constants,
   input: TranslationInput,
 ): Omit<Translation, 'assumed' | 'merges' | 'countsOpenSets'> {
   const { syntax, cfg } = input;
   const { environment } = constants;
   const { names } = environment;
-  const behaviour = behaviourOf(reader, names, cfg, []);
-  const invariant = readInvariant(reader, environment, input.invariants);
+  const behaviour = behaviourOf(names, cfg, []);
+  const invariant = readInvariant(environment, input.invariants);
   const init = readInit(environment, behaviour, [...invariant.state.keys()], cfg.init);
   const actions = readActions(environment, behaviour, invariant.state, cfg.next).map((action) =>
     // Obligations are identified by name, so an action must not share its name with the initial
     // predicate.
     action.name === init.name ? { ...action, name: `${action.name} (action)` } : action,
   );
-  const properties = [...new Set(input.properties)].map((name) =>
-    readProperty(reader, names, cfg, name),
-  );
+  const properties = [...new Set(input.properties)].map((name) => readProperty(names, cfg, name));
   const obligations = new Obligations(constants, invariant, init, actions);
   return {
     constants: constants.scopes,
@@ -126,19 +115,18 @@ function translateWith(
  */
 export function translate(input: TranslationInput): Translation {
   if (input.invariants.length === 0) throw new Untranslatable('there is no invariant to prove');
-  const reader = new TermReader(input.syntax);
   const isGeneral = input.maxSize === undefined && input.open.length > 0;
   // An assumption such as `Nil \notin Node` is trivially true while the sorts are separate, and is no
   // reason to merge them. It is found in a run of its own, because evaluation fills caches that
   // would hide the same comparison in the spec.
   const skipped = isGeneral
-    ? runTranslation(() => new Constants(reader, input).trivialAssumptions)
+    ? runTranslation(() => new Constants(input).trivialAssumptions)
     : undefined;
   const comparisons: Comparisons = new Map();
   const { constants, translation } = runTranslation(() =>
     recordComparisons(comparisons, () => {
-      const constants = new Constants(reader, input, skipped);
-      return { constants, translation: translateWith(reader, constants, input) };
+      const constants = new Constants(input, skipped);
+      return { constants, translation: translateWith(constants, input) };
     }),
   );
   const { atoms, counting } = constants.environment;
@@ -155,16 +143,16 @@ export function translate(input: TranslationInput): Translation {
 }
 
 /**
- * Returns a script that is unsatisfiable if the assumption `term` is defined and true. `constants`
- * supplies the values that the cfg omits. Throws `Untranslatable`.
+ * Returns a script that is unsatisfiable if the assumption `term` is defined and true. It must have
+ * been read under the same cfg. `constants` supplies the values that the cfg omits. Throws `Untranslatable`.
  */
 export function assumptionScript(
-  reader: TermReader,
+  syntax: SpecSyntax,
   cfg: Cfg,
   constants: State,
   term: Term,
 ): string {
-  return runTranslation(() => new Script([assumptionFailure(reader, cfg, constants, term)]).text);
+  return runTranslation(() => new Script([assumptionFailure(syntax, cfg, constants, term)]).text);
 }
 
 /**

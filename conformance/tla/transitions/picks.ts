@@ -18,14 +18,27 @@ import {
   type ArgumentFilter,
   type Evaluation,
 } from '../engine/entry/programs.ts';
-import { anyValue, exactly, valueIfAny, type Value } from '../engine/entry/values.ts';
-import { TermReader, type Operator, type Parameter, type Term } from '../engine/entry/terms.ts';
-import { formatCfg, withoutChecks } from '../spec/cfg.ts';
+import {
+  anyValue,
+  exactly,
+  UnsupportedError,
+  valueIfAny,
+  type Value,
+} from '../engine/entry/values.ts';
+import {
+  operandsOf,
+  TermReader,
+  writtenOperator,
+  type Operator,
+  type Parameter,
+  type Term,
+} from '../engine/entry/terms.ts';
+import { formatCfg, withoutChecks, type Cfg } from '../spec/cfg.ts';
 import { leavesOf, readSpecBehaviour, type BehaviourSource } from '../spec/declarations.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import type { Leaf } from '../spec/nextLeaves.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
-import { levelOf } from '../spec/syntax.ts';
+import { levelOf, type SpecSyntax } from '../spec/syntax.ts';
 import { EngineSystem, exactCall, fixedTable } from './engineSystem.ts';
 import type { State } from './transitionSystem.ts';
 
@@ -60,9 +73,6 @@ class PickRewriter {
   readonly #enclosingOperatorIds = new Set<string>();
   #copyCount = 0;
 
-  /** @param overriddenNames Operators that the cfg overrides, whose bodies are therefore not entered. */
-  constructor(private readonly overriddenNames: ReadonlySet<string>) {}
-
   /** Whether the term refers to the next state. */
   refersToNextState(term: Term): boolean {
     if (isBuiltin(term, 'ENABLED')) return false;
@@ -84,7 +94,7 @@ class PickRewriter {
     if (first !== undefined)
       return first.filter((name) => others.every((pickedNames) => pickedNames.includes(name)));
     if (term.kind === 'let' || term.kind === 'instance') return this.pickedNames(term.body);
-    if (term.kind !== 'call' || !this.#canEnter(term.operator)) return [];
+    if (term.kind !== 'call' || !this.#canEnter(term)) return [];
     this.#enclosingOperatorIds.add(term.operator.id);
     const pickedNames = this.pickedNames(term.operator.body);
     this.#enclosingOperatorIds.delete(term.operator.id);
@@ -129,11 +139,11 @@ class PickRewriter {
     return hasUnprimedDomains && this.refersToNextState(term.args[0]!);
   }
 
-  #canEnter(operator: Operator): boolean {
-    const { id, name } = operator;
+  /** An adapter is written against the spec, so it does not know what an override picks. */
+  #canEnter({ operator, overridden }: Call): boolean {
     return (
-      !this.overriddenNames.has(name) &&
-      !this.#enclosingOperatorIds.has(id) &&
+      overridden === undefined &&
+      !this.#enclosingOperatorIds.has(operator.id) &&
       this.#operatorRefersToNextState(operator)
     );
   }
@@ -244,6 +254,16 @@ export class Picks {
   }
 }
 
+function readerFor(syntax: SpecSyntax, { constants }: Cfg): TermReader {
+  try {
+    return new TermReader(syntax, constants);
+  } catch (error) {
+    // A spec without picks does not need the engine. With picks, loading the engine fails again.
+    if (error instanceof UnsupportedError) return new TermReader(syntax, []);
+    throw error;
+  }
+}
+
 /** Undefined if no action picks anything, apart from those in `excludedActions`. */
 export async function loadPicks(
   source: BehaviourSource,
@@ -251,8 +271,8 @@ export async function loadPicks(
 ): Promise<Picks | undefined> {
   const { disjuncts, actions } = await readSpecBehaviour(source);
   const syntax = await loadSyntax(source);
-  const reader = new TermReader(syntax);
-  const rewriter = new PickRewriter(new Set(source.cfg.constants.map(({ name }) => name)));
+  const reader = readerFor(syntax, source.cfg);
+  const rewriter = new PickRewriter();
   const pickingLeaves = leavesOf(syntax, source).flatMap((leaf, i): PickingLeaf[] => {
     const { action, params } = disjuncts[i]!;
     if (excludedActions.includes(action) || !actions.some(({ name }) => name === action)) return [];
@@ -304,9 +324,8 @@ function bindOperands(
     .flatMap((each) => (each.kind === 'binding' ? each.binders : []))
     .flatMap(({ params }) => params.map((each) => [each, parameter(each, span)] as const));
   const operands =
-    action.kind === 'call'
-      ? action.operator.params.map((each, index) => [each, action.args[index]!] as const)
-      : enclosingBindings;
+    writtenOperator(action)?.params.map((each, i) => [each, operandsOf(action)[i]!] as const) ??
+    enclosingBindings;
   const binders = operands
     .filter(
       ([{ arity }, value], index) =>

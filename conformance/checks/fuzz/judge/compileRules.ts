@@ -3,7 +3,6 @@ import {
   readBehaviour,
   rootScope,
   writerFor,
-  type Operator,
   type Subformula,
   type Term,
 } from '../../../tla/engine/entry/terms.ts';
@@ -53,21 +52,14 @@ interface Formula extends Subformula {
 export const badRules = (message: string, next: string): UsageError =>
   new UsageError('bad-rules', message, next);
 
-const callOf = (operator: Operator): Term => ({
-  kind: 'call',
-  operator,
-  args: [],
-  span: operator.span,
-});
-
 type Writer = ReturnType<typeof writerFor>;
 
-function readRules({ reader, c }: Writer, cfg: Cfg): Formula[] {
+function readRules({ reader }: Writer, cfg: Cfg): Formula[] {
   const [anyRule] = [...cfg.invariants, ...cfg.properties];
   if (anyRule === undefined)
     throw badRules('the cfg names no rule', 'List the rules under INVARIANTS or PROPERTIES.');
   // The engine expects an INIT and a NEXT, which are not compiled here.
-  const behaviour = readBehaviour(reader, { ...cfg, init: anyRule, next: anyRule }, c.declared);
+  const behaviour = readBehaviour(reader, { ...cfg, init: anyRule, next: anyRule });
   const [temporal] = behaviour.temporal;
   if (temporal !== undefined)
     throw badRules(
@@ -96,16 +88,16 @@ function readGoals({ reader }: Writer, reach: readonly string[]): Formula[] {
         'Name a definition without parameters and without temporal operators.',
       );
     const kind = level === 2 ? 'step' : 'state';
-    return { name, term: callOf(operator), instances: [], isGoal: true, kind };
+    return { name, term: reader.apply(syntax.named(name)!), instances: [], isGoal: true, kind };
   });
 }
 
 /** Returns the terms for the first and the next value of each history variable. */
 function readHistory({ reader, variables }: Writer): Map<string, readonly [Term, Term]> {
   const definition = (name: string, suffix: string, levelMax: number): Term => {
-    const operator = reader.named(name + suffix);
-    if (operator?.params.length === 0 && reader.syntax.named(name + suffix)!.level <= levelMax)
-      return callOf(operator);
+    const found = reader.syntax.named(name + suffix);
+    if (found?.kind === 'operator' && found.arity === 0 && found.level <= levelMax)
+      return reader.apply(found);
     throw badRules(
       `the history variable ${name} needs a definition ${name}${suffix}`,
       `Define its first value as ${name}Init, without primes, and its next value as ${name}Next.`,
@@ -119,10 +111,10 @@ function readHistory({ reader, variables }: Writer): Map<string, readonly [Term,
 }
 
 /** A rule that the cfg does not list, or a goal with a wrong name, would be ignored. */
-function unusedDefinitions({ reader, c }: Writer, roots: readonly Term[]): string[] {
+function unusedDefinitions({ reader }: Writer, roots: readonly Term[]): string[] {
   const { syntax } = reader;
   if (shippedModules.includes(syntax.root)) return [];
-  const { operators } = readsOf(roots, c.declared.operators);
+  const { operators } = readsOf(roots);
   return syntax.visible
     .filter(({ kind, arity, level }) => kind === 'operator' && arity === 0 && level > 0)
     .filter(({ id, span }) => span.module === syntax.root && !operators.has(id))
@@ -158,7 +150,7 @@ export function compileRules(
     );
     for (let known: string[] = []; ;) {
       const definitions = known.flatMap((name) => history.get(name) ?? []);
-      const reads = readsOf([...terms, ...definitions], c.declared.operators);
+      const reads = readsOf([...terms, ...definitions]);
       if (reads.variables.size === known.length) return reads;
       known = [...reads.variables];
     }
@@ -180,7 +172,7 @@ export function compileRules(
   const ruleReads = allReadsOf(active.filter(({ isGoal }) => !isGoal));
   const goalNames = formulas.filter(({ isGoal }) => isGoal).map(({ name }) => name);
   const listed = [...cfg.invariants, ...cfg.properties, ...goalNames];
-  const roots = listed.flatMap((name) => reader.named(name) ?? []).map(callOf);
+  const roots = listed.flatMap((name) => reader.namedInCfg(name) ?? []);
   if (!reads.usesWholeView) views.retain(reads.fields);
 
   // State predicates are evaluated in the next state, which is the first state when a run starts.

@@ -25,11 +25,7 @@ const comprehensions = new Set(['$SetOfAll', '$FcnConstructor']);
 const choices = new Set(["'", '$IfThenElse', '$Case', '$Pair']);
 const wrap = (depth: Depth): Depth => (depth === 0 ? 0 : depth + 1);
 
-/** `replacements` has the operators that the cfg substitutes, by the ID of what they replace. */
-export function readsOf(
-  terms: readonly Term[],
-  replacements: ReadonlyMap<string, Operator>,
-): Reads {
+export function readsOf(terms: readonly Term[]): Reads {
   const reads: Reads = {
     fields: new Set(),
     variables: new Set(),
@@ -89,8 +85,7 @@ export function readsOf(
       case 'constant':
       case 'parameter': {
         const args = term.args.map(visit);
-        const replacement = replacements.get(term.id);
-        if (replacement) return call(replacement, args);
+        if (term.kind === 'constant' && term.operator) return call(term.operator, args);
         if (depths.has(term.id) || term.kind !== 'variable')
           return opaque(args) + (depths.get(term.id) ?? 0);
         reads.variables.add(term.name);
@@ -98,7 +93,7 @@ export function readsOf(
       }
       case 'call': {
         const args = term.args.map(visit);
-        const operator = replacements.get(term.operator.id) ?? term.operator;
+        const { operator } = term;
         // The definitions of standard operators are placeholders.
         return isStandard(operator.name, operator.module) ? opaque(args) : call(operator, args);
       }

@@ -1,5 +1,5 @@
 /** The lints that need no states, and so apply to model checks, proofs and the rules of clusters. */
-import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { operandsOf, writtenOperator, type Term } from '../../../tla/engine/entry/terms.ts';
 import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { CfgConstant } from '../../../tla/spec/cfg.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
@@ -97,7 +97,7 @@ export const replacedActions = (model: SpecTerms): Lint[] =>
   replacedDefinitions(model, ({ id, level }) => {
     const next = level > 0 ? model.behaviour.next : undefined;
     const actions = next ? model.namedDisjuncts(next.term) : [];
-    return actions.some((term) => term.kind === 'call' && term.operator.id === id);
+    return actions.some((term) => writtenOperator(term)?.id === id);
   });
 
 /** Other overrides are the usual way to make a model finite, and the bounds of its claims show them. */
@@ -107,7 +107,7 @@ export function replacedProperties(model: SpecTerms): Lint[] {
       model
         .bodiesFrom(roots)
         .flatMap((body) => descendants(body))
-        .flatMap((term) => (term.kind === 'call' ? term.operator.id : [])),
+        .flatMap((term) => writtenOperator(term)?.id ?? []),
     );
   const { invariants, properties } = model.cfg;
   return replacedDefinitions(

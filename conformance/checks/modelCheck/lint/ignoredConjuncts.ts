@@ -34,7 +34,7 @@ interface Restriction {
 function restrictionOf(model: ModelTerms): Restriction {
   const conjuncts = (forSteps: boolean): ReturnType<ModelTerms['compile']>[] =>
     model.behaviour.fairness
-      .flatMap((part) => extractNestedSafety(withinInstances(part), forSteps, model.declared))
+      .flatMap((part) => extractNestedSafety(withinInstances(part), forSteps))
       .map((term) => model.compile(term));
   const [ofStates, ofSteps] = [conjuncts(false), conjuncts(true)];
   const cfg = { ...model.cfg, invariants: [], properties: [] };

@@ -102,16 +102,13 @@ export class SpecTerms {
 
   /** Throws `UnsupportedError` if the engine cannot read the cfg's formulas. */
   get behaviour(): Behaviour {
-    return (this.#behaviour ??= readBehaviour(this.reader, this.cfg, this.declared));
+    return (this.#behaviour ??= readBehaviour(this.reader, this.cfg));
   }
 
   /** The definition that a term refers to under the cfg, unless it is that of a standard module. */
   callee(term: Term): Operator | undefined {
-    if (term.kind === 'constant') return this.declared.operators.get(term.id);
-    if (term.kind !== 'call' && term.kind !== 'operator') return undefined;
-    if (this.declared.values.has(term.operator.id)) return undefined;
-    const operator = this.declared.operators.get(term.operator.id) ?? term.operator;
-    return isStandard(operator.name, operator.module) ? undefined : operator;
+    const operator = 'operator' in term ? term.operator : undefined;
+    return operator && !isStandard(operator.name, operator.module) ? operator : undefined;
   }
 
   /** The terms, and the bodies of the definitions that they use, directly or not. */
@@ -142,10 +139,7 @@ export class SpecTerms {
   }
 
   callsOf(names: readonly (string | undefined)[]): Term[] {
-    return names.flatMap((name): Term[] => {
-      const operator = name === undefined ? undefined : this.reader.named(name);
-      return operator ? [{ kind: 'call', operator, args: [], span: operator.span }] : [];
-    });
+    return names.flatMap((name) => this.reader.namedInCfg(name ?? '') ?? []);
   }
 
   /** The formulas that define the model's behaviours. */

@@ -89,8 +89,7 @@ export function stringsForModelValues(model: SpecTerms): Lint[] {
 /** Finds a value of the cfg that a property compares with the state, but that cannot get into one. */
 export function unreachableValues(model: SpecTerms, properties: readonly PropertyTerms[]): Lint[] {
   const { values } = model.declared;
-  const idOf = (term: Term): string =>
-    term.kind === 'call' ? term.operator.id : term.kind === 'constant' ? term.id : '';
+  const idOf = (term: Term): string => (term.kind === 'constant' ? term.id : '');
   const atomsOf = (term: Term): Atom[] => atomsIn(values.get(idOf(term)) ?? false);
   const system = model.bodiesFrom(model.systemRoots()).flatMap((body) => descendants(body));
   if (mayMakeStrings(model, system)) return [];
@@ -192,8 +191,7 @@ class Groups {
     if ('id' in term) return [term.id];
     if (term.kind === 'let' || term.kind === 'instance') return of([term.body]);
     if (term.kind === 'call') {
-      const { id, name, module } = term.operator;
-      if (this.#model.declared.values.has(id)) return [id];
+      const { name, module } = term.operator;
       return module === 'Sequences' && name !== 'Len' ? of(term.args) : [];
     }
     const operands = operandsOf(term);

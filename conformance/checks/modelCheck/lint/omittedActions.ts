@@ -1,5 +1,5 @@
 /** Finds an action that is defined among the others, but is missing from the next-state relation. */
-import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
+import { operandsOf, TermReader, type Term } from '../../../tla/engine/entry/terms.ts';
 import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
 import type { XmlElement } from '../../../tla/spec/xml.ts';
@@ -52,9 +52,12 @@ function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string
 export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
   const { reader, analysis, cfg } = model;
   const { syntax } = reader;
-  const used = new Set(
-    model.systemRoots().flatMap((root) => [...analysis.reachableOperators(root)]),
+  // An action that an override removes is the subject of another lint, so overrides are left out.
+  const asWritten = new TermReader(syntax, []);
+  const roots = [cfg.specification, cfg.init, cfg.next].flatMap(
+    (name) => asWritten.namedInCfg(name ?? '') ?? [],
   );
+  const used = new Set(roots.flatMap((root) => [...analysis.reachableOperators(root)]));
   const next = syntax.named('Next');
   const ofSpec = partOfSpec(model, used);
   if (next === undefined || ofSpec.length > 0) return ofSpec;

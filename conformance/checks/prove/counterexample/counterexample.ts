@@ -10,6 +10,7 @@ import { builtin } from '../../../tla/engine/entry/programs.ts';
 import {
   isTemporal,
   orderRules,
+  writtenOperator,
   type Parameter,
   type Term,
 } from '../../../tla/engine/entry/terms.ts';
@@ -52,6 +53,7 @@ import { canonicalText, ValueTable } from '../../../tla/value/table.ts';
 import { ValueError } from '../../../tla/value/valueError.ts';
 import {
   tryWithEngine,
+  calleeOf,
   conjunction,
   Evaluator,
   isEngineError,
@@ -163,10 +165,10 @@ class WitnessFinder {
     if (term.kind === 'let' || term.kind === 'instance')
       yield { ...subformula, term: term.body, withScope: (body) => withScope({ ...term, body }) };
     else if (term.kind === 'call') {
-      const operator = this.evaluator.definition(term.operator);
+      const operator = calleeOf(term);
       if (operator === undefined) return;
       const callee = this.#bind({ ...subformula, bindings: [] }, operator.params, term.args);
-      const call = { action: term.operator.name, args: callee.bindings };
+      const call = { action: writtenOperator(term)!.name, args: callee.bindings };
       yield { ...callee, term: operator.body, call };
     } else if (term.kind === 'binding') {
       if (term.name === (truth ? '$BoundedExists' : '$BoundedForall'))
@@ -273,7 +275,7 @@ class Reproduction {
     const namedAction = translation.actions.find(({ name }) => name === action);
     this.action = this.isInitial
       ? evaluator.init
-      : namedAction && selectPart(evaluator, evaluator.next, namedAction, 'action');
+      : namedAction && selectPart(evaluator.next, namedAction, 'action');
     if (action !== undefined && this.action === undefined)
       throw new UnconfirmedError(`${action} is not an action`);
     this.#lemma = translation.lemmas.find(({ name }) => name === goal);
@@ -284,7 +286,7 @@ class Reproduction {
   }
 
   #lemmaTerm(lemma: Lemma): Term {
-    return selectPart(this.evaluator, this.evaluator.named(lemma.invariant), lemma, 'lemma');
+    return selectPart(this.evaluator.named(lemma.invariant), lemma, 'lemma');
   }
 
   #property(name: string): Term {
@@ -531,7 +533,7 @@ async function checkAssumptions(
   const { syntax, reader } = evaluator;
   const isProved = async (term: Term): Promise<boolean> => {
     try {
-      const script = assumptionScript(reader, cfg, model.constants ?? {}, term);
+      const script = assumptionScript(syntax, cfg, model.constants ?? {}, term);
       return (await isUnsatisfiable?.(script)) === true;
     } catch (error) {
       if (error instanceof Untranslatable) return false;
@@ -539,7 +541,7 @@ async function checkAssumptions(
     }
   };
   for (const { body, span } of syntax.assumptions)
-    for (const term of conjunctsOf(evaluator, reader.term(body!))) {
+    for (const term of conjunctsOf(reader.term(body!))) {
       try {
         if (runWithTimeout(5_000, () => new WitnessFinder(evaluator, []).find(term, true)))
           continue;

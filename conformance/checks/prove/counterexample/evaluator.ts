@@ -40,6 +40,12 @@ export const conjunction = (terms: readonly Term[]): Term =>
 export const termOf = ({ term, instances }: Subformula): Term =>
   instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);
 
+/** The definition that a term calls, unless it is a standard operator. */
+export const calleeOf = (term: Term): Operator | undefined =>
+  term.kind === 'call' && !isStandard(term.operator.name, term.operator.module)
+    ? term.operator
+    : undefined;
+
 export const isEngineError = (error: unknown): error is Error =>
   shouldFallBackToTlc(error) || error instanceof RangeError;
 
@@ -74,8 +80,8 @@ export class Evaluator {
     rules: OrderRules,
     constants: State = {},
   ) {
-    this.reader = new TermReader(syntax);
-    const { names, declared } = declaredIn(this.reader, syntax, cfg);
+    this.reader = new TermReader(syntax, cfg.constants);
+    const { names, declared } = declaredIn(this.reader);
     this.#values = new Map(declared.values);
     for (const [name, value] of Object.entries(constants))
       this.#values.set(syntax.named(name)?.id ?? name, fromTla(value));
@@ -89,22 +95,13 @@ export class Evaluator {
   }
 
   behaviour(properties: readonly string[]): Behaviour {
-    return readBehaviour(this.reader, { ...this.#cfg, invariants: [], properties }, this.declared);
+    return readBehaviour(this.reader, { ...this.#cfg, invariants: [], properties });
   }
 
   named(name: string): Term {
-    const operator = this.reader.named(name);
-    if (operator === undefined) throw new UnsupportedError(name);
-    return { kind: 'call', operator, args: [], span: operator.span };
-  }
-
-  /** The definition that a call uses; undefined for standard operators and values from the cfg. */
-  definition(operator: Operator): Operator | undefined {
-    if (this.#values.has(operator.id)) return undefined;
-    const effectiveOperator = this.declared.operators.get(operator.id) ?? operator;
-    return isStandard(effectiveOperator.name, effectiveOperator.module)
-      ? undefined
-      : effectiveOperator;
+    const term = this.reader.namedInCfg(name);
+    if (term === undefined) throw new UnsupportedError(name);
+    return term;
   }
 
   literal(value: Value): Term {

@@ -1,19 +1,17 @@
 // Selects one action of a next-state relation, or one lemma of an invariant.
 
-import type { Operator, Term } from '../../../tla/engine/entry/terms.ts';
+import { writtenOperator, type Operator, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Named } from '../../../tla/smt/translation.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
-import type { Evaluator } from './evaluator.ts';
+import { calleeOf } from './evaluator.ts';
 
 export const isNot = (name: string): boolean => name === '\\lnot' || name === '\\neg';
 
 /** Splits a conjunction, looking into definitions without parameters. */
-export function conjunctsOf(evaluator: Evaluator, term: Term): readonly Term[] {
-  if (term.kind === 'builtin' && term.name === '\\land')
-    return term.args.flatMap((each) => conjunctsOf(evaluator, each));
-  const isName = term.kind === 'call' && term.args.length === 0;
-  const body = isName ? evaluator.definition(term.operator)?.body : undefined;
-  return body === undefined ? [term] : conjunctsOf(evaluator, body);
+export function conjunctsOf(term: Term): readonly Term[] {
+  if (term.kind === 'builtin' && term.name === '\\land') return term.args.flatMap(conjunctsOf);
+  const operator = calleeOf(term);
+  return operator?.params.length === 0 ? conjunctsOf(operator.body) : [term];
 }
 
 let copyCount = 0;
@@ -37,23 +35,16 @@ const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
  * of the result is therefore a step of the formula, and a state that violates the result also
  * violates the formula.
  */
-export function selectPart(
-  evaluator: Evaluator,
-  formula: Term,
-  target: Named,
-  kind: 'action' | 'lemma',
-): Term {
+export function selectPart(formula: Term, target: Named, kind: 'action' | 'lemma'): Term {
   const prunable = kind === 'action' ? '\\lor' : '\\land';
   const quantifier = kind === 'action' ? '$BoundedExists' : '$BoundedForall';
   const select = (term: Term, callers: readonly string[]): Term | undefined => {
     if (spanKey(term.span) === spanKey(target.span)) return term;
+    const written = writtenOperator(term);
+    if (written && (written.name === target.name || spanKey(written.span) === spanKey(target.span)))
+      return term;
     if (term.kind === 'call') {
-      if (
-        term.operator.name === target.name ||
-        spanKey(term.operator.span) === spanKey(target.span)
-      )
-        return term;
-      const operator = evaluator.definition(term.operator);
+      const operator = calleeOf(term);
       if (operator === undefined || callers.includes(operator.id)) return undefined;
       const body = select(operator.body, [...callers, operator.id]);
       return body && applyOperator(operator, term.args, body);

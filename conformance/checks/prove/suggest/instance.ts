@@ -21,6 +21,7 @@ import { conjunctsOf } from '../counterexample/formulaParts.ts';
 import { reachableStates, type Reachable } from '../counterexample/reachable.ts';
 import type { Atom } from './atoms.ts';
 import { cartesianProduct, smallSet, type Shape, type Shapes, type Sort } from './shapes.ts';
+import { rereadWith } from './terms.ts';
 import { Random } from '../../../base/runtime/random.ts';
 
 export interface Sample {
@@ -85,11 +86,16 @@ export class Instance {
     return states;
   }
 
+  /** All instances share the terms of the search, which were read under the original cfg. */
+  #own(term: Term): Term {
+    return rereadWith(this.evaluator.reader, term);
+  }
+
   #compile(term: Term, params: Atom['params'] = []): ReturnType<Evaluator['compile']> {
     let compiled = this.#compiled.get(term);
     if (compiled === undefined) {
       compiled = this.evaluator.compile(
-        term,
+        this.#own(term),
         params.map(({ id }) => id),
       );
       this.#compiled.set(term, compiled);
@@ -117,13 +123,9 @@ export class Instance {
 
   #conjunctsOf(term: Term): readonly Conjunct[] {
     if (!this.#conjuncts.has(term)) {
-      const { evaluator } = this;
-      const { operators, variables } = evaluator.declared;
-      const analysis = new Analysis(
-        (id) => operators.get(id),
-        () => 0,
-      );
-      const conjuncts = conjunctsOf(evaluator, term).map((conjunct) => ({
+      const { variables } = this.evaluator.declared;
+      const analysis = new Analysis(() => 0);
+      const conjuncts = conjunctsOf(this.#own(term)).map((conjunct) => ({
         conjunct,
         variables: [...analysis.reachableDeclarations(conjunct)].flatMap(
           (id) => variables.get(id) ?? [],
@@ -136,7 +138,10 @@ export class Instance {
 
   elements(sort: Sort): readonly Value[] {
     if (!this.#elementsBySort.has(sort))
-      this.#elementsBySort.set(sort, smallSet(this.evaluator, sort.set, elementsMax) ?? []);
+      this.#elementsBySort.set(
+        sort,
+        smallSet(this.evaluator, this.#own(sort.set), elementsMax) ?? [],
+      );
     return this.#elementsBySort.get(sort)!;
   }
 

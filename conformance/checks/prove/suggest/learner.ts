@@ -277,7 +277,7 @@ export function* usefulAtoms(
     // Atoms with different constants are kept apart, because `x > 1` and `x > Max` may be
     // equivalent only under this cfg.
     const constants = subterms(atom.term)
-      .filter(({ kind }) => kind === 'constant')
+      .filter((each) => each.kind === 'constant' && each.overridden === undefined)
       .map(headOf);
     const key = [
       truthSignature,

@@ -1,7 +1,12 @@
 // Prints the terms that lemmas are made of as TLA+, on one line.
 
 import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  operandsOf,
+  writtenOperator,
+  type Parameter,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
 import { formatString } from '../../../tla/value/format.ts';
 
 const infixSpellings: ReadonlyMap<string, string> = new Map([
@@ -41,8 +46,7 @@ const infixLevels: readonly (readonly [number, readonly string[]])[] = [
 type Printed = readonly [text: string, level: number];
 
 export function headOf(term: Term): string {
-  if (term.kind === 'call') return term.operator.name;
-  return 'name' in term ? term.name : '';
+  return writtenOperator(term)?.name ?? ('name' in term ? term.name : '');
 }
 
 const fieldName = (term: Term | undefined): string => (term?.kind === 'string' ? term.value : '');

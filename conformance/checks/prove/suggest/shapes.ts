@@ -2,7 +2,12 @@
 // structure of each type as a `Shape`. The lemma search uses shapes to propose predicates and to
 // generate random states.
 
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
+import {
+  operandsOf,
+  writtenOperator,
+  type Parameter,
+  type Term,
+} from '../../../tla/engine/entry/terms.ts';
 import { elements, type Value } from '../../../tla/engine/entry/values.ts';
 import { tryWithEngine, type Evaluator } from '../counterexample/evaluator.ts';
 import { headOf } from './printTerm.ts';
@@ -137,9 +142,12 @@ export class Shapes {
 
   #sortShape(set: Term, unfolded: Term): Shape | undefined {
     const { evaluator } = this.terms;
-    const readsState = (term: Term): boolean =>
-      term.kind === 'variable' ||
-      (term.kind === 'call' && evaluator.syntax.definition(term.operator.id)?.level !== 0);
+    const readsState = (term: Term): boolean => {
+      const written = writtenOperator(term);
+      return written
+        ? evaluator.syntax.definition(written.id)?.level !== 0
+        : term.kind === 'variable';
+    };
     const text = tryWithEngine(() => this.terms.print(set));
     if (text === undefined || subterms(set).some(readsState)) return undefined;
     const key = tryWithEngine(() => this.terms.print(unfolded)) ?? text;

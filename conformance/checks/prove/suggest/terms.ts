@@ -3,8 +3,15 @@
 
 import { builtin, parameter } from '../../../tla/engine/entry/programs.ts';
 import { spend, UnsupportedError } from '../../../tla/engine/entry/values.ts';
-import { operandsOf, type Parameter, type Term } from '../../../tla/engine/entry/terms.ts';
-import { tryWithEngine, noSpan, type Evaluator } from '../counterexample/evaluator.ts';
+import {
+  operandsOf,
+  writtenOperator,
+  type Operator,
+  type Parameter,
+  type Term,
+  type TermReader,
+} from '../../../tla/engine/entry/terms.ts';
+import { calleeOf, tryWithEngine, noSpan, type Evaluator } from '../counterexample/evaluator.ts';
 import { isNot } from '../counterexample/formulaParts.ts';
 import { headOf, printTerm } from './printTerm.ts';
 
@@ -57,6 +64,34 @@ export function subterms(term: Term): readonly Term[] {
   return [term, ...[...domains, ...operandsOf(term)].flatMap(subterms)];
 }
 
+/** Reads a term again under the cfg of another reader, which may have other overrides. */
+export function rereadWith(reader: TermReader, term: Term): Term {
+  const reread = (each: Term): Term => rereadWith(reader, each);
+  const rereadOperator = (operator: Operator): Operator => {
+    const definition = reader.syntax.definition(operator.id);
+    return definition ? reader.operator(definition) : { ...operator, body: reread(operator.body) };
+  };
+  if (term.kind === 'operator') return { ...term, operator: rereadOperator(term.operator) };
+  if (term.kind === 'let')
+    return { ...term, operators: term.operators.map(rereadOperator), body: reread(term.body) };
+  if (term.kind === 'instance') {
+    const substitutions = [...term.substitutions].map(([id, each]) => [id, reread(each)] as const);
+    return { ...term, substitutions: new Map(substitutions), body: reread(term.body) };
+  }
+  if (!('args' in term)) return term;
+  const args = term.args.map(reread);
+  if (term.kind === 'binding') {
+    const binders = term.binders.map((each) => ({
+      ...each,
+      domain: each.domain && reread(each.domain),
+    }));
+    return { ...term, binders, args };
+  }
+  const id = term.kind === 'constant' ? term.id : writtenOperator(term)?.id;
+  const definition = reader.syntax.definition(id ?? '');
+  return definition ? reader.apply(definition, args, term.span) : { ...term, args };
+}
+
 const opposites: ReadonlyMap<string, string> = new Map(
   (
     [
@@ -94,10 +129,11 @@ export class TermBuilder {
    * imports it.
    */
   standardCall(name: string, ...args: readonly Term[]): Term | undefined {
-    const operator = this.evaluator.reader.named(name);
-    if (operator === undefined || this.evaluator.definition(operator) !== undefined)
-      return undefined;
-    return { kind: 'call', operator, args, span: noSpan };
+    const { syntax, reader } = this.evaluator;
+    const definition = syntax.named(name);
+    const call =
+      definition?.kind === 'operator' ? reader.apply(definition, args, noSpan) : undefined;
+    return call && !calleeOf(call) ? call : undefined;
   }
 
   negated(term: Term): Term {
@@ -126,7 +162,7 @@ export class TermBuilder {
       return { term: term.body, names: bind([...term.substitutions]), isInstance: true, depth };
     if (term.kind !== 'call' || depth >= depthMax) return undefined;
     const { operator, args } = term;
-    if (this.evaluator.definition(operator) !== operator) return undefined;
+    if (term.overridden !== undefined || !calleeOf(term)) return undefined;
     const body = tryWithEngine(() => operator.body);
     const names = bind(operator.params.map(({ id }, i) => [id, args[i]!]));
     return body && { ...scoped, term: body, names, depth: depth + 1 };
@@ -146,18 +182,19 @@ export class TermBuilder {
     if (term.kind === 'binding') return this.#renameBoundVariables(scoped, term);
     const args = (): Term[] =>
       operandsOf(term).map((each) => this.#resolve({ ...scoped, term: each }));
-    if (term.kind === 'builtin' || ('id' in term && !names.has(term.id)))
-      return { ...term, args: args() };
-    if (term.kind === 'call' && this.#isNameable(scoped, term)) return { ...term, args: args() };
+    const written = writtenOperator(term);
+    const isKept = written
+      ? this.#isNameable(scoped, written)
+      : !('id' in term && names.has(term.id));
+    if (isKept && 'args' in term) return { ...term, args: args() };
     const body = this.unfold(scoped);
     const resolved = 'id' in term ? names.get(term.id) : body && this.#resolve(body);
     if (resolved === undefined) throw new UnsupportedError('this expression in a lemma');
     return resolved;
   }
 
-  #isNameable({ isInstance }: ScopedTerm, { operator }: Extract<Term, { kind: 'call' }>): boolean {
-    const { name, id } = operator;
-    if (this.evaluator.definition(operator) === undefined && this.standardCall(name)) return true;
+  #isNameable({ term, isInstance }: ScopedTerm, { name, id }: Operator): boolean {
+    if (!calleeOf(term) && this.standardCall(name)) return true;
     const visible = this.evaluator.syntax.named(name);
     return (
       !isInstance &&

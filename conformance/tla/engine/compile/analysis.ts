@@ -103,8 +103,6 @@ export class Analysis {
   readonly #inProgress = new Set<string>();
 
   constructor(
-    /** Returns the operator with which the cfg overrides a definition, if any. */
-    readonly overrideOf: (id: string) => Operator | undefined,
     /**
      * Returns the bit of a root module's variable. A variable of an INSTANCE has none: the
      * substituted expression is analysed instead.
@@ -121,9 +119,6 @@ export class Analysis {
   }
 
   operatorDependencies(operator: Operator): Dependencies {
-    const replacement = this.overrideOf(operator.id);
-    if (replacement !== undefined && replacement !== operator)
-      return this.operatorDependencies(replacement);
     if (isVolatile(operator))
       return { ...noDependencies, readsState: true, variables: volatileBit };
     const { id } = operator;
@@ -168,16 +163,11 @@ export class Analysis {
           { ...noDependencies, free: new Set([term.id]), callsParameter: term.args.length > 0 },
           ...this.#analyseAll(term.args),
         ]);
-      case 'constant': {
-        const replacement = this.overrideOf(term.id);
-        return merge([
-          replacement ? this.operatorDependencies(replacement) : noDependencies,
-          ...this.#analyseAll(term.args),
-        ]);
-      }
+      case 'constant':
       case 'call': {
         const argumentDependencies = merge(this.#analyseAll(term.args));
         const { operator } = term;
+        if (operator === undefined) return argumentDependencies;
         const primed = this.primesArguments(operator)
           ? argumentDependencies.free
           : argumentDependencies.primed;
@@ -268,7 +258,7 @@ export class Analysis {
    */
   isStrict(operator: Operator, index: number): boolean {
     const param = operator.params[index];
-    if (param === undefined || param.arity > 0 || this.overrideOf(operator.id)) return false;
+    if (param === undefined || param.arity > 0) return false;
     if (arithmeticModules.has(operator.module)) return true;
     const key = `${operator.id} ${index}`;
     const cached = this.#strictCache.get(key);
@@ -288,23 +278,22 @@ export class Analysis {
   reachableOperators(term: Term): ReadonlySet<string> {
     const cached = this.#reachableCache.get(term);
     if (cached !== undefined) return cached;
-    const { operators } = this.#reachable(term, () => undefined);
+    const { operators } = this.#reachable(term, false);
     this.#reachableCache.set(term, operators);
     return operators;
   }
 
-  /** Returns the ids of the constants and variables that a term refers to, also through the cfg's overrides. */
+  /** Returns the ids of the constants and variables that a term refers to, also through the definitions of constants. */
   reachableDeclarations(term: Term): ReadonlySet<string> {
-    return this.#reachable(term, this.overrideOf).declarations;
+    return this.#reachable(term, true).declarations;
   }
 
-  #reachable(term: Term, overrideOf: (id: string) => Operator | undefined) {
+  #reachable(term: Term, entersConstants: boolean) {
     const [operators, declarations] = [new Set<string>(), new Set<string>()];
     const enter = (operator: Operator | undefined): void => {
       if (operator === undefined || operators.has(operator.id)) return;
       operators.add(operator.id);
       visit(operator.body);
-      enter(overrideOf(operator.id));
     };
     const visit = (each: Term | undefined): void => {
       if (each === undefined) return;
@@ -313,9 +302,10 @@ export class Analysis {
       if (each.kind === 'binding') each.binders.forEach(({ domain }) => visit(domain));
       if ('args' in each) each.args.forEach(visit);
       if (each.kind === 'call' || each.kind === 'operator') enter(each.operator);
-      if (each.kind !== 'constant' && each.kind !== 'variable') return;
+      if (each.kind === 'variable') declarations.add(each.id);
+      if (each.kind !== 'constant' || each.overridden !== undefined) return;
       declarations.add(each.id);
-      enter(overrideOf(each.id));
+      if (entersConstants) enter(each.operator);
     };
     visit(term);
     return { operators, declarations };
@@ -345,7 +335,7 @@ export class Analysis {
       return booleanOperators.has(term.name);
     }
     if (term.kind === 'let' || term.kind === 'instance') return this.isBoolean(term.body);
-    if (term.kind !== 'call' || this.overrideOf(term.operator.id)) return false;
+    if (term.kind !== 'call') return false;
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
     if (isJavaOnly(term.operator)) return false;
     const { id } = term.operator;

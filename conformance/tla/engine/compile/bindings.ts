@@ -80,7 +80,7 @@ export const inAnyOrder: ItemsOf = (_c, _set, js) => `elements(${js})`;
  */
 export const inTlcOrder: ItemsOf = (c, set, js) => {
   if (c.hasHost) return `sortedElements(asSet(${js}).materialize(), tlcOrder)`;
-  if (formOf(set, c.declared) !== 'unsorted') return `sortedElements(${js}, tlcOrder)`;
+  if (formOf(set) !== 'unsorted') return `sortedElements(${js}, tlcOrder)`;
   throw new UnsupportedError(
     'the order of a lazily evaluated union, under a VIEW or a SYMMETRY',
     set.span,
@@ -218,7 +218,7 @@ const setOfAll: BindingCompiler = (c, { binders, args }, scope) => {
 /** Compiles `{x \in S : P}`. Elements are copied only once the filter has rejected one. */
 const subsetOf: BindingCompiler = (c, { binders, args }, scope) => {
   const domain = binders[0]?.domain;
-  if (domain !== undefined && isInfiniteDomain(c, domain)) {
+  if (domain !== undefined && isInfiniteDomain(domain)) {
     const test = writeLambda(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
     return `lazyFilter(${c.value(domain, scope)}, ${test})`;
   }
@@ -283,19 +283,16 @@ export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope):
 }
 
 /**
- * Whether the set is STRING, Nat, Int or Seq(S), and not overridden by the cfg. Functions and
- * subsets over such a set are evaluated lazily.
+ * Whether the set is STRING, Nat, Int or Seq(S). Functions and subsets over such a set are
+ * evaluated lazily.
  */
-export const isInfiniteDomain = ({ declared }: Compiler, domain: Term): boolean =>
+export const isInfiniteDomain = (domain: Term): boolean =>
   (domain.kind === 'builtin' && domain.name === 'STRING') ||
-  (domain.kind === 'call' &&
-    isInfiniteSet(domain.operator) &&
-    !declared.operators.has(domain.operator.id) &&
-    !declared.values.has(domain.operator.id));
+  (domain.kind === 'call' && isInfiniteSet(domain.operator));
 
 const fcnConstructor: BindingCompiler = (c, term, scope) => {
   const { binders, args } = term;
-  if (binders.some(({ domain }) => domain !== undefined && isInfiniteDomain(c, domain)))
+  if (binders.some(({ domain }) => domain !== undefined && isInfiniteDomain(domain)))
     return lazyFunction(c, term, scope);
   const { code } = c;
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));
@@ -357,8 +354,7 @@ function chosenExtremum(c: Compiler, choice: Binding): 'least' | 'greatest' | un
   const [chosen, bound, [test]] = [singleBinder(choice), singleBinder(forall), forall.args];
   if (chosen === undefined || chosen.set !== bound?.set || test?.kind !== 'call') return undefined;
   const { operator, args } = test;
-  const isOverridden = c.declared.operators.has(operator.id) || c.declared.values.has(operator.id);
-  if (isOverridden || !c.calls.isStandard(operator)) return undefined;
+  if (!c.calls.isStandard(operator)) return undefined;
   if (operator.name !== '\\leq' && operator.name !== '\\geq') return undefined;
   const [lower, upper] = (operator.name === '\\leq' ? args : args.toReversed()).map(idOf);
   if (lower === chosen.id && upper === bound.id) return 'least';

@@ -166,7 +166,7 @@ function writeUpdate(
  */
 const unchanged: BuiltinCompiler = (c, [term], scope) => {
   if (scope.isNext) throw new UnsupportedError('UNCHANGED of the next state', term!.span);
-  const parts = c.trackedSpans === undefined ? flattenVariables(c, term!, scope) : undefined;
+  const parts = c.trackedSpans === undefined ? flattenVariables(term!, scope) : undefined;
   const compared = parts === undefined || parts.length === 0 ? [term!] : parts;
   const readsVariablesDirectly = scope.substitution === undefined && c.trackedSpans === undefined;
   const indexes = compared.map((each) =>
@@ -192,15 +192,14 @@ const unchanged: BuiltinCompiler = (c, [term], scope) => {
  * Flattens nested tuples of variables. Returns undefined if they contain any other expression,
  * whose evaluation could fail.
  */
-function flattenVariables(c: Compiler, term: Term, scope: Scope): readonly Term[] | undefined {
+function flattenVariables(term: Term, scope: Scope): readonly Term[] | undefined {
   if (term.kind === 'call' && term.args.length === 0) {
     const { id, body } = term.operator;
-    const isNotOverridden = !c.declared.operators.has(id) && !c.declared.values.has(id);
-    return isNotOverridden && !scope.names.has(id) ? flattenVariables(c, body, scope) : undefined;
+    return scope.names.has(id) ? undefined : flattenVariables(body, scope);
   }
   if (term.kind !== 'builtin' || term.name !== '$Tuple') return undefined;
   const parts = term.args.map((each) =>
-    each.kind === 'variable' ? [each] : flattenVariables(c, each, scope),
+    each.kind === 'variable' ? [each] : flattenVariables(each, scope),
   );
   return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }

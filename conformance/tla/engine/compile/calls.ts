@@ -112,11 +112,8 @@ export class Calls {
     this.#memoizer = new Memoizer(c.analysis, c.code);
   }
 
-  call(calledOperator: Operator, args: readonly Term[], scope: Scope): string {
-    const { declared, analysis } = this.#c;
-    const operator = declared.operators.get(calledOperator.id) ?? calledOperator;
-    const value = declared.values.get(calledOperator.id);
-    if (value !== undefined) return this.#c.literal(value);
+  call(operator: Operator, args: readonly Term[], scope: Scope): string {
+    const { analysis } = this.#c;
     const compiled = compileStandardOperator(this.#c, operator, args, scope);
     if (compiled !== undefined) return compiled;
     const entry = scope.names.get(operator.id);

@@ -8,7 +8,7 @@
 
 import { UnsupportedError } from '../errors.ts';
 import type { Span } from '../../spec/syntax.ts';
-import type { Operator, Term } from '../term.ts';
+import type { Term } from '../term.ts';
 import { containsTypedModelValue } from '../value/typedModelValues.ts';
 import { Atom, string, type Domain, type Value } from '../value/value.ts';
 import { variableBit } from '../variableBit.ts';
@@ -22,18 +22,12 @@ import type { Branches } from './probes.ts';
 import { rootScope, type Substitution, type Scope } from './scope.ts';
 import { rejectPlaceholder } from './standard.ts';
 
-/** The spec's variables, and the values and overrides that its cfg declares. */
+/** The spec's variables, and the values that its cfg assigns. */
 export interface Declared {
   /** The index of each variable in a state, by id. */
   readonly variables: ReadonlyMap<string, number>;
-  /**
-   * The values that the cfg assigns to constants and definitions, by id. `operators` has its `<-`
-   * overrides.
-   */
+  /** The value of each constant term that has one, by id. */
   readonly values: ReadonlyMap<string, Value>;
-  readonly operators: ReadonlyMap<string, Operator>;
-  /** The ids that are overridden only within one module: `Name <- [Module] Other`. */
-  readonly moduleOverrides?: ReadonlySet<string>;
 }
 
 /** Returns the id of the operator or constant, if the term is only a name without arguments. */
@@ -63,10 +57,7 @@ export class Compiler {
   constructor(declared: Declared) {
     this.declared = declared;
     this.hasTypedModelValues = [...declared.values.values()].some(containsTypedModelValue);
-    this.analysis = new Analysis(
-      (id) => declared.operators.get(id),
-      (id) => variableBit(declared.variables.get(id)),
-    );
+    this.analysis = new Analysis((id) => variableBit(declared.variables.get(id)));
     this.calls = new Calls(this);
   }
 
@@ -132,7 +123,7 @@ export class Compiler {
 
   #isConstant(term: Term, { substitution }: Scope): boolean {
     // A constant that the cfg overrides with a definition is treated as that definition.
-    const isOverriddenConstant = term.kind === 'constant' && this.declared.operators.has(term.id);
+    const isOverriddenConstant = term.kind === 'constant' && term.operator !== undefined;
     if (
       !isOverriddenConstant &&
       !['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind)
@@ -186,16 +177,9 @@ export class Compiler {
     if (term.kind !== 'call' || term.args.length > 0 || this.trackedSpans !== undefined)
       return undefined;
     const { operator } = term;
-    const { values, operators } = this.declared;
-    if (values.has(operator.id) || operators.has(operator.id)) return undefined;
     if (this.calls.isStandard(operator)) return undefined;
     const { body } = operator;
     return body.kind === 'string' || body.kind === 'number' ? body : undefined;
-  }
-
-  /** Whether the cfg replaces the operator with a value or another definition. */
-  isOverridden({ id }: Operator): boolean {
-    return this.declared.values.has(id) || this.declared.operators.has(id);
   }
 
   idOf(term: Term): number {
@@ -258,8 +242,7 @@ export class Compiler {
         if (scope.at === undefined) throw new UnsupportedError('@ outside of EXCEPT', term.span);
         return scope.at;
       case 'call':
-        if (!this.hasHost && !this.isOverridden(term.operator))
-          rejectPlaceholder(term.operator, term.span);
+        if (!this.hasHost) rejectPlaceholder(term.operator, term.span);
         return this.calls.call(term.operator, term.args, scope);
       case 'let':
         return this.value(term.body, this.calls.bindDefinitions(term, scope));
@@ -343,10 +326,7 @@ export class Compiler {
     return this.memo?.read(js) ?? js;
   }
 
-  #compileDeclaredConstant(
-    term: Extract<Term, { args: readonly Term[]; id: string }>,
-    scope: Scope,
-  ): string {
+  #compileDeclaredConstant(term: Extract<Term, { kind: 'constant' }>, scope: Scope): string {
     const replacement = scope.substitution?.terms.get(term.id);
     if (replacement !== undefined) {
       const outerScope = { ...scope.substitution!.scope, isNext: scope.isNext };
@@ -354,8 +334,7 @@ export class Compiler {
         ? this.calls.inline(replacement.operator, term.args, scope, outerScope)
         : this.value(replacement, outerScope);
     }
-    const operator = this.declared.operators.get(term.id);
-    if (operator !== undefined) return this.calls.call(operator, term.args, scope);
+    if (term.operator !== undefined) return this.calls.call(term.operator, term.args, scope);
     const value = this.declared.values.get(term.id);
     if (value !== undefined) return this.literal(value);
     throw new UnsupportedError(

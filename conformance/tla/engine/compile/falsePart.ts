@@ -37,7 +37,7 @@ export function definitionOf(term: Term, { names }: Scope): Operand | undefined 
   return entry.source && [entry.source.term, entry.source.scope];
 }
 
-/** The operator that a term applies, after overrides and substitutions, and the scope of its body. */
+/** The operator that a term applies, after substitutions, and the scope of its body. */
 function calleeOf(c: Compiler, term: Term, scope: Scope): readonly [Operator, Scope] | undefined {
   if (term.kind !== 'call' && term.kind !== 'parameter' && term.kind !== 'constant')
     return undefined;
@@ -51,8 +51,8 @@ function calleeOf(c: Compiler, term: Term, scope: Scope): readonly [Operator, Sc
     return replacement.kind === 'operator'
       ? [replacement.operator, { ...substitution!.scope, isNext }]
       : undefined;
-  const operator = c.declared.operators.get(id) ?? (term.kind === 'call' && term.operator);
-  if (!operator || c.declared.values.has(id) || c.calls.isStandard(operator)) return undefined;
+  const operator = 'operator' in term ? term.operator : undefined;
+  if (operator === undefined || c.calls.isStandard(operator)) return undefined;
   return [operator, withoutLocals(scope)];
 }
 

@@ -93,7 +93,7 @@ export class MemoActions {
     if (term.kind === 'instance') return within(term.body, (outer) => c.enterInstance(term, outer));
     if (term.kind === 'builtin' && term.name === '\\land')
       return term.args.map((each) => ({ term: each, context }));
-    if (term.kind !== 'call' || c.isOverridden(term.operator)) return undefined;
+    if (term.kind !== 'call') return undefined;
     const { operator, args } = term;
     if (scope.names.has(operator.id) || c.calls.isStandard(operator)) return undefined;
     if (c.analysis.isRecursive(operator) || c.analysis.operatorDependencies(operator).free.size > 0)

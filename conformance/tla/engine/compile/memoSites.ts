@@ -196,8 +196,7 @@ export class MemoSites {
   }
 
   #runtimeFunctionOf(term: Term): string | undefined {
-    if (term.kind !== 'call' || this.#c.isOverridden(term.operator)) return undefined;
-    return runtimeFunctionOf(term.operator);
+    return term.kind === 'call' ? runtimeFunctionOf(term.operator) : undefined;
   }
 
   /** Returns undefined unless `from` reads a projection. */
@@ -307,7 +306,7 @@ export class MemoSites {
     if (binder?.domain === undefined || others.length > 0 || !canLeaveScope(scope))
       return undefined;
     const { params, isTuple, domain } = binder;
-    if (isTuple || params.length > 1 || isInfiniteDomain(this.#c, domain)) return undefined;
+    if (isTuple || params.length > 1 || isInfiniteDomain(domain)) return undefined;
     return this.#c.level(domain, scope).readsState ? { id: params[0]!.id, domain } : undefined;
   }
 

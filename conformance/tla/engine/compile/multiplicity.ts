@@ -11,14 +11,21 @@ import type { Scope } from './scope.ts';
 type WriteSearch = (guard: Term, scope: Scope, statement: string) => void;
 
 /** Whether a search of the guard may reach a disjunction or an `\E`. */
-export function mayHoldInSeveralWays(c: Compiler, term: Term): boolean {
+export function mayHoldInSeveralWays(
+  c: Compiler,
+  term: Term,
+  entered = new Set<string>(),
+): boolean {
   const any = (terms: readonly Term[]): boolean =>
-    terms.some((each) => mayHoldInSeveralWays(c, each));
+    terms.some((each) => mayHoldInSeveralWays(c, each, entered));
   if (term.kind === 'let' || term.kind === 'instance') return any([term.body]);
-  if (term.kind === 'call') {
-    const operator = c.declared.operators.get(term.operator.id) ?? term.operator;
-    const isOpaque = c.declared.values.has(operator.id) || c.calls.isStandard(operator);
-    return !isOpaque && !c.analysis.isRecursive(operator) && any([operator.body]);
+  if (term.kind === 'call' || term.kind === 'constant') {
+    const { operator } = term;
+    if (operator === undefined || entered.has(operator.id)) return false;
+    entered.add(operator.id);
+    return (
+      !c.calls.isStandard(operator) && !c.analysis.isRecursive(operator) && any([operator.body])
+    );
   }
   if (term.kind !== 'builtin' && term.kind !== 'binding') return false;
   if (['\\lor', '$BoundedExists'].includes(term.name)) return true;

@@ -3,7 +3,7 @@
 // names each remaining part after the last operator that it met.
 
 import type { NextAction } from '../program.ts';
-import type { Term } from '../term.ts';
+import { writtenOperator, type Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
 import type { Scope } from './scope.ts';
 
@@ -28,8 +28,8 @@ export class NextActions {
   enter(term: Term, scope: Scope, write: () => void): void {
     if (!this.#isSplitting) return write();
     const outer = this.#enclosing;
-    if (term.kind === 'call')
-      this.#enclosing = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
+    // TLC names an action after the definition that the cfg substitutes, if there is one.
+    this.#enclosing = (term.kind === 'call' ? term.operator : writtenOperator(term)) ?? outer;
     if (this.#splits(term, scope)) write();
     else this.asAction(term, write);
     this.#enclosing = outer;

@@ -7,7 +7,7 @@
 
 import type { Span } from '../../spec/syntax.ts';
 import { builtin, isFilterParameterId, parameter } from '../actionSteps.ts';
-import type { Parameter, Term } from '../term.ts';
+import { writtenOperator, type Parameter, type Term } from '../term.ts';
 import { string, type Atom, type Value } from '../value/value.ts';
 import { forEachNarrowed } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
@@ -135,7 +135,7 @@ function argumentsOf(c: Compiler, [action, scope]: Operand): string[] {
   if (action.kind !== 'call') return [];
   return action.args.flatMap((arg, i) => {
     if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
-    const name = c.literal(string(action.operator.params[i]!.name));
+    const name = c.literal(string(writtenOperator(action)!.params[i]!.name));
     return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
   });
 }
@@ -219,7 +219,7 @@ export class Probes {
     if (isTransparent(c, [term, scope])) {
       if (term.kind !== 'call') return search(term, scope, then);
       const callers = this.#callers;
-      return this.#withCallers([...callers, term.operator.name], () =>
+      return this.#withCallers([...callers, writtenOperator(term)!.name], () =>
         search(term, scope, () => this.#withCallers(callers, then)),
       );
     }

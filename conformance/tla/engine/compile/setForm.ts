@@ -2,7 +2,6 @@
 // order in which TLC enumerates the set, and whether TLC accepts it as a SYMMETRY.
 
 import type { Operator, Term } from '../term.ts';
-import type { Declared } from './compiler.ts';
 import { isStandard } from './standard.ts';
 
 /**
@@ -32,8 +31,6 @@ class SetFormAnalysis {
   readonly #argumentForms = new Map<string, SetForm>();
   readonly #inProgress = new Set<string>();
 
-  constructor(private readonly declared: Declared) {}
-
   formOfTerm(term: Term | undefined): SetForm {
     switch (term?.kind) {
       case 'let':
@@ -42,12 +39,8 @@ class SetFormAnalysis {
       case 'parameter':
         return this.#argumentForms.get(term.id) ?? 'listed';
       case 'constant':
-        return this.#formOfCall(this.declared.operators.get(term.id), term.args);
-      case 'call': {
-        const { operator, args } = term;
-        if (this.declared.values.has(operator.id)) return 'listed';
-        return this.#formOfCall(this.declared.operators.get(operator.id) ?? operator, args);
-      }
+      case 'call':
+        return this.#formOfCall(term.operator, term.args);
       case 'binding':
         return term.name === '$SubsetOf' ? this.#formOfSubset(term.binders[0]?.domain) : 'listed';
       case 'builtin':
@@ -108,5 +101,4 @@ class SetFormAnalysis {
  * Returns the form of the set that a term denotes. A set that comes from a state, or from outside
  * the term, counts as `listed`.
  */
-export const formOf = (term: Term, declared: Declared): SetForm =>
-  new SetFormAnalysis(declared).formOfTerm(term);
+export const formOf = (term: Term): SetForm => new SetFormAnalysis().formOfTerm(term);

@@ -8,7 +8,7 @@
 //
 // Invariant: a step passes if and only if the search for successors would find it.
 
-import type { Operator, Parameter, Term } from '../term.ts';
+import { writtenOperator, type Operator, type Parameter, type Term } from '../term.ts';
 import type { Leaf } from '../program.ts';
 import { forEachNarrowed } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
@@ -35,7 +35,7 @@ export class StepCheckCompiler {
   }
 
   #addLeaf(term: Term): number {
-    const span = isCall(term) ? term.operator.span : term.span;
+    const span = writtenOperator(term)?.span ?? term.span;
     return this.leaves.push({ action: nameOf(term), span }) - 1;
   }
 
@@ -85,7 +85,7 @@ export class StepCheckCompiler {
   #changedOnlyAt(id: string, action: Term, scope: Scope): number {
     if (!this.#canPrune(scope) || !isCall(action)) return 0;
     const { operator, args } = action;
-    if (this.#c.declared.operators.has(operator.id) || scope.names.has(operator.id)) return 0;
+    if (scope.names.has(operator.id)) return 0;
     const argumentIndex = args.findIndex((arg) => arg.kind === 'parameter' && arg.id === id);
     return (
       this.#unchanged.unchangedExceptAtArgument(operator, argumentIndex) &
@@ -93,16 +93,13 @@ export class StepCheckCompiler {
     );
   }
 
-  /** Whether the operator is an action that can be inlined. */
-  #canInline(operator: Operator, scope: Scope): boolean {
-    const { declared, analysis, calls } = this.#c;
-    const isNotOverridden =
-      !declared.operators.has(operator.id) && !declared.values.has(operator.id);
-    const isUserDefinedAndNonRecursive =
-      !calls.isStandard(operator) && !analysis.isRecursive(operator);
+  /** Whether the call is of an action that can be inlined. An overridden one keeps its own name. */
+  #canInline({ operator, overridden }: Call, scope: Scope): boolean {
+    const { analysis, calls } = this.#c;
     return (
-      isNotOverridden &&
-      isUserDefinedAndNonRecursive &&
+      overridden === undefined &&
+      !calls.isStandard(operator) &&
+      !analysis.isRecursive(operator) &&
       !scope.names.has(operator.id) &&
       analysis.operatorDependencies(operator).primes
     );
@@ -145,11 +142,7 @@ export class StepCheckCompiler {
       const write = (innerScope: Scope): void => this.forEachLeaf(body, innerScope, writeLeaf);
       return forEachNarrowed(this.#c, term.binders, scope, { narrowItems, write });
     }
-    if (
-      term.kind === 'call' &&
-      this.#canInline(term.operator, scope) &&
-      isActionGroup(term.operator)
-    ) {
+    if (term.kind === 'call' && this.#canInline(term, scope) && isActionGroup(term.operator)) {
       const bodyScope = { ...withoutLocals(scope), isSearching: scope.isSearching };
       const innerScope = calls.bindParameters(term.operator, term.args, scope, bodyScope);
       return this.forEachLeaf(term.operator.body, innerScope, writeLeaf);
@@ -171,7 +164,7 @@ const isActionGroup = ({ name, body }: Operator): boolean =>
 
 /** Whether the term only chooses among other actions. */
 function isChoice(term: Term): boolean {
-  if (term.kind === 'call') return true;
+  if (writtenOperator(term) !== undefined) return true;
   if (term.kind === 'instance') return isChoice(term.body);
   if (term.kind === 'binding')
     return term.name === '$BoundedExists' && term.args.every((part) => isChoice(part));
@@ -179,5 +172,5 @@ function isChoice(term: Term): boolean {
   return isOr && term.args.every(isChoice);
 }
 
-const nameOf = (term: Term): string => (isCall(term) ? term.operator.name : 'Next');
+const nameOf = (term: Term): string => writtenOperator(term)?.name ?? 'Next';
 const isCall = (term: Term): term is Call => term.kind === 'call';

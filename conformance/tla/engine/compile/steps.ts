@@ -212,9 +212,7 @@ export class SearchCompiler {
     }
     if (term.kind !== 'call' || term.args.length > 0 || scope.names.has(term.operator.id))
       return undefined;
-    if (this.#c.declared.values.has(term.operator.id)) return undefined;
-    const { body } = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
-    return this.#assignedVariable(body, scope);
+    return this.#assignedVariable(term.operator.body, scope);
   }
 
   /** Follows a parameter to its argument, which may name the variable: `Bump(v) == v' = v + 1`. */
@@ -283,9 +281,13 @@ export class SearchCompiler {
   }
 
   /** An INSTANCE or the cfg may substitute an action for a constant operator. */
-  #searchConstant(term: Extract<Term, { id: string }>, scope: Scope, then: Continuation): void {
-    const { code, calls, declared } = this.#c;
-    const { id, args, span } = term;
+  #searchConstant(
+    term: Extract<Term, { kind: 'constant' }>,
+    scope: Scope,
+    then: Continuation,
+  ): void {
+    const { code, calls } = this.#c;
+    const { id, args, span, operator } = term;
     const replacement = scope.substitution?.terms.get(id);
     if (replacement?.kind === 'operator') {
       const outerScope = { ...scope.substitution!.scope, isNext: scope.isNext, isSearching: true };
@@ -297,8 +299,8 @@ export class SearchCompiler {
         ),
       );
     }
-    const operator = replacement === undefined ? declared.operators.get(id) : undefined;
-    if (operator === undefined) return this.#writeTest(term, scope, then);
+    if (replacement !== undefined || operator === undefined)
+      return this.#writeTest(term, scope, then);
     return this.#searchCall({ kind: 'call', operator, args, span }, scope, then);
   }
 
@@ -588,12 +590,8 @@ export class SearchCompiler {
     if (term.kind === 'builtin' && term.name === '$Tuple') {
       return this.#searchAllUnchanged(term.args, scope, then);
     }
-    const isName = term.kind === 'call' && term.args.length === 0;
-    if (isName && this.#c.declared.values.has(term.operator.id)) return then();
-    if (isName && !scope.names.has(term.operator.id)) {
-      const { body } = this.#c.declared.operators.get(term.operator.id) ?? term.operator;
-      return this.#searchUnchanged(body, operatorScope(scope), then);
-    }
+    if (term.kind === 'call' && term.args.length === 0 && !scope.names.has(term.operator.id))
+      return this.#searchUnchanged(term.operator.body, operatorScope(scope), then);
     if (term.kind === 'instance')
       return this.#searchUnchanged(term.body, this.#c.enterInstance(term, scope), then);
     const variable = this.#assignedVariable(term, { ...scope, isNext: true });
@@ -607,12 +605,11 @@ export class SearchCompiler {
   }
 
   #searchCall(term: Extract<Term, { kind: 'call' }>, scope: Scope, then: Continuation): void {
-    const { declared, analysis, calls } = this.#c;
-    const { args } = term;
-    const operator = declared.operators.get(term.operator.id) ?? term.operator;
+    const { analysis, calls } = this.#c;
+    const { operator, args } = term;
     const entry = scope.names.get(operator.id);
     if (entry !== undefined && entry.kind !== 'operator') return this.#writeTest(term, scope, then);
-    const isStandard = calls.isStandard(operator) || declared.values.has(operator.id);
+    const isStandard = calls.isStandard(operator);
     // A recursive operator is only evaluated, but such an argument may have to assign a variable.
     const takesAction = (): boolean =>
       args.some((arg) => arg.kind === 'operator' && analysis.dependencies(arg).primes);

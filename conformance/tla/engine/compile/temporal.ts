@@ -51,9 +51,7 @@ const callByNameEntry = (operator: Operator, scope: Scope): ScopeEntry => ({
 });
 
 function compileCall(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope): string {
-  const operator = c.declared.operators.get(term.operator.id) ?? term.operator;
-  if (c.declared.values.has(term.operator.id))
-    return `{ kind: 'atom', atom: ${compileAtom(c, term, scope)} }`;
+  const { operator } = term;
   if (c.analysis.isRecursive(operator))
     throw new UnsupportedError('a recursive temporal formula', term.span);
   const names = term.args.map((body, i): [string, ScopeEntry] => {

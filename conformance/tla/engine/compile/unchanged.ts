@@ -100,10 +100,8 @@ export class UnchangedAnalysis {
     cache: Map<string, number>,
     analyseBody: BodyAnalysis,
   ): number {
-    const { declared, calls } = this.#c;
+    if (this.#c.calls.isStandard(operator)) return 0;
     const { id, params } = operator;
-    const isOverridden = declared.operators.has(id) || declared.values.has(id);
-    if (isOverridden || calls.isStandard(operator)) return 0;
     const index = args.findIndex((each) => each.kind === 'parameter' && each.id === indexParamId);
     const param = indexParamId === undefined ? undefined : params[index]?.id;
     const key = `${id} ${param ?? ''}`;

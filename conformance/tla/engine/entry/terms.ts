@@ -21,6 +21,7 @@ export {
 export { rootScope } from '../compile/scope.ts';
 export { isJavaOnly, isStandard } from '../compile/standard.ts';
 export { constantValues } from '../constantValues.ts';
+export { byPrecedence, overriddenDefinitions } from '../overrides.ts';
 export {
   checkedAssumptions,
   orderRules,
@@ -32,6 +33,7 @@ export {
 export {
   operandsOf,
   TermReader,
+  writtenOperator,
   type Binder,
   type Operator,
   type Parameter,
@@ -39,7 +41,6 @@ export {
 } from '../term.ts';
 export {
   declaredIn,
-  overriddenDefinitions,
   writerFor,
   writeTerm,
   type ProgramWriter,

@@ -1,13 +1,15 @@
-// Resolves names: parameters, LET, INSTANCE and the cfg's overrides. Arguments are passed by name,
-// because an operator may prime them.
+// Resolves names: parameters, LET, INSTANCE and definitions. Arguments are passed by name, because
+// an operator may prime them.
 
 import {
+  declaredIn,
   isJavaOnly,
   isStandard,
   type Declared,
   type Operator,
   type Subformula,
   type Term,
+  type TermReader,
 } from '../../engine/entry/terms.ts';
 import { countStep } from '../logic/expr.ts';
 import type { Value } from '../symbolic/value.ts';
@@ -91,11 +93,16 @@ export class NameResolver {
     instance: { substitutions: new Map(), definitions: new Map() },
   };
 
-  constructor(
-    readonly declared: Declared,
-    /** Whether an id belongs to a variable of any module. */
-    readonly isVariable: (id: string) => boolean,
-  ) {}
+  readonly declared: Declared;
+
+  constructor(readonly reader: TermReader) {
+    this.declared = declaredIn(reader).declared;
+  }
+
+  /** Whether an id belongs to a variable of any module. */
+  isVariable(id: string): boolean {
+    return this.reader.syntax.definition(id)?.kind === 'variable';
+  }
 
   closureOf({ term, instances }: Subformula): Closure {
     const scope = instances.reduce(
@@ -115,7 +122,7 @@ export class NameResolver {
     if (term.kind !== 'call' && !('id' in term)) return undefined;
     const id = term.kind === 'call' ? term.operator.id : term.id;
     const bound = scope.names.get(id) ?? scope.instance.substitutions.get(id);
-    if (bound === undefined) return this.#definition(id, closure);
+    if (bound === undefined) return this.#definition(closure);
     if (!('term' in bound)) return undefined;
     if (bound.term.kind !== 'operator') return bound;
     return invoke(bound.term.operator, bound.scope, operandsOf(closure));
@@ -134,14 +141,13 @@ export class NameResolver {
     return operandsOf(resolved).flatMap((each) => this.conjuncts(each));
   }
 
-  #definition(id: string, closure: Closure): Closure | undefined {
+  #definition(closure: Closure): Closure | undefined {
     const { term, scope } = closure;
-    const calledOperator = term.kind === 'call' ? term.operator : undefined;
-    const operator = this.declared.operators.get(id) ?? calledOperator;
-    if (operator === undefined || this.declared.values.has(id)) return undefined;
+    const operator = 'operator' in term ? term.operator : undefined;
+    if (operator === undefined) return undefined;
     const args = operandsOf(closure);
     if (isPrimitive(operator)) {
-      if (operator === calledOperator) return undefined;
+      if (term.kind === 'call') return undefined;
       const operands = args.map((each) => each.term);
       return { term: { kind: 'call', operator, args: operands, span: term.span }, scope };
     }

@@ -146,8 +146,6 @@ export class Sums {
     if (builtinOf(closure) === '$FcnApply') return this.#functionSum(closure);
     if (term.kind !== 'call' || definition === undefined) return undefined;
     const { operator } = term;
-    // The cfg may have replaced the definition.
-    if (definition.term !== operator.body) return undefined;
     if (!this.#recursions.has(operator))
       this.#recursions.set(operator, operatorRecursion(operator));
     const recursion = this.#recursions.get(operator);
@@ -256,10 +254,6 @@ export class Sums {
     const { term, scope } = closure;
     const tested = testedForEmptiness(term);
     if (tested !== undefined) {
-      // The cfg may have replaced Cardinality.
-      const [left] = operandsOf(closure);
-      const isCount = left!.term !== tested && left!.term.kind === 'call';
-      if (isCount && this.e.environment.names.unfold(left!) !== undefined) return undefined;
       const step = this.#stepOf({ term: tested, scope });
       const isEquation = builtinOf(closure) === '=';
       return step && scalar(booleanLiteral((step.element === undefined) === isEquation));

@@ -7,6 +7,7 @@ import {
   readBehaviour,
   rootScope,
   writerFor,
+  writtenOperator,
   type Behaviour,
   type ProgramWriter,
   type Property,
@@ -102,14 +103,9 @@ class UnitWriter {
   }
 
   expression(definition: Definition, name = definition.name): CompiledExpression {
-    const { id, kind, span, level } = definition;
-    const term: Term =
-      kind === 'variable' || kind === 'constant'
-        ? { kind, id, name, args: [], span }
-        : { kind: 'call', operator: this.reader.operator(definition), args: [], span };
     // In TLA+, level 0 is that of constants, 1 of state expressions, and 2 of actions.
-    const isAction = level === 2;
-    return { ...this.formula(name, term, isAction), isAction };
+    const isAction = definition.level === 2;
+    return { ...this.formula(name, this.reader.apply(definition), isAction), isAction };
   }
 
   finish(expressions: readonly CompiledExpression[]): Source<UnitData> {
@@ -129,17 +125,17 @@ export function writeExpressions(
   return unit.finish([...definitions].map(([text, each]) => unit.expression(each, text)));
 }
 
-function behaviourOf({ reader, writer }: UnitWriter, cfg: Cfg): Behaviour {
+function behaviourOf({ reader }: UnitWriter, cfg: Cfg): Behaviour {
   // The explorer shows actual states, so the cfg's VIEW and SYMMETRY, which merge states, are
   // dropped.
   const cfgWithoutMerging = withoutSearchSections(cfg);
   try {
-    return readBehaviour(reader, cfgWithoutMerging, writer.c.declared, true);
+    return readBehaviour(reader, cfgWithoutMerging, true);
   } catch (error) {
     if (!(error instanceof UnsupportedError)) throw error;
     // By default, `readBehaviour` does not look for safety conjuncts inside temporal properties,
     // and so accepts more specs.
-    return readBehaviour(reader, cfgWithoutMerging, writer.c.declared);
+    return readBehaviour(reader, cfgWithoutMerging);
   }
 }
 
@@ -163,7 +159,7 @@ function writeDisjuncts(
   return {
     disjuncts: terms.map((term, i) => ({
       name: namedDisjuncts?.[i]?.action ?? 'Next',
-      span: plainSpan(term.kind === 'call' ? term.operator.span : term.span),
+      span: plainSpan(writtenOperator(term)?.span ?? term.span),
       entry: entries[i]!,
     })),
     conjuncts: probes.definitions.map(({ span, quantifier }) =>
@@ -208,7 +204,7 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
   const { term: init } = initial[0]!;
   const model = {
     ...writeDisjuncts(unit, next, parts.disjuncts),
-    init: plainSpan(init.kind === 'call' ? init.operator.span : init.span),
+    init: plainSpan(writtenOperator(init)?.span ?? init.span),
     constants: cfg.constants
       .flatMap(({ name }) => syntax.named(name) ?? [])
       .filter(({ arity, level }) => arity === 0 && level === 0)

@@ -1,7 +1,6 @@
 // Lets tests compare the SMT translation of a spec with concrete states. Concrete values reach the
 // solver only as extra assertions, so that constant folding cannot bypass the encoding.
 import { readBehaviour } from '../../../../conformance/tla/engine/behaviour.ts';
-import { TermReader } from '../../../../conformance/tla/engine/term.ts';
 import { readActions, type Action } from '../../../../conformance/tla/smt/obligations.ts';
 import { Constants } from '../../../../conformance/tla/smt/constants.ts';
 import type { Condition } from '../../../../conformance/tla/smt/evaluate/definedness.ts';
@@ -28,7 +27,6 @@ export class SymbolicSpec {
   /** A symbolic state that ranges over all states that satisfy TypeOK. */
   readonly state: ReadonlyMap<string, Value>;
   readonly evaluator: Evaluator;
-  readonly #reader: TermReader;
   readonly #cfg: Cfg;
 
   /** The constants named in `open` stay symbolic instead of taking the cfg's values. */
@@ -36,15 +34,14 @@ export class SymbolicSpec {
     resetExpressions();
     const noProperties = { invariants: [], properties: [] };
     this.#cfg = { ...parseCfg(cfgText), ...noProperties };
-    this.#reader = new TermReader(syntax);
-    this.constants = new Constants(this.#reader, { syntax, cfg: this.#cfg, open, ...noProperties });
+    this.constants = new Constants({ syntax, cfg: this.#cfg, open, ...noProperties });
     const { environment } = this.constants;
-    this.state = readInvariant(this.#reader, environment, ['TypeOK']).state;
+    this.state = readInvariant(environment, ['TypeOK']).state;
     this.evaluator = new Evaluator(environment, (name) => this.state.get(name)!);
   }
 
   definition(name: string): Closure {
-    return definitionNamed(this.#reader, this.constants.environment.names, name);
+    return definitionNamed(this.constants.environment.names, name);
   }
 
   holds(name: string): Expr {
@@ -53,7 +50,7 @@ export class SymbolicSpec {
 
   actions(): readonly Action[] {
     const { environment } = this.constants;
-    const behaviour = readBehaviour(this.#reader, this.#cfg, environment.names.declared);
+    const behaviour = readBehaviour(environment.names.reader, this.#cfg);
     return readActions(environment, behaviour, this.state);
   }
 
