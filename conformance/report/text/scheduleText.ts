@@ -1,7 +1,7 @@
 /** Formats a failing schedule, with a lane per call, and the coverage of a search of schedules. */
 import { isWithin } from '../../base/runtime/scheduler.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import { columnCount, laneSpans } from '../viewer/scheduleLayout.ts';
+import { columnCount, scheduleLayout } from '../viewer/diagramLayout.ts';
 import { counted, formatInteger } from './columns.ts';
 import type { ScheduleCoverage, ScheduleReport } from '../schemas/schedule.ts';
 
@@ -14,7 +14,7 @@ const marks: Readonly<Record<string, string>> = { begin: '┌', return: '└', f
 
 /** Draws the lanes side by side, like branches in `git log --graph`. A free column is reused. */
 export function scheduleLines({ lanes, events }: ScheduleReport): string[] {
-  const spans = laneSpans(events);
+  const { spans } = scheduleLayout(events);
   const rows = events.map((event, i) => {
     const cells = Array<string>(columnCount(spans)).fill(' ');
     for (const [lane, { column, first, last }] of spans) {

@@ -4,15 +4,23 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { truncateText } from './markup.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import type { RowRange } from './diagram.tsx';
-import { Diagram, laneWidth, lassoWidth, rowHeight } from './diagram.tsx';
-import type { TraceStep } from './lanes.ts';
-import { laneLayout } from './lanes.ts';
+import { Diagram, rowHeight } from './diagram.tsx';
+import { traceLayout, type TraceStep } from './diagramLayout.ts';
 
 /**
  * The range of rendered rows moves by whole blocks of this many rows, so that most scroll events
  * render nothing.
  */
 const blockRows = 8;
+const lassoWidth = 14;
+
+const laneWidth = (name: string): number => Math.min(96, Math.max(30, 7 * name.length + 6));
+
+/** The diagram's grid lines run through the centres of the lanes' headings. */
+function gridColumns(lanes: readonly string[]): string {
+  const halves = lanes.map((name) => laneWidth(name) / 2);
+  return [...halves.map((half, i) => `${half + (halves[i - 1] ?? 0)}px`), 0].join(' ');
+}
 
 export interface TraceColumn {
   readonly title: string;
@@ -66,7 +74,7 @@ function cell(column: TraceColumn, step: number): VNode {
 
 export function TraceList(props: TraceListProps): VNode {
   const { id, steps, lasso, current, onSelect, columns = [], onRange } = props;
-  const layout = useMemo(() => laneLayout(steps), [steps]);
+  const layout = useMemo(() => traceLayout(steps), [steps]);
   const scroller = useRef<HTMLDivElement>(null);
   const [block, setBlock] = useState(0);
   const [visibleRowCount, setVisibleRowCount] = useState(
@@ -154,13 +162,14 @@ export function TraceList(props: TraceListProps): VNode {
           }
         >
           {steps.slice(from, to).map((step, offset) => row(step, from + offset))}
-          <Diagram
-            layout={layout}
-
-            range={{ from, to }}
-            current={current}
-            lasso={lasso}
-          />
+          <span class="spacetime" style={`grid-template-columns:${gridColumns(layout.lanes)}`}>
+            <Diagram
+              layout={layout}
+              range={{ from, to }}
+              current={current}
+              loopRow={typeof lasso === 'number' ? lasso - 1 : undefined}
+            />
+          </span>
         </div>
       </div>
     </div>

@@ -1,5 +1,5 @@
 /** Styles of the trace components, for both reports and the explorer. */
-import { rowHeight } from './diagram.tsx';
+import { diagramStyle, rowHeight } from './diagram.tsx';
 
 const list = `
 .run{overflow:auto;overflow-anchor:none;outline-offset:-2px;isolation:isolate}
@@ -13,6 +13,7 @@ const list = `
 .rows>div{padding-left:var(--indent)}
 .rows>div:hover{background:var(--raised)}
 .rows>[aria-selected=true],.rows>[aria-selected=true]:hover{background:var(--accent-soft);box-shadow:inset 2px 0 var(--accent)}
+.spacetime{--x:0px;--y:${rowHeight / 2}px;--line-opacity:.25;position:absolute;top:0;display:grid;grid-auto-rows:${rowHeight}px;width:var(--indent);overflow:hidden;isolation:isolate}
 .rows .badge{margin-left:6px;font-size:11px}
 .number{flex:none;min-width:2ch;margin-right:8px;text-align:right;color:var(--muted);font:11px var(--mono)}
 .action{font-size:12px;font-weight:600}
@@ -21,19 +22,6 @@ const list = `
 .changed{flex:1 1 0;padding:0 8px;text-align:right;color:var(--muted);font-size:11.5px}
 .cell{flex:none;width:84px;padding:0 8px;border-left:1px solid var(--line);font:11.5px/${rowHeight}px var(--mono);height:100%;white-space:nowrap}
 .rows .cell:not(.muted){font-weight:700}
-`;
-
-const diagram = `
-.spacetime{position:absolute;top:0;left:0;fill:none;stroke-width:1.5}
-.spacetime .lane{stroke:var(--line)}
-.spacetime .start{stroke:var(--muted);stroke-width:3;stroke-linecap:round}
-.spacetime .dot{fill:var(--paper);stroke:var(--ink)}
-.spacetime .dot.now{fill:var(--accent);stroke:var(--accent)}
-.flight{color:var(--muted);stroke:currentColor;stroke-width:1}
-.flight.now{color:var(--accent);stroke-width:1.75}
-.flight .tip{fill:currentColor;stroke:none}
-.undelivered{stroke-dasharray:2 2}
-.lasso{stroke:var(--accent)}
 `;
 
 const detail = `
@@ -78,4 +66,4 @@ const controls = `
 .ending{margin:8px 0 0;color:var(--accent)}
 `;
 
-export const traceStyle = [list, diagram, detail, controls].join('');
+export const traceStyle = [list, diagramStyle, detail, controls].join('');

@@ -87,13 +87,13 @@ describe.skipIf(executablePath === undefined)(
       const viewer = page.locator('.behaviour').first();
       const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
       const detail = (): Promise<string> => viewer.locator('.detail').innerText();
-      expect(await viewer.locator('.flight path.arrow').count()).toBe(3);
+      expect(await viewer.locator('.lane-arrow:not(.undelivered)').count()).toBe(3);
       expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
       expect(await stepLabel()).toBe('Step 5 of 5');
       await viewer.getByLabel('Previous step').click();
       expect(await stepLabel()).toBe('Step 4 of 5');
       expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
-      expect(await viewer.locator('.flight.now').count()).toBe(3);
+      expect(await viewer.locator('.lane-arrow.now').count()).toBe(3);
       await page.keyboard.press('Home');
       expect(await stepLabel()).toBe('Step 1 of 5');
       await page.keyboard.press('ArrowRight');

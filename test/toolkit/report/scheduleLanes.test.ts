@@ -3,11 +3,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { scheduleFacts } from '../../../conformance/report/text/scheduleText.ts';
 import { pageShell } from '../../../conformance/report/viewer/pageShell.tsx';
 import { ScheduleLanes, scheduleStyle } from '../../../conformance/report/viewer/scheduleLanes.tsx';
-import { laneSpans, type Lanes } from '../../../conformance/report/viewer/scheduleLayout.ts';
+import type { ScheduleReport } from '../../../conformance/report/schemas/schedule.ts';
+import { Diagram, diagramStyle, rowHeight } from '../../../conformance/report/viewer/diagram.tsx';
+import { scheduleLayout } from '../../../conformance/report/viewer/diagramLayout.ts';
 import { executablePath, launchChromium, seriousFindings } from './chromium.ts';
 
 const markup = '<img src=x> & "text"';
-const cluster: Lanes = {
+const cluster: ScheduleReport = {
+  seed: 0,
+  decisions: [],
   lanes: [{ label: 'n1' }, { label: 'n2' }, { label: markup }],
   events: [
     { step: 1, lane: 0, kind: 'time', text: 'the election timer fires' },
@@ -25,7 +29,7 @@ describe('the lanes of a schedule', () => {
       const [lane, kind] = text.split(' ');
       return { step, lane: Number(lane), kind: kind!, text };
     });
-    expect([...laneSpans(events).values()]).toEqual([
+    expect([...scheduleLayout(events).spans.values()]).toEqual([
       { column: 0, first: 0, last: 4 },
       { column: 1, first: 1, last: 2 },
       { column: 1, first: 3, last: Infinity },
@@ -38,7 +42,7 @@ describe('the lanes of a schedule', () => {
     const page = await browser.newPage();
     const body = h(ScheduleLanes, { schedule: cluster });
     await page.setContent(
-      pageShell({ title: 'Lanes', styles: [scheduleStyle], scripts: [], body }),
+      pageShell({ title: 'Lanes', styles: [diagramStyle, scheduleStyle], scripts: [], body }),
     );
     expect(await page.locator('img').count()).toBe(0);
     expect(await page.locator('li').nth(2).innerText()).toContain(markup);
@@ -61,6 +65,17 @@ describe('the lanes of a schedule', () => {
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
       expect(await seriousFindings(page)).toEqual([]);
     }
+
+    // The arrow from row 1 to row 4 starts above the range, and ends below it.
+    const props = { layout: scheduleLayout(cluster.events), range: { from: 2, to: 3 } };
+    const style = `--x:0px;--y:0px;display:grid;grid:${rowHeight}px/repeat(4,30px)`;
+    const part = h('div', { style }, h(Diagram, props));
+    await page.setContent(pageShell({ title: 'Range', styles: [diagramStyle], scripts: [], body: part }));
+    const dot = (await page.locator('.lane-dot').boundingBox())!;
+    expect(await page.locator('.lane-arrow').boundingBox()).toMatchObject({
+      y: dot.y + dot.height / 2 - rowHeight,
+      height: 3 * rowHeight,
+    });
   });
 });
 

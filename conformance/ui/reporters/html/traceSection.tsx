@@ -6,7 +6,7 @@ import type { VNode } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { JsonData } from '../../../report/viewer/pageShell.tsx';
 import { ScheduleLanes } from '../../../report/viewer/scheduleLanes.tsx';
-import { afterInitialState } from '../../../report/viewer/scheduleLayout.ts';
+import { afterInitialState } from '../../../report/viewer/diagramLayout.ts';
 import { stepTitle } from '../../../report/text/behaviourText.ts';
 import { falseConjunctLines, logRejectionLines } from '../../../report/text/conjunctText.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';

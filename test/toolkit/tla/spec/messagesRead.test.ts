@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { addStepArguments } from '../../../../conformance/checks/modelCheck/tlcFailureDetails.ts';
-import { laneLayout } from '../../../../conformance/report/viewer/lanes.ts';
+import { traceLayout } from '../../../../conformance/report/viewer/diagramLayout.ts';
 import { toBehaviourView } from '../../../../conformance/report/views/behaviourView.ts';
 import { toStepViews } from '../../../../conformance/report/views/stepView.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
@@ -95,7 +95,7 @@ it('draws arrows to steps that read a message without removing it', async () => 
   ]);
   // The diagram has one lane per process, and an arrow from the step that sent a message to the
   // step that read it.
-  const { lanes, messageArrows } = laneLayout(
+  const { lanes, arrows: messageArrows } = traceLayout(
     toBehaviourView(tlc, { parameterNames: parameterNames ?? {} }).steps,
   );
   expect(lanes).toEqual(['rm1', 'rm2', 'other']);

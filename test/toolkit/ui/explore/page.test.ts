@@ -142,7 +142,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await press('Enter');
     await expectStep(3);
     await expectTexts('.lanes span', 'a', 'b');
-    await expectTexts('.flight:has(.arrow)', /from \|-> "a"/);
+    await expectTexts('.lane-arrow:not(.undelivered)', /from \|-> "a"/);
     await expectTexts('[aria-label="Only in the code"] .choice', /Send p = "b"/);
 
     await press('ArrowLeft', 'ArrowLeft');
