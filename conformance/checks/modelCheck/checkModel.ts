@@ -5,6 +5,7 @@
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
  *    TLC confirms its result (secondOpinion.ts), and the engine confirms liveness (confirmLiveness.ts).
+ *    With a limit on states, TLC confirms only a failure (limitedSearch.ts).
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
@@ -63,7 +64,7 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     cached?.outcome ?? (await (await import('./lint/decideAndLint.ts')).decideAndLint(context));
   const graph = cached?.graph ?? ((): StateGraph | undefined => searchOutcome.graph);
   if (cached === undefined) await resultCache.putSearch(searchOutcome);
-  const { tlc, decidedBy = 'tlc' } = searchOutcome;
+  const { tlc, decidedBy = 'tlc', unchecked } = searchOutcome;
   const { goals, shortfall }: GoalOutcome =
     goalSpec && tlc.verdict === 'ok' ? await checkGoals(goalSpec, options, resultCache) : {};
   const merged = { ...tlc, ...shortfall };
@@ -97,7 +98,7 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
     seconds,
     decidedBy,
     ...caveats,
-    findings: modelFindings({ tlc: finalResult, goals, gaps, next }, context),
+    findings: modelFindings({ tlc: finalResult, goals, gaps, next, unchecked }, context),
     tlc: { ...finalResult, warnings: tlcWarnings },
     trace: counterexampleSteps(finalResult),
     parameterNames: searchOutcome.parameterNames ?? {},
@@ -222,6 +223,8 @@ function rejectUnfitChecker(options: CheckOptions): void {
   const { checker = 'both', mode } = options;
   if (!['engine', 'tlc', 'both'].includes(checker))
     throw new UsageError('flags', `${checker} is not a checker`, 'Use engine, tlc or both.');
+  if (options.statesMax !== undefined && (options.checker ?? mode ?? options.output) !== undefined)
+    throw new Error('statesMax cannot be combined with checker, mode or output');
   const needsTlc = {
     '--dfid': typeof mode === 'object' && 'dfid' in mode,
     '--simulate': typeof mode === 'object',
@@ -406,6 +409,7 @@ class ResultCache {
       continueAfter,
       deadlock,
       liveness,
+      statesMax: options.statesMax,
       checker: options.checker ?? 'both',
       secondOpinion: options.secondOpinion ?? true,
       comparesGraphs: output === 'graph' && options.comparesGraphs === true,

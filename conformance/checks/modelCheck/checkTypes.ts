@@ -1,4 +1,5 @@
 /** The options and results of `checkModel`, and the state that its phases share. */
+import type { Program } from '../../tla/engine/entry/programs.ts';
 import type { ReachedStates } from '../../tla/engine/entry/searches.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
@@ -54,6 +55,12 @@ export interface CheckOptions {
   readonly coverage?: boolean;
   /** The checkpoint directory and the interval in minutes. An existing checkpoint is resumed. */
   readonly checkpoints?: { readonly folder: string; readonly minutes?: number };
+  /**
+   * The engine searches alone, and stops once it has found this many states, with the verdict
+   * unknown and the kind `states`. TLC starts only to confirm a failure. Liveness is not checked. The
+   * SYMMETRY is tested, but only a counterexample is linted. Excludes `checker`, `mode` and `output`.
+   */
+  readonly statesMax?: number;
   readonly timeoutMs: number;
   readonly memoryMb: number;
   readonly jar?: JarOptions;
@@ -115,6 +122,8 @@ export interface SearchOutcome extends Partial<ModelMetadata> {
   /** Set if the result may depend on data files, which the cache key does not cover. */
   readonly mayReadFiles?: boolean;
   readonly notes?: readonly string[];
+  /** The temporal properties that a search with `statesMax` ignored. */
+  readonly unchecked?: readonly string[];
   /** The gaps that the search itself found. */
   readonly gaps?: readonly Gap[];
   /** The engine's counts of actions, which it has even if the options ask for no coverage. */
@@ -185,4 +194,6 @@ export interface VisitedStates {
   readonly states: ReachedStates;
   /** Whether the search found all states of the model. */
   readonly isComplete: boolean;
+  /** Set if the search's program is not cached, so that loading it again would compile it. */
+  readonly program?: Program;
 }

@@ -35,6 +35,8 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
     const { summary: message, next } = model.cfgError;
     return { tlc: resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message }), next };
   }
+  if (options.statesMax !== undefined)
+    return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
   const outcome = await addFalseConjuncts(
     checker === 'engine'
       ? await (await import('./engineCheck.ts')).checkWithEngineAlone(context)

@@ -15,6 +15,7 @@ import {
   SearchLimitReached,
   type ActionCounts,
   type EngineSearchResult,
+  type ReachedStates,
   type SearchCounts,
 } from '../../tla/engine/entry/searches.ts';
 import {
@@ -64,6 +65,8 @@ export interface LoadedSearch {
   readonly hasTlcGraph: boolean;
   run(limits: Limits): Promise<EngineRun>;
 }
+
+export class StateLimitReached extends Error {}
 
 const noCounts: Counts = { ...zeroCounts(), coverage: [] };
 
@@ -115,7 +118,8 @@ interface CompiledModel {
 }
 
 async function compile(context: CheckContext, inTlcOrder: boolean): Promise<CompiledModel> {
-  const source = { ...modelSource(context), inTlcOrder };
+  const isSingleUse = context.options.statesMax !== undefined;
+  const source = { ...modelSource(context), inTlcOrder, isSingleUse };
   const compiled =
     context.options.output === 'graph' && (await compileWithRecorder(source, context));
   return compiled || { program: await loadProgram(source) };
@@ -156,6 +160,9 @@ async function search(
     const coverage = hasCoverage ? toCoverage(actions) : [];
     return { distinct, generated, initial, initialGenerated, queue, depth, coverage };
   };
+  const { statesMax } = options;
+  const visit = (states: ReachedStates, isComplete: boolean): void =>
+    context.onVisited?.({ states, isComplete, ...(statesMax !== undefined && { program }) });
   let profile: StateProfile | undefined;
   let latestCounts: (() => SearchCounts) | undefined;
   try {
@@ -163,9 +170,13 @@ async function search(
       ...limits,
       checkDeadlock: model.cfg.checkDeadlock ?? true,
       workers: options.workers ?? 1,
-      onStart: (states) => context.onVisited?.({ states, isComplete: false }),
-      onComplete: (states) => context.onVisited?.({ states, isComplete: true }),
-      onProgress: (_distinct, _depth, counts) => report((latestCounts = counts)),
+      onStart: (states) => visit(states, false),
+      onComplete: (states) => visit(states, true),
+      onProgress: (distinct, _depth, counts) => {
+        report((latestCounts = counts));
+        if (distinct >= (statesMax ?? Infinity))
+          throw new StateLimitReached(`The search stopped at its limit of ${statesMax} states.`);
+      },
       onStop: (states) => (profile = profileStates(program.variables, states)),
       // A search with `onStep` expands every state on this thread, as the recorder requires.
       ...(graph && { onStep: () => undefined }),
@@ -189,7 +200,8 @@ async function search(
         : { tlc: { ...tlc, trace: await nameSteps(trace, program, modelSource(context)) } };
     return { outcome: { ...outcome, decidedBy: 'engine' }, trace };
   } catch (error) {
-    if (!limits.signal.aborted && !isModelProblem(error)) throw error;
+    const isStopped = limits.signal.aborted || error instanceof StateLimitReached;
+    if (!isStopped && !isModelProblem(error)) throw error;
     const counts = error instanceof SearchLimitReached ? error.counts : latestCounts?.();
     return {
       error: error as Error,
@@ -264,6 +276,7 @@ async function nameSteps(
   program: Program,
   source: ModelSource,
 ): Promise<TlcTraceStep[]> {
+  if (states.length < 2) return toSteps(states, program);
   try {
     return toSteps(states, await loadProgram({ ...source, withStepCheck: true }));
   } catch (error) {

@@ -99,7 +99,7 @@ export function failureFindings(
     return { claims: unchecked, gaps: [], errors: [ending] };
   const first = claims[0]!;
   if (ending === 'inconclusive') {
-    const id = tlc.kind === 'timeout' || tlc.kind === 'memory' ? 'unfinished' : 'undecided';
+    const id = /^(timeout|memory|states)$/.test(tlc.kind ?? '') ? 'unfinished' : 'undecided';
     return { claims: unchecked, gaps: [gap(id, summary(tlc), { subject: first.subject, next })] };
   }
   const violated = [tlc, ...tlc.further].map((each) => ({
@@ -133,16 +133,18 @@ export interface CheckEvidence {
   /** They qualify a pass, and are dropped if there is none. */
   readonly gaps: readonly Gap[];
   readonly next: string | undefined;
+  /** The properties that the search ignored. */
+  readonly unchecked?: readonly string[] | undefined;
 }
 
 export function modelFindings(
-  { tlc, goals = [], gaps, next }: CheckEvidence,
+  { tlc, goals = [], gaps, next, unchecked = [] }: CheckEvidence,
   context: CheckContext,
 ): Findings {
   const { options, original, model } = context;
   const subject = subjectOf(options.files);
   const common = { subject, ...reachOf(tlc, context) };
-  const checked = propertyNames(model.cfg);
+  const checked = propertyNames(model.cfg).filter((name) => !unchecked.includes(name));
   const evidence = Math.max(tlc.distinct, tlc.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
   const requested = new Set([
     ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),

@@ -23,6 +23,7 @@ export function nextStep(kind: string, message = ''): string {
       'Replace the operator in the cfg (Name <- YourDefinition), or put CommunityModules-deps.jar next to the spec and run bisim check with --allow-overrides and the --jar of TLC 1.8.',
     timeout: 'Make the model smaller, or raise timeoutMs in bisim.config.ts.',
     memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',
+    states: 'Make the model smaller, or raise the limit on states.',
     disk: 'Free space on the disk, or point TMPDIR elsewhere.',
     doubtful: 'Search all states, without SYMMETRY and VIEW in the cfg.',
     excluded: 'Move that conjunct into Init and, primed, into Next.',

@@ -68,7 +68,9 @@ const unquoted = (text: string): string => /^"([^"\\]+)"$/.exec(text)?.[1] ?? te
 const withoutWhitespace = (text: string): string => text.replace(/\s+/g, '');
 
 /** A lane is a process, and `lanes` has their names. */
-export function traceLayout(steps: readonly TraceStep[]): DiagramLayout & { readonly lanes: readonly string[] } {
+export function traceLayout(
+  steps: readonly TraceStep[],
+): DiagramLayout & { readonly lanes: readonly string[] } {
   const processNames = [...new Set(steps.map(({ process }) => process))]
     .filter((name) => name !== undefined)
     .sort(naturalOrder);

@@ -35,7 +35,10 @@ function EventRow({ schedule: { lanes, events }, index, column }: EventProps): V
   const tone = tones.get(kind);
   const isCode = kind === 'store' || kind === 'message' || result !== undefined;
   return (
-    <li data-kind={kind} style={`grid-row:${index + 1};--at:${gridColumn(column)};${colourOf(lane)}`}>
+    <li
+      data-kind={kind}
+      style={`grid-row:${index + 1};--at:${gridColumn(column)};${colourOf(lane)}`}
+    >
       <span class="lane-step">{step === previous?.step ? '' : step}</span>
       <div class="lane-event">
         {!shared && (

@@ -23,6 +23,7 @@ import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { formatCfg, parseCfg } from '../../tla/spec/cfg.ts';
 import { contentKey, isContentUnchanged } from '../../tla/spec/contentKey.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
+import type { SpecSyntax } from '../../tla/spec/syntax.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
 import {
@@ -95,7 +96,7 @@ class CachedSpec {
    */
   async compute<T>(
     inputs: unknown,
-    work: (searchContext: SearchContext) => Promise<T>,
+    work: (searchContext: SearchContext & { readonly syntax: SpecSyntax }) => Promise<T>,
     isCacheable: (result: T) => boolean = () => true,
   ): Promise<T> {
     const source = this.#source;
@@ -113,9 +114,8 @@ class CachedSpec {
     const cachedResult = (await this.#cache?.getJson(key)) as T | undefined;
     if (cachedResult !== undefined) return cachedResult;
     this.isAllCached = false;
-    const { limits, temporary } = this.#context;
     const syntax = await loadSyntax(source, content);
-    const result = await work({ ...limits, source, syntax, temporary, signal });
+    const result = await work({ ...this.#context.limits, source, syntax, signal });
     if (isCacheable(result) && (await isContentUnchanged(source, content)))
       await this.#cache?.putJson(key, result);
     return result;

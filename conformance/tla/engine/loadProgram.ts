@@ -30,6 +30,8 @@ export interface ModelSource extends SpecSource {
   readonly withStepCheck?: boolean;
   /** Also provides `Program.probedActions`, which explain why no action allows a given step. */
   readonly explainsSteps?: boolean;
+  /** Bypasses the cache, which hundreds of programs that run once would only fill. */
+  readonly isSingleUse?: boolean;
   /** Finds successors in the order in which TLC does. */
   readonly inTlcOrder?: boolean;
   /**
@@ -84,13 +86,14 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     String(source.inTlcOrder === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
-  const cached = source.actions === undefined ? await cache.get(key, { isCode: true }) : undefined;
+  const isCacheable = source.actions === undefined && source.isSingleUse !== true;
+  const cached = isCacheable ? await cache.get(key, { isCode: true }) : undefined;
   if (cached !== undefined) return restoreProgram(deserialize(cached) as CachedProgram);
   const { loadSyntax } = await import('../spec/loadSpec.ts');
   const { readProgram } = await import('./readProgram.ts');
   const compiledProgram = await readProgram(source, await loadSyntax(source, specContentKey));
   // If caching fails, the program is compiled again next time.
-  if (source.actions === undefined && (await isContentUnchanged(source, specContentKey)))
+  if (isCacheable && (await isContentUnchanged(source, specContentKey)))
     storeProgram(cache, key, compiledProgram).catch(() => undefined);
   return compiledProgram.program;
 }

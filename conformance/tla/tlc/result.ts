@@ -19,6 +19,8 @@ export type TlcKind =
   | 'timeout'
   | 'memory'
   | 'disk'
+  /** The search reached the caller's limit on states. */
+  | 'states'
   /** No state satisfies Init, or a trace spec's log has no event, so a pass would be vacuous. */
   | 'empty'
   /** TLC reports a violation that its own counterexample does not confirm. */

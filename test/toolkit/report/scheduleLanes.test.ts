@@ -70,7 +70,9 @@ describe('the lanes of a schedule', () => {
     const props = { layout: scheduleLayout(cluster.events), range: { from: 2, to: 3 } };
     const style = `--x:0px;--y:0px;display:grid;grid:${rowHeight}px/repeat(4,30px)`;
     const part = h('div', { style }, h(Diagram, props));
-    await page.setContent(pageShell({ title: 'Range', styles: [diagramStyle], scripts: [], body: part }));
+    await page.setContent(
+      pageShell({ title: 'Range', styles: [diagramStyle], scripts: [], body: part }),
+    );
     const dot = (await page.locator('.lane-dot').boundingBox())!;
     expect(await page.locator('.lane-arrow').boundingBox()).toMatchObject({
       y: dot.y + dot.height / 2 - rowHeight,

@@ -107,18 +107,28 @@ async function doubtExcludedBehaviours({ context, outcome }: Search): Promise<Se
 async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefined> {
   const { context, outcome, visited } = search;
   const { symmetry: name } = context.model.cfg;
-  const { mode } = context.options;
+  const { mode, statesMax } = context.options;
   const isSimulation = typeof mode === 'object' && 'simulate' in mode;
-  if (name === undefined || outcome.tlc.verdict !== 'ok' || isSimulation) return undefined;
+  const { verdict, kind, distinct, generated } = outcome.tlc;
+  if (name === undefined || isSimulation) return undefined;
   const untested = (detail: string): SymmetryOutcome => ({
     symmetry: { name, status: 'untested', detail },
   });
+  // The caller of a limited search relies on the part that was searched.
+  if (statesMax !== undefined && (kind === 'timeout' || kind === 'memory'))
+    return untested('the search reached a limit');
+  if (verdict !== 'ok' && kind !== 'states') return undefined;
   if (context.checker === 'tlc' && visited === undefined)
     return untested('the engine was switched off');
   if (context.options.allowOverrides) return untested('the engine cannot run Java overrides');
   try {
-    const [model, program] = [await termsOf(context), await programOf(context)];
-    return await runWithinLimits(context, testSymmetry(model, program, visited, outcome.tlc));
+    const [model, program] = [
+      await termsOf(context),
+      visited?.program ?? (await programOf(context)),
+    ];
+    // Limited searches come by the hundred, so each gets the smallest sample.
+    const counts = { distinct, generated: statesMax === undefined ? generated : distinct };
+    return await runWithinLimits(context, testSymmetry(model, program, visited, counts));
   } catch (error) {
     if (!isModelProblem(error)) throw error;
     return untested(error.message);
@@ -126,7 +136,8 @@ async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefine
 }
 
 async function findLints({ context, outcome: { tlc }, visited }: Search): Promise<Lint[]> {
-  const { explain, files, signal } = context.options;
+  const { explain, files, signal, statesMax } = context.options;
+  if (statesMax !== undefined && !tlc.trace?.length) return [];
   // The files on disk are not the text of a mutant or a generated module.
   if (explain === false || files.modules?.length || signal?.aborted) return [];
   if (['parse', 'config', 'crash', 'disk'].includes(tlc.kind ?? '')) return [];

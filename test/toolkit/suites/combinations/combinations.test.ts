@@ -12,6 +12,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkCombinations } from '../../../../conformance/suites/combinations/checkCombinations.ts';
 import { combinationsFindings } from '../../../../conformance/suites/combinations/combinationsFindings.ts';
+import { Cache } from '../../../../conformance/base/cache/cache.ts';
+import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
+import type { ModelResult } from '../../../../conformance/checks/modelCheck/checkTypes.ts';
 import { loadConfig } from '../../../../conformance/config.ts';
 import { loadProject } from '../../../../conformance/project/config/project.ts';
 import type { RunContext } from '../../../../conformance/project/tasks/runContext.ts';
@@ -113,7 +116,7 @@ function writeManifest(entry: object, models: readonly object[] = []): void {
 async function check(entry: object, models: readonly object[] = []): Promise<CombinationsReport> {
   writeManifest(entry, models);
   const project = await loadProject(await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache));
-  const context = { ...project, cache: toy.cache, temporary: toy.root } as Partial<RunContext>;
+  const context = { ...project, cache: toy.cache } as Partial<RunContext>;
   const tools = { signal: new AbortController().signal, detail: vi.fn(), warn: vi.fn() };
   const request = {
     entry: project.combinations[0]!,
@@ -127,6 +130,36 @@ const statusByAlternatives = ({ generated }: CombinationsReport): Record<string,
   Object.fromEntries(
     generated.map(({ alternatives, status }) => [alternatives.join('; '), status]),
   );
+
+describe.skipIf(!hasJava)('a check with a limit on states', () => {
+  const checkUpTo = (statesMax: number, checks: string): Promise<ModelResult> => {
+    const text = cfg('= 0', '{s1, s2}', 'FALSE', checks).replace('Ticks = 0', 'Ticks = 99');
+    const files = { module: join(toy.root, 'specs/Payment.tla'), cfg: text, libraryPaths: [] };
+    const cache = new Cache({ folder: toy.cache, warn: vi.fn() });
+    return checkModel(files, { statesMax, cache, timeoutMs: 60_000, memoryMb: 256 });
+  };
+
+  it('is neither a pass nor cached if it stops there, even after a complete search', async () => {
+    const checks = 'INVARIANT ChargedOnce SYMMETRY Alike';
+    expect(await checkUpTo(1_000, checks)).toMatchObject({ verdict: 'ok', distinct: 200 });
+    await checkUpTo(50, checks);
+    const stopped = await checkUpTo(50, checks);
+    expect(stopped).toMatchObject({
+      kind: 'states',
+      cached: false,
+      symmetry: { status: 'partial' },
+    });
+    expect(stopped.distinct).toBeLessThan(200);
+    expect(conclude(stopped.findings, { strict: false }).verdict).toBe('unknown');
+  });
+
+  it('claims no evidence for the liveness properties that it ignores', async () => {
+    const { findings } = await checkUpTo(1_000, 'INVARIANT ChargedOnce PROPERTY Eventually');
+    const unproven = findings.claims.filter(({ evidence }) => evidence === 0);
+    expect(unproven.map(({ name }) => name)).toEqual(['Eventually']);
+    expect(conclude(findings, { strict: true }).verdict).toBe('unknown');
+  });
+});
 
 describe.skipIf(!hasJava)('generated models', () => {
   it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {

@@ -1,0 +1,45 @@
+/**
+ * Searches a model with the engine up to `statesMax` states, for callers that have too many models
+ * to start TLC for each.
+ *
+ * Invariant: apart from a false ASSUME, the engine alone never decides a failure. The usual check
+ * repeats the search, meets the failure at the same depth, and has TLC confirm it.
+ */
+import { LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
+import { resultWithoutTlc } from '../../tla/tlc/result.ts';
+import type { CheckContext, SearchOutcome } from './checkTypes.ts';
+import { loadEngineSearch, StateLimitReached } from './engineSearch.ts';
+import { emptyInitMessage } from './warnings.ts';
+
+export async function limitedSearch(
+  context: CheckContext,
+  usualCheck: (context: CheckContext) => Promise<SearchOutcome>,
+): Promise<SearchOutcome> {
+  const { statesMax: _, ...options } = context.options;
+  const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
+  const search = await loadEngineSearch(context, false);
+  const run = await search.run({ timeoutMs, memoryMb, signal });
+  const common = { decidedBy: 'engine', unchecked: search.temporal } as const;
+  if (run.error) {
+    const kind = signal.aborted ? 'interrupted' : stopKind(run.error);
+    const tlc = { ...run.counts, verdict: 'unknown', message: run.error.message } as const;
+    if (kind) return { ...common, tlc: resultWithoutTlc(context.jar, { ...tlc, kind }) };
+  } else {
+    const { verdict, kind, distinct } = run.outcome.tlc;
+    if (kind === 'assume' || (verdict === 'ok' && distinct > 0))
+      return { ...common, tlc: run.outcome.tlc };
+  }
+  const outcome = await usualCheck({ ...context, options });
+  if (outcome.tlc.verdict === 'violation' || outcome.tlc.verdict === 'error') return outcome;
+  const found = (run.error ?? run.outcome.tlc).message ?? emptyInitMessage;
+  const message = `TLC does not confirm what the engine reports: ${found}`;
+  const kind = signal.aborted ? 'interrupted' : 'disagreement';
+  return { tlc: { ...outcome.tlc, verdict: 'unknown', kind, message } };
+}
+
+/** Undefined for an error in the model. */
+function stopKind(error: Error): 'states' | 'timeout' | 'memory' | 'unsupported' | undefined {
+  if (error instanceof StateLimitReached) return 'states';
+  if (error instanceof LimitReached) return error.message.includes('time') ? 'timeout' : 'memory';
+  return error instanceof UnsupportedError ? 'unsupported' : undefined;
+}
