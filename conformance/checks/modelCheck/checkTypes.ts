@@ -19,10 +19,10 @@ import type {
 } from '../../tla/tlc/result.ts';
 import type { TlcOptions } from '../../tla/tlc/run.ts';
 import type { Findings, Gap } from '../../base/verdict/findings.ts';
-import type { PresentedLints } from './lint/presentLints.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import type { ModelReport } from '../../report/schemas/verifyReport.ts';
+import type { Span } from '../../tla/spec/syntax.ts';
 import type { ModelFiles, ModelInput } from './modelInput.ts';
-import type { SharedGap } from './sharedGaps.ts';
-import type { Lint } from './warnings.ts';
 
 /**
  * Which model checkers run. The engine is Bisim's own TLA+ evaluator. `both` runs it and then TLC.
@@ -135,6 +135,27 @@ export interface SearchOutcome extends Partial<ModelMetadata> {
   readonly next?: string;
 }
 
+/** A probable mistake in the spec. It names a module and not a path, so that it can be cached. */
+export interface Lint extends Pick<Diagnostic, 'message' | 'values' | 'notes'> {
+  readonly span: Span;
+  readonly fix: string;
+  /** Set if the lint says that this model leaves a part of this property untested. */
+  readonly property?: string;
+  /** Set if the mistake weakens a pass. */
+  readonly gap?: GapId;
+}
+
+/** A gap of one model that another model of its models.json may close. */
+export interface SharedGap {
+  readonly gap: Gap;
+  /** Equal for the same action or premise in all models of one models.json. */
+  readonly key: string;
+  /** The number of models that could close the gap, including this one. */
+  readonly models: number;
+  /** The names of those models. */
+  readonly names: readonly string[];
+}
+
 export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action: string };
 
 export interface ModelResult
@@ -166,7 +187,7 @@ export interface ModelResult
   /** The warnings about a place in the spec. `warnings` and `tlc.warnings` have them as text. */
   readonly lints: readonly Diagnostic[];
   /** The premises that never hold in this model, but may in another one of its models.json. */
-  readonly falsePremises: PresentedLints['falsePremises'];
+  readonly falsePremises: Readonly<NonNullable<ModelReport['falsePremises']>>;
   /** Present if the model passed and the search for its goals finished. */
   readonly goals?: readonly GoalResult[];
   readonly model: ModelInput;

@@ -38,7 +38,7 @@ import { findJava } from '../../tla/tlc/java.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { gap, withSubject, type Findings } from '../../base/verdict/findings.ts';
 import { checkModel, isCached } from './checkModel.ts';
-import type { CheckOptions, ModelResult } from './checkTypes.ts';
+import type { CheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
 import {
@@ -47,7 +47,6 @@ import {
   recordingPath,
   writeRecording,
 } from './recordedGraph.ts';
-import type { SharedGap } from './sharedGaps.ts';
 import { caveatText, cfgWarnings, gapsAmong } from './warnings.ts';
 
 /** A model's actions and constants, as plain data. */

@@ -15,17 +15,7 @@ import { SpecError } from '../../tla/spec/specError.ts';
 import { terminatingName } from '../../tla/spec/terminating.ts';
 import type { TlcCoverage } from '../../tla/tlc/result.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import type { CheckContext } from './checkTypes.ts';
-
-export interface SharedGap {
-  readonly gap: Gap;
-  /** Equal for the same action or premise in all models of one models.json. */
-  readonly key: string;
-  /** The number of models that could close the gap, including this one. */
-  readonly models: number;
-  /** The names of those models. */
-  readonly names: readonly string[];
-}
+import type { CheckContext, SharedGap } from './checkTypes.ts';
 
 interface ListedModel {
   readonly module: string;

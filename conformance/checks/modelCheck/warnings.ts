@@ -18,12 +18,10 @@ import {
 import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { namesIn, type Cfg } from '../../tla/spec/cfg.ts';
-import type { Span } from '../../tla/spec/syntax.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import type { GapId } from '../../base/verdict/gapKinds.ts';
-import type { CheckContext } from './checkTypes.ts';
+import type { CheckContext, Lint } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
 
 /** A gap if a pass covers less than the user asked for, and otherwise a remark. */
@@ -174,16 +172,6 @@ export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
   return symmetryText(symmetry).map((text) =>
     status === 'false' ? text : gap('symmetry-assumed', text, { name }),
   );
-}
-
-/** A probable mistake in the spec. It names a module and not a path, so that it can be cached. */
-export interface Lint extends Pick<Diagnostic, 'message' | 'values' | 'notes'> {
-  readonly span: Span;
-  readonly fix: string;
-  /** Set if the lint says that this model leaves a part of this property untested. */
-  readonly property?: string;
-  /** Set if the mistake weakens a pass. */
-  readonly gap?: GapId;
 }
 
 /** Adds the file and the source line to a lint. */

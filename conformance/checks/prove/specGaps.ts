@@ -3,7 +3,8 @@
 import { gapsOfLints, replacedDefinitions } from '../modelCheck/lint/formulaLints.ts';
 import { conjunctsOf, isBuiltin, type SpecTerms } from '../modelCheck/lint/modelTerms.ts';
 import { staticLints, type StaticLint } from '../modelCheck/lint/staticLints.ts';
-import { repeatedConstants, type Lint } from '../modelCheck/warnings.ts';
+import type { Lint } from '../modelCheck/checkTypes.ts';
+import { repeatedConstants } from '../modelCheck/warnings.ts';
 import { operandsOf, type Term } from '../../tla/engine/entry/terms.ts';
 import type { ProofReport } from '../../report/schemas/proveReport.ts';
 import type { Gap } from '../../base/verdict/findings.ts';

@@ -2,7 +2,7 @@
  * The tasks that `verify` sends to its workers, and their results. Both are plain data, because
  * they cross thread boundaries.
  */
-import type { SharedGap } from '../../checks/modelCheck/sharedGaps.ts';
+import type { SharedGap } from '../../checks/modelCheck/checkTypes.ts';
 import type { CombinationsRequest } from '../combinations/checkCombinations.ts';
 import type { HarnessRequest } from '../harness/runHarness.ts';
 import type { DeclaredProof } from '../../project/config/declaredProof.ts';

@@ -6,7 +6,7 @@ import {
 } from '../../modelCheck/lint/formulaLints.ts';
 import { comparedStrings, conditionOf } from '../../modelCheck/lint/literals.ts';
 import { descendants, SpecTerms } from '../../modelCheck/lint/modelTerms.ts';
-import type { Lint } from '../../modelCheck/warnings.ts';
+import type { Lint } from '../../modelCheck/checkTypes.ts';
 import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { closestName } from '../../../base/text/closestName.ts';

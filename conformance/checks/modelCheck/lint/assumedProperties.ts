@@ -5,7 +5,7 @@ import {
   type Subformula,
   type Term,
 } from '../../../tla/engine/entry/terms.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { isBuiltin, isConjunction, keyOf, spanKey, type SpecTerms } from './modelTerms.ts';
 
 const keyWithin = ({ term, instances }: Subformula): string =>

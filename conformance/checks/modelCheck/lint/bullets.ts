@@ -8,7 +8,7 @@
  */
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { descendants, isBuiltin, subterms, type SpecTerms } from './modelTerms.ts';
 
 interface Junction {

@@ -15,10 +15,9 @@ import { nextStep } from '../../../report/text/nextStep.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { CheckContext, SearchOutcome, VisitedStates } from '../checkTypes.ts';
+import type { CheckContext, SearchOutcome, VisitedStates, Lint } from '../checkTypes.ts';
 import { decideModel } from '../decide.ts';
 import { isModelProblem, modelSource } from '../engineSearch.ts';
-import type { Lint } from '../warnings.ts';
 import { missingFairness } from './fairness.ts';
 import {
   doubtExcludedSteps,
@@ -98,7 +97,7 @@ async function doubtExcludedBehaviours({ context, outcome }: Search): Promise<Se
       ? doubtExcludedSteps(model, outcome)
       : doubtExcludedTrace(model, outcome.tlc);
   const tlc =
-    (await unlessUnsupported(() => withinBudget(budgetOf(context.options), doubt))) ??
+    unlessUnsupported(() => withinBudget(budgetOf(context.options), doubt)) ??
     doubtUntestedTrace(model, outcome.tlc);
   return tlc === outcome.tlc ? outcome : { ...outcome, tlc, next: nextStep('excluded') };
 }

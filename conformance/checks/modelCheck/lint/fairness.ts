@@ -6,7 +6,7 @@ import type { Program } from '../../../tla/engine/entry/programs.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { order, parseState } from '../../../tla/engine/entry/values.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { descendants, isBuiltin, type ModelTerms } from './modelTerms.ts';
 
 const listedActionsMax = 4;

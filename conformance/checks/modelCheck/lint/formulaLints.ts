@@ -4,7 +4,7 @@ import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { CfgConstant } from '../../../tla/spec/cfg.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import {
   descendants,
   isBuiltin,

@@ -10,8 +10,7 @@ import { edgeSource, rowOf, type StateGraph, type StateRows } from '../../../tla
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { findExtraSafetyConjunct, requirementsOf } from '../../../tla/spec/requirements.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { SearchOutcome } from '../checkTypes.ts';
-import type { Lint } from '../warnings.ts';
+import type { SearchOutcome, Lint } from '../checkTypes.ts';
 import { withinInstances, type ModelTerms } from './modelTerms.ts';
 
 export function ignoredConjuncts({ reader, cfg }: ModelTerms): Lint[] {

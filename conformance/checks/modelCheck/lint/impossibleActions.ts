@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { assignmentsOf } from '../../../tla/spec/mistakes/modelContext.ts';
 import type { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import type { ModelTerms } from './modelTerms.ts';
 
 export function impossibleActions(

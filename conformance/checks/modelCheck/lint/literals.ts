@@ -5,7 +5,7 @@
 import { UnsupportedError } from '../../../tla/engine/entry/values.ts';
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { closestName } from '../../../base/text/closestName.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { descendants, isBuiltin, type PropertyTerms, type SpecTerms } from './modelTerms.ts';
 
 type StringTerm = Term & { readonly kind: 'string' };

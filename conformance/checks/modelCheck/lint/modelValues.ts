@@ -16,7 +16,7 @@ import {
   type Value,
 } from '../../../tla/engine/entry/values.ts';
 import { closestName } from '../../../base/text/closestName.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { mayMakeStrings } from './literals.ts';
 import {
   descendants,

@@ -3,7 +3,7 @@ import { operandsOf, TermReader, type Term } from '../../../tla/engine/entry/ter
 import { variableBit } from '../../../tla/engine/entry/values.ts';
 import type { Definition } from '../../../tla/spec/syntax.ts';
 import type { XmlElement } from '../../../tla/spec/xml.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { isBuiltin, type SpecTerms } from './modelTerms.ts';
 
 const actionLevel = 2;

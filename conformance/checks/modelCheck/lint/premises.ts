@@ -18,7 +18,7 @@ import {
 import type { ReachedStates } from '../../../tla/engine/entry/searches.ts';
 import { formatInteger } from '../../../report/text/columns.ts';
 import type { Span } from '../../../tla/spec/syntax.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import {
   conjunctsOf,
   isBuiltin,

@@ -2,9 +2,9 @@
 import type { ModelReport } from '../../../report/schemas/verifyReport.ts';
 import { locationPrefix, type Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
-import type { CheckContext } from '../checkTypes.ts';
-import { sharedPremise, type SharedGap } from '../sharedGaps.ts';
-import { lintDiagnostic, lintText, type Lint } from '../warnings.ts';
+import type { CheckContext, SharedGap, Lint } from '../checkTypes.ts';
+import { sharedPremise } from '../sharedGaps.ts';
+import { lintDiagnostic, lintText } from '../warnings.ts';
 
 export interface PresentedLints {
   /** All lints but the premises that are left to other models. */

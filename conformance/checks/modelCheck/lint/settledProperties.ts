@@ -3,7 +3,7 @@ import { builtin, type Program } from '../../../tla/engine/entry/programs.ts';
 import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import type { ReachedStates } from '../../../tla/engine/entry/searches.ts';
 import type { Value } from '../../../tla/engine/entry/values.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { isBuiltin, isConjunction, withinInstances, type ModelTerms } from './modelTerms.ts';
 
 /** A state predicate under which the formula has this value in all behaviours that start there. */

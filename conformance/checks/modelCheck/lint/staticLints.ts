@@ -7,7 +7,7 @@ import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
 import { isModelProblem } from '../engineSearch.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { assumedProperties } from './assumedProperties.ts';
 import { misalignedBullets } from './bullets.ts';
 import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';

@@ -1,7 +1,7 @@
 /** Finds an unguarded stuttering step in the next-state relation, with which no state is a deadlock. */
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { deadlockClaim } from '../modelFindings.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { conjunctsOf, isBuiltin, keyOf, type SpecTerms } from './modelTerms.ts';
 
 function changesNothing(term: Term): boolean {

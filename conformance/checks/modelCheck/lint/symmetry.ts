@@ -26,8 +26,7 @@ import { formatInteger } from '../../../report/text/columns.ts';
 import type { SymmetryResult } from '../../../report/schemas/symmetry.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import type { VisitedStates } from '../checkTypes.ts';
-import type { Lint } from '../warnings.ts';
+import type { VisitedStates, Lint } from '../checkTypes.ts';
 import {
   descendants,
   isBuiltin,

@@ -1,7 +1,7 @@
 /** Finds the parts of properties whose value follows from their form, such as `x >= x`. */
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { volatileBit } from '../../../tla/engine/entry/values.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import { isBuiltin, keyOf, subterms, type PropertyTerms, type SpecTerms } from './modelTerms.ts';
 
 /** A truth table has a row for each combination of the atoms. */

@@ -1,7 +1,7 @@
 /** Finds the invariants and properties that say little or nothing about what the system does. */
 import { isTemporal, operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
 import { resolveOverride } from '../../../tla/spec/behaviourSpec.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import {
   descendants,
   isBuiltin,

@@ -6,7 +6,7 @@
  * restrict another action on purpose.
  */
 import { operandsOf, type Term } from '../../../tla/engine/entry/terms.ts';
-import type { Lint } from '../warnings.ts';
+import type { Lint } from '../checkTypes.ts';
 import {
   conjunctsOf,
   descendants,
