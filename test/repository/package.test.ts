@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ImportTableInput } from '@aws-sdk/client-dynamodb';
+import type { ImportTableInput, TableCreationParameters } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { packTarball } from '../../conformance/ui/commands/init/tarball.ts';
 import { layOutAwsRegion, startDev, triadOf } from './installedTriad.ts';
@@ -319,7 +319,7 @@ describe('the installed triad', () => {
       ClientToken: 'once',
       S3BucketSource: { S3Bucket: 'files', S3KeyPrefix: 'in/' },
       InputFormat: 'CSV',
-      TableCreationParameters: plainTable(TableName),
+      TableCreationParameters: plainTable(TableName) as TableCreationParameters,
     };
     // The archive is unavailable until the nodes of a new region have all met.
     const started = (await vi.waitFor(() => client.importTable(request), polling))
