@@ -196,9 +196,10 @@ function overrideOf(syntax: SpecSyntax, definition: Definition, cfg: Cfg): CfgCo
     [...syntax.definitions].some(
       (each) => each.kind === 'operator' && each.name === name && each.span.module === module,
     );
+  // As in TLC, a later entry replaces an earlier one.
   return (
-    entries.find(({ module }) => module === undefined) ??
-    entries.find((each) => !targetsOtherDefinition(each))
+    entries.findLast(({ module }) => module === undefined) ??
+    entries.findLast((each) => !targetsOtherDefinition(each))
   );
 }
 

@@ -9,6 +9,7 @@ import { UnsupportedError } from '../../../../conformance/tla/engine/errors.ts';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
 import { FALSE, TRUE } from '../../../../conformance/tla/smt/logic/expr.ts';
+import { resolveOverride } from '../../../../conformance/tla/spec/behaviourSpec.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { isLong } from '../../../tier.ts';
@@ -79,6 +80,7 @@ describe.skipIf(!hasJava)('an override', () => {
     ['of a constant takes the value of its substitute', 'K <- Two Two = 7', 71],
     ['of a definition prevails over a later value', 'Offset <- Two Offset = 7', 3],
     ['of a constant prevails over a later value', 'K <- Two K = 7', 21],
+    ['yields to a later one', 'Offset <- Two Offset <- Three', 4],
     ['within a module does not affect a substitute', 'Total <- Unit Unit <- [Inner] Triple', 6],
     ['within a module yields to a later one', 'Unit <- [Inner] Double Unit <- [Inner] Triple', 3],
     ['within a module yields to one in the root', 'Unit <- Double Unit <- [Inner] Triple', 2],
@@ -95,6 +97,11 @@ describe.skipIf(!hasJava)('an override', () => {
     if (isLong) expect((await tlc(cfg)).verdict).not.toBe('ok');
     expect(await engineVerdict(spec, cfg)).toBe('violated');
     expect(new SymbolicSpec(spec.syntax, cfg).holds('Never')).toBe(FALSE);
+  });
+
+  it('yields to a later one in the modules that are generated for TLC too', () => {
+    const cfg = parseCfg(cfgOf('Next <- Guarded Next <- Flagged'));
+    expect(resolveOverride(spec.syntax, spec.syntax.named('Next')!, cfg).name).toBe('Flagged');
   });
 
   it('is refused if its substitute is overridden in turn', async () => {
