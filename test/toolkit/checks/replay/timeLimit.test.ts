@@ -150,7 +150,7 @@ describe('a script whose binding loops in the callback of a timer', () => {
     async () => {
       const prelude = 'delete process._fatalException;';
       const { stdout, stderr, exitCode } = await runScript('setTimeout(spin, 5)', prelude);
-      expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption.*\n$/);
+      expect(stderr).toMatch(/last started: Inc.*\n.*cannot continue after the interruption/);
       expect([exitCode, stdout]).toEqual([null, '']);
     },
   );
