@@ -17,7 +17,7 @@ import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { isStepBatch } from '../../../src/services/transactions/stepCodec.ts';
+import { encodeAnswer, isStepBatch } from '../../../src/services/transactions/stepCodec.ts';
 import { hasKeyHash, itemKeyPrefix, tablePrefixOf } from '../../../src/storage/placement.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
 
@@ -101,7 +101,7 @@ export class ResponseChecker {
     const { log, commit } = replica.stateWithoutLeases;
     if (evaluations.at(-1)?.draft !== draft)
       evaluations.push({ draft, group: replica.group, log, commit, answers: [] });
-    evaluations.at(-1)!.answers.push(JSON.stringify(answer));
+    evaluations.at(-1)!.answers.push(encodeAnswer(answer));
   }
 
   /** Call this just before a node reads the request. Returns the check for its response. */
