@@ -5,7 +5,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isObject } from '../../base/collections/isObject.ts';
 import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
 import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
@@ -149,7 +148,7 @@ export function clusterSourceOf<Node, Message>(
 ): ClusterSource<Node, Message> {
   if (cluster instanceof URL) return { file: fileURLToPath(cluster) };
   if (typeof cluster === 'string') return { file: cluster };
-  if (!isObject(cluster as unknown)) {
+  if (typeof cluster !== 'object' || cluster === null) {
     const next = 'Pass the result of defineCluster, or the file that exports it.';
     throw new UsageError('no-cluster', 'the first argument is neither a cluster nor a path', next);
   }
