@@ -42,7 +42,7 @@ const built = new URL('../dist/conformance/', import.meta.url);
 
 const engineScript = `
   // The command check tunes V8 in the same way.
-  (await import(process.argv[1] + 'commands/v8Tuning.js')).tuneForSearch();
+  (await import(process.argv[1] + 'ui/commands/v8Tuning.js')).tuneForSearch();
   const { loadProgram } = await import(process.argv[1] + 'tla/engine/loadProgram.js');
   const { explore } = await import(process.argv[1] + 'tla/engine/explore.js');
   const { checkDeadlock, ...source } = JSON.parse(process.argv[2]);

@@ -128,7 +128,7 @@ export function checkKey(
     'check',
     hashToolkitSources(
       ...specReaders,
-      'tla/engine',
+      'tla/engine', 'tla/transitions',
       'project/config',
       'checks/modelCheck',
       'base/verdict',

@@ -24,7 +24,7 @@ const specs = join(import.meta.dirname, '../../../../specs');
 const libraryPaths = ['library', 'replication'].map((directory) => join(specs, directory));
 
 /** Load the built engine, which is faster than the sources as Vitest transforms them. */
-const requireBuilt = createRequire(join(specs, '../dist/conformance/engine/'));
+const requireBuilt = createRequire(join(specs, '../dist/conformance/tla/engine/'));
 const { explore } = requireBuilt('./explore.js') as typeof Explore;
 const { loadProgram } = requireBuilt('./loadProgram.js') as typeof Load;
 
