@@ -6,8 +6,9 @@ import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
-import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
+import { exhaustiveFieldList, rejectUnknownOptions, unknownOptionGaps } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
+import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
 import { relativeToCwd, saveTrace } from '../replay/replayReport.ts';
@@ -112,6 +113,16 @@ export async function fuzzCluster<Node, Message>(
   const source = clusterSourceOf(cluster);
   // A released program may pass further fields along with a `ClusterSource`.
   if (source !== cluster) rejectUnknownOptions('fuzzCluster', options, optionNames);
+  rejectInvalidOptions('fuzzCluster', options);
+  return fuzzSource(source, options, unknownOptionGaps('fuzzCluster', options, optionNames));
+}
+
+/** `fuzzCluster` for callers that have validated their options. */
+export async function fuzzSource<Node, Message>(
+  source: ClusterSource<Node, Message>,
+  options: FuzzClusterOptions,
+  optionGaps: readonly Gap[] = [],
+): Promise<FuzzReport> {
   const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
   const from = resolve(folder);
   const home = 'file' in source ? dirname(resolve(from, source.file)) : from;
@@ -133,7 +144,8 @@ export async function fuzzCluster<Node, Message>(
       each.id === 'unfinished' && limit.signal.aborted
         ? { ...each, text: limitText, next: limitAdvice }
         : each;
-    const concluded = concludeReport({ ...report, gaps: report.gaps?.map(explain) }, policy);
+    const allGaps = [...(report.gaps ?? []).map(explain), ...optionGaps];
+    const concluded = concludeReport({ ...report, gaps: allGaps }, policy);
     return withRepeat(concluded, source as ClusterSource, { ...options, from });
   } catch (error) {
     if (!limit.signal.aborted) throw error;

@@ -23,12 +23,13 @@ import { hashParts } from '../../base/cache/contentHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { hasLockfile, environmentHash } from '../../project/config/environmentHash.ts';
+import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { shadowedSourceGaps } from '../../project/config/shadowedSources.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { ExitCode } from '../../base/verdict/exitCodes.ts';
-import type { Findings } from '../../base/verdict/findings.ts';
+import { gap, type Findings } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { relativeToCwd, buildReplayReport } from './replayReport.ts';
@@ -86,7 +87,7 @@ export interface ReplayBindingOptions {
   /** Set to false to run every step, even if the binding's network has `memoizeSteps`. */
   readonly memoizeSteps?: boolean;
   readonly maxFailures?: number;
-  /** Which gaps make the verdict `unknown`. Default: the setting `gaps` of the binding's project. */
+  /** Which gaps make the verdict `unknown`. Replaces the setting `gaps` of the binding's project. */
   readonly gaps?: GapPolicy;
   /** The directory in which to save failing traces. */
   readonly save?: string;
@@ -169,6 +170,7 @@ export async function replayBinding<S>(
   acceptMainContextInstances();
   if (isBoundModel(source)) return replayBoundModel(source, options);
   rejectUnknownOptions('replayBinding', options, optionNames);
+  rejectInvalidOptions('replayBinding', options);
   const { config: cfg, timeoutMs } = options;
   const from = resolve(options.from ?? '.');
   const bound = await openBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
@@ -258,6 +260,7 @@ async function replayWithCache(
   const sourceGaps = [
     ...shadowedSourceGaps(bound.closure),
     ...repeatedBindingKeyGaps(bound.closure),
+    ...(bound.isInMemory ? [gap('unaudited-binding', `${binding.name} was given as a value`)] : []),
   ];
   const findings = { ...found, gaps: [...found.gaps, ...sourceGaps] };
   const { exitCode } = conclude({ ...findings, isInterrupted: signal.aborted }, policy);

@@ -4,6 +4,7 @@
  * asynchronous code.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { Binding } from './binding.ts';
 import type { RuntimeOptions } from '../../base/runtime/runtime.ts';
 import type { OverlapOptions, RunningBinding } from './runningBinding.ts';
@@ -109,6 +110,13 @@ export function unknownFields(
       const text = `${owner} has an unknown field \`${field}\`, which is ignored`;
       return { field, text: hint === undefined ? text : `${text}; ${hint}` };
     });
+}
+
+/** Like `rejectUnknownOptions`, for the released calls that ignored further fields. */
+export function unknownOptionGaps(owner: string, options: object, known: readonly string[]): Gap[] {
+  return unknownFields(owner, options, known).map(({ field, text }) =>
+    gap('unknown-setting', text, { name: field }),
+  );
 }
 
 /** JavaScript callers have no type checker, and a misspelt option would silently turn a check off. */

@@ -22,6 +22,7 @@ import {
   openBinding,
 } from '../../project/config/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../../checks/modelCheck/modelGraph.ts';
+import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { hasLockfile, environmentHash } from '../../project/config/environmentHash.ts';
@@ -179,6 +180,7 @@ export async function mutateBinding<S>(
 
 async function openForMutation(source: unknown, options: MutateOptions): Promise<BoundModel> {
   rejectUnknownOptions('mutateBinding', options, optionNames);
+  rejectInvalidOptions('mutateBinding', options);
   const { from = '.', config: cfg, timeoutMs } = options;
   const bound = await openBinding(source, { from: resolve(from), cfg, timeout: timeoutMs / 1_000 });
   if (bound.isInMemory !== true || !options.code) return bound;

@@ -2,7 +2,7 @@
  * Fuzzes a cluster, or one shard of it, as a task of `verify`. The result is never cached, because
  * Bisim cannot know every file on which the nodes depend.
  */
-import { fuzzCluster } from '../../checks/fuzz/fuzzCluster.ts';
+import { fuzzSource } from '../../checks/fuzz/fuzzCluster.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
 import { fuzzCounterexamples } from '../../report/outcomes/fuzzOutcome.ts';
 import { fuzzWork } from '../../report/text/fuzzText.ts';
@@ -15,7 +15,7 @@ export async function runClusterTask(
   { signal, detail }: TaskTools,
 ): Promise<TaskResult> {
   const { name, file, exec, seed = context.seed, ...options } = cluster;
-  const report = await fuzzCluster(file === undefined ? { exec: exec! } : { file }, {
+  const report = await fuzzSource(file === undefined ? { exec: exec! } : { file }, {
     ...options,
     from: context.root,
     seed,

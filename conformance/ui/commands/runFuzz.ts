@@ -1,5 +1,5 @@
 /** Implements `bisim fuzz`: converts the flags to options, and the report to an outcome. */
-import { fuzzCluster, type ClusterSource } from '../../checks/fuzz/fuzzCluster.ts';
+import { fuzzSource, type ClusterSource } from '../../checks/fuzz/fuzzCluster.ts';
 import { fuzzOutcome } from '../../report/outcomes/fuzzOutcome.ts';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
 import { makeProgress } from '../../report/text/progress.ts';
@@ -17,7 +17,7 @@ export async function runFuzz(
   const source = sourceOf(file, flags, context);
   const progress = makeProgress({ sink: context.progress, environment, total: 1 });
   progress.started('fuzz');
-  const report = await fuzzCluster(source, {
+  const report = await fuzzSource(source, {
     ...options,
     from,
     signal,

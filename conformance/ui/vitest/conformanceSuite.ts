@@ -23,7 +23,8 @@ import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/staleTypes.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { gapPolicyOf, unknownOptionGaps } from './conclusion.ts';
+import { gapPolicyOf } from './conclusion.ts';
+import { unknownOptionGaps } from '../../project/binding/fields.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
 import {

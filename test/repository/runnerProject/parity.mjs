@@ -6,6 +6,7 @@ import { assertOk, fuzzCluster, mutateBinding, replayBinding } from 'bisim';
 const checks = { replay: replayBinding, mutate: mutateBinding, fuzz: fuzzCluster };
 const cases = JSON.parse(readFileSync('cases.json', 'utf8'));
 const load = async (file) => (await import(`./test/${file}.mjs`)).default;
+const isAuditGap = ({ id }) => id === 'unaudited-binding';
 
 export function registerTests(test) {
   test('runs on the expected Node', () =>
@@ -18,7 +19,10 @@ export function registerTests(test) {
         const result = await checks[command](await source(), options);
         const report = JSON.parse(JSON.stringify(result.report ?? result));
         const { claims, gaps } = expected;
-        assert.deepEqual([report.verdict, report.claims, report.gaps], [verdict, claims, gaps]);
+        const isUnaudited = command === 'replay' && form === 'value';
+        assert.equal(report.gaps.some(isAuditGap), isUnaudited);
+        const otherGaps = report.gaps.filter((gap) => !isAuditGap(gap));
+        assert.deepEqual([report.verdict, report.claims, otherGaps], [verdict, claims, gaps]);
         if (verdict === 'ok') assertOk(result);
         else assert.throws(() => assertOk(result), { name: 'ConformanceError' });
       });
@@ -27,7 +31,7 @@ export function registerTests(test) {
 
   test('checks the model with both checkers, if no result is cached', async () => {
     const { report } = assertOk(await replayBinding(await load('binding'), { cache: false }));
-    assert.deepEqual(JSON.parse(JSON.stringify(report.gaps)), cases[0].expected.gaps);
+    assert.deepEqual(JSON.parse(JSON.stringify(report.gaps.filter((gap) => !isAuditGap(gap)))), cases[0].expected.gaps);
   });
 
   test('refuses a view with a set of any context', async () => {

@@ -10,7 +10,7 @@ export const replayGaps = {
     next: 'If the code has this state, add it to the view and remove it from `hidden`.',
   },
   'unknown-setting': {
-    meaning: 'A binding or a Vitest suite has a field that has no effect.',
+    meaning: 'A binding, a Vitest suite or a call has a field or option that has no effect.',
     next: 'Correct the name of the field, or remove it.',
   },
   'untaken-action': {
@@ -41,6 +41,10 @@ export const replayGaps = {
   'unobserved-field': {
     meaning: 'The code has a field with the name of a variable, but the binding never reads it.',
     next: "Take the variable from the code's field in `view` or `observe`.",
+  },
+  'unaudited-binding': {
+    meaning: "A binding's file is unknown, so nothing checked that the code gave its answers.",
+    next: 'Pass the path of the binding to `replayBinding`.',
   },
   'shadowed-source': {
     meaning: 'A JavaScript file ran in place of its TypeScript source, and may be stale.',

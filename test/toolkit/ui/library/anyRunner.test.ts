@@ -37,6 +37,21 @@ it.each(Object.entries(checks))('%s refuses bad arguments', async (name, check) 
     code: 'no-file',
   });
   await expect(call('absent.ts', { timeout: 5 })).rejects.toMatchObject({ code: 'unknown-option' });
+  const invalid = [
+    { timeoutMs: NaN },
+    { gaps: 'strict' },
+    { gaps: { strcit: true } },
+    { gaps: { accept: { 'hidden-variable': 'The code has no such state.' } } },
+    name === 'mutateBinding' ? { max: -1 } : { shard: { index: 2, count: 2 } },
+    ...(name === 'replayBinding' ? [{ mode: 'edge' }] : []),
+  ];
+  for (const options of invalid)
+    await expect(call('absent.ts', options)).rejects.toMatchObject({ code: 'invalid-option' });
+});
+
+it('fuzzCluster reports a misspelt option beside a ClusterSource as a gap', async () => {
+  const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, { ...small, rule: 'raft' } as object);
+  expect(gaps).toContainEqual(expect.objectContaining({ id: 'unknown-setting', name: 'rule' }));
 });
 
 it('mutateBinding needs a file to mutate code', async () => {
