@@ -6,7 +6,11 @@ import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
-import { exhaustiveFieldList, rejectUnknownOptions, unknownOptionGaps } from '../../project/binding/fields.ts';
+import {
+  exhaustiveFieldList,
+  rejectUnknownOptions,
+  unknownOptionGaps,
+} from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';

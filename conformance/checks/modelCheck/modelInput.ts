@@ -128,7 +128,8 @@ export function checkKey(
     'check',
     hashToolkitSources(
       ...specReaders,
-      'tla/engine', 'tla/transitions',
+      'tla/engine',
+      'tla/transitions',
       'project/config',
       'checks/modelCheck',
       'base/verdict',

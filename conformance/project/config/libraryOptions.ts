@@ -16,7 +16,16 @@ const names = z.array(z.string());
 
 const optionsSchema = z
   .looseObject({
-    mode: z.enum(['edges', 'tours', 'simulate', 'simulation', 'walk', 'overlap', 'trace', 'guided']),
+    mode: z.enum([
+      'edges',
+      'tours',
+      'simulate',
+      'simulation',
+      'walk',
+      'overlap',
+      'trace',
+      'guided',
+    ]),
     coverage: z.enum(['edge', 'state', 'path']),
     checker: z.enum(['engine', 'tlc', 'both']),
     inRow: z.int().min(2),
@@ -24,7 +33,10 @@ const optionsSchema = z
     seed: z.int(),
     shard: z
       .object({ index: z.int().min(0), count: z.int().min(1) })
-      .refine(({ index, count }) => index < count, 'the index counts from 0, and is below the count'),
+      .refine(
+        ({ index, count }) => index < count,
+        'the index counts from 0, and is below the count',
+      ),
     num: limit,
     depth: limit,
     steps: limit,

@@ -39,7 +39,9 @@ async function replay(
   options: ReplayBindingOptions,
 ): Promise<ReplayReport> {
   const { bindingFiles } = await importBuilt<typeof BindingFiles>('project/config/bindingFiles.js');
-  const { replayBinding } = await importBuilt<typeof ReplayBinding>('checks/replay/replayBinding.js');
+  const { replayBinding } = await importBuilt<typeof ReplayBinding>(
+    'checks/replay/replayBinding.js',
+  );
   const path = queue === 'correct' ? 'correct.ts' : `races/${queue}.ts`;
   const bound = await bindingFiles({ path, from: import.meta.dirname });
   // The binding imports a package, so only the model's graph is cached and never the result.

@@ -218,7 +218,7 @@ export async function confirmKill(
   if (tlcVerdict.verdict === 'error') return tlcVerdict;
   // Reloads the mutant on its own. It was parsed in a batch, whose line numbers match no file.
   const searchAgain = async () => {
-    const program = await loadProgram({ ...engine.source, withStepCheck: true });
+    const program = await loadProgram({ ...engine.source, explainsSteps: true });
     return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
   };
   const divergence = await describeDivergence(searchAgain, tlc, mutated);

@@ -50,7 +50,10 @@ it.each(Object.entries(checks))('%s refuses bad arguments', async (name, check) 
 });
 
 it('fuzzCluster reports a misspelt option beside a ClusterSource as a gap', async () => {
-  const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, { ...small, rule: 'raft' } as object);
+  const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, {
+    ...small,
+    rule: 'raft',
+  } as object);
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'unknown-setting', name: 'rule' }));
 });
 
