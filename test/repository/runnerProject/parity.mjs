@@ -31,7 +31,10 @@ export function registerTests(test) {
 
   test('checks the model with both checkers, if no result is cached', async () => {
     const { report } = assertOk(await replayBinding(await load('binding'), { cache: false }));
-    assert.deepEqual(JSON.parse(JSON.stringify(report.gaps.filter((gap) => !isAuditGap(gap)))), cases[0].expected.gaps);
+    assert.deepEqual(
+      JSON.parse(JSON.stringify(report.gaps.filter((gap) => !isAuditGap(gap)))),
+      cases[0].expected.gaps,
+    );
   });
 
   test('refuses a view with a set of any context', async () => {
