@@ -7,9 +7,9 @@ import type { Item } from '../../../storage/items/itemSnapshot.ts';
 import type { ItemWrite } from '../../../storage/items/itemStore.ts';
 import { configuredGroupsMax } from '../../../storage/placement.ts';
 import type { ArchiveRequest } from '../../replica/copying/itemRebuilder.ts';
-import type { Items } from '../../replica/items.ts';
+import { childCreatedBy, type Items } from '../../replica/items.ts';
 import { archivedItemWrites, decodeArchivedCommand } from './archivedCommand.ts';
-import { childNamedBy, inheritedItems } from './inheritedItems.ts';
+import { inheritedItems } from './inheritedItems.ts';
 
 export interface OwnedArchive {
   /** Undefined if the region has no archive. */
@@ -92,12 +92,12 @@ async function findInheritedItems(
     if ((await archive.firstListedSlot(group)) > splitSlot) continue;
     if ((await archive.lastSegmentSlot(group)) < splitSlot) continue;
     for await (const entry of archive.entries(group, splitSlot, splitSlot)) {
-      const owner = childNamedBy(entry);
-      if (owner?.group !== child) continue;
+      const command = decodeArchivedCommand(entry);
+      if (command === undefined || childCreatedBy(command) !== child) continue;
       const last = splitSlot - 1;
       const slot = await findSnapshot(archive, group, { slotMin: last, slotMax: last });
       if (slot === undefined) return undefined;
-      return inheritedItems(archivedWrites(archive, group, { slot, last }), entry, owner);
+      return inheritedItems(archivedWrites(archive, group, { slot, last }), entry);
     }
   }
   return undefined;
