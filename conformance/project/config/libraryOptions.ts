@@ -50,7 +50,7 @@ const optionsSchema = z
     traces: z.array(z.unknown()),
     offers: z.boolean(),
     cache: z.boolean(),
-    // Whoever accepts one gap does not mean to accept all the others.
+    // Without `strict`, accepting one gap would accept all the others too.
     gaps: gapPolicySchema
       .extend({ strict: z.boolean().optional() })
       .refine(

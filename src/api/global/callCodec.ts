@@ -8,7 +8,7 @@ const swapRequestFields = fieldSwapper(
   {},
   { members: swapMemberFields, member: swapMemberFields, replication: swapReplicationFields },
 );
-/** Of all answers, only a `VoteReply` has a `kind`. */
+/** `VoteReply` is the only reply type with a `kind`. */
 const swapAnswerFields = fieldSwapper(
   { kind: 'is' },
   { members: swapMemberFields, table: swapTableFields },

@@ -39,7 +39,7 @@ export interface Probe {
 export interface ProbeOptions {
   /** Reports each guard as a whole, without values or causes, for much less code. */
   readonly isBrief?: boolean;
-  /** The terms around which an `ActionListener` is told the arguments. */
+  /** The action calls whose arguments are reported to an `ActionListener`. */
   readonly actions?: ReadonlySet<Term>;
   /**
    * Lets the listener resume the search after a false conjunct. The search must be one of
