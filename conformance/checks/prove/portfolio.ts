@@ -23,6 +23,13 @@ export interface Attempt extends Settings {
 /** The attempts that proved the queries of each obligation, by its id. */
 export type Hints = ReadonlyMap<string, readonly Attempt[]>;
 
+export interface FoundHints {
+  /** The attempts with which a later run can repeat what was proved, without searching. */
+  readonly attempts: Hints;
+  /** The obligations that were not proved. `attempts` may cover some of their queries. */
+  readonly open: ReadonlySet<string>;
+}
+
 /**
  * Returns the increasing resource limits of the rounds, up to `highest`. The earlier limits do not
  * depend on `highest`, so their answers stay cached when the user raises it.

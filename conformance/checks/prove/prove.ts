@@ -8,9 +8,9 @@ import { locationText } from '../../report/text/proofText.ts';
 import type { ProofProblem, ProofReport } from '../../report/schemas/proveReport.ts';
 import { Untranslatable } from '../../tla/smt/translation.ts';
 import { withAssumptions } from './loadInput.ts';
-import { searchOtherInstances } from './otherInstances.ts';
+import { searchOtherInstances, type InstanceSearch } from './otherInstances.ts';
 import { separatingAssumptions } from './overlaps.ts';
-import { defaultRlimit, escalatingLimits, firstRlimit, type Hints } from './portfolio.ts';
+import { defaultRlimit, escalatingLimits, firstRlimit, type FoundHints } from './portfolio.ts';
 import type { Refutation } from './refute.ts';
 import type { ProofRequest } from './request.ts';
 import {
@@ -20,7 +20,7 @@ import {
   locate,
   unusedCfgEntries,
 } from './request.ts';
-import type { ProofTools, ProofRun } from './run.ts';
+import { sideRun, type ProofProgress, type ProofRun, type ProofTools } from './run.ts';
 import type { Scope, WidestScope } from './scope.ts';
 import { Scopes } from './scope.ts';
 import { ScopeProof } from './scopeProof.ts';
@@ -34,7 +34,7 @@ export interface Proof {
   /** The scope for which the verdict holds. Undefined if the spec cannot be translated. */
   readonly scope?: Scope;
   /** The solver attempts that succeeded in that scope. */
-  readonly hints?: Hints;
+  readonly hints?: FoundHints;
   /** The constants that are open in the widest scope, even if the verdict needed no such scope. */
   readonly open?: readonly string[];
 }
@@ -52,7 +52,7 @@ export async function prove(request: ProofRequest, tools: ProofTools): Promise<P
   };
   try {
     const proof = await proveInWidestScope(run);
-    const separation = await findSeparation(run, proof.refutations);
+    const separation = await findSeparation(run, proof);
     return separation ? { ...proof, report: { ...proof.report, separation } } : proof;
   } catch (error) {
     const report = { ...emptyReport(run), problems: [problemOf(run, error)] };
@@ -64,20 +64,23 @@ export async function prove(request: ProofRequest, tools: ProofTools): Promise<P
  * If the counterexamples need constants to overlap, repeats the proof under the assumption that they
  * do not. That may reveal further overlaps, so the advice to the user is complete.
  */
-async function findSeparation(
-  run: ProofRun,
-  refutations: readonly Refutation[],
-): Promise<ProofReport['separation']> {
+async function findSeparation(run: ProofRun, proof: Proof): Promise<ProofReport['separation']> {
   const { request } = run;
-  const assumptionLists = refutations.map(separatingAssumptions);
+  const assumptionLists = proof.refutations.map(separatingAssumptions);
   const assumptions = [...new Set(assumptionLists.flat())];
   if (request.skipSeparation || request.focus !== undefined || assumptions.length === 0)
     return undefined;
   if (assumptionLists.some((each) => each.length === 0)) return { assumptions, result: 'refuted' };
   const input = await withAssumptions(request, assumptions);
-  const { report } = await prove({ ...request, ...input, skipInstance: true }, run);
+  const tools = sideRun(run, countsOf(proof), 'without the overlap');
+  const { report } = await prove({ ...request, ...input, skipInstance: true }, tools);
   const { assumptions: others = [], result } = report.separation ?? { result: report.result };
   return { assumptions: [...assumptions, ...others], result };
+}
+
+function countsOf({ report: { obligations } }: Proof): Omit<ProofProgress, 'activity'> {
+  const proved = obligations.filter(({ status }) => status === 'proved').length;
+  return { proved, total: obligations.length };
 }
 
 /** The lemmas about counting are incomplete, so a proof may succeed only for the cfg's sets. */
@@ -90,18 +93,26 @@ async function proveInWidestScope(run: ProofRun): Promise<Proof> {
   if (proof.verdict === 'proved') return withOtherInstances(run, widest, proof);
   if (!widest.scope.translation.countsOpenSets) return proof;
   const narrowerScope = await scopes.widest({ withoutCounting: true });
-  const narrower = await proveInScope(run, narrowerScope);
+  const narrowerRun = sideRun(run, countsOf(proof), 'with the counted sets fixed');
+  const narrower = await proveInScope(narrowerRun, narrowerScope);
   if (narrower.verdict === 'proved') return withOtherInstances(run, narrowerScope, narrower);
   return narrower.verdict === 'refuted' ? narrower : proof;
 }
 
 /** Settles for the constants that had to stay fixed only if no other value has a counterexample. */
 async function withOtherInstances(run: ProofRun, scope: WidestScope, proof: Proof): Promise<Proof> {
-  const { instances: otherInstances, failed } = await searchOtherInstances(run, scope);
+  let search: InstanceSearch;
+  try {
+    search = await searchOtherInstances(sideRun(run, countsOf(proof), 'other values'), scope);
+  } catch (error) {
+    const problems = [problemOf(run, error)];
+    const report = { ...proof.report, ...costOf(run), result: 'undecided' as const, problems };
+    return { ...proof, verdict: 'undecided', report };
+  }
+  const { instances: otherInstances, failed } = search;
   if (otherInstances.length === 0) return proof;
-  const { cached, seconds } = emptyReport(run);
   if (failed === undefined)
-    return { ...proof, report: { ...proof.report, otherInstances, cached, seconds } };
+    return { ...proof, report: { ...proof.report, otherInstances, ...costOf(run) } };
   const report = reportOf(run, failed, scope.obstacles);
   const resized = Object.keys(otherInstances.at(-1)!.constants);
   for (const { chosenConstants } of report.obligations) chosenConstants?.unshift(...resized);
@@ -116,14 +127,16 @@ async function withOtherInstances(run: ProofRun, scope: WidestScope, proof: Proo
 async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> {
   checkHints(run.request, widest.scope.translation);
   const generalProof = new ScopeProof(run, widest.scope);
-  const instance = await createInstanceProof(run, widest.scope);
+  const instance = await createInstanceProof(run, generalProof);
   const isSpecialCase = run.scopes.restoredDefinitions(widest.scope).length === 0;
   const problems: ProofProblem[] = [];
   try {
     await instance?.attempt();
     if (instance?.result !== 'refuted' || !isSpecialCase) await generalProof.attempt();
   } catch (error) {
-    problems.push(problemOf(run, error));
+    problems.push(problemOf(run, error, generalProof));
+  } finally {
+    run.onHints?.(generalProof.hints);
   }
   const decisiveProof =
     instance?.result === 'refuted' && generalProof.result === 'undecided' ? instance : generalProof;
@@ -147,11 +160,15 @@ async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> 
  * Prepares a quick proof at the cfg's constants. It precedes the proof for a wider scope, and only
  * serves to find counterexamples early.
  */
-async function createInstanceProof(run: ProofRun, widest: Scope): Promise<ScopeProof | undefined> {
-  if (run.request.skipInstance || widest.open.length === 0) return undefined;
+async function createInstanceProof(
+  run: ProofRun,
+  general: ScopeProof,
+): Promise<ScopeProof | undefined> {
+  if (run.request.skipInstance || general.scope.open.length === 0) return undefined;
   const scope = await run.scopes.get([]);
   if (scope instanceof Untranslatable) return undefined;
-  return new ScopeProof({ ...run, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
+  const side = sideRun(run, general.counts, 'cfg constants');
+  return new ScopeProof({ ...side, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
 }
 
 function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['instance'] {
@@ -162,7 +179,11 @@ function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['in
 }
 
 /** Converts an error that leaves the proof undecided into a problem. Rethrows any other error. */
-function problemOf({ request, signal }: ProofRun, error: unknown): ProofProblem {
+function problemOf(
+  { request, signal }: ProofRun,
+  error: unknown,
+  proof?: ScopeProof,
+): ProofProblem {
   if (error instanceof Untranslatable) {
     checkCfgNames(request);
     const location = error.span && locate(request, error.span);
@@ -170,10 +191,16 @@ function problemOf({ request, signal }: ProofRun, error: unknown): ProofProblem 
   }
   if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
   const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
-  return { kind: 'timeout', message: 'the time limit was reached', next };
+  const open = [...(proof?.hints.open ?? [])];
+  return { kind: 'timeout', message: 'the time limit was reached', open, next };
 }
 
-function emptyReport({ request, solver, answers, startedMs }: ProofRun): ProofReport {
+function costOf({ answers, startedMs }: ProofRun): Pick<ProofReport, 'cached' | 'seconds'> {
+  return { cached: answers.isCached, seconds: (performance.now() - startedMs) / 1_000 };
+}
+
+function emptyReport(run: ProofRun): ProofReport {
+  const { request, solver } = run;
   const { name, version, build } = solver.program;
   return {
     result: 'undecided',
@@ -187,8 +214,7 @@ function emptyReport({ request, solver, answers, startedMs }: ProofRun): ProofRe
     unused: [],
     notes: [],
     solver: { name, version, build, rlimit: request.rlimit ?? defaultRlimit },
-    cached: answers.isCached,
-    seconds: (performance.now() - startedMs) / 1_000,
+    ...costOf(run),
   };
 }
 
@@ -199,7 +225,9 @@ function reportOf(
 ): ProofReport {
   const { result, obligations, satisfiability } = proof;
   const { translation } = proof.scope;
-  const lemmas = translation.lemmas.map(({ name }) => name);
+  const inductive = translation.lemmas.filter(({ isIntermediate }) => !isIntermediate);
+  const lemmas = inductive.map(({ name }) => name);
+  const intermediateLemmas = translation.lemmas.slice(lemmas.length).map(({ name }) => name);
   const constants = translation.constants.map((constant) => {
     const obstacle = obstacles.get(constant.name);
     const isGeneralizable = !constant.isOpen && run.scopes.openable.includes(constant.name);
@@ -227,18 +255,16 @@ function reportOf(
     result,
     // The translation may have added the type invariant.
     invariants: [
-      ...new Set([
-        ...translation.lemmas.map(({ invariant }) => invariant),
-        ...run.request.invariants,
-      ]),
+      ...new Set([...inductive.map(({ invariant }) => invariant), ...run.request.invariants]),
     ],
     lemmas,
+    ...(intermediateLemmas.length > 0 && { intermediateLemmas }),
     constants,
     ...(assumed.length > 0 && { assumed }),
     obligations,
     satisfiability,
     problems: [...(isUndecided ? solverProblems : []), ...proof.problems],
-    unused: unusedCfgEntries(run.request, lemmas),
+    unused: unusedCfgEntries(run.request, [...lemmas, ...intermediateLemmas]),
     notes: [...translation.notes, ...(isUndecided ? [] : failures)],
   };
 }

@@ -1,5 +1,5 @@
 // The request for an inductive proof, and the validation of the names in it. The lemmas of a proof
-// are the conjuncts of its invariants.
+// are the conjuncts of its invariants, and its intermediate lemmas.
 
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -20,6 +20,11 @@ export interface ProofRequest {
   /** The formulas that `withAssumptions` added to `source` and `syntax`. */
   readonly assume?: readonly string[];
   readonly invariants: readonly string[];
+  /**
+   * Intermediate lemmas: state predicates that are proved in this order from the invariants, and are
+   * then hypotheses for the steps and the properties.
+   */
+  readonly lemmas?: readonly string[] | undefined;
   readonly properties: readonly string[];
   /**
    * Which constants are open, that is, arbitrary instead of fixed by the cfg: exactly those listed
@@ -74,17 +79,19 @@ export function requireKnown(
   throw new UsageError('unknown-name', `${JSON.stringify(unknown)} is not ${description}`, next);
 }
 
-export function checkFormulaNames({ syntax, invariants, properties }: ProofRequest): void {
+export function checkFormulaNames(request: ProofRequest): void {
+  const { syntax, invariants, lemmas = [], properties } = request;
+  const predicates = [...invariants, ...lemmas];
   const throwFormulaError = (message: string): never => {
     throw new UsageError('formula', message, 'Name a state predicate that takes no arguments.');
   };
   if (invariants.length === 0) throwFormulaError('no invariant was given');
-  for (const name of [...invariants, ...properties]) {
+  for (const name of [...predicates, ...properties]) {
     const { arity, level } =
       syntax.named(name) ??
       throwFormulaError(`${syntax.root} does not define ${JSON.stringify(name)}`);
     if (arity > 0) throwFormulaError(`${name} takes arguments`);
-    if (level > 1 && invariants.includes(name))
+    if (level > 1 && predicates.includes(name))
       throwFormulaError(`${name} is not a state predicate`);
   }
 }
@@ -102,7 +109,7 @@ export function checkCfgNames({ syntax, cfg }: ProofRequest): void {
 
 /** Throws if a hint names something unknown, because a misspelt hint would otherwise be ignored. */
 export function checkHints(
-  { uses = {}, focus, invariants }: ProofRequest,
+  { uses = {}, focus, invariants, lemmas: intermediate = [] }: ProofRequest,
   translation: Translation,
 ): void {
   const lemmas = translation.lemmas.map(({ name }) => name);
@@ -114,14 +121,15 @@ export function checkHints(
     if (!actions.includes(key)) requireKnown(parts.slice(-1), goals, 'a lemma or property');
     requireKnown(assumedLemmas, lemmas, 'a lemma');
   }
-  if (focus !== undefined) requireKnown([focus], [...invariants, ...goals], 'a lemma or property');
+  if (focus !== undefined)
+    requireKnown([focus], [...invariants, ...intermediate, ...goals], 'a lemma or property');
 }
 
 export function unusedCfgEntries(
-  { cfg, invariants, properties }: ProofRequest,
+  { cfg, invariants, lemmas: intermediate = [], properties }: ProofRequest,
   lemmas: readonly string[],
 ): string[] {
-  const goals = new Set([...invariants, ...properties, ...lemmas]);
+  const goals = new Set([...invariants, ...intermediate, ...properties, ...lemmas]);
   const entries = {
     INVARIANT: cfg.invariants.filter((name) => !goals.has(name)),
     PROPERTY: cfg.properties.filter((name) => !goals.has(name)),

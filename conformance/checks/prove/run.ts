@@ -2,14 +2,14 @@
 // execution.
 
 import type { Cache } from '../../base/cache/cache.ts';
+import type { FoundHints } from './portfolio.ts';
 import type { ProofRequest } from './request.ts';
 import type { Scopes } from './scope.ts';
 import type { AnswerCache } from './solver/answerCache.ts';
 import type { Solver } from './solver/solver.ts';
 
 export interface ProofProgress {
-  /** Whether the proof in progress uses the cfg's values for all constants. */
-  readonly isInstance: boolean;
+  /** Counts the obligations of the proof that the report describes, and not those of a side search. */
   readonly proved: number;
   readonly total: number;
   readonly activity: string;
@@ -26,6 +26,8 @@ export interface ProofTools {
   /** The maximum number of concurrent solver processes. The default is 1. */
   readonly workers?: number;
   readonly onProgress?: (progress: ProofProgress) => void;
+  /** Receives the hints of the widest scope when its proof ends, even by an interrupt or an error. */
+  readonly onHints?: ((found: FoundHints) => void) | undefined;
 }
 
 /** The state that all parts of one proof share. */
@@ -39,6 +41,17 @@ export interface ProofRun extends ProofTools {
   /** If set, each query gets one attempt and is skipped if that attempt does not decide it. */
   readonly isPreliminary?: boolean;
   readonly startedMs: number;
+}
+
+/** Returns the state for a search beside the main proof, whose `counts` the progress keeps showing. */
+export function sideRun(
+  run: ProofRun,
+  counts: Omit<ProofProgress, 'activity'>,
+  label: string,
+): ProofRun {
+  const onProgress = ({ activity }: ProofProgress): void =>
+    run.onProgress?.({ ...counts, activity: `${label}: ${activity}` });
+  return { ...run, onProgress, onHints: undefined };
 }
 
 /**

@@ -164,9 +164,10 @@ export class Scopes {
     maxSize: number | undefined,
     merges: SortMerges | undefined,
   ): Scope | Untranslatable {
-    const { syntax, cfg, invariants, properties } = this.#request;
+    const { syntax, cfg, invariants, lemmas, properties } = this.#request;
+    const input = { syntax, cfg, invariants, lemmas, properties, open, maxSize, merges };
     try {
-      const translation = translate({ syntax, cfg, invariants, properties, open, maxSize, merges });
+      const translation = translate(input);
       return { open, maxSize, merges, translation };
     } catch (error) {
       if (error instanceof Untranslatable) return error;

@@ -12,10 +12,10 @@ import type {
 } from '../../report/schemas/proveReport.ts';
 import type { Obligation, Query, Satisfiability } from '../../tla/smt/translation.ts';
 import { smallInstanceCores } from './cores.ts';
-import { attemptsAt, decide, type Attempt, type Hints, type Round } from './portfolio.ts';
+import { attemptsAt, decide, type Attempt, type FoundHints, type Round } from './portfolio.ts';
 import { refute, type Refutation } from './refute.ts';
 import { locate } from './request.ts';
-import { forEachInParallel, type ProofRun } from './run.ts';
+import { forEachInParallel, type ProofProgress, type ProofRun } from './run.ts';
 import type { Scope } from './scope.ts';
 import type { Answer } from './solver/solver.ts';
 import { modelStrategy, strategyCount } from './solver/strategies.ts';
@@ -95,6 +95,8 @@ interface Goal {
   readonly remaining: Set<Query>;
   /** The attempts that proved the other queries. */
   readonly provedBy: Attempt[];
+  /** The resource limit of the last round in which the solver began to work on the obligation. */
+  lastRlimit?: number;
   /**
    * Why further attempts are pointless: a query is satisfiable, or the highest resource limit was
    * reached.
@@ -146,13 +148,16 @@ export class ScopeProof {
     return this.#goals.map((goal) => this.#report(goal));
   }
 
-  /** The attempts with which a later run can repeat this proof without searching. */
-  get hints(): Hints {
-    return new Map(
-      this.#goals
-        .filter(({ provedBy }) => provedBy.some(({ isDefault }) => !isDefault))
-        .map(({ obligation, provedBy }) => [obligation.id, provedBy]),
-    );
+  get counts(): Omit<ProofProgress, 'activity'> {
+    return { proved: this.#goals.filter(isProved).length, total: this.#goals.length };
+  }
+
+  get hints(): FoundHints {
+    const attempts = this.#goals
+      .filter(({ provedBy }) => provedBy.some(({ isDefault }) => !isDefault))
+      .map(({ obligation, provedBy }) => [obligation.id, provedBy] as const);
+    const open = this.#goals.filter((goal) => !isProved(goal));
+    return { attempts: new Map(attempts), open: new Set(open.map((goal) => goal.obligation.id)) };
   }
 
   get refutations(): Refutation[] {
@@ -218,7 +223,9 @@ export class ScopeProof {
 
   async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
     const { request, solver, answers, limits, isPreliminary } = this.#run;
-    this.#reportProgress(`${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`);
+    const activity = `${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`;
+    this.#reportProgress(activity);
+    goal.lastRlimit = rlimit;
     const started = performance.now();
     const round: Round = {
       rlimit,
@@ -244,6 +251,7 @@ export class ScopeProof {
       goal.remaining.delete(query);
       goal.provedBy.push(attempt!);
     }
+    this.#run.onProgress?.({ ...this.counts, activity });
     goal.seconds += (performance.now() - started) / 1_000;
   }
 
@@ -279,12 +287,7 @@ export class ScopeProof {
 
   #reportProgress(activity: string): void {
     this.#run.signal?.throwIfAborted();
-    this.#run.onProgress?.({
-      isInstance: this.scope.open.length === 0,
-      proved: this.#goals.filter(isProved).length,
-      total: this.#goals.length,
-      activity,
-    });
+    this.#run.onProgress?.({ ...this.counts, activity });
   }
 
   #report(goal: Goal): ObligationReport {
@@ -318,7 +321,8 @@ export class ScopeProof {
       };
     }
     if (isProved(goal)) return { ...report, status: 'proved' };
-    if (giveUpReason === undefined) return { ...report, status: 'skipped' };
+    if (giveUpReason === undefined)
+      return { ...report, status: 'skipped', lastRlimit: goal.lastRlimit };
     const cause =
       giveUpReason === 'sat'
         ? 'the solver reports a counterexample, but no finite one was found'

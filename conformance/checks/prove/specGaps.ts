@@ -60,7 +60,7 @@ const temporalLevel = 3;
 const modelValuePattern = /^(?!TRUE$|FALSE$)[A-Za-z_]\w*$/;
 
 export function specGaps(
-  request: Pick<ProofRequest, 'source' | 'syntax' | 'cfg' | 'invariants' | 'properties'>,
+  request: Pick<ProofRequest, 'source' | 'syntax' | 'cfg' | 'invariants' | 'lemmas' | 'properties'>,
   { result, constants, obligations }: Pick<ProofReport, 'result' | 'constants' | 'obligations'>,
 ): Gap[] {
   if (result !== 'proved') return [];
@@ -70,7 +70,9 @@ export function specGaps(
     .filter((each) => each.reason ?? each.isGeneralizable)
     .map(({ name }) => name);
   const trivial = obligations.filter(({ isTrivial }) => isTrivial).map(({ goal }) => goal);
-  const names = [...request.properties, ...request.invariants];
+  const names = [
+    ...new Set([...request.properties, ...request.invariants, ...(request.lemmas ?? [])]),
+  ];
   const checked = names.filter((name) => !trivial.includes(name));
   const isTemporal = (name: string): boolean => request.syntax.named(name)?.level === temporalLevel;
   const cfg = {

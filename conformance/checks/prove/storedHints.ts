@@ -7,7 +7,7 @@ import { basename } from 'node:path';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
-import type { Attempt, Hints } from './portfolio.ts';
+import type { Attempt, FoundHints, Hints } from './portfolio.ts';
 import { prove, type Proof } from './prove.ts';
 import type { ProofRequest } from './request.ts';
 import type { ProofTools } from './run.ts';
@@ -79,12 +79,28 @@ function fileText(proofs: StoredProofs): string {
   return `{\n  "schema": "${schema}",\n  "proofs": ${block(blocks, '  ')}\n}\n`;
 }
 
+function hintsOf(proofs: StoredProofs | undefined, key: string): Hints {
+  const stored = Object.entries(proofs?.get(key) ?? {});
+  return new Map(stored.map(([id, attempts]) => [id, attempts.map(toAttempt)]));
+}
+
+/** An unfinished proof replaces the hints of the obligations that it proved, and keeps all others. */
+function mergeHints(stored: Hints, { attempts, open }: FoundHints): Hints {
+  const merged = new Map(stored);
+  for (const [id, found] of attempts)
+    merged.set(id, open.has(id) ? [...found, ...(stored.get(id) ?? [])] : found);
+  return merged;
+}
+
 /** Reads the file again, because another proof of the module may have saved its hints meanwhile. */
-function saveProof(path: string, key: string, obligations: Record<string, StoredAttempt[]>): void {
+function saveHints(path: string, key: string, found: FoundHints, isProved: boolean): void {
+  const proofs = new Map(readProofs(path));
+  const hints = isProved ? found.attempts : mergeHints(hintsOf(proofs, key), found);
+  proofs.set(key, Object.fromEntries([...hints].map(([id, each]) => [id, toStored(each)])));
   try {
-    writeAtomicallySync(path, fileText(new Map(readProofs(path)).set(key, obligations)));
+    writeAtomicallySync(path, fileText(proofs));
   } catch (error) {
-    const message = `the proof succeeded, but ${path} cannot be written (${(error as NodeJS.ErrnoException).code})`;
+    const message = `the hints cannot be written to ${path} (${(error as NodeJS.ErrnoException).code})`;
     throw new UsageError('hints', message, 'Make that path writable, or do not save hints.');
   }
 }
@@ -101,7 +117,7 @@ function isStale(stored: Hints, used: Hints): boolean {
 
 /**
  * Proves with the hints that are stored beside the spec. With `shouldSave`, a successful proof
- * replaces the hints for its invariants.
+ * replaces the hints for its invariants. Any other, even an interrupted one, adds what it proved.
  */
 export async function proveWithStoredHints(
   request: ProofRequest,
@@ -111,19 +127,24 @@ export async function proveWithStoredHints(
   const path = hintsPath(request.source.module);
   const [name, key] = [basename(path), request.invariants.join(',')];
   const proofs = readProofs(path);
-  const stored = Object.entries(proofs?.get(key) ?? {});
-  const hints = new Map(stored.map(([id, attempts]) => [id, attempts.map(toAttempt)]));
-  const proof = await prove({ ...request, hints, prefersCores: shouldSave }, tools);
+  const hints = hintsOf(proofs, key);
+  let savedCount = 0;
+  const onHints = (found: FoundHints): void => {
+    savedCount = shouldSave ? found.attempts.size : 0;
+    if (savedCount > 0) saveHints(path, key, found, false);
+  };
+  const proof = await prove({ ...request, hints, prefersCores: shouldSave }, { ...tools, onHints });
   const { notes } = proof.report;
   const used = proof.verdict === 'proved' ? proof.hints : undefined;
   if (shouldSave && used !== undefined) {
-    const obligations = Object.fromEntries([...used].map(([id, each]) => [id, toStored(each)]));
-    saveProof(path, key, obligations);
+    saveHints(path, key, used, true);
     notes.push(`The hints were saved to ${name}.`);
-  } else if (shouldSave) notes.push('No hints were saved, because the proof did not succeed.');
+  } else if (savedCount > 0) notes.push(`The hints for what was proved were saved to ${name}.`);
+  else if (shouldSave)
+    notes.push('No hints were saved, because nothing that needs one was proved.');
   else if (proofs === undefined)
     notes.push(`${name} is not a valid hint file and was ignored. Replace it with --save-hints.`);
-  else if (used !== undefined && isStale(hints, used))
+  else if (used !== undefined && isStale(hints, used.attempts))
     notes.push(`Some hints in ${name} are out of date. Update them with --save-hints.`);
   return proof;
 }

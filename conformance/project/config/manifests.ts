@@ -88,6 +88,8 @@ const proofRow = z.strictObject({
   module: z.string().min(1),
   cfg: z.string().endsWith('.cfg'),
   invariant: z.string().min(1),
+  /** State predicates that are proved in this order from the invariant, and then used as hypotheses. */
+  lemmas: z.array(z.string()).optional(),
   /** The default is the cfg's invariants. */
   properties: z.array(z.string()).optional(),
   /**

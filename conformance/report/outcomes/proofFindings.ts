@@ -45,8 +45,8 @@ function violationOf({ counterexample, reason = '' }: ObligationReport): string 
 }
 
 function propertyClaims(proof: ProofReport): Pick<Claim, 'name' | 'evidence' | 'violation'>[] {
-  const { result, invariants, properties, obligations } = proof;
-  const names = [...new Set([...invariants, ...properties])];
+  const { result, invariants, intermediateLemmas = [], properties, obligations } = proof;
+  const names = [...new Set([...invariants, ...intermediateLemmas, ...properties])];
   const refuted = obligations.filter(({ status }) => status === 'refuted');
   // A lemma, or the definedness of an action, is part of the claim that the invariant is inductive.
   const ownerOf = ({ goal = '' }: ObligationReport): string | undefined =>
@@ -54,7 +54,10 @@ function propertyClaims(proof: ProofReport): Pick<Claim, 'name' | 'evidence' | '
   return names.map((name) => {
     const failure = refuted.find((each) => ownerOf(each) === name);
     if (failure !== undefined) return { name, evidence: 1, violation: violationOf(failure) };
-    const needed = obligations.filter(({ kind, goal }) => kind !== 'implication' || goal === name);
+    const needed = obligations.filter(
+      ({ kind, goal = '' }) =>
+        kind !== 'implication' || goal === name || intermediateLemmas.includes(goal),
+    );
     return { name, evidence: result === 'proved' ? needed.length : 0 };
   });
 }

@@ -10,6 +10,7 @@ import {
   failureText,
   obligationCounts,
   obligationTitle,
+  openObligationsText,
   problemText,
   proofCaseText,
   proofText,
@@ -77,7 +78,13 @@ export function confirmedCounterexamples(
 ): BehaviourView[] {
   // The explorer checks these invariants through a cfg, which cannot list an unnamed conjunct such
   // as Inv!2.
-  const names = new Set([...proof.lemmas, ...proof.invariants, ...proof.properties]);
+  const { lemmas, intermediateLemmas = [] } = proof;
+  const names = new Set([
+    ...lemmas,
+    ...intermediateLemmas,
+    ...proof.invariants,
+    ...proof.properties,
+  ]);
   const invariants = [...names].filter((name) => /^\w+$/.test(name));
   return proof.obligations.flatMap(({ counterexample, chosenConstants = [] }) => {
     if (!counterexample?.confirmed) return [];
@@ -138,6 +145,7 @@ export function proveOutcome(
       problems: [
         ...proof.problems.map(problemText),
         ...undecided.map(failureText),
+        ...[openObligationsText(proof)].filter(Boolean),
         ...separationAdvice(proof),
       ],
       proofs: [{ name, ...proof }],

@@ -46,7 +46,7 @@ const obligation = z.object({
   /**
    * What must be proved: that an expression has a value (`definedness`), that the initial predicate
    * establishes a lemma (`initiation`), that an action preserves it (`consecution`), or that a
-   * property follows (`implication`).
+   * property or an intermediate lemma follows (`implication`).
    */
   kind: z.enum(['definedness', 'initiation', 'consecution', 'implication']),
   action: z.string().optional(),
@@ -54,6 +54,8 @@ const obligation = z.object({
   location,
   /** `skipped`: the run ended before the solver had tried all its resource limits. */
   status: z.enum([...result.options, 'skipped']),
+  /** For a skipped obligation on which the solver had begun, the resource limit that it had reached. */
+  lastRlimit: count.optional(),
   /** The number of solver queries. Zero if simplification proved the obligation. */
   queries: count,
   /** Set if the goal is a property that is true in every state, whatever the invariant. */
@@ -87,6 +89,8 @@ const problem = z.object({
   kind: z.enum(['untranslatable', 'vacuous', 'timeout', 'solver']),
   message: z.string(),
   location: location.optional(),
+  /** For a timeout, the ids of the obligations that were not proved. */
+  open: z.array(z.string()).optional(),
   next: z.string().optional(),
 });
 
@@ -94,7 +98,10 @@ export const proofSchema = z.object({
   result,
   invariants: z.array(z.string()),
   properties: z.array(z.string()),
+  /** The conjuncts of the invariants. */
   lemmas: z.array(z.string()),
+  /** The conjuncts of the predicates of `--lemma`, in the order in which they are proved. */
+  intermediateLemmas: z.array(z.string()).optional(),
   /**
    * The scope of the result. An open constant ranges over every value that the assumptions allow.
    * `reason` says why a constant had to stay fixed.

@@ -142,6 +142,30 @@ export function failedObligations({ obligations }: ProofReport): ObligationRepor
   );
 }
 
+/** Names what a timeout left open. The obligations that the solver had not begun are listed by action. */
+export function openObligationsText({ obligations, problems }: ProofReport): string {
+  if (!problems.some(({ kind }) => kind === 'timeout')) return '';
+  const begun: string[] = [];
+  const notBegun = new Map<string, string[]>();
+  for (const obligation of obligations.filter(({ status }) => status === 'skipped')) {
+    const { kind, action = 'the invariant', goal, location, lastRlimit } = obligation;
+    const title = obligationTitle(obligation);
+    if (lastRlimit !== undefined)
+      begun.push(
+        `${locationText(location)}: still open whether ${title}, at the resource limit of ${formatInteger(lastRlimit)}`,
+      );
+    else
+      notBegun.set(action, [
+        ...(notBegun.get(action) ?? []),
+        kind === 'definedness' ? title : goal!,
+      ]);
+  }
+  const others = [...notBegun].map(
+    ([action, goals]) => `not yet tried for ${action}: ${goals.join(', ')}`,
+  );
+  return [...begun, ...others].join('\n');
+}
+
 /** Everything that prevents the proof, as paragraphs. */
 export function failureParagraphs(proof: ProofReport): string[] {
   const failed = failedObligations(proof);
@@ -152,6 +176,7 @@ export function failureParagraphs(proof: ProofReport): string[] {
   return [
     ...shownInFull.map(failureText),
     others.join('\n'),
+    openObligationsText(proof),
     ...proof.problems.map(problemText),
   ].filter(Boolean);
 }
@@ -211,6 +236,7 @@ function closingLine(report: ProveReport): string {
 
 export function proofText(report: ProveReport): string {
   const { constants, lemmas, obligations, notes, instance, result, otherInstances = [] } = report;
+  const { intermediateLemmas } = report;
   // Invariants and properties that were not proved are gaps.
   const unused = report.unused.filter((entry) => !/^(INVARIANT|PROPERTY) /.test(entry));
   const cleanCount = otherInstances.filter((each) => each.result === 'proved').length;
@@ -220,6 +246,7 @@ export function proofText(report: ProveReport): string {
       { indent: '' },
     ),
     Lemmas: lemmas.length === 0 ? [] : [lemmas.join(', ')],
+    'Intermediate lemmas': intermediateLemmas ? [intermediateLemmas.join(', ')] : [],
     Obligations: obligations.length === 0 ? [] : [obligationCounts(report)],
     Instance:
       instance === 'proved' && result !== 'proved'

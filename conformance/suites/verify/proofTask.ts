@@ -45,6 +45,7 @@ async function buildProofRequest(
   return {
     ...input,
     invariants,
+    lemmas: row.lemmas,
     properties: row.properties ?? defaultProperties(input.cfg, invariants),
     scope: { any: row.any },
     uses: row.uses,

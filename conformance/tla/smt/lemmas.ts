@@ -173,22 +173,52 @@ function splitIntoLemmas(
   );
 }
 
-/** Drops repetitions. Different lemmas of the same name, from two instances, are numbered. */
+const bodyOf = (names: NameResolver, formula: Closure): Closure => names.unfold(formula) ?? formula;
+
+/**
+ * Drops repetitions. Different lemmas of the same name, from two instances, are numbered, and so is
+ * a lemma that has the name of one of the `properties` but another formula.
+ */
 function distinctLemmas(
   names: NameResolver,
   lemmas: readonly LemmaFormula[],
+  properties: readonly string[] = [],
 ): readonly LemmaFormula[] {
   const seen = new Set<Closure>();
   const byName = new Map<string, LemmaFormula>();
   for (const lemma of lemmas) {
-    const body = names.unfold(lemma.formula) ?? lemma.formula;
+    const body = bodyOf(names, lemma.formula);
     if (seen.has(body)) continue;
     seen.add(body);
+    const isTaken = (name: string): boolean =>
+      byName.has(name) ||
+      (lemma.isIntermediate === true &&
+        properties.includes(name) &&
+        bodyOf(names, definitionNamed(names, name)) !== body);
     let { name } = lemma;
-    for (let n = 2; byName.has(name); n++) name = `${lemma.name} (${n})`;
+    for (let n = 2; isTaken(name); n++) name = `${lemma.name} (${n})`;
     byName.set(name, { ...lemma, name });
   }
   return [...byName.values()];
+}
+
+/**
+ * Splits `predicates` into intermediate lemmas, without those that the invariant already has. They
+ * give no variable its type, because a type holds of every symbolic state without a proof. A lemma
+ * has the name of a property only if it is that property.
+ */
+export function readIntermediateLemmas(
+  names: NameResolver,
+  { types, others }: Invariant,
+  predicates: readonly string[],
+  properties: readonly string[],
+): readonly LemmaFormula[] {
+  const conjuncts = predicates
+    .flatMap((name) => splitIntoLemmas(names, definitionNamed(names, name), name))
+    .map((lemma) => ({ ...lemma, isIntermediate: true }));
+  return distinctLemmas(names, [...types, ...others, ...conjuncts], properties).filter(
+    ({ isIntermediate }) => isIntermediate,
+  );
 }
 
 export function readInvariant(environment: Environment, invariants: readonly string[]): Invariant {

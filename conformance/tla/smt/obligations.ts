@@ -7,6 +7,10 @@
 // a state relies on the type lemmas, so each of them is proved both defined and true after every
 // step. For any other lemma, definedness is proved only once, for all representable states that
 // satisfy the lemmas before it.
+//
+// An intermediate lemma is not part of the induction. It is proved defined and true in every state
+// that satisfies the invariant and the intermediate lemmas before it. It may therefore be assumed
+// wherever the whole invariant is: in the state before a step, and never in the state after it.
 
 import { writtenOperator, type Behaviour } from '../engine/entry/terms.ts';
 import type { Span } from '../spec/syntax.ts';
@@ -202,6 +206,9 @@ function selectableScript(
 
 export class Obligations {
   readonly #current: Evaluator;
+  /** The conjuncts of the invariant. */
+  readonly #inductive: readonly Hypothesis[];
+  /** Those conjuncts, and then the intermediate lemmas. */
   readonly #hypotheses: readonly Hypothesis[];
   /** The state predicates that have simplified to TRUE. */
   readonly #tautologies = new Set<Closure>();
@@ -209,22 +216,24 @@ export class Obligations {
   constructor(
     readonly constants: Constants,
     readonly invariant: Invariant,
+    intermediate: readonly LemmaFormula[],
     readonly init: Action,
     readonly actions: readonly Action[],
   ) {
     const { types, others, state } = invariant;
     this.#current = new Evaluator(constants.environment, (name) => state.get(name)!);
-    this.#hypotheses = [...types, ...others].map((lemma) => ({
+    this.#hypotheses = [...types, ...others, ...intermediate].map((lemma) => ({
       ...this.#evaluateChecked(this.#current, lemma.formula),
       lemma,
       isType: types.includes(lemma),
     }));
+    this.#inductive = this.#hypotheses.slice(0, types.length + others.length);
   }
 
   definedness(): readonly Obligation[] {
-    const lemmaObligations = this.#hypotheses.flatMap(({ lemma, isType, conditions }, i) => {
+    const lemmaObligations = this.#inductive.flatMap(({ lemma, isType, conditions }, i) => {
       if (isType) return [];
-      const hypotheses = this.#hypotheses.slice(0, i);
+      const hypotheses = this.#inductive.slice(0, i);
       return obligation(
         'definedness',
         undefined,
@@ -239,11 +248,26 @@ export class Obligations {
     return [...lemmaObligations, ...actionObligations];
   }
 
+  /** The obligation of a lemma that is one of the `properties` is also that of the property. */
+  intermediateLemmas(properties: readonly string[]): readonly Obligation[] {
+    return this.#hypotheses.flatMap(({ lemma, result, conditions }, i) => {
+      if (i < this.#inductive.length) return [];
+      const premises = { hypotheses: this.#hypotheses.slice(0, i) };
+      const queries = [
+        ...this.#definednessQueries(premises, conditions),
+        ...this.#query(premises, not(result)),
+      ];
+      const isTrivial =
+        result === TRUE && properties.includes(lemma.name) && !typeInvariantName.test(lemma.name);
+      return { ...obligation('implication', undefined, lemma, queries), isTrivial };
+    });
+  }
+
   induction(): readonly Obligation[] {
     return [this.init, ...this.actions].flatMap((action) => {
       const kind = action === this.init ? 'initiation' : 'consecution';
       const evaluators = action.steps.map((step) => this.#stepEvaluator(step).primed);
-      return this.#hypotheses.map(({ lemma, isType }) => {
+      return this.#inductive.map(({ lemma, isType }) => {
         const queries = action.steps.flatMap((step, i) => {
           const [premises, after] = [{ ...this.#premises(action), step }, evaluators[i]!];
           return isType
@@ -280,15 +304,16 @@ export class Obligations {
   }
 
   satisfiability(assumptionsAt: Span): readonly Satisfiability[] {
+    // The intermediate lemmas follow from these, and would only make a model harder to find.
+    const hypotheses = this.#inductive;
     const checkFor = (action: Action): Satisfiability => ({
       kind: action === this.init ? 'init' : 'action',
       name: action.name,
       span: action.span,
       queries: action.steps.flatMap((step) =>
-        this.#query({ ...this.#premises(action), step }, TRUE),
+        this.#query({ ...this.#premises(action, hypotheses), step }, TRUE),
       ),
     });
-    const hypotheses = this.#hypotheses;
     const { invariant: name, span } = hypotheses.at(-1)!.lemma;
     return [
       { kind: 'assumptions', name: 'ASSUME', span: assumptionsAt, queries: this.#query({}, TRUE) },
@@ -298,8 +323,8 @@ export class Obligations {
     ];
   }
 
-  #premises(action: Action): Premises {
-    return { hypotheses: action === this.init ? undefined : this.#hypotheses };
+  #premises(action: Action, hypotheses = this.#hypotheses): Premises {
+    return { hypotheses: action === this.init ? undefined : hypotheses };
   }
 
   #stepEvaluator(step: Step): Evaluator {

@@ -12,7 +12,7 @@ import type { Cfg } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { assumptionFailure, Constants, openableEntries } from './constants.ts';
 import type { Closure, NameResolver } from './evaluate/scope.ts';
-import { definitionNamed, readInvariant } from './lemmas.ts';
+import { definitionNamed, readIntermediateLemmas, readInvariant } from './lemmas.ts';
 import { resetExpressions } from './logic/expr.ts';
 import { Script } from './logic/script.ts';
 import { Obligations, readActions, readInit, type Property } from './obligations.ts';
@@ -91,18 +91,28 @@ function translateWith(
     action.name === init.name ? { ...action, name: `${action.name} (action)` } : action,
   );
   const properties = [...new Set(input.properties)].map((name) => readProperty(names, cfg, name));
-  const obligations = new Obligations(constants, invariant, init, actions);
+  const intermediate = readIntermediateLemmas(
+    names,
+    invariant,
+    input.lemmas ?? [],
+    input.properties,
+  );
+  const lemmas = [...invariant.types, ...invariant.others, ...intermediate];
+  const obligations = new Obligations(constants, invariant, intermediate, init, actions);
   return {
     constants: constants.scopes,
     samples: constants.samples,
     init: toNamed(init),
     actions: actions.map(toNamed),
-    lemmas: [...invariant.types, ...invariant.others].map(({ formula: _, ...lemma }) => lemma),
+    lemmas: lemmas.map(({ formula: _, ...lemma }) => lemma),
     properties: properties.map(toNamed),
     obligations: [
       ...obligations.definedness(),
+      ...obligations.intermediateLemmas(input.properties),
       ...obligations.induction(),
-      ...properties.flatMap((each) => obligations.implication(each)),
+      ...properties
+        .filter(({ name }) => !intermediate.some((lemma) => lemma.name === name))
+        .flatMap((each) => obligations.implication(each)),
     ],
     satisfiability: obligations.satisfiability(syntax.assumptions[0]?.span ?? init.span),
     notes: [...constants.notes, ...invariant.notes],

@@ -10,6 +10,8 @@ export interface TranslationInput {
   readonly cfg: Cfg;
   /** Their conjuncts are the lemmas. `TypeOK` is added if they leave a variable without a type. */
   readonly invariants: readonly string[];
+  /** State predicates that follow from the invariants. Their conjuncts are the intermediate lemmas. */
+  readonly lemmas?: readonly string[] | undefined;
   /** State predicates, `[]P`, `[][A]_v`, or a specification without fairness (refinement). */
   readonly properties: readonly string[];
   /**
@@ -139,8 +141,10 @@ export interface Satisfiability extends Named {
 }
 
 export interface Lemma extends Named {
-  /** The invariant that has this lemma as a conjunct. An unnamed conjunct is called `Inv!2`. */
+  /** The predicate that has this lemma as a conjunct. An unnamed conjunct is called `Inv!2`. */
   readonly invariant: string;
+  /** Set if the lemma is not proved by induction, but follows from the lemmas before it. */
+  readonly isIntermediate?: boolean;
 }
 
 export interface Translation {
@@ -154,6 +158,7 @@ export interface Translation {
   readonly samples: ReadonlyMap<string, Sample>;
   readonly init: Named;
   readonly actions: readonly Named[];
+  /** The conjuncts of the invariants, and then the intermediate lemmas. */
   readonly lemmas: readonly Lemma[];
   readonly properties: readonly Named[];
   /** Definedness comes first: where it fails, the other results are meaningless. */

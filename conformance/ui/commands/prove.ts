@@ -36,6 +36,9 @@ const flags = {
   invariant: required(
     nameListFlag('The inductive invariant, whose conjuncts are the lemmas. Repeatable'),
   ),
+  lemma: nameListFlag(
+    'An intermediate lemma, which is proved from the invariant and earlier ones, and then used as a hypothesis. Repeatable',
+  ),
   property: nameListFlag(
     'A safety property that must follow (default: the cfg’s INVARIANTs). Repeatable',
   ),
@@ -56,7 +59,7 @@ const flags = {
     ),
   ),
   saveHints: toggle(
-    'After a proof, store the lemmas that each obligation needs in SPEC.hints.json, so that later runs need not search',
+    'Store the lemmas that each proved obligation needs in SPEC.hints.json, so that later runs need not search',
     false,
   ),
   solver: text('Name or path of a native z3 or cvc5 (default: the z3-solver package)'),

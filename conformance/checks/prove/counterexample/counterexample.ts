@@ -398,6 +398,8 @@ class Reproduction {
       throw new UnconfirmedError("the solver's state has no finite representation");
     const before = this.evaluator.toStateVector(this.model.before);
     for (const lemma of this.translation.lemmas) {
+      // A counterexample needs only the invariant to hold, whose conjuncts come first.
+      if (lemma.isIntermediate) break;
       // A lemma must be well defined assuming only the lemmas before it.
       if (expectsUndefined && this.action === undefined && lemma === this.#lemma) break;
       this.#require(this.#lemmaTerm(lemma), [before], `the hypothesis ${lemma.name}`);

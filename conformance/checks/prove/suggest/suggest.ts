@@ -242,7 +242,10 @@ export async function suggest(
     if (scope === undefined || (report.problems.length > 0 && refutations.length === 0))
       throw new NoSuggestion('incomplete', 'resolve the reported problem first');
     const rules = await orderRules({ ...request.source, cfgText: formatCfg(request.cfg) });
-    const search = new LemmaSearch({ ...request, invariants: report.invariants }, rules);
+    // The invariant must imply an intermediate lemma, as it must a property.
+    const properties = [...new Set([...(request.lemmas ?? []), ...request.properties])];
+    const goals = { invariants: report.invariants, properties };
+    const search = new LemmaSearch({ ...request, ...goals }, rules);
     const { states, isComplete } = search.instance.reachable;
     evidence = { states: states.length, truncated: !isComplete };
     loop = new SuggestionLoop(request, search, { ...tools, signal });

@@ -96,8 +96,9 @@ export async function runProve(
       const sourceGaps = await findSourceGaps(input.source);
       const invariants = [...new Set(flags.invariant)];
       const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
+      const { lemma: lemmas, rlimit } = flags;
       const uses = Object.fromEntries(flags.uses ?? []);
-      const request = { ...input, invariants, properties, scope, uses, rlimit: flags.rlimit };
+      const request = { ...input, invariants, lemmas, properties, scope, uses, rlimit };
       const tools = {
         solver,
         signal,
@@ -139,10 +140,7 @@ interface ProveProgress {
   end(): void;
 }
 
-/**
- * Shows progress as one live line on a terminal, and as a plain line every ten seconds elsewhere.
- * `isInstance` means that the constants have the cfg's values, instead of being left open.
- */
+/** Shows progress as one live line on a terminal, and as a plain line every ten seconds elsewhere. */
 function proveProgress({ progress: sink, environment }: CommandContext): ProveProgress {
   const isLiveTerminal = isLive({ sink, environment });
   let line = 'reading the spec';
@@ -151,8 +149,8 @@ function proveProgress({ progress: sink, environment }: CommandContext): ProvePr
   };
   const timer = setInterval(draw, isLiveTerminal ? 100 : 10_000);
   return {
-    update({ isInstance, proved, total, activity }) {
-      line = `[${proved}/${total}] ${isInstance ? 'cfg' : 'open'} constants: ${activity}`;
+    update({ proved, total, activity }) {
+      line = `[${proved}/${total}] ${activity}`;
     },
     show(activity) {
       line = activity;

@@ -31,6 +31,9 @@ NoInit == Init /\ tokens < 0
 Outside == tokens' = [i \in 1..2 |-> tokens][3] /\ UNCHANGED <<spent, served>>
 Bit == 0..1
 Drains == <>(tokens = 0)
+AlsoSmall == tokens < 1001
+Both == spent <= Capacity /\ tokens <= 1000
+Partial == [i \in 1..2 |-> TRUE][tokens] \/ TRUE
 ====
 `;
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
+import type { ProofProgress } from '../../../../conformance/checks/prove/run.ts';
 import { Scopes } from '../../../../conformance/checks/prove/scope.ts';
 import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
 import {
@@ -96,10 +97,46 @@ describe.skipIf(!hasJava)('a proof', () => {
     });
   });
 
-  it('saves nothing unless it succeeds', async () => {
+  const storedHints = (invariant: string): Record<string, unknown> =>
+    (JSON.parse(readFileSync(path, 'utf8')) as { proofs: Record<string, Record<string, unknown>> })
+      .proofs[invariant]!;
+
+  it('writes no file if it proved nothing that needs a hint', async () => {
     const { notes } = await reportOf({ invariants: ['Weak'] }, true);
     expect([notes.at(-1), existsSync(path)]).toEqual([expect.stringMatching(/^No hints/), false]);
   });
+
+  it('saves what it proved although a property is refuted', async () => {
+    expect((await reportOf({ properties: ['Busy'] }, true)).result).toBe('refuted');
+    expect(storedHints('Inv')[id]).toMatchObject([{ uses: ['StartedQueued', 'DoneQueued'] }]);
+  });
+
+  it.each(['TimeoutError', 'AbortError'])(
+    'saves what it proved before a %s, and keeps the hints of the rest',
+    async (errorName) => {
+      const [property, older] = [
+        'implication//Stratified',
+        [{ rlimit: 7, strategy: 0, triggers: true }],
+      ];
+      const proofs = { Inv: { [property]: older } };
+      writeFileSync(path, JSON.stringify({ schema: 'bisim.hints.1', proofs }));
+      const controller = new AbortController();
+      const onProgress = ({ proved, total }: ProofProgress): void => {
+        if (proved === total - 1) controller.abort(new DOMException('', errorName));
+      };
+      const tools = { solver, signal: controller.signal, onProgress };
+      const ending = await proveWithStoredHints(
+        { ...base, properties: ['Stratified'] },
+        tools,
+        true,
+      ).then(
+        ({ report }) => report.problems[0]?.open,
+        (error: Error) => error.name,
+      );
+      expect(ending).toEqual(errorName === 'AbortError' ? errorName : [property]);
+      expect(storedHints('Inv')).toMatchObject({ [property]: older, [id]: [{}] });
+    },
+  );
 
   it.each([{ uses: [] }, { uses: ['Renamed'], strategy: 99 }])(
     'succeeds despite the stale hint %j',

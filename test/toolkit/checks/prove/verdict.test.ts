@@ -9,7 +9,10 @@ import type { ProofRequest } from '../../../../conformance/checks/prove/request.
 import type { ProofTools } from '../../../../conformance/checks/prove/run.ts';
 import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
 import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
-import { proveReportSchema } from '../../../../conformance/report/schemas/proveReport.ts';
+import {
+  proveReportSchema,
+  type ProveReport,
+} from '../../../../conformance/report/schemas/proveReport.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
@@ -23,14 +26,12 @@ afterAll(() => {
   project.remove();
 });
 
-/**
- * Runs a proof and returns the text report, after checking that the other reports agree with it.
- */
-async function proveAndReport(
+/** Runs a proof, and checks that its reports agree. */
+async function outcomeOf(
   request: Partial<ProofRequest>,
   cfg = bucketCfg(),
   tools: Partial<ProofTools> = {},
-): Promise<string> {
+): Promise<{ report: ProveReport; text: string }> {
   project.write({ 'Bucket.cfg': cfg });
   const files = { spec: join(project.root, 'Bucket.tla'), cfg: join(project.root, 'Bucket.cfg') };
   const input = await loadInput({ module: files.spec }, files.cfg);
@@ -41,8 +42,14 @@ async function proveAndReport(
   const { report, cases, exitCode, text } = proveOutcome(files, proof.report);
   expect(proveReportSchema.parse(report)).toEqual(report);
   expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(exitCode === 0);
-  return text;
+  return { report: report as ProveReport, text };
 }
+
+const proveAndReport = async (...args: Parameters<typeof outcomeOf>): Promise<string> =>
+  (await outcomeOf(...args)).text;
+
+const idsWith = ({ obligations }: ProveReport, wanted: string): string[] =>
+  obligations.filter(({ status }) => status === wanted).map(({ id }) => id);
 
 describe.skipIf(!hasJava)('a successful proof', () => {
   it('covers all constants, and lists the cfg entries that it ignores', async () => {
@@ -149,6 +156,76 @@ describe.skipIf(!hasJava)('a refuted proof', () => {
   });
 });
 
+describe.skipIf(!hasJava)('an intermediate lemma', () => {
+  it('is proved once, also if it is a property, and is no part of the invariant', async () => {
+    const { report } = await outcomeOf({ lemmas: ['Bounded', 'Conserved'] });
+    expect(report).toMatchObject({
+      result: 'proved',
+      invariants: ['Inv'],
+      lemmas: ['TypeOK', 'Conserved'],
+      intermediateLemmas: ['Bounded'],
+    });
+    const ids = report.obligations.filter(({ goal }) => goal === 'Bounded').map(({ id }) => id);
+    expect(ids).toEqual(['implication//Bounded']);
+  });
+
+  it.each([
+    [['Small', 'AlsoSmall'], 'Small'],
+    [['AlsoSmall', 'Small'], 'AlsoSmall'],
+    [['Both'], 'Both!2'],
+    [['Partial'], 'Partial'],
+  ])('among %j is refuted if it does not follow from those before it', async (lemmas, name) => {
+    const { report } = await outcomeOf({ lemmas, properties: ['Small'] });
+    expect([report.exitCode, idsWith(report, 'refuted')]).toEqual([1, [`implication//${name}`]]);
+  });
+
+  it('is a hypothesis of the steps, which then prove nothing unless it holds', async () => {
+    const { report } = await outcomeOf({
+      invariants: ['Weak'],
+      lemmas: ['Conserved'],
+      skipInstance: true,
+    });
+    expect(idsWith(report, 'proved')).toContain('consecution/Refill/Bounded');
+    expect([report.result, idsWith(report, 'refuted')]).toEqual([
+      'refuted',
+      ['implication//Conserved'],
+    ]);
+  });
+
+  it('is not assumed of the next state', async () => {
+    const { report } = await outcomeOf({
+      invariants: ['TypeOK', 'Small'],
+      lemmas: ['AlsoSmall'],
+      properties: [],
+    });
+    expect(idsWith(report, 'refuted')).toContain('consecution/Refill/Small');
+  });
+});
+
+describe.skipIf(!hasJava)('a timeout', () => {
+  it.each([true, false])(
+    'names what is open, and agrees with the progress (skipInstance: %s)',
+    async (skipInstance) => {
+      const controller = new AbortController();
+      const counts: number[] = [];
+      const { report, text } = await outcomeOf({ skipInstance }, bucketCfg(), {
+        signal: controller.signal,
+        onProgress({ proved, activity }) {
+          counts.push(proved);
+          if (activity.includes('Take/Conserved'))
+            controller.abort(new DOMException('', 'TimeoutError'));
+        },
+      });
+      expect(counts.at(-1)).toBe(idsWith(report, 'proved').length);
+      expect(report.problems).toMatchObject([
+        { kind: 'timeout', open: idsWith(report, 'skipped') },
+      ]);
+      expect(report.problems[0]!.open).toContain('implication//Bounded');
+      expect(text).toContain('not yet tried for the invariant: Bounded');
+    },
+  );
+});
+
 describe.skipIf(!hasJava)('nothing is proved', () => {
   it.each<[string, Partial<ProofRequest>, Parameters<typeof bucketCfg>[0], RegExp]>([
     [
@@ -200,6 +277,9 @@ describe.skipIf(!hasJava)('nothing is proved', () => {
   it.each<[Partial<ProofRequest>, string]>([
     [{ invariants: ['Typo'] }, 'Bucket does not define "Typo"'],
     [{ invariants: ['Refill'] }, 'Refill is not a state predicate'],
+    [{ lemmas: ['Typo'] }, 'Bucket does not define "Typo"'],
+    [{ lemmas: ['Refill'] }, 'Refill is not a state predicate'],
+    [{ lemmas: ['Drains'] }, 'Drains is not a state predicate'],
     [{ properties: ['Sum'] }, 'Sum takes arguments'],
     [{ scope: { fixed: ['Typo'] } }, '"Typo" is not a constant'],
     // `uses` maps a proof obligation to the lemmas to try first as hypotheses.
