@@ -1,0 +1,126 @@
+------------------------------ MODULE PaxosGroup ------------------------------
+(***************************************************************************)
+(* One replication group of the store, with every feature: Multi-Paxos     *)
+(* over an ordered log, log replicas, membership changes, truncation,      *)
+(* fsyncs and crashes, a leader lease with clock drift and handover, and   *)
+(* client calls with retries. It refines KeyValueStore, so clients see a   *)
+(* linearizable store while a failed member is replaced.                   *)
+(*                                                                         *)
+(* Sources: "Lessons learned from 10 years of DynamoDB"; the ATC'22 paper  *)
+(* on DynamoDB, sections 3 and 5; Viewstamped Replication, for inheriting  *)
+(* a whole log; and "Stoppable Paxos", for the stop sign.                  *)
+(*                                                                         *)
+(* Read EpochCore first: it is the safety argument without the machinery.  *)
+(* GroupProtocol, in ../library, then lists the modules that define the    *)
+(* actions.                                                                *)
+(*                                                                         *)
+(* Assumed:                                                                *)
+(* - Replicas may crash, but follow the protocol. Messages may be lost,    *)
+(*   repeated or reordered, but not altered.                               *)
+(* - A disk keeps what it has synced, and a write becomes durable          *)
+(*   atomically. Wal.tla models the bytes, and specs/repair the loss of    *)
+(*   them.                                                                 *)
+(* - A clock misses at most Drift ticks, or its replica detects that it    *)
+(*   was suspended. Only strong reads and failed conditions depend on      *)
+(*   this.                                                                 *)
+(*                                                                         *)
+(* Omitted:                                                                *)
+(* - The reason for an election (FailureDetector.tla) or for a change of   *)
+(*   members. Any storage replica may start an election, and any leader    *)
+(*   may try any plan, at any time.                                        *)
+(* - Conditional deletes, which only combine the condition of "cas" with   *)
+(*   the value of "delete".                                                *)
+(* - The bytes that are archived and copied (Wal.tla, Scrub.tla).          *)
+(***************************************************************************)
+EXTENDS GroupProtocol
+
+\* These constants only bound a model. Nothing in the protocol depends on them.
+CONSTANTS
+  Start,        \* how many leading slots an announcement of an epoch may omit
+  Keeping,      \* the replicas that may persist their commit index, truncate
+                \* their log and be the source of a copy
+  Renewing,     \* the leaders that may renew their lease
+  Yielding,     \* the leaders that may hand over leadership voluntarily
+  Slow,         \* the replicas whose clocks may miss a tick. Including None
+                \* allows ticks that no clock misses; {} stops time.
+  Suspendable,  \* the replicas whose machines may be suspended, clock included
+  Crashable     \* the replicas that may crash
+
+ASSUME
+  /\ Storage \cup InitialMembers \subseteq Replica
+  /\ DOMAIN Zone = Replica
+  /\ \A b \in Ballot : b \in Nat /\ b % Rounds > 0 /\ EpochOf(b) > 0
+  /\ FirstEpoch = 1
+  /\ Owner \in [Ballot -> Replica]
+  /\ Leader = None \/ (Leader \in InitialMembers \cap Storage /\ Owner[Min(Ballot)] = Leader)
+  /\ \A c \in Call : Op[c].kind \in WriteKinds \cup {"read", "eventual"}
+  /\ Retried \subseteq {c \in Call : Op[c].kind \in WriteKinds}
+  /\ {Lease, Drift, CrashLimit, DedupWindow} \cup Start \subseteq Nat
+  /\ AtomicFsync \in BOOLEAN
+  /\ Cut \subseteq Replica \X Replica
+  /\ Keeping \cup Renewing \cup Yielding \cup Suspendable \cup Crashable \subseteq Replica
+  /\ Slow \subseteq Replica \cup {None}
+
+\* The invariants cover only such plans of membership changes.
+ASSUME PlanIsWellFormed
+ASSUME PlanRemovesOneAtATime
+ASSUME Keeping # {} => PlanReadmitsNoReplica
+
+Next ==
+  \* GroupElection
+  \/ \E r \in Replica, b \in Ballot : StartElection(r, b)
+  \/ \E r \in Replica : Promise(r)
+  \/ \E r \in Replica : ReceivePromise(r)
+  \/ \E r \in Replica : Join(r)
+  \* GroupLog and GroupCommit
+  \/ \E r \in Replica : Accept(r)
+  \/ \E r \in Replica : ReceiveAccepted(r)
+  \/ \E r \in Replica : Resend(r)
+  \/ \E r \in Replica : Commit(r)
+  \/ \E r \in Replica : LearnCommit(r)
+  \* GroupEpochs
+  \/ \E r \in Replica, p \in Change : Reconfigure(r, p)
+  \/ \E r \in Replica, n \in Start : Announce(r, n)
+  \/ \E r \in Replica : Install(r)
+  \* GroupLease
+  \/ \E r \in Renewing : Renew(r)
+  \/ \E r \in Replica : Grant(r)
+  \/ \E r \in Replica : ReceiveGrant(r)
+  \/ \E r \in Yielding : Relinquish(r)
+  \/ \E r \in Replica : ReceiveRelinquish(r)
+  \/ \E slow \in Slow : Advance(slow)
+  \/ \E r \in Suspendable : Suspend(r)
+  \* GroupClients
+  \/ \E c \in Call : Invoke(c)
+  \/ \E c \in Call : AskAgain(c)
+  \/ \E c \in Call : Overdue(c)
+  \/ \E c \in Call : GiveUp(c)
+  \/ \E c \in Call : ReceiveReply(c)
+  \/ \E r \in Replica, c \in Call : Put(r, c)
+  \/ \E r \in Replica, c \in Call : Recognize(r, c)
+  \/ \E r \in Replica, c \in Call : Reply(r, c)
+  \/ \E r \in Replica, c \in Call : StrongRead(r, c)
+  \/ \E r \in Replica, c \in Call : EventualRead(r, c)
+  \* GroupStorage
+  \/ \E r \in Replica : Persisted(r)
+  \/ \E r \in Keeping : Keep(r)
+  \/ \E r \in Keeping : Truncate(r)
+  \/ \E r \in Replica, q \in Keeping : Copy(r, q)
+  \/ \E r \in Crashable : Crash(r)
+  \/ \E r \in Replica : Restart(r)
+
+Spec == Init /\ [][Next]_vars
+
+-------------------------------------------------------------------------------
+(* Refinement *)
+
+KeyValueStoreBar == INSTANCE KeyValueStore WITH
+  writes <- CommittedWrites, calls <- ClientCalls
+
+KeyValueStoreSpec == KeyValueStoreBar!Spec
+
+ConsensusBar == INSTANCE Consensus WITH
+  Value <- Command, Slot <- Slots, chosen <- ChosenValues
+
+ConsensusSpec == ConsensusBar!Spec
+===============================================================================
