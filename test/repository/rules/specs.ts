@@ -137,9 +137,11 @@ function extendsModule(files: FileSet, path: string, base: string): boolean {
   );
 }
 
+const specsWithClientCalls: readonly string[] = ['PaxosGroup', 'Replication'];
+
 /**
  * Linearizability can fail under any combination of constants, and no invariant implies it. Every
- * model of Replication therefore checks the refinement, whatever its purpose and mode.
+ * model of a spec with client calls therefore checks the refinement, whatever its purpose and mode.
  */
 export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
   const violations: Violation[] = [];
@@ -147,7 +149,8 @@ export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
     if (!/^specs\/.*\/models\.json$/.test(path)) continue;
     const directory = dirname(path);
     for (const row of modelsAndProofs(files, path, violations)) {
-      if (!extendsModule(files, moduleOf(files, directory, row), 'Replication')) continue;
+      const module = moduleOf(files, directory, row);
+      if (!specsWithClientCalls.some((spec) => extendsModule(files, module, spec))) continue;
       const cfg = join(directory, row.cfg);
       if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
       violations.push({ path: cfg, message: 'does not list KeyValueStoreSpec under PROPERTIES' });
