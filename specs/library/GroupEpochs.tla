@@ -66,18 +66,6 @@ Spread(S) == \A q \in S : ~IsQuorum({p \in S : Zone[p] = Zone[q]}, S)
 KeepsSpread(before, after) == Spread(before) => Spread(after)
 
 -------------------------------------------------------------------------------
-\* A serving leader proposes change p as the last entry of its epoch. The change
-\* must have been planned for this epoch.
-Reconfigure(r, p) ==
-  /\ IsEstablishedLeader(r)
-  /\ Lease > 0 => HasLease(r)
-  /\ promised[r] = ballot[r]
-  /\ EpochOpen(r)
-  /\ Plan[p].epoch = epoch[r]
-  /\ KeepsSpread(members[r], Plan[p].members)
-  /\ UNCHANGED <<calls, waiting>>
-  /\ Propose(r, p)
-
 \* In one write, r enters an epoch with newLog, all of which is chosen. A crash
 \* before the fsync returns r to its previous epoch. The caller determines
 \* `kept`.
@@ -98,6 +86,18 @@ EnterAtStopSign(r, newEpoch, newMembers, newLog) ==
   /\ Enter(r, newEpoch, newMembers, Len(newLog), newLog)
   /\ kept' = IF AtomicFsync THEN [kept EXCEPT ![r] = Len(newLog)] ELSE kept
   /\ UNCHANGED <<first, relinquished>>
+
+\* A serving leader proposes change p as the last entry of its epoch. The change
+\* must have been planned for this epoch.
+Reconfigure(r, p) ==
+  /\ IsEstablishedLeader(r)
+  /\ Lease > 0 => HasLease(r)
+  /\ promised[r] = ballot[r]
+  /\ EpochOpen(r)
+  /\ Plan[p].epoch = epoch[r]
+  /\ KeepsSpread(members[r], Plan[p].members)
+  /\ UNCHANGED <<calls, waiting>>
+  /\ Propose(r, p)
 
 \* A replica that has entered an epoch announces it to the members, and includes
 \* the entries from slot n + 1 up to the change that began the epoch. It must
