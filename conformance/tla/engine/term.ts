@@ -103,8 +103,20 @@ export type Term = HasSpan &
         readonly kind: 'instance';
         readonly substitutions: ReadonlyMap<string, Term>;
         readonly body: Term;
+        /** The substitutions are already applied to the body. See resolveInstance.ts. */
+        readonly isResolved?: true;
       }
   );
+
+/** Rewrites the term of an INSTANCE. `isLocal` tells whether an operator is defined by a LET. */
+export type InstanceResolver = (
+  instance: Extract<Term, { kind: 'instance' }>,
+  isLocal: (operatorId: string) => boolean,
+) => Term;
+
+/** The body of an INSTANCE that has nothing left to substitute. */
+export const plainBodyOf = (term: Term | undefined): Term | undefined =>
+  term?.kind === 'instance' && term.substitutions.size === 0 ? term.body : undefined;
 
 export const operandsOf = (term: Term): readonly Term[] => ('args' in term ? term.args : []);
 
@@ -131,12 +143,14 @@ let lambdaCount = 0;
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
   readonly #overrides: Overrides;
+  readonly #letOperatorIds = new Set<string>();
 
   /** With no `constants` from a cfg, the terms are those of the spec as it is written. */
   constructor(
     readonly syntax: SpecSyntax,
     constants: readonly CfgConstant[],
     readonly replacements: DefinitionReplacements = new Map(),
+    private readonly resolveInstance: InstanceResolver = (instance) => instance,
   ) {
     this.#overrides = resolveOverrides(syntax, constants);
   }
@@ -306,6 +320,7 @@ export class TermReader {
     const operators = references
       .filter(({ name }) => name === 'UserDefinedOpKindRef')
       .map((each) => this.operator(this.#resolve(each, span)));
+    for (const { id } of operators) this.#letOperatorIds.add(id);
     return {
       kind: 'let',
       operators,
@@ -321,12 +336,10 @@ export class TermReader {
       if (declared && substitute)
         substitutions.set(childText(declared, 'UID'), this.term(substitute));
     }
-    return {
-      kind: 'instance',
-      substitutions,
-      body: this.term(this.#requireChild(element, 'body', span)),
-      span,
-    };
+    const body = this.term(this.#requireChild(element, 'body', span));
+    return this.resolveInstance({ kind: 'instance', substitutions, body, span }, (id) =>
+      this.#letOperatorIds.has(id),
+    );
   }
 
   #readApplication(element: XmlElement, span: Span): Term {

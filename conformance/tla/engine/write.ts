@@ -17,6 +17,7 @@ import { runtime } from './runtime.ts';
 import { UnsupportedError } from './errors.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
+import { instanceResolver } from './resolveInstance.ts';
 import { TermReader, writtenOperator, type DefinitionReplacements, type Term } from './term.ts';
 import { variableBit } from './variableBit.ts';
 import type { PropertyKind, CompiledCode, Leaf, CompiledSpec } from './program.ts';
@@ -210,9 +211,21 @@ function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
 
 /** Creates the objects needed to compile any part of a spec under a cfg. */
 export function writerFor(syntax: SpecSyntax, cfg: Cfg, replacements?: DefinitionReplacements) {
-  const reader = new TermReader(syntax, cfg.constants, replacements);
+  return writerWith(new TermReader(syntax, cfg.constants, replacements));
+}
+
+/** Like `writerFor`, for a search: it gives up the form of each INSTANCE for faster code. */
+export function searchWriterFor(
+  syntax: SpecSyntax,
+  cfg: Cfg,
+  replacements?: DefinitionReplacements,
+) {
+  return writerWith(new TermReader(syntax, cfg.constants, replacements, instanceResolver(syntax)));
+}
+
+function writerWith(reader: TermReader) {
   const { names: variables, declared } = declaredIn(reader);
-  const c = compilerFor(syntax, declared);
+  const c = compilerFor(reader.syntax, declared);
   return { reader, variables, c, writer: new ProgramWriter(c, variables.length) };
 }
 
@@ -366,7 +379,7 @@ export function writeProgram(
   cfg: Cfg,
   { withStepCheck, replacements, tracksPosition, requirements, assumed, ...options }: WriteOptions,
 ): CompiledSpec {
-  const { reader, variables, c, writer } = writerFor(syntax, cfg, replacements);
+  const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
   const behaviour = readBehaviour(reader, cfg, options.hasHost);
   c.hasHost = options.hasHost;
   c.isInTlcOrder =

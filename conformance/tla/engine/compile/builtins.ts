@@ -166,8 +166,9 @@ function writeUpdate(
  */
 const unchanged: BuiltinCompiler = (c, [term], scope) => {
   if (scope.isNext) throw new UnsupportedError('UNCHANGED of the next state', term!.span);
-  const parts = c.trackedSpans === undefined ? flattenVariables(term!, scope) : undefined;
+  const parts = c.trackedSpans === undefined ? flattenVariables(c, term!, scope) : undefined;
   const compared = parts === undefined || parts.length === 0 ? [term!] : parts;
+  const isFixed = (each: Term): boolean => c.hasFixedValue(each, scope.substitution);
   const readsVariablesDirectly = scope.substitution === undefined && c.trackedSpans === undefined;
   const indexes = compared.map((each) =>
     readsVariablesDirectly && each.kind === 'variable'
@@ -182,24 +183,28 @@ const unchanged: BuiltinCompiler = (c, [term], scope) => {
     // An unchanged value is usually the same object, which `===` detects without a call.
     return index === undefined ? isEqual : `(s${index} === n${index} || ${isEqual})`;
   });
-  if (indexes.includes(undefined) || c.memo !== undefined) return `(${tests.join(' && ')})`;
+  const changing = indexes.filter((_, i) => !isFixed(compared[i]!));
+  if (changing.length === 0 || changing.includes(undefined) || c.memo !== undefined)
+    return `(${tests.join(' && ')})`;
   // The generated bit mask `maybeChanged` has the variables that the step may have changed.
-  const bits = indexes.reduce<number>((found, each) => found | variableBit(each), 0);
+  const bits = changing.reduce<number>((found, each) => found | variableBit(each), 0);
   return `((maybeChanged & ${bits}) === 0 || (${tests.join(' && ')}))`;
 };
 
 /**
- * Flattens nested tuples of variables. Returns undefined if they contain any other expression,
- * whose evaluation could fail.
+ * Flattens nested tuples of variables, and of the constants that an INSTANCE may substitute for
+ * them. Returns undefined if they contain any other expression, whose evaluation could fail.
  */
-function flattenVariables(term: Term, scope: Scope): readonly Term[] | undefined {
+function flattenVariables(c: Compiler, term: Term, scope: Scope): readonly Term[] | undefined {
   if (term.kind === 'call' && term.args.length === 0) {
     const { id, body } = term.operator;
-    return scope.names.has(id) ? undefined : flattenVariables(body, scope);
+    return scope.names.has(id) ? undefined : flattenVariables(c, body, scope);
   }
   if (term.kind !== 'builtin' || term.name !== '$Tuple') return undefined;
   const parts = term.args.map((each) =>
-    each.kind === 'variable' ? [each] : flattenVariables(each, scope),
+    each.kind === 'variable' || c.hasFixedValue(each, scope.substitution)
+      ? [each]
+      : flattenVariables(c, each, scope),
   );
   return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }

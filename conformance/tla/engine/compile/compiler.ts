@@ -265,6 +265,7 @@ export class Compiler {
 
   /** Returns the scope of an INSTANCE's body, in which its substitutions apply. */
   enterInstance(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
+    if (term.isResolved && term.substitutions.size === 0) return { ...scope, isInstantiated: true };
     const terms = [...term.substitutions.values()];
     const dependencies = terms.map((each) => this.analysis.dependencies(each));
     const isLocal =

@@ -48,12 +48,12 @@ export class NextActions {
   #splits(term: Term, scope: Scope): boolean {
     const isConstant = (each: Term | undefined): boolean =>
       each !== undefined && !this.#c.level(each, scope).readsState;
-    if ((scope.substitution?.terms.size ?? 0) > 0) return false;
+    if (scope.isInstantiated || (scope.substitution?.terms.size ?? 0) > 0) return false;
     switch (term.kind) {
       case 'let':
         return true;
       case 'instance':
-        return term.substitutions.size === 0;
+        return term.substitutions.size === 0 && !term.isResolved;
       case 'call':
         return term.args.every((arg) => arg.kind !== 'operator' && isConstant(arg));
       case 'binding':

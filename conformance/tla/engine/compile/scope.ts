@@ -61,6 +61,8 @@ export interface Substitution {
 export interface Scope {
   readonly names: ReadonlyMap<string, ScopeEntry>;
   readonly substitution: Substitution | undefined;
+  /** Set directly within an INSTANCE whose substitutions are already applied to its terms. */
+  readonly isInstantiated?: true;
   /** Whether variables denote their values in the next state. */
   readonly isNext: boolean;
   /** The JavaScript expression for @, within the new value of an EXCEPT. */

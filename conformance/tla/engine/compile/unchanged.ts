@@ -3,7 +3,7 @@
 // Results are bit masks of variables. The analysis is conservative: it omits a variable if it
 // cannot decide.
 
-import type { Operator, Term } from '../term.ts';
+import { plainBodyOf, type Operator, type Term } from '../term.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import type { Compiler } from './compiler.ts';
 import type { Substitution, Scope } from './scope.ts';
@@ -38,12 +38,13 @@ export class UnchangedAnalysis {
   }
 
   /**
-   * Returns a bit mask of the variables that an action leaves unchanged, or 0 under an INSTANCE. If
-   * `indexParamId` is the id of a parameter, the variables may change at that index.
+   * Returns a bit mask of the variables that an action leaves unchanged, or 0 under an unresolved
+   * INSTANCE. If `indexParamId` is the id of a parameter, the variables may change at that index.
    */
   unchangedBy(term: Term | undefined, indexParamId?: string): number {
     if (term === undefined) return 0;
     if (term.kind === 'let') return this.unchangedBy(term.body, indexParamId);
+    if (term.kind === 'instance') return this.unchangedBy(plainBodyOf(term), indexParamId);
     if (term.kind === 'call')
       return this.#analyseCall(term, indexParamId, this.#actionCache, (body, param) =>
         this.unchangedBy(body, param),
@@ -121,6 +122,7 @@ export class UnchangedAnalysis {
   /** Returns the bits of a variable or a tuple of variables, possibly behind a definition. */
   #variableBits(term: Term | undefined): number {
     if (term?.kind === 'variable') return this.#bitOf(term.id);
+    if (term?.kind === 'instance') return this.#variableBits(plainBodyOf(term));
     if (term?.kind === 'call' && term.args.length === 0)
       return this.#analyseCall(term, undefined, this.#variableBitsCache, (body) =>
         this.#variableBits(body),

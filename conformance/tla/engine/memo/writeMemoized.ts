@@ -12,7 +12,7 @@ import { rootScope } from '../compile/scope.ts';
 import { UnsupportedError } from '../errors.ts';
 import type { CompiledSpec } from '../program.ts';
 import type { DefinitionReplacements } from '../term.ts';
-import { statePredicateKinds, writerFor } from '../write.ts';
+import { searchWriterFor, statePredicateKinds } from '../write.ts';
 import { memoizedKinds, type MemoizedCode } from './searchMemo.ts';
 
 function write(
@@ -21,7 +21,7 @@ function write(
   plain: CompiledSpec,
   replacements: DefinitionReplacements | undefined,
 ): MemoizedCode {
-  const { reader, variables, c, writer } = writerFor(syntax, cfg, replacements);
+  const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
   const { code } = c;
   const behaviour = readBehaviour(reader, cfg);
   const { next, view } = behaviour;

@@ -1,0 +1,191 @@
+// Applies the substitutions of an INSTANCE to its terms, so that the compiler sees the root module's
+// variables in them. Its analyses (which variables a term reads, which an action leaves unchanged)
+// then work as well for an instantiated module as for an extended one.
+//
+// Under `INSTANCE M WITH x <- y`, a call of M's operator Op becomes a call of a copy of Op, in whose
+// body y replaces x. Copies are made on demand, once for each INSTANCE statement.
+//
+// Invariant: only closed expressions are substituted, so no name can be captured.
+
+import { isStandard } from './compile/standard.ts';
+import type { SpecSyntax } from '../spec/syntax.ts';
+import type { InstanceResolver, Operator, Term } from './term.ts';
+
+type Instance = Extract<Term, { kind: 'instance' }>;
+
+/** These range over the variables of their own module, which only a renaming preserves. */
+const enablingOperators: ReadonlySet<string> = new Set(['ENABLED', '\\cdot', '$WF', '$SF']);
+
+/** Shared by all resolvers, so that their terms can be compiled together. */
+let instanceCount = 0;
+
+class Substituter {
+  readonly #suffix = ` in instance ${++instanceCount}`;
+  readonly #copies = new Map<string, Operator>();
+
+  constructor(
+    private readonly substitutions: ReadonlyMap<string, Term>,
+    private readonly isRenaming: boolean,
+  ) {}
+
+  apply(term: Term): Term {
+    switch (term.kind) {
+      case 'number':
+      case 'string':
+      case 'at':
+        return term;
+      case 'variable':
+      case 'constant':
+        return this.#applyToDeclared(term);
+      case 'parameter':
+        return { ...term, args: this.#applyToAll(term.args) };
+      case 'builtin':
+        return this.#applyToBuiltin(term);
+      case 'binding': {
+        const binders = term.binders.map((each) => ({
+          ...each,
+          domain: each.domain && this.apply(each.domain),
+        }));
+        return { ...term, binders, args: this.#applyToAll(term.args) };
+      }
+      case 'call':
+        return { ...term, operator: this.#copy(term.operator), args: this.#applyToAll(term.args) };
+      case 'operator':
+        return { ...term, operator: this.#copy(term.operator) };
+      case 'let': {
+        const operators = term.operators.map((each) => this.#copy(each));
+        return { ...term, operators, body: this.apply(term.body) };
+      }
+      case 'instance':
+        return this.#applyToInstance(term);
+    }
+  }
+
+  #applyToAll(terms: readonly Term[]): readonly Term[] {
+    return terms.map((each) => this.apply(each));
+  }
+
+  #applyToDeclared(term: Extract<Term, { id: string }>): Term {
+    const { span } = term;
+    const args = this.#applyToAll(term.args);
+    const substitute = this.substitutions.get(term.id);
+    if (substitute === undefined) {
+      const operator = term.kind === 'constant' && term.operator && this.#copy(term.operator);
+      return { ...term, args, ...(operator && { operator }) };
+    }
+    if (substitute.kind === 'operator')
+      return { kind: 'call', operator: substitute.operator, args, span };
+    // Reports about a name should point to its use, not to the INSTANCE statement.
+    return 'id' in substitute && substitute.args.length === 0
+      ? { ...substitute, span }
+      : substitute;
+  }
+
+  #applyToBuiltin(term: Extract<Term, { kind: 'builtin' }>): Term {
+    const body = { ...term, args: this.#applyToAll(term.args) };
+    if (this.isRenaming || !enablingOperators.has(term.name)) return body;
+    // The compiler refuses these operators when it finds them under such substitutions.
+    const { substitutions } = this;
+    return { kind: 'instance', substitutions, body, isResolved: true, span: term.span };
+  }
+
+  /** The body of an unresolved INSTANCE has only the names of its own module. */
+  #applyToInstance(term: Instance): Term {
+    const own = [...term.substitutions].map(([id, each]) => [id, this.apply(each)] as const);
+    const body = term.isResolved ? this.apply(term.body) : term.body;
+    return { ...term, substitutions: new Map(own), body };
+  }
+
+  #copy(operator: Operator): Operator {
+    const { id, name, module, params, span } = operator;
+    if (isStandard(name, module)) return operator;
+    const known = this.#copies.get(id);
+    if (known !== undefined) return known;
+    let body: Term | undefined;
+    const readBody = (): Term => this.apply(operator.body);
+    const copy: Operator = {
+      id: id + this.#suffix,
+      name,
+      module,
+      params,
+      span,
+      get body() {
+        return (body ??= readBody());
+      },
+    };
+    this.#copies.set(id, copy);
+    return copy;
+  }
+}
+
+/** Whether the term means the same everywhere: it uses no parameter or LET definition from outside. */
+function isClosed(term: Term, isLocal: (id: string) => boolean, bound: readonly string[]): boolean {
+  const areClosed = (terms: readonly Term[], added: readonly string[] = []): boolean =>
+    terms.every((each) => isClosed(each, isLocal, [...bound, ...added]));
+  switch (term.kind) {
+    case 'number':
+    case 'string':
+      return true;
+    case 'at':
+      return bound.includes('@');
+    case 'parameter':
+      return bound.includes(term.id) && areClosed(term.args);
+    case 'variable':
+    case 'constant':
+      return areClosed(term.args);
+    case 'call':
+      return !isLocal(term.operator.id) && areClosed(term.args);
+    case 'builtin':
+      return term.name === '$Except'
+        ? areClosed(term.args.slice(0, 1)) && areClosed(term.args.slice(1), ['@'])
+        : areClosed(term.args);
+    case 'binding':
+      return (
+        areClosed(term.binders.flatMap(({ domain }) => domain ?? [])) &&
+        areClosed(
+          term.args,
+          term.binders.flatMap(({ params }) => params.map(({ id }) => id)),
+        )
+      );
+    case 'operator':
+      return areClosed(
+        [term.operator.body],
+        term.operator.params.map(({ id }) => id),
+      );
+    default:
+      return false;
+  }
+}
+
+/** SANY repeats the substitutions for each operator. They are told apart by their text's position. */
+function statementKey({ substitutions }: Instance): string {
+  const parts = [...substitutions].map(([id, term]) => {
+    const name = term.kind === 'call' ? term.operator.id : 'id' in term ? term.id : '';
+    return [id, name, term.span];
+  });
+  return JSON.stringify(parts);
+}
+
+/** Returns a resolver for one reader. It leaves an INSTANCE with parameters to the compiler. */
+export function instanceResolver(syntax: SpecSyntax): InstanceResolver {
+  const substituters = new Map<string, Substituter>();
+  const substituterFor = (instance: Instance): Substituter => {
+    const key = statementKey(instance);
+    const known = substituters.get(key);
+    if (known !== undefined) return known;
+    const targets = [...instance.substitutions]
+      .filter(([id]) => syntax.definition(id)?.kind === 'variable')
+      .map(([, term]) => (term.kind === 'variable' ? term.id : undefined));
+    const isRenaming = !targets.includes(undefined) && new Set(targets).size === targets.length;
+    const created = new Substituter(instance.substitutions, isRenaming);
+    substituters.set(key, created);
+    return created;
+  };
+  return (instance, isLocal) => {
+    const substitutes = [...instance.substitutions.values()];
+    if (substitutes.length === 0 || !substitutes.every((each) => isClosed(each, isLocal, [])))
+      return instance;
+    const body = substituterFor(instance).apply(instance.body);
+    return { ...instance, substitutions: new Map(), body, isResolved: true };
+  };
+}
