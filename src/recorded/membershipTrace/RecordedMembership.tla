@@ -32,7 +32,7 @@
 (*   client writes that have been appended.                                *)
 (*                                                                         *)
 (* Where a comment says that an operator replaces one of Membership, the   *)
-(* cfg makes that substitution.                                            *)
+(* cfg makes that substitution, in the module that defines the operator.   *)
 (***************************************************************************)
 EXTENDS Membership
 
@@ -133,16 +133,30 @@ Told(r, n) ==
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, first, acceptorVars,
                  leaderVars, commit, grants>>
 
-\* A recorded crash is three steps: Kept, Membership's Crash, and Lose. Kept
-\* sets the durable commit index of r to the value n that the restart later
-\* finds on disk. That is at least what r has reported, unless the crash also
-\* undoes its entry into the current epoch.
+\* A recorded crash is three steps: Kept, Crash and Lose. Kept sets the durable
+\* commit index of r to the value n that the restart later finds on disk. That
+\* is at least what r has reported, unless the crash also undoes its entry into
+\* the current epoch.
 Kept(r, n) ==
   /\ n <= commit[r]
   /\ epoch[r] > 0 /\ Durable(r).epoch = epoch[r] => n >= kept[r]
   /\ kept' = [kept EXCEPT ![r] = n]
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, first, acceptorVars,
                  leaderVars, commit, grants>>
+
+\* Replaces Crash, in which a replica that is in no epoch keeps all that it has
+\* copied. Here the copy may still await its fsync, so the commit index of every
+\* replica falls back to the one that Kept has set.
+CrashToKept(r) ==
+  /\ alive[r]
+  /\ r \in Crashable
+  /\ crashes < CrashLimit
+  /\ crashes' = crashes + 1
+  /\ alive' = [alive EXCEPT ![r] = FALSE]
+  /\ Follow(r)
+  /\ commit' = [commit EXCEPT ![r] = kept[r]]
+  /\ grants' = [grants EXCEPT ![r] = {}]
+  /\ UNCHANGED <<msgs, made, lin, configVars, keptVars, acceptorVars>>
 
 \* The crashed replica r loses its unsynced writes. The surviving log must cover
 \* the durable commit index, which in turn must cover all earlier epochs.

@@ -6,8 +6,9 @@
 (* Replication drops a message from the network once no response to it can *)
 (* matter, which its operator Useful decides. A real network still         *)
 (* delivers it, so a replica may, for example, send a promise to a         *)
-(* candidate that gave up long ago. A cfg can substitute NotExpired for    *)
-(* Useful, so that only expired lease messages are dropped.                *)
+(* candidate that gave up long ago. Under a cfg with                       *)
+(* `Useful <- [GroupNetwork] NotExpired`, only expired lease messages are  *)
+(* dropped.                                                                *)
 (***************************************************************************)
 EXTENDS Replication
 

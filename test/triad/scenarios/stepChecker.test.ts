@@ -54,7 +54,7 @@ it('names the action and the guard of a step that the spec rejects', async () =>
   const { counts, failure } = await checkElectionStep(leadWithoutElection);
   expect(counts).toEqual([0, 0]);
   expect(failure).toMatch(
-    /^StartElection of n1-1 .* nearest is StartElection.*Membership\.tla:\d+/,
+    /^StartElection of n1-1 .* nearest is StartElection.*GroupState\.tla:\d+/,
   );
 });
 
@@ -114,7 +114,7 @@ it.each([
   expect(await checkWithApplied('new')).toBeUndefined();
   expect(await checkWithApplied('old')).toMatch(
     new RegExp(
-      `^${name} of n1-1 is no step of Replication.*nearest is ${name}.*Replication\\.tla:`,
+      `^${name} of n1-1 is no step of Replication.*nearest is ${name}.*GroupClients\\.tla:`,
     ),
   );
 });
@@ -197,8 +197,8 @@ it('reports a rejected step when a running node checks its own steps', async () 
     clockSpy.mockRestore();
     await vi.waitFor(() => expect(rejections).toHaveLength(2), { timeout: 60_000 });
     expect(rejections.sort()).toEqual([
-      expect.stringMatching(/nearest is StartElection.*Membership\.tla:\d+/),
-      expect.stringMatching(/nearest is StartElection.*Replication\.tla:\d+/),
+      expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nmsgs: /s),
+      expect.stringMatching(/nearest is StartElection.*GroupState\.tla:\d+.*\nunsynced: /s),
     ]);
     expect(watcher.counts).toEqual({ seen: 2, judged: 2, refused: 2, undecided: 2 });
     expect(onStopped).not.toHaveBeenCalled();
