@@ -1,7 +1,20 @@
 // Prints CI's final summary line: `tally.js REPORT... FAILED_COMMANDS` adds up Vitest's JSON reports.
 // A file that failed without a failed test (because its import or a hook threw) counts as one
 // failure, and so does each report that is missing, unreadable or contains no tests.
+// The failures are listed above that line, because a CI service may keep only the end of a log.
 import { readFileSync } from 'node:fs';
+
+const listedFailuresMax = 12;
+const messageLengthMax = 600;
+
+/** Describes each failed test of a file, or the file itself if none of its tests failed. */
+function failuresOf(file) {
+  const tests = (file.assertionResults ?? []).filter((test) => test.status === 'failed');
+  const describe = (title, message = '') =>
+    `FAILED ${title}\n${message.slice(0, messageLengthMax)}`.trimEnd();
+  if (tests.length === 0) return file.status === 'failed' ? [describe(file.name, file.message)] : [];
+  return tests.map((test) => describe(`${file.name}: ${test.fullName}`, test.failureMessages?.[0]));
+}
 
 /** Counts the tests in a report. If the whole report counts as a failure, `problem` says why. */
 export function tally(text) {
@@ -9,21 +22,20 @@ export function tally(text) {
   try {
     report = JSON.parse(text);
   } catch {
-    return { passed: 0, failed: 1, skipped: 0, problem: 'the test report cannot be read' };
+    return { passed: 0, failed: 1, skipped: 0, failures: [], problem: 'the test report cannot be read' };
   }
   const files = Array.isArray(report?.testResults) ? report.testResults : [];
   let passed = 0;
-  let failed = 0;
   let skipped = 0;
   for (const file of files) {
     const states = (file.assertionResults ?? []).map((test) => test.status);
-    const failedHere = states.filter((state) => state === 'failed').length;
     passed += states.filter((state) => state === 'passed').length;
     skipped += states.filter((state) => state !== 'passed' && state !== 'failed').length;
-    failed += failedHere === 0 && file.status === 'failed' ? 1 : failedHere;
   }
+  const failures = files.flatMap(failuresOf);
+  const failed = failures.length;
   const problem = passed + failed === 0 ? 'no test ran' : undefined;
-  return { passed, failed: failed + (problem ? 1 : 0), skipped, problem };
+  return { passed, failed: failed + (problem ? 1 : 0), skipped, failures, problem };
 }
 
 /** Formats the summary line, which mentions skipped tests only if there are any. */
@@ -43,7 +55,8 @@ function read(path) {
 if (process.argv[1]?.endsWith('tally.js')) {
   const counts = { passed: 0, failed: Number(process.argv.at(-1)), skipped: 0 };
   for (const path of process.argv.slice(2, -1)) {
-    const { problem, ...added } = tally(read(path));
+    const { problem, failures, ...added } = tally(read(path));
+    for (const failure of failures.slice(0, listedFailuresMax)) process.stdout.write(`${failure}\n`);
     if (problem) process.stdout.write(`${path}: ${problem}\n`);
     for (const key of Object.keys(counts)) counts[key] += added[key];
   }

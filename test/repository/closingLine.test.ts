@@ -14,17 +14,19 @@ const folder = mkdtempSync(join(tmpdir(), 'bisim-tally-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Runs the script on one file for each report. An undefined report is a missing file. */
-function runTally(
-  reports: readonly (string | undefined)[],
-  failedCommands: number,
-): [string, number | null] {
+function spawnTally(reports: readonly (string | undefined)[], failedCommands: number) {
   const paths = reports.map((report, index) => {
     const path = join(folder, `report${index}.json`);
     rmSync(path, { force: true });
     if (report !== undefined) writeFileSync(path, report);
     return path;
   });
-  const result = spawnSync(process.execPath, [tallyScript, ...paths, String(failedCommands)]);
+  return spawnSync(process.execPath, [tallyScript, ...paths, String(failedCommands)]);
+}
+
+/** Returns the script's last line and its exit code. */
+function runTally(...args: Parameters<typeof spawnTally>): [string, number | null] {
+  const result = spawnTally(...args);
   return [result.stdout.toString().trimEnd().split('\n').at(-1) ?? '', result.status];
 }
 
@@ -88,6 +90,17 @@ describe('the summary line', () => {
   it('adds up the reports of several runs', () => {
     const rest = report(fileResult('failed', 'passed', 'passed', 'failed'));
     expect(runTally([first, rest], 1)).toEqual(['3 passed, 2 failed, 1 skipped', 1]);
+  });
+
+  it('names each failed test and file, with its error', () => {
+    const test = { status: 'failed', fullName: 'adds', failureMessages: ['expected 1 to be 2'] };
+    const files = [
+      { name: 'a.test.ts', status: 'failed', assertionResults: [test] },
+      { name: 'b.test.ts', status: 'failed', message: 'no such module' },
+    ];
+    expect(spawnTally([report(...files)], 1).stdout.toString()).toContain(
+      'FAILED a.test.ts: adds\nexpected 1 to be 2\nFAILED b.test.ts\nno such module\n',
+    );
   });
 
   it('fails if one of several runs left no report, or ran no test', () => {
