@@ -12,7 +12,8 @@ function failuresOf(file) {
   const tests = (file.assertionResults ?? []).filter((test) => test.status === 'failed');
   const describe = (title, message = '') =>
     `FAILED ${title}\n${message.slice(0, messageLengthMax)}`.trimEnd();
-  if (tests.length === 0) return file.status === 'failed' ? [describe(file.name, file.message)] : [];
+  if (tests.length === 0)
+    return file.status === 'failed' ? [describe(file.name, file.message)] : [];
   return tests.map((test) => describe(`${file.name}: ${test.fullName}`, test.failureMessages?.[0]));
 }
 
@@ -22,7 +23,13 @@ export function tally(text) {
   try {
     report = JSON.parse(text);
   } catch {
-    return { passed: 0, failed: 1, skipped: 0, failures: [], problem: 'the test report cannot be read' };
+    return {
+      passed: 0,
+      failed: 1,
+      skipped: 0,
+      failures: [],
+      problem: 'the test report cannot be read',
+    };
   }
   const files = Array.isArray(report?.testResults) ? report.testResults : [];
   let passed = 0;
@@ -56,7 +63,8 @@ if (process.argv[1]?.endsWith('tally.js')) {
   const counts = { passed: 0, failed: Number(process.argv.at(-1)), skipped: 0 };
   for (const path of process.argv.slice(2, -1)) {
     const { problem, failures, ...added } = tally(read(path));
-    for (const failure of failures.slice(0, listedFailuresMax)) process.stdout.write(`${failure}\n`);
+    for (const failure of failures.slice(0, listedFailuresMax))
+      process.stdout.write(`${failure}\n`);
     if (problem) process.stdout.write(`${path}: ${problem}\n`);
     for (const key of Object.keys(counts)) counts[key] += added[key];
   }

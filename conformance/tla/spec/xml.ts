@@ -46,7 +46,35 @@ interface OpenElement {
   text: string;
 }
 
+/**
+ * SANY repeats the substitutions of an INSTANCE for each of its definitions, which can be most of
+ * the document. Each distinct element of this name is therefore parsed once, and shared.
+ */
+const repeatedName = 'substs';
+
+class RepeatedElements {
+  readonly #parsed = new Map<string, XmlElement>();
+
+  constructor(private readonly source: string) {}
+
+  /** Returns the element that starts at this offset and its end, unless it contains another. */
+  at(start: number): { element: XmlElement; end: number } | undefined {
+    const closingTag = `</${repeatedName}>`;
+    const end = this.source.indexOf(closingTag, start) + closingTag.length;
+    if (end < start + closingTag.length) return undefined;
+    const text = this.source.slice(start, end);
+    if (text.includes(`<${repeatedName}`, 1) || text.includes('<!')) return undefined;
+    const element = this.#parsed.get(text) ?? parseElements(text, undefined);
+    this.#parsed.set(text, element);
+    return { element, end };
+  }
+}
+
 export function parseXml(source: string): XmlElement {
+  return parseElements(source, new RepeatedElements(source));
+}
+
+function parseElements(source: string, repeated: RepeatedElements | undefined): XmlElement {
   const root: OpenElement = { name: '', children: [], text: '' };
   const stack: OpenElement[] = [root];
   let position = 0;
@@ -63,7 +91,11 @@ export function parseXml(source: string): XmlElement {
     }
     position = tagEnd(source, start);
     const tag = source.slice(start + 1, position - 1);
-    if (tag.startsWith('/')) closeElement(stack, tag.slice(1).trim());
+    const shared = tag === repeatedName ? repeated?.at(start) : undefined;
+    if (shared !== undefined) {
+      top.children.push(shared.element);
+      position = shared.end;
+    } else if (tag.startsWith('/')) closeElement(stack, tag.slice(1).trim());
     else if (tag.endsWith('/'))
       top.children.push({ name: tagName(tag.slice(0, -1)), children: [], text: '' });
     else stack.push({ name: tagName(tag), children: [], text: '' });

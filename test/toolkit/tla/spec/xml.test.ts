@@ -17,6 +17,16 @@ describe('parseXml', () => {
     });
   });
 
+  it('shares repeated substitutions, and still reads nested and unclosed ones exactly', () => {
+    const [one, two] = ['<substs><s>1</s></substs>', '<substs><s>2</s></substs>'];
+    const { children } = parseXml(`<a>${one}${two}${one}<substs>${two}<s>3</s></substs></a>`);
+    expect(children.map((each) => childText(each, 's'))).toEqual(['1', '2', '1', '3']);
+    expect(children[2]).toBe(children[0]);
+    expect(children[3]?.children[0]).toBe(children[1]);
+    expect(() => parseXml('<a><substs><s></substs></a>')).toThrow(XmlError);
+    expect(() => parseXml('<a><substs></a>')).toThrow(XmlError);
+  });
+
   it('reads the comments of a spec that TLC 1.8 exports as CDATA', () => {
     const comments = '(* x <- 1 & </pre-comments> ]] > *)';
     const xml = `<a><pre-comments><![CDATA[${comments}]]></pre-comments><uid>7</uid></a>`;
