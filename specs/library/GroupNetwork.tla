@@ -62,6 +62,7 @@ Useful(m) ==
                /\ Durable(q).logBallot <= m.bal
                /\ \/ Durable(q).promised <= m.bal
                   \/ logBallot[q] = m.bal
+                  \/ ~IsEpochDurable(q) /\ Durable(q).logBallot = m.bal
         [] m.type = "renew" ->
              /\ m.left > 0
              /\ \E q \in Participants(m.bal) : Durable(q).promised <= m.bal

@@ -106,6 +106,12 @@ CaughtUpInv ==
         /\ epoch[r] > 0 => /\ Len(before) = opened[r]
                            /\ Cardinality(ChangeSlots(before)) = epoch[r] - 1
 
+\* A replica that has committed the stop sign of an epoch has left that epoch.
+\* Progress depends on this, because no slot is committed twice.
+EnteredInv ==
+  \A r \in Replica : epoch[r] > 0 =>
+    \A i \in ChangeSlots(log[r]) : i <= commit[r] => i <= opened[r]
+
 \* Each committed change removes at most one member.
 OneByOneInv ==
   \A i \in ChangeSlots(lin) :
@@ -130,13 +136,10 @@ DroppedInv ==
 \* No member of an epoch needs a slot that another member has dropped.
 NeededInv ==
   \A r \in Replica : \A q \in members[r] :
-    epoch[q] > 0 => first[r] <= kept[q]
+    epoch[q] > 0 => first[r] <= IF HasDurablyJoined(q) THEN kept[q] ELSE commit[q]
 
-\* A durable commit index never decreases, unless a crash undoes the copy of a
-\* replica that has not durably joined the group.
-KeptProp ==
-  [][\A r \in Replica :
-       kept[r] <= kept'[r] \/ (LosesWrites(r) /\ epoch'[r] = 0)]_vars
+\* A durable commit index never decreases.
+KeptProp == [][\A r \in Replica : DurableCommit(r) <= DurableCommit(r)']_vars
 
 -------------------------------------------------------------------------------
 (* Clients *)

@@ -143,6 +143,13 @@ Durable(r) == IF unsynced[r] = <<>> THEN Image(r) ELSE unsynced[r][1].was
 \* r would still be in its current epoch after a crash.
 IsEpochDurable(r) == EpochOf(Durable(r).promised) = EpochOf(promised[r])
 
+\* r would still be in some epoch after a crash.
+HasDurablyJoined(r) == EpochOf(Durable(r).promised) > 0
+
+\* The commit index that r would have after a crash. A replica that has not
+\* durably joined the group keeps only the copy that it has synced.
+DurableCommit(r) == IF HasDurablyJoined(r) THEN kept[r] ELSE Len(Durable(r).log)
+
 \* r is running and is a member of the epoch of ballot b.
 ParticipatesIn(r, b) ==
   /\ alive[r]

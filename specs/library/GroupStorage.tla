@@ -52,7 +52,8 @@ PersistableCommit(r) ==
 
 \* r persists its commit index in `kept`. The implementation appends a record to
 \* its log, so the index never becomes durable before r's entry into its epoch.
-\* Otherwise a crash could leave r behind a stop sign that it has committed.
+\* Otherwise a crash could leave r in an epoch whose stop sign it has committed,
+\* and as its leader r would never end that epoch (see EnteredInv).
 Keep(r) ==
   /\ alive[r]
   /\ IsEpochDurable(r)
@@ -67,7 +68,7 @@ Truncate(r) ==
   /\ alive[r]
   /\ r \in members[r]
   /\ \E n \in first[r] + 1 .. kept[r] :
-       /\ \A q \in members[r] : n <= kept[q]
+       /\ \A q \in members[r] : n <= DurableCommit(q)
        /\ first' = [first EXCEPT ![r] = n]
        /\ UNCHANGED <<environmentVars, configVars, kept, clientVars, acceptorVars,
                       leaderVars, commit, grantorVars>>
@@ -123,12 +124,11 @@ LoseVolatileState(r, n) ==
   /\ relinquished' = [relinquished EXCEPT ![r] = 0]
   /\ UNCHANGED <<clientVars, missed>>
 
-\* A replica crashes, and returns to its durable epoch and commit index. One
-\* that has not durably joined the group keeps only the copy that it has synced.
+\* A replica crashes, and returns to its durable epoch and commit index.
 Crash(r) ==
   LET disk == Durable(r)
       durableEpoch == EpochOf(disk.promised)
-      durableCommit == IF durableEpoch = 0 THEN Len(disk.log) ELSE kept[r]
+      durableCommit == DurableCommit(r)
   IN  /\ LoseVolatileState(r, durableCommit)
       /\ IF IsEpochDurable(r)
          THEN UNCHANGED configVars
