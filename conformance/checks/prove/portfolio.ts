@@ -1,7 +1,8 @@
 // Chooses the sequence of SMT solver attempts for one query. Attempts differ in their resource
 // limit (`rlimit`, in the solver's deterministic units), their solver options (`strategy`), and the
 // lemmas that they assume. The sequence depends only on the input, never on timing or on other
-// queries, so a proof that succeeds once succeeds on every machine.
+// queries, so a proof that succeeds once succeeds on every machine. An attempt that stalls counts as
+// one that reached its resource limit.
 
 import type { Obligation, Query } from '../../tla/smt/translation.ts';
 import type { AnswerCache } from './solver/answerCache.ts';
@@ -125,7 +126,8 @@ export interface Decision {
 
 /**
  * Runs the attempts in order until one decides the query. `unsat` from any attempt is a proof, but
- * `sat` counts only if the attempt assumed all lemmas.
+ * `sat` counts only if the attempt assumed all lemmas, including the rarely needed ones about
+ * counting, which a script with trigger hints omits.
  */
 export async function decide(
   query: Query,
@@ -135,8 +137,8 @@ export async function decide(
   for await (const attempt of attempts) {
     const { lemmas, hasTriggerHints } = attempt;
     const answer = await answers.check(query.script(lemmas, hasTriggerHints), attempt);
-    if (answer === 'unsat' || (answer === 'sat' && lemmas === undefined))
-      return { answer, attempt };
+    const assumedAll = (): boolean => lemmas === undefined && (!hasTriggerHints || query.isExact());
+    if (answer === 'unsat' || (answer === 'sat' && assumedAll())) return { answer, attempt };
   }
   return { answer: 'unknown' };
 }

@@ -41,12 +41,14 @@ export interface Proof {
 
 export async function prove(request: ProofRequest, tools: ProofTools): Promise<Proof> {
   checkFormulaNames(request);
+  const rlimit = request.rlimit ?? defaultRlimit;
   const run: ProofRun = {
     ...tools,
     request,
     scopes: new Scopes(request, tools.signal),
-    answers: new AnswerCache(tools.solver, tools.cache),
-    limits: escalatingLimits(request.rlimit ?? defaultRlimit),
+    answers: new AnswerCache(tools.solver, tools.cache, Math.max(1, rlimit / defaultRlimit)),
+    modelChecks: new Map(),
+    limits: escalatingLimits(rlimit),
     ...(request.onlyRefutes && { limits: [firstRlimit], isPreliminary: true }),
     startedMs: performance.now(),
   };
@@ -88,10 +90,10 @@ async function proveInWidestScope(run: ProofRun): Promise<Proof> {
   const { request, scopes, signal } = run;
   const widest = await scopes.widest();
   const proof = await proveInScope(run, widest);
-  const mayNarrow = request.mayFixCountedSets && 'fixed' in request.scope && !signal?.aborted;
+  const mayNarrow = request.mayFixCountedSets && 'fixed' in request.scope;
   if (!mayNarrow || proof.verdict === 'refuted') return proof;
   if (proof.verdict === 'proved') return withOtherInstances(run, widest, proof);
-  if (!widest.scope.translation.countsOpenSets) return proof;
+  if (!widest.scope.translation.countsOpenSets || signal?.aborted) return proof;
   const narrowerScope = await scopes.widest({ withoutCounting: true });
   const narrowerRun = sideRun(run, countsOf(proof), 'with the counted sets fixed');
   const narrower = await proveInScope(narrowerRun, narrowerScope);
@@ -141,9 +143,14 @@ async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> 
   const decisiveProof =
     instance?.result === 'refuted' && generalProof.result === 'undecided' ? instance : generalProof;
   const report = reportOf(run, decisiveProof, widest.obstacles);
-  report.problems.push(...problems);
+  // The actions that were not yet shown to be enabled are gaps of the proof.
+  if (report.result === 'proved' && problems.length > 0)
+    report.notes.push('The time limit ended the search for states that enable the other actions.');
+  else report.problems.push(...problems);
   if (decisiveProof === generalProof)
-    report.instance = generalProof.excludesCfg ? 'excluded' : instance && instanceResult(instance);
+    report.instance = generalProof.vacuity.excludesCfg
+      ? 'excluded'
+      : instance && instanceResult(instance);
   else if (!isSpecialCase)
     report.notes.push('Without the cfg’s overrides of definitions, the result is undecided.');
   return {
@@ -171,8 +178,8 @@ async function createInstanceProof(
   return new ScopeProof({ ...side, limits: run.limits.slice(0, 1), isPreliminary: true }, scope);
 }
 
-function instanceResult({ satisfiability, result }: ScopeProof): ProofReport['instance'] {
-  const violatesAssumptions = satisfiability.some(
+function instanceResult({ vacuity, result }: ScopeProof): ProofReport['instance'] {
+  const violatesAssumptions = vacuity.reports.some(
     ({ kind, answer }) => kind === 'assumptions' && answer === 'unsat',
   );
   return violatesAssumptions ? 'excluded' : result;
@@ -192,7 +199,8 @@ function problemOf(
   if ((signal?.reason as Error | undefined)?.name !== 'TimeoutError') throw error;
   const next = 'Raise the timeout. With the cache, the next run resumes where this one stopped.';
   const open = [...(proof?.hints.open ?? [])];
-  return { kind: 'timeout', message: 'the time limit was reached', open, next };
+  const when = proof && open.length === 0 ? ' before the proof was shown not to be vacuous' : '';
+  return { kind: 'timeout', message: `the time limit was reached${when}`, open, next };
 }
 
 function costOf({ answers, startedMs }: ProofRun): Pick<ProofReport, 'cached' | 'seconds'> {
@@ -218,12 +226,17 @@ function emptyReport(run: ProofRun): ProofReport {
   };
 }
 
+function stallNotes({ answers: { stalled } }: ProofRun): string[] {
+  if (stalled.size === 0) return [];
+  return [`Solver calls that stalled and were abandoned: ${stalled.size}.`];
+}
+
 function reportOf(
   run: ProofRun,
   proof: ScopeProof,
   obstacles: WidestScope['obstacles'],
 ): ProofReport {
-  const { result, obligations, satisfiability } = proof;
+  const { result, obligations, vacuity } = proof;
   const { translation } = proof.scope;
   const inductive = translation.lemmas.filter(({ isIntermediate }) => !isIntermediate);
   const lemmas = inductive.map(({ name }) => name);
@@ -262,9 +275,9 @@ function reportOf(
     constants,
     ...(assumed.length > 0 && { assumed }),
     obligations,
-    satisfiability,
-    problems: [...(isUndecided ? solverProblems : []), ...proof.problems],
+    satisfiability: vacuity.reports,
+    problems: [...(isUndecided ? solverProblems : []), ...vacuity.problems],
     unused: unusedCfgEntries(run.request, [...lemmas, ...intermediateLemmas]),
-    notes: [...translation.notes, ...(isUndecided ? [] : failures)],
+    notes: [...translation.notes, ...(isUndecided ? [] : failures), ...stallNotes(run)],
   };
 }

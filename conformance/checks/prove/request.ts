@@ -43,8 +43,8 @@ export interface ProofRequest {
   /** The highest resource limit of one solver attempt, in the solver's deterministic units. */
   readonly rlimit?: number | undefined;
   /**
-   * Skips the quick first proof at the cfg's constants, and so looks for counterexamples last
-   * instead of first. Suits proofs that are expected to succeed.
+   * Skips the short model check and the quick proof at the cfg's constants, and so looks for
+   * counterexamples last instead of first. Suits proofs that are expected to succeed.
    */
   readonly skipInstance?: boolean;
   /**

@@ -2,6 +2,7 @@
 // execution.
 
 import type { Cache } from '../../base/cache/cache.ts';
+import type { ModelCheck } from './counterexample/shortModelCheck.ts';
 import type { FoundHints } from './portfolio.ts';
 import type { ProofRequest } from './request.ts';
 import type { Scopes } from './scope.ts';
@@ -36,6 +37,8 @@ export interface ProofRun extends ProofTools {
   /** The spec's translation for each choice of which constants are arbitrary. */
   readonly scopes: Scopes;
   readonly answers: AnswerCache;
+  /** The short model checks, by the text of their cfg. */
+  readonly modelChecks: Map<string, Promise<ModelCheck>>;
   /** The solver's resource limit for each round, in increasing order. */
   readonly limits: readonly number[];
   /** If set, each query gets one attempt and is skipped if that attempt does not decide it. */

@@ -1,93 +1,21 @@
 // The proof for one scope, which is a choice of the constants that are open (arbitrary) instead of
 // fixed by the cfg. Each proof obligation consists of SMT queries that must all be unsatisfiable.
-// They are tried in rounds with increasing resource limits (`rlimit`). Contradictory hypotheses
-// prove anything, so a proof must also show that its hypotheses are satisfiable.
+// They are tried in rounds with increasing resource limits (`rlimit`).
 
 import { formatInteger } from '../../report/text/columns.ts';
-import type {
-  ObligationReport,
-  ProofProblem,
-  ProofReport,
-  SatisfiabilityReport,
-} from '../../report/schemas/proveReport.ts';
-import type { Obligation, Query, Satisfiability } from '../../tla/smt/translation.ts';
+import type { ObligationReport, ProofReport } from '../../report/schemas/proveReport.ts';
+import type { Obligation, Query } from '../../tla/smt/translation.ts';
 import { smallInstanceCores } from './cores.ts';
 import { attemptsAt, decide, type Attempt, type FoundHints, type Round } from './portfolio.ts';
-import { refute, type Refutation } from './refute.ts';
+import { refute, refuteByModelCheck, type Refutation } from './refute.ts';
 import { locate } from './request.ts';
 import { forEachInParallel, type ProofProgress, type ProofRun } from './run.ts';
 import type { Scope } from './scope.ts';
-import type { Answer } from './solver/solver.ts';
-import { modelStrategy, strategyCount } from './solver/strategies.ts';
+import { strategyCount } from './solver/strategies.ts';
+import { anySatisfiable, VacuityCheck } from './vacuity.ts';
 
-async function anySatisfiable(
-  run: ProofRun,
-  { queries }: Satisfiability,
-  rlimit: number,
-): Promise<Answer> {
-  let result: Answer = 'unsat';
-  for (const query of queries) {
-    const { answer } = await decide(
-      query,
-      [{ rlimit }, { rlimit, strategy: modelStrategy }],
-      run.answers,
-    );
-    if (answer === 'sat' && query.isExact()) return answer;
-    if (answer !== 'unsat') result = 'unknown';
-  }
-  return result;
-}
-
-/**
- * Checks that a hypothesis is satisfiable. A model of a special case (such as small sets) is a
- * model of the scope, but only the scope itself can show `unsat`.
- */
-async function isSatisfiable(
-  run: ProofRun,
-  scope: Scope,
-  check: Satisfiability,
-  onUnsatisfiable: (specialCase: Scope) => void,
-): Promise<Answer> {
-  for (const rlimit of run.limits) {
-    for await (const specialCase of run.scopes.specialCases(scope)) {
-      const matchingCheck = specialCase.translation.satisfiability.find(
-        ({ kind, name }) => kind === check.kind && name === check.name,
-      );
-      const answer = matchingCheck && (await anySatisfiable(run, matchingCheck, rlimit));
-      if (answer === 'sat' || (answer === 'unsat' && specialCase === scope)) return answer;
-      if (answer === 'unsat') onUnsatisfiable(specialCase);
-    }
-  }
-  return 'unknown';
-}
-
-const vacuityMessages = {
-  assumptions: [
-    'constants that satisfy the assumptions',
-    'Correct the ASSUME statements or the cfg.',
-  ],
-  init: ['initial states', 'Correct the initial predicate.'],
-  invariant: ['states that satisfy the invariant', 'Correct the invariant.'],
-  action: ['enabled actions', 'Correct the guards of the actions.'],
-} as const;
-
-/**
- * Returns the problem to report if the proof may be vacuous, or undefined if any of the checks,
- * which are all of this `kind`, found a model.
- */
-function vacuityProblem(
-  kind: Satisfiability['kind'],
-  checks: readonly SatisfiabilityReport[],
-): ProofProblem | undefined {
-  if (checks.some(({ answer }) => answer === 'sat')) return undefined;
-  const [what, next] = vacuityMessages[kind];
-  const problem = { kind: 'vacuous', location: checks[0]?.location } as const;
-  if (checks.every(({ answer }) => answer === 'unsat')) {
-    return { ...problem, message: `there are no ${what}, so a proof would be vacuous`, next };
-  }
-  const message = `the solver found no ${what}, so a proof might be vacuous`;
-  return { ...problem, message, next: 'Use smaller constants in the cfg, or raise --rlimit.' };
-}
+/** An attempt that ended just in time when it was stored must not be abandoned in a later run. */
+const storedAttemptPatience = 3;
 
 interface Goal {
   readonly obligation: Obligation;
@@ -119,18 +47,15 @@ const isRefuted = ({ refutation }: Goal): boolean => refutation?.counterexample.
 /** The proof in one scope. Its results can be read at any time, such as after a timeout. */
 export class ScopeProof {
   readonly scope: Scope;
-  readonly satisfiability: SatisfiabilityReport[] = [];
-  readonly problems: ProofProblem[] = [];
-  /** Whether the constants of the cfg were found to violate an assumption. */
-  excludesCfg = false;
+  readonly vacuity: VacuityCheck;
   readonly #run: ProofRun;
   readonly #goals: readonly Goal[];
-  #isNonVacuous = false;
 
   constructor(run: ProofRun, scope: Scope) {
     if (scope.maxSize !== undefined) throw new Error('a size-limited scope proves nothing');
     this.#run = run;
     this.scope = scope;
+    this.vacuity = new VacuityCheck(run, scope, (activity) => this.#reportProgress(activity));
     this.#goals = scope.translation.obligations.map((obligation) => ({
       obligation,
       remaining: new Set(obligation.queries),
@@ -141,7 +66,7 @@ export class ScopeProof {
 
   get result(): ProofReport['result'] {
     if (this.#goals.some(isRefuted)) return 'refuted';
-    return this.#isNonVacuous && this.#goals.every(isProved) ? 'proved' : 'undecided';
+    return this.vacuity.isNonVacuous && this.#goals.every(isProved) ? 'proved' : 'undecided';
   }
 
   get obligations(): ObligationReport[] {
@@ -165,19 +90,23 @@ export class ScopeProof {
   }
 
   /**
-   * Runs the proof: first that every expression is defined, then the other obligations, and last
-   * that the hypotheses are satisfiable.
+   * Runs the proof: after a short model check, first that every expression is defined, then the other
+   * obligations, and last that the hypotheses are satisfiable.
    */
   async attempt(): Promise<void> {
-    const { focus, onlyRefutes } = this.#run.request;
-    if (focus !== undefined) return this.#discharge(this.#goalsOf(focus));
-    if (!onlyRefutes && !(await this.#hasModel('assumptions'))) return;
+    const { focus, onlyRefutes, skipInstance } = this.#run.request;
+    const { vacuity } = this;
+    if (focus !== undefined) {
+      const goals = this.#goalsOf(focus);
+      if (!(await this.#refuteByModelCheck(goals))) await this.#discharge(goals);
+      return;
+    }
+    if (!skipInstance && (await this.#refuteByModelCheck(this.#goals))) return;
+    if (!onlyRefutes && !(await vacuity.hasModel('assumptions'))) return;
     await this.#dischargeAll();
     if (onlyRefutes || !this.#goals.every(isProved)) return;
-    this.#isNonVacuous =
-      (await this.#hasModel('init')) &&
-      (await this.#hasModel('invariant')) &&
-      (await this.#hasModel('action'));
+    for (const kind of ['init', 'invariant', 'action'] as const)
+      if (!(await vacuity.hasModel(kind))) return;
   }
 
   /** Like `attempt`, but `proved` means only that there is no counterexample, perhaps vacuously. */
@@ -209,9 +138,21 @@ export class ScopeProof {
    */
   async #discharge(goals: readonly Goal[]): Promise<void> {
     const { limits, request, isPreliminary } = this.#run;
+    // A proof that is expected to succeed checks the model only when an obligation resists.
+    let mayCheckModel = request.skipInstance === true && !request.onlyRefutes;
+    let isStopped = false;
     for (const rlimit of limits) {
       const pending = goals.filter((goal) => !isProved(goal) && goal.giveUpReason === undefined);
-      await forEachInParallel(this.#run, pending, (goal) => this.#tryToProve(goal, rlimit));
+      await forEachInParallel(this.#run, pending, async (goal) => {
+        if (isStopped) return;
+        await this.#tryToProve(goal, rlimit);
+        if (isProved(goal) || !mayCheckModel) return;
+        mayCheckModel = false;
+        isStopped = await this.#refuteByModelCheck(
+          request.focus === undefined ? this.#goals : goals,
+        );
+      });
+      if (isStopped) return;
       for (const goal of goals.filter((each) => !isProved(each))) {
         if ((request.skipInstance || isPreliminary) && goal.giveUpReason === undefined) continue;
         await this.#tryToRefute(goal, rlimit);
@@ -235,6 +176,7 @@ export class ScopeProof {
       stored: (request.hints?.get(goal.obligation.id) ?? []).map((attempt) => ({
         ...attempt,
         rlimit: Math.min(attempt.rlimit, limits.at(-1)!),
+        patience: storedAttemptPatience,
       })),
       cores: () => smallInstanceCores(this.#run, this.scope, goal.obligation),
       prefersCores: request.prefersCores,
@@ -265,24 +207,14 @@ export class ScopeProof {
     goal.seconds += (performance.now() - started) / 1_000;
   }
 
-  async #hasModel(kind: Satisfiability['kind']): Promise<boolean> {
-    const reports: SatisfiabilityReport[] = [];
-    for (const check of this.scope.translation.satisfiability) {
-      if (check.kind !== kind) continue;
-      this.#reportProgress(`looking for a model of ${check.name}`);
-      const answer = await isSatisfiable(this.#run, this.scope, check, (specialCase) => {
-        const { open, maxSize } = specialCase;
-        const hasCfgConstants =
-          this.#run.scopes.restoredDefinitions(specialCase).length === open.length;
-        this.excludesCfg ||= kind === 'assumptions' && hasCfgConstants && maxSize === undefined;
-      });
-      const location = locate(this.#run.request, check.span);
-      reports.push({ kind, name: check.name, location, answer });
-    }
-    this.satisfiability.push(...reports);
-    const problem = vacuityProblem(kind, reports);
-    if (problem !== undefined) this.problems.push(problem);
-    return problem === undefined;
+  /** Returns whether the short model check of the cfg's constants refutes one of the goals. */
+  async #refuteByModelCheck(goals: readonly Goal[]): Promise<boolean> {
+    this.#reportProgress('checking the first reachable states');
+    const obligations = goals.map(({ obligation }) => obligation);
+    const refutation = await refuteByModelCheck(this.#run, this.scope, obligations);
+    if (refutation === undefined) return false;
+    goals[obligations.indexOf(refutation.obligation)]!.refutation = refutation;
+    return true;
   }
 
   #reportProgress(activity: string): void {
@@ -323,9 +255,12 @@ export class ScopeProof {
     if (isProved(goal)) return { ...report, status: 'proved' };
     if (giveUpReason === undefined)
       return { ...report, status: 'skipped', lastRlimit: goal.lastRlimit };
+    const whyUnproved = failedQuery?.isExact()
+      ? 'the solver reports a counterexample, but no finite one was found'
+      : 'the solver’s rules for counting do not prove it, and no counterexample was found';
     const cause =
       giveUpReason === 'sat'
-        ? 'the solver reports a counterexample, but no finite one was found'
+        ? whyUnproved
         : `no answer within the resource limit of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
     const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;
     return { ...report, status: 'undecided', reason, suspects: this.#suspectsOf(goal) };

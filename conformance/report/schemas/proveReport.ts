@@ -83,6 +83,8 @@ const satisfiability = z.object({
   name: z.string(),
   location,
   answer: z.enum(['sat', 'unsat', 'unknown']),
+  /** Set if the solver found no model, and the witness is a reachable state of the cfg's model. */
+  isFromModelCheck: z.boolean().optional(),
 });
 
 const problem = z.object({

@@ -416,6 +416,8 @@ export interface CounterexampleInput {
   readonly obligation: Obligation;
   readonly query: Pick<Query, 'undefinedAt'>;
   readonly model: Model;
+  /** The states that lead from an initial state to the model, if they are known. */
+  readonly earlierStates?: readonly State[];
   /** Asks the solver, which decides the assumptions that the engine cannot evaluate. */
   readonly isUnsatisfiable?: (script: string) => Promise<boolean>;
 }
@@ -504,8 +506,16 @@ interface Path {
  * Finds a path to the failure. A path from an initial state is preferred, because it shows that no
  * additional lemma can complete the proof.
  */
-function pathTo(reproduction: Reproduction, { states, undefinedReason }: Failure): Path {
+function pathTo(
+  reproduction: Reproduction,
+  { states, undefinedReason }: Failure,
+  earlierStates?: readonly State[],
+): Path {
   const { evaluator, goal, isInitial, isStepGoal } = reproduction;
+  if (earlierStates !== undefined) {
+    const earlier = earlierStates.map((each) => evaluator.toStateVector(each));
+    return { states: [...earlier, ...states], reachability: 'reachable' };
+  }
   const [first, ...rest] = states;
   if (first === undefined || isInitial) return { states, reachability: 'reachable' };
   const isFailureStart = (state: StateVector): boolean =>
@@ -572,7 +582,7 @@ async function confirmedFindings(
   const reproduction = new Reproduction(evaluator, request.translation, obligation, model);
   const failure = runWithTimeout(5_000, () => reproduction.run(expectsUndefined(request)));
   const { states, reachability, endsInOtherViolation } = runWithTimeout(1_000, () =>
-    pathTo(reproduction, failure),
+    pathTo(reproduction, failure, request.earlierStates),
   );
   const stepAt = (row: StateVector, i: number): StepText => {
     const state = formatState(evaluator.variables, row);

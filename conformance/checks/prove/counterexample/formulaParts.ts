@@ -27,6 +27,37 @@ export function applyOperator(
   return { kind: 'let', operators: [operator], body: { kind: 'call', operator, args, span }, span };
 }
 
+export interface ActionTerm {
+  readonly name: string;
+  readonly term: Term;
+}
+
+/**
+ * Splits a next-state relation into disjuncts. Each has the name of the last definition on the way to
+ * it, as in the translation.
+ */
+export function actionsOf(
+  term: Term,
+  name = 'Next',
+  callers: readonly string[] = [],
+): ActionTerm[] {
+  const wrapEach = (actions: readonly ActionTerm[], wrap: (body: Term) => Term): ActionTerm[] =>
+    actions.map((each) => ({ ...each, term: wrap(each.term) }));
+  const operator = calleeOf(term);
+  if (term.kind === 'call' && operator !== undefined && !callers.includes(operator.id)) {
+    const written = writtenOperator(term)?.name ?? name;
+    const actions = actionsOf(operator.body, written, [...callers, operator.id]);
+    return wrapEach(actions, (body) => applyOperator(operator, term.args, body));
+  }
+  if (term.kind === 'let' || term.kind === 'instance')
+    return wrapEach(actionsOf(term.body, name, callers), (body) => ({ ...term, body }));
+  if (term.kind === 'builtin' && term.name === '\\lor')
+    return term.args.flatMap((each) => actionsOf(each, name, callers));
+  if (term.kind === 'binding' && term.name === '$BoundedExists')
+    return wrapEach(actionsOf(term.args[0]!, name, callers), (body) => ({ ...term, args: [body] }));
+  return [{ name, term }];
+}
+
 const spanKey = ({ module, line, column, endLine, endColumn }: Span): string =>
   [module, line, column, endLine, endColumn].join();
 

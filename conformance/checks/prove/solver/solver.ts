@@ -3,6 +3,7 @@ import type { SolverChoice, SolverProgram } from './findSolver.ts';
 import { findSolver } from './findSolver.ts';
 import { resetRequest } from './protocol.ts';
 import { SolverFailure, SolverProcess } from './solverProcess.ts';
+import { allowanceMs } from './stall.ts';
 import type { Settings } from './strategies.ts';
 import { preamble } from './strategies.ts';
 
@@ -33,7 +34,7 @@ export class Solver {
     signal?.addEventListener('abort', this.close);
   }
 
-  /** Runs `work` with an empty solver. `send` rejects with a `SolverFailure` on any error. */
+  /** Runs `work` with an empty solver. `send` rejects with a `SolverFailure` on an error or a stall. */
   async session<T>(settings: Settings, work: (send: SendCommands) => Promise<T>): Promise<T> {
     this.#signal?.throwIfAborted();
     if (this.#isClosed) throw new Error('the solver was closed');
@@ -44,7 +45,11 @@ export class Solver {
     this.#busy.add(child);
     try {
       await child.send((isReusable ? resetRequest : '') + preamble(this.program, settings));
-      return await work((commands) => child.send(commands));
+      let scriptLength = 0;
+      return await work((commands) => {
+        scriptLength += commands.length;
+        return child.sendWithin(commands, allowanceMs(settings, scriptLength));
+      });
     } finally {
       this.#busy.delete(child);
       if (isReusable && child.isUsable) this.#idle.push(child);

@@ -2,10 +2,16 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { registerForCleanup, killGroup } from '../../../tla/tlc/children.ts';
 import { endMarker, endRequest } from './protocol.ts';
+import { hasStalled } from './stall.ts';
 
 /** The solver reported an error, crashed or printed something unexpected, instead of answering. */
 export class SolverFailure extends Error {
-  override readonly name = 'SolverFailure';
+  override readonly name: string = 'SolverFailure';
+}
+
+/** The solver computed for far longer than its resource limit should allow, and was stopped. */
+export class SolverStall extends SolverFailure {
+  override readonly name = 'SolverStall';
 }
 
 /** Matches the marker that ends a reply. cvc5 prints it with quotes, and Z3 without. */
@@ -55,6 +61,20 @@ export class SolverProcess {
       this.#pending = { resolve, reject };
       this.#child.stdin.write(commands + endRequest);
     });
+  }
+
+  /** Like `send`, but stops a solver that uses more CPU time than `allowanceMs`. */
+  async sendWithin(commands: string, allowanceMs: number): Promise<string> {
+    const reply = this.send(commands);
+    const answered = new AbortController();
+    void hasStalled(this.#child.pid!, allowanceMs, answered.signal).then((isStalled) => {
+      if (isStalled) this.stop(new SolverStall('the solver stalled'));
+    });
+    try {
+      return await reply;
+    } finally {
+      answered.abort();
+    }
   }
 
   /** Kills the process. Pending and later requests reject with `reason`. */

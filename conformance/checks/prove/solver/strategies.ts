@@ -11,6 +11,8 @@ export interface Settings {
   readonly strategy?: number;
   /** Lets the solver report which assumptions of `check-sat-assuming` it needed. */
   readonly producesCores?: boolean;
+  /** Multiplies the CPU time after which a call counts as stalled. The default is 1. */
+  readonly patience?: number;
 }
 
 const z3Defaults: Options = {

@@ -33,6 +33,9 @@ Bit == 0..1
 Drains == <>(tokens = 0)
 AlsoSmall == tokens < 1001
 Both == spent <= Capacity /\ tokens <= 1000
+Thrifty == spent < 3
+Monotone == [][spent' >= spent]_spent
+Empty == tokens = 0 /\ [][TRUE]_tokens
 Partial == [i \in 1..2 |-> TRUE][tokens] \/ TRUE
 ====
 `;

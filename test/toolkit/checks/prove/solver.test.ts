@@ -4,11 +4,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decide } from '../../../../conformance/checks/prove/portfolio.ts';
 import { AnswerCache } from '../../../../conformance/checks/prove/solver/answerCache.ts';
 import { Solver, openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
 import { SolverFailure } from '../../../../conformance/checks/prove/solver/solverProcess.ts';
+import { parseCpuTimeMs } from '../../../../conformance/checks/prove/solver/stall.ts';
 import { strategyCount } from '../../../../conformance/checks/prove/solver/strategies.ts';
 import type { Query } from '../../../../conformance/tla/smt/translation.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
@@ -122,6 +123,42 @@ describe('cached answers', () => {
     expect(await new AnswerCache(wasmSolver, cache).check(satisfiableScript, settings)).toBe('sat');
   });
 
+  /** A fake solver that runs `delay` before it answers unsat, unless the script says `quickly`. */
+  function slowSolver(delay: string): Solver {
+    const script = `process.stdin.on('data', (text) => {
+      if (text.includes('check-sat') && !text.includes('quickly')) { ${delay} }
+      console.log(text.includes('check-sat') ? 'unsat\\nbisim-end-of-reply' : 'bisim-end-of-reply');
+    })`;
+    const solver = new Solver({ ...wasmSolver.program, args: ['-e', script] });
+    onTestFinished(solver.close);
+    return solver;
+  }
+
+  it('never come from a stalled call, which is abandoned for the next attempt and not repeated', async () => {
+    const [cache, solver] = [emptyCache(), slowSolver('for (;;);')];
+    const sessions = vi.spyOn(solver, 'session');
+    const answers = new AnswerCache(solver, cache);
+    const query = { script: (lemmas) => (lemmas ? 'quickly' : satisfiableScript) } as Query;
+    const [stalling, quick] = [
+      { ...settings, patience: 0.01 },
+      { ...settings, lemmas: [] },
+    ];
+    const attempts = [stalling, { ...stalling, rlimit: 40_000 }, quick];
+    expect(await decide(query, attempts, answers)).toEqual({ answer: 'unsat', attempt: quick });
+    expect([answers.stalled.size, sessions.mock.calls.length]).toEqual([1, 2]);
+    expect(await new AnswerCache(wasmSolver, cache).check(satisfiableScript, settings)).toBe('sat');
+  });
+
+  it.skipIf(process.platform === 'win32')(
+    'are awaited from a solver that gets no CPU time',
+    async () => {
+      const solver = slowSolver(
+        'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);',
+      );
+      expect(await solver.check(contradiction, { ...settings, patience: 0.04 })).toBe('unsat');
+    },
+  );
+
   it('apply only to the same script, limit and version', async () => {
     const cache = emptyCache();
     await new AnswerCache(wasmSolver, cache).check(contradiction, settings);
@@ -132,6 +169,13 @@ describe('cached answers', () => {
     expect(await cacheWithBrokenSolver().check(contradiction, { rlimit: 1 })).toBe('unknown');
     expect(await cacheWithBrokenSolver('0.1').check(contradiction, settings)).toBe('unknown');
   });
+});
+
+it.each([
+  ['  1:02.50\n', 62_500],
+  ['1-02:00:03', 93_603_000],
+])('reads the CPU time %j of ps', (text, expectedMs) => {
+  expect(parseCpuTimeMs(text)).toBe(expectedMs);
 });
 
 it('does not treat a model found under fewer hypotheses as a counterexample', async () => {

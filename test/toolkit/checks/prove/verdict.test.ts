@@ -2,7 +2,7 @@
 // the proof succeeds, 1 if it is refuted and 4 if it is inconclusive.
 
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { loadInput } from '../../../../conformance/checks/prove/loadInput.ts';
 import { prove } from '../../../../conformance/checks/prove/prove.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
@@ -97,6 +97,39 @@ Inv == links \subseteq Node \X Node /\ Cardinality(links) <= Cardinality(Node) *
     expect((await proveFor({ any: ['Node'] })).verdict).toBe('undecided');
   });
 
+  it('shows that two Byzantine quorums share a correct node', async () => {
+    project.write({
+      'Echo.tla': String.raw`---- MODULE Echo ----
+EXTENDS Naturals, FiniteSets
+CONSTANTS Node, Faulty, Value, F
+ASSUME /\ IsFiniteSet(Node) /\ Faulty \subseteq Node /\ F \in Nat
+       /\ Cardinality(Node) > 3 * F /\ Cardinality(Faulty) <= F
+VARIABLE echoed
+Init == echoed = [v \in Value |-> {}]
+Next == \E v \in Value, n \in Node : /\ n \in Faulty \/ \A w \in Value : n \notin echoed[w]
+                                     /\ echoed' = [echoed EXCEPT ![v] = @ \cup {n}]
+Inv == /\ echoed \in [Value -> SUBSET Node]
+       /\ \A n \in Node \ Faulty, v, w \in Value : n \in echoed[v] \cap echoed[w] => v = w
+IsBacked(v) == Cardinality(echoed[v]) >= Cardinality(Node) - F
+Agreement == \A v, w \in Value : IsBacked(v) /\ IsBacked(w) => v = w
+====`,
+      'Echo.cfg':
+        'INIT Init NEXT Next CONSTANTS Node = {a, b, c, d} Faulty = {d} Value = {x, y} F = 1',
+    });
+    const input = await loadInput(
+      { module: join(project.root, 'Echo.tla') },
+      join(project.root, 'Echo.cfg'),
+    );
+    const request = {
+      ...input,
+      invariants: ['Inv'],
+      properties: ['Agreement'],
+      skipInstance: true,
+    };
+    const scope = { any: ['Node', 'Faulty', 'Value', 'F'] };
+    expect((await prove({ ...request, scope }, { solver, cache })).verdict).toBe('proved');
+  });
+
   it('has a gap for an action that is never enabled', async () => {
     expect(await proveAndReport({}, bucketCfg({ next: 'NextOrOverflow' }))).toMatch(
       /\[action-never-taken\] .*Overflow is never enabled[^]*exit 0/,
@@ -156,6 +189,62 @@ describe.skipIf(!hasJava)('a refuted proof', () => {
   });
 });
 
+describe.skipIf(!hasJava)('the short model check', () => {
+  /** Makes the solver answer `unknown` instead of `hidden`. */
+  function withoutAnswers(...hidden: string[]): Partial<ProofTools> {
+    const check = solver.check.bind(solver);
+    const spy = vi.spyOn(solver, 'check').mockImplementation(async (script, settings) => {
+      const answer = await check(script, settings);
+      return hidden.includes(answer) ? 'unknown' : answer;
+    });
+    onTestFinished(() => spy.mockRestore());
+    return { cache: undefined };
+  }
+
+  it.each<[Partial<ProofRequest>, string, string[]]>([
+    [{ invariants: ['Inv', 'Thrifty'] }, 'consecution/Take/Thrifty', ['Take', 'Take', 'Take']],
+    [
+      { invariants: ['Inv', 'Thrifty'], focus: 'Thrifty' },
+      'consecution/Take/Thrifty',
+      ['Take', 'Take', 'Take'],
+    ],
+    [{ lemmas: ['Thrifty'], skipInstance: true }, 'implication//Thrifty', ['Take', 'Take', 'Take']],
+    [{ properties: ['Monotone'] }, 'implication/Refill/Monotone', ['Take', 'Refill']],
+    [{ properties: ['Empty'] }, 'implication/Init/Empty', []],
+  ])(
+    'refutes %j with a shortest behaviour, although the solver finds no model',
+    async (request, id, actions) => {
+      const { report } = await outcomeOf(request, bucketCfg(), withoutAnswers('sat'));
+      expect([report.exitCode, idsWith(report, 'refuted')]).toEqual([1, [id]]);
+      const { reachability, steps } = report.obligations.find(
+        (each) => each.id === id,
+      )!.counterexample!;
+      expect([reachability, steps[0]!.state['tokens']]).toEqual(['reachable', '3']);
+      expect(steps.slice(1).map(({ action }) => action)).toEqual(actions);
+    },
+  );
+
+  it('shows that a proof is not vacuous, and vouches only for the actions that it took', async () => {
+    const { report } = await outcomeOf(
+      { skipInstance: true, rlimit: 200_000 },
+      bucketCfg({ next: 'NextOrOverflow' }),
+      withoutAnswers('sat'),
+    );
+    const witnessed = report.satisfiability.filter(({ isFromModelCheck }) => isFromModelCheck);
+    expect(report.result).toBe('proved');
+    expect(witnessed.map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['ASSUME', 'Init', 'Inv', 'Take']),
+    );
+    expect(report.gaps).toMatchObject([{ name: 'Overflow' }]);
+  });
+
+  it('vouches for nothing if the cfg violates an assumption', async () => {
+    const request = { skipInstance: true, rlimit: 200_000 };
+    const { report } = await outcomeOf(request, bucketCfg({ capacity: 0 }), withoutAnswers('sat'));
+    expect([report.result, report.problems[0]?.kind]).toEqual(['undecided', 'vacuous']);
+  });
+});
+
 describe.skipIf(!hasJava)('an intermediate lemma', () => {
   it('is proved once, also if it is a property, and is no part of the invariant', async () => {
     const { report } = await outcomeOf({ lemmas: ['Bounded', 'Conserved'] });
@@ -203,6 +292,21 @@ describe.skipIf(!hasJava)('an intermediate lemma', () => {
 });
 
 describe.skipIf(!hasJava)('a timeout', () => {
+  it('leaves a gap for each action that a finished proof had not yet shown to be enabled', async () => {
+    const controller = new AbortController();
+    const { report } = await outcomeOf({ skipInstance: true }, bucketCfg(), {
+      signal: controller.signal,
+      onProgress({ activity }) {
+        if (activity.endsWith('model of Take'))
+          controller.abort(new DOMException('', 'TimeoutError'));
+      },
+    });
+    expect(report).toMatchObject({
+      result: 'proved',
+      gaps: [{ id: 'action-not-shown-enabled', name: 'Take' }],
+    });
+  });
+
   it.each([true, false])(
     'names what is open, and agrees with the progress (skipInstance: %s)',
     async (skipInstance) => {

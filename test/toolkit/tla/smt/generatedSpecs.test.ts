@@ -75,6 +75,7 @@ YSet§ == ${ySample}
 Small§ == x \in XSet§ /\ y \in YSet§
 Types§ == x \in ${xSet} /\ y \in ${ySet}
 Goal§ == ${goal}
+Restated§ == ~~Goal§
 Inv§ == Types§ /\ Goal§
 Init§ == Small§ /\ ${writer.pick(['Goal§', 'Goal§', 'Goal§', `x = ${literal(xType)}`])}
 Next§ == ((${fill(writer.pick(actions))}) \/ (${fill(writer.pick(actions))}))${isBounded ? " /\\ Small§'" : ''}
@@ -92,6 +93,28 @@ async function classify(spec: ParsedModule, cfgText: string): Promise<string> {
   return found.generated > found.distinct ? 'safe' : 'trivial';
 }
 
+/**
+ * Tries two proofs of the same claims with intermediate lemmas. The first would succeed if a lemma
+ * were assumed after a step, and the second if lemmas could prove each other.
+ */
+async function resultsWithLemmas(
+  spec: ParsedModule,
+  cfgText: string,
+  i: number,
+): Promise<string[]> {
+  const proofs = [
+    [cfgText, [`Restated${i}`]],
+    [cfgText.replace(`Inv${i}`, `Types${i}`), [`Restated${i}`, `Goal${i}`]],
+  ] as const;
+  const results: string[] = [];
+  for (const [cfg, lemmas] of proofs) {
+    const translation = catchUntranslatable(() => translationOf(spec, cfg, [], lemmas));
+    if (!(translation instanceof Untranslatable))
+      results.push(await proofResult(translation, check));
+  }
+  return results;
+}
+
 describe.skipIf(!hasJava)('generated specs', () => {
   it.each(seeds(15))(
     'are proved only if they are safe, with BISIM_SEED=%i',
@@ -106,6 +129,11 @@ describe.skipIf(!hasJava)('generated specs', () => {
         const classification = await classify(spec, cfgText);
         tally.add(classification);
         if (classification === 'trivial') continue;
+        for (const result of await resultsWithLemmas(spec, cfgText, i)) {
+          if (classification !== 'safe')
+            expect.soft(result, `${classification}, with lemmas:\n${text}\n`).not.toBe('proved');
+          if (result === 'proved') tally.add(`${classification} with lemmas proved`);
+        }
         for (const [scope, symbolicConstants] of Object.entries(scopes)) {
           const translation = catchUntranslatable(() =>
             translationOf(spec, cfgText, symbolicConstants),
@@ -123,6 +151,7 @@ describe.skipIf(!hasJava)('generated specs', () => {
       if (isLong) console.log(JSON.stringify(tally.counts));
       expect(tally.countOf('violated')).toBeGreaterThan(texts.length / 10);
       expect(tally.countOf('safe fixed proved')).toBeGreaterThan(tally.countOf('safe') * 0.6);
+      expect(tally.countOf('safe with lemmas proved')).toBeGreaterThan(tally.countOf('safe') * 0.6);
       expect(tally.countOf('safe open proved')).toBeGreaterThan(tally.countOf('safe') * 0.4);
     },
     900_000,

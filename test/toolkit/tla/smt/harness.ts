@@ -83,10 +83,11 @@ export function translationOf(
   spec: ParsedModule,
   cfgText: string,
   open: readonly string[] = [],
+  lemmas: readonly string[] = [],
 ): Translation {
   const cfg = parseCfg(cfgText);
   const { invariants, properties } = cfg;
-  return translate({ syntax: spec.syntax, cfg, invariants, properties, open });
+  return translate({ syntax: spec.syntax, cfg, invariants, lemmas, properties, open });
 }
 
 /**

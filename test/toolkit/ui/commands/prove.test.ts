@@ -54,6 +54,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
   it.each([
     [['--finite', '--any', 'Clients'], 2],
     [['--uses', 'Bounded'], 2],
+    [['--lemma', 'Bounded,Refill'], 2],
     [['--dump', 'specs/Bucket.cfg'], 2],
     [['--solver', 'no-such-solver'], 3],
   ])('refuses %j', async (flags, exitCode) => {
@@ -149,9 +150,11 @@ describe('proofs in models.json', () => {
     expect((await project.verify(['--only', 'Recursive'], environment)).exitCode).toBe(4);
   });
 
-  it.skipIf(!hasJava)('state what they assume in every reporter', async () => {
-    await writeManifests([{ ...proof, assume: ['Capacity /= 7'] }]);
-    const outcome = verifyOutcome((await project.verify([], environment)).report, noAttachments);
+  it.skipIf(!hasJava)('state their lemmas, and what they assume in every reporter', async () => {
+    await writeManifests([{ ...proof, lemmas: ['Bounded'], assume: ['Capacity /= 7'] }]);
+    const { report } = await project.verify([], environment);
+    expect(report.proofs).toMatchObject([{ intermediateLemmas: ['Bounded'] }]);
+    const outcome = verifyOutcome(report, noAttachments);
     for (const text of [outcome.text, formatJunit(outcome), githubSummary(outcome)])
       expect(text).toMatch(/proved for any Capacity .* fixed, assuming that Capacity \/= 7/);
   });
