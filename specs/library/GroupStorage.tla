@@ -51,12 +51,13 @@ PersistableCommit(r) ==
   {n \in 0 .. commit[r] : IsPrefix(SubSeq(log[r], 1, n), Durable(r).log)}
 
 \* r persists its commit index in `kept`. The implementation appends a record to
-\* its log, so the index never becomes durable before r's entry into its epoch.
-\* Otherwise a crash could leave r in an epoch whose stop sign it has committed,
-\* and as its leader r would never end that epoch (see EnteredInv).
+\* its log, so the index never becomes durable before r's entry into its epoch,
+\* or its join of a ballot. Otherwise a crash could leave r in an epoch whose
+\* stop sign it has committed, which as its leader r would never end (see
+\* EnteredInv), or with a leader's log that is shorter than the index.
 Keep(r) ==
   /\ alive[r]
-  /\ IsEpochDurable(r)
+  /\ Durable(r).logBallot = logBallot[r]
   /\ Max(PersistableCommit(r)) > kept[r]
   /\ kept' = [kept EXCEPT ![r] = Max(PersistableCommit(r))]
   /\ UNCHANGED <<environmentVars, configVars, first, clientVars, acceptorVars,

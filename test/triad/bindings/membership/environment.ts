@@ -7,6 +7,7 @@
  */
 import { restart } from '../../../../src/protocol/membership/recovery.ts';
 import type { EpochStart, State } from '../../../../src/protocol/membership/state.ts';
+import { sameBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { durable, persistableCommit } from '../../../../src/protocol/replication/operators.ts';
 import type { Image } from '../../../../src/protocol/replication/state.ts';
 import { pruneMessages } from './actions.ts';
@@ -43,10 +44,12 @@ function recoverState(world: World, state: State): State {
   return restart({ identity, first, image, kept: lookUp(stored, id), nowMs: now }).state;
 }
 
-/** Persists a replica's commit index. */
+/** Persists a replica's commit index, whose record follows that of its last join in the log. */
 export function keep(world: World, r: string): World | undefined {
   if (world.alive[r] !== true || !world.model.persistingCommit.has(r)) return undefined;
-  const durableCommit = persistableCommit(lookUp(world.replicas, r));
+  const state = lookUp(world.replicas, r);
+  if (!sameBallot(durable(state).logBallot, state.logBallot)) return undefined;
+  const durableCommit = persistableCommit(state);
   if (durableCommit <= durableCommitOf(world, r)) return undefined;
   return pruneMessages({ ...world, stored: { ...world.stored, [r]: durableCommit } });
 }
