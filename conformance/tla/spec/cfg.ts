@@ -255,11 +255,13 @@ export function namesIn(cfg: Cfg, field: CfgField): readonly string[] {
   return typeof value === 'string' ? value.split(' ') : value;
 }
 
+export function formatConstant({ name, at = '', kind, value, module }: CfgConstant): string {
+  const assigned = module === undefined ? value : `[${module}] ${value}`;
+  return `${name}${at} ${kind} ${assigned}`;
+}
+
 export function formatCfg(cfg: Cfg): string {
-  const constants = cfg.constants.map(({ name, at: argumentText = '', kind, value, module }) => {
-    const assigned = module === undefined ? value : `[${module}] ${value}`;
-    return `${name}${argumentText} ${kind} ${assigned}`;
-  });
+  const constants = cfg.constants.map(formatConstant);
   const lines = sectionList.flatMap(({ field, keywords: [keyword] }) => {
     const value = field === 'constants' ? constants : (cfg[field] ?? []);
     if (typeof value === 'string') return [`${keyword} ${value}`];

@@ -43,6 +43,11 @@ export const checkGaps = {
     meaning: 'The cfg overrides an action or a part of a property, or in a proof any definition.',
     next: 'Remove the override, or accept the gap if the replacement is what you mean to check.',
   },
+  'bypassed-override': {
+    meaning:
+      'The cfg replaces only an alias or a copy of an instantiated definition, and the original is still used.',
+    next: 'Name the module of the original in the cfg, as in Name <- [Module] Other.',
+  },
   'assumed-property': {
     meaning:
       'A property cannot fail: the specification has it as a conjunct, or can always stutter instead of deadlocking.',

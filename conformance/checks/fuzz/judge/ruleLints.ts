@@ -1,4 +1,5 @@
 /** Looks for mistakes in the user's rules: in their text, and in the strings that they expect of the views. */
+import { bypassedOverrides } from '../../modelCheck/lint/bypassedOverrides.ts';
 import {
   formulaLints,
   gapsOfLints,
@@ -36,7 +37,11 @@ export class RuleLints {
   constructor(syntax: SpecSyntax, cfg: Cfg, names: readonly string[], given: readonly string[]) {
     const model = new SpecTerms(syntax, cfg);
     const properties = model.propertyTerms(names.filter((name) => isOwn(syntax.named(name)!)));
-    this.#lints = [...formulaLints(model, properties).filter(isOwn), ...replacedProperties(model)];
+    this.#lints = [
+      ...formulaLints(model, properties).filter(isOwn),
+      ...replacedProperties(model),
+      ...bypassedOverrides(model, names),
+    ];
     const reads = (variable: string): number => 1 << model.variables.indexOf(variable);
     this.#expected = properties.flatMap(({ name: property, terms }) => {
       const conditions = new Set(

@@ -10,6 +10,7 @@ import { isModelProblem } from '../engineSearch.ts';
 import type { Lint } from '../checkTypes.ts';
 import { assumedProperties } from './assumedProperties.ts';
 import { misalignedBullets } from './bullets.ts';
+import { bypassedOverrides } from './bypassedOverrides.ts';
 import { formulaLints, replacedActions, replacedProperties } from './formulaLints.ts';
 import { unknownStrings } from './literals.ts';
 import { SpecTerms, type PropertyTerms } from './modelTerms.ts';
@@ -38,6 +39,7 @@ export const textLints: readonly StaticLint[] = [
   (model) => asSuspect(changedAndUnchanged(model)),
   (model) => asSuspect(stringsForModelValues(model)),
   (model) => asSuspect(misspeltBooleans(model)),
+  bypassedOverrides,
 ];
 
 export const passLints: readonly StaticLint[] = [

@@ -1,0 +1,157 @@
+/**
+ * A cfg's override that misses the uses inside an INSTANCE is a gap, whose fix must work. The long
+ * tier confirms with TLC that the override misses them, and that the fix reaches them.
+ */
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { RuleLints } from '../../../../conformance/checks/fuzz/judge/ruleLints.ts';
+import { bypassedOverrides } from '../../../../conformance/checks/modelCheck/lint/bypassedOverrides.ts';
+import { SpecTerms } from '../../../../conformance/checks/modelCheck/lint/modelTerms.ts';
+import { staticLints } from '../../../../conformance/checks/modelCheck/lint/staticLints.ts';
+import { explore } from '../../../../conformance/tla/engine/explore.ts';
+import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
+import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
+import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
+import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
+import { isLong } from '../../../tier.ts';
+import { hasJava } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
+
+const moduleText = (name: string, body: string): string =>
+  `---- MODULE ${name} ----\n${body}\n====`;
+
+const project = new ToyProject({
+  'Limits.tla': moduleText('Limits', 'EXTENDS Naturals\nTop == 2'),
+  'Dial.tla': moduleText(
+    'Dial',
+    String.raw`EXTENDS Limits
+VARIABLE n
+Fits(k) == k <= Top
+Start == 0
+Init == n = Start
+Next == Fits(n + 1) /\ n' = n + 1
+Spec == Init /\ [][Next]_n`,
+  ),
+  'Panel.tla': moduleText(
+    'Panel',
+    String.raw`VARIABLE p
+LOCAL Inner == INSTANCE Dial WITH n <- p
+Room(k) == Inner!Fits(k)
+Turn == Inner!Next`,
+  ),
+  'Root.tla': moduleText(
+    'Root',
+    String.raw`EXTENDS Limits
+${moduleText('Nested', 'VARIABLE m\nDelta == 1\nStep == m\' = m + Delta')}
+VARIABLE n
+INSTANCE Nested WITH m <- n
+INSTANCE Dial
+Named == INSTANCE Dial
+Shifted == INSTANCE Dial WITH n <- n + 1
+Of(v) == INSTANCE Dial WITH n <- v
+Board == INSTANCE Panel WITH p <- n
+Alias(k) == Named!Fits(k)
+Bulleted(k) == /\ Named!Fits(k)
+Indirect(k) == Alias(k)
+ShiftedAlias(k) == Shifted!Fits(k)
+Deep(k) == Board!Room(k)
+OfAlias(k) == Of(n)!Fits(k)
+Stricter(k) == Named!Fits(k) /\ k > 0
+FitsOne == Named!Fits(1)
+First == Named!Start
+Turn == Board!Turn /\ n >= 0
+Four == 4
+Roomy(k) == k <= 4
+Wrapping(k) == Named!Fits(k) \/ k <= 4
+Stay == UNCHANGED n
+NamedNext == Named!Next
+BoardNext == Board!Turn
+OfNext == Of(n)!Next
+OwnNext == Alias(n + 1) /\ n' = n + 1
+Refines == [][Board!Turn]_n`,
+  ),
+});
+afterAll(() => project.remove());
+
+const source = { module: join(project.root, 'Root.tla') };
+const cfgOf = (sections: string, constants: string): string =>
+  `INIT Init ${sections} CHECK_DEADLOCK FALSE CONSTANTS ${constants}`;
+
+async function fixesOf(cfgText: string): Promise<string[]> {
+  const model = new SpecTerms(await loadSyntax(source), parseCfg(cfgText));
+  return bypassedOverrides(model, []).map(({ fix }) => fix);
+}
+const lineOf = (fix: string): string => fix.split(': ').at(-1)!;
+
+async function stateCount(cfgText: string): Promise<number> {
+  const { program } = await readProgram({ ...source, cfgText }, await loadSyntax(source));
+  const { distinct } = explore(program, { checkDeadlock: false });
+  if (isLong) {
+    const limits = { tiny: true, workers: 1, timeoutMs: 150_000, memoryMb: 512 };
+    expect(await runTlc({ ...source, cfg: cfgText, ...limits })).toMatchObject({ distinct });
+  }
+  return distinct;
+}
+
+describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
+  const roomy = 'Fits <- [Dial] Roomy';
+
+  it.each([
+    ['an unnamed INSTANCE', 'Next', 'Fits <- Roomy', roomy],
+    ['a named INSTANCE', 'NamedNext', 'Named!Fits <- Roomy', roomy],
+    ['an alias', 'NamedNext', 'Alias <- Roomy', roomy],
+    ['an alias in a list', 'NamedNext', 'Bulleted <- Roomy', roomy],
+    ['an alias of an alias', 'NamedNext', 'Indirect <- Roomy', roomy],
+    ['an alias within two INSTANCEs', 'BoardNext', 'Deep <- Roomy', roomy],
+    ['an alias in the module that it names', 'BoardNext', 'Room <- [Panel] Roomy', roomy],
+    ['an alias into an INSTANCE with a parameter', 'OfNext', 'OfAlias <- Roomy', roomy],
+    ['the same INSTANCE under another name', 'Next', 'Alias <- Roomy', roomy],
+  ])('of %s misses the original', async (_, next, constants, line) => {
+    const cfg = cfgOf(`NEXT ${next}`, constants);
+    expect((await fixesOf(cfg)).map(lineOf)).toEqual([line]);
+    expect(await stateCount(cfg)).toBe(3);
+    expect(await fixesOf(`${cfg} ${line}`)).toEqual([]);
+    expect(await stateCount(`${cfg} ${line}`)).toBe(5);
+  });
+
+  it('by a value misses the original too', async () => {
+    const cfg = cfgOf('NEXT Next', 'First = 1');
+    expect((await fixesOf(cfg)).map(lineOf)).toEqual(['Start = [Dial] 1']);
+    expect([await stateCount(cfg), await stateCount(`${cfg} Start = [Dial] 1`)]).toEqual([3, 2]);
+  });
+
+  it.each([
+    ['that only a property bypasses', 'NEXT Stay PROPERTY Refines', 'Deep <- Roomy', [roomy]],
+    ['of an unused wrapper', 'NEXT BoardNext', 'Turn <- Stay', ['Next <- [Dial] Stay']],
+    ['of a wrapper that is used', 'NEXT Turn PROPERTY Refines', 'Turn <- Stay', []],
+    ['of an alias that every use goes through', 'NEXT OwnNext', 'Alias <- Roomy', []],
+    ['whose substitute alone uses the original', 'NEXT OwnNext', 'Alias <- Wrapping', []],
+    ['of an alias into another INSTANCE', 'NEXT NamedNext', 'ShiftedAlias <- Roomy', []],
+    ['of a definition that adds a condition', 'NEXT NamedNext', 'Stricter <- Roomy', []],
+    ['of a definition that fixes an argument', 'NEXT NamedNext', 'FitsOne = TRUE', []],
+    ['of a definition that both modules extend', 'NEXT NamedNext', 'Top <- Four', []],
+  ])('%s', async (_, sections, constants, lines) => {
+    expect((await fixesOf(cfgOf(sections, constants))).map(lineOf)).toEqual(lines);
+  });
+
+  it('warns that a substitute which calls the original would call itself', async () => {
+    const fixes = await fixesOf(cfgOf('NEXT NamedNext', 'Alias <- Wrapping'));
+    expect(fixes).toEqual([expect.stringContaining('Wrapping calls the original')]);
+  });
+
+  it('cannot be directed at a nested module, which must get its own file', async () => {
+    const fixes = await fixesOf(cfgOf('NEXT Step', 'Delta <- Four'));
+    expect(fixes).toEqual([expect.stringContaining('nested module')]);
+  });
+
+  it('is a gap of the commands that do not search the model', async () => {
+    const [syntax, cfg] = [await loadSyntax(source), parseCfg(cfgOf('NEXT Next', 'Fits <- Roomy'))];
+    const lints = staticLints({ source, syntax, cfg });
+    expect(lints.filter(({ gap }) => gap !== 'omitted-action')).toMatchObject([
+      { gap: 'bypassed-override', property: 'Fits', span: { module: 'Dial', line: 7 } },
+    ]);
+    expect(new RuleLints(syntax, cfg, [], []).gaps(true)).toMatchObject([
+      { id: 'bypassed-override', name: 'Fits' },
+    ]);
+  });
+});
