@@ -65,6 +65,11 @@ DurableHolders(r, n) ==
     \cup {q \in {r} : /\ Durable(r).logBallot = ballot[r]
                       /\ Len(Durable(r).log) >= n}
 
+\* Replaces DurableCommit, the commit index that r would have after a crash.
+\* Membership assumes that a replica in no epoch keeps all that it has copied,
+\* but here a copy may await its fsync, so only `kept` counts (see Kept).
+KeptCommit(r) == kept[r]
+
 \* Replaces Useful, which selects the messages that stay in the network. Only
 \* expired lease messages are dropped.
 NotExpired(m) == m.type \in {"renew", "grant"} => m.left > 0
@@ -143,20 +148,6 @@ Kept(r, n) ==
   /\ kept' = [kept EXCEPT ![r] = n]
   /\ UNCHANGED <<msgs, environmentVars, lin, configVars, first, acceptorVars,
                  leaderVars, commit, grants>>
-
-\* Replaces Crash, in which a replica that is in no epoch keeps all that it has
-\* copied. Here the copy may still await its fsync, so the commit index of every
-\* replica falls back to the one that Kept has set.
-CrashToKept(r) ==
-  /\ alive[r]
-  /\ r \in Crashable
-  /\ crashes < CrashLimit
-  /\ crashes' = crashes + 1
-  /\ alive' = [alive EXCEPT ![r] = FALSE]
-  /\ Follow(r)
-  /\ commit' = [commit EXCEPT ![r] = kept[r]]
-  /\ grants' = [grants EXCEPT ![r] = {}]
-  /\ UNCHANGED <<msgs, made, lin, configVars, keptVars, acceptorVars>>
 
 \* The crashed replica r loses its unsynced writes. The surviving log must cover
 \* the durable commit index, which in turn must cover all earlier epochs.

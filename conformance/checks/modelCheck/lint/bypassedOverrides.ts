@@ -97,13 +97,19 @@ function aliasedBy(body: Term, params: readonly Parameter[]): Operator | undefin
 const wrappedBy = (syntax: SpecSyntax, { operator, body }: Instantiated): Operator | undefined =>
   descendants(body)
     .map(writtenOperator)
-    .find((each) => each !== undefined && isCopy(syntax, each) && ownName(each) === ownName(operator));
+    .find(
+      (each) => each !== undefined && isCopy(syntax, each) && ownName(each) === ownName(operator),
+    );
 
 /**
  * The operator itself, followed by the instantiated definitions that it stands for, outermost first.
  * If `allowsWrapper`, it may add something to them.
  */
-function originalsOf(syntax: SpecSyntax, operator: Operator, allowsWrapper: boolean): Instantiated[] {
+function originalsOf(
+  syntax: SpecSyntax,
+  operator: Operator,
+  allowsWrapper: boolean,
+): Instantiated[] {
   const chain: Instantiated[] = [];
   let link = instantiate(operator, '');
   while (link !== undefined && !chain.some((each) => each.operator === link?.operator)) {

@@ -42,7 +42,7 @@ Turn == Inner!Next`,
   'Root.tla': moduleText(
     'Root',
     String.raw`EXTENDS Limits
-${moduleText('Nested', 'VARIABLE m\nDelta == 1\nStep == m\' = m + Delta')}
+${moduleText('Nested', "VARIABLE m\nDelta == 1\nStep == m' = m + Delta")}
 VARIABLE n
 INSTANCE Nested WITH m <- n
 INSTANCE Dial
