@@ -204,7 +204,4 @@ ClientCalls ==
 
 \* A log holds at most every call, every change and one no-op per ballot.
 Slots == 1 .. (Cardinality(Call) + Cardinality(Change) + Cardinality(Ballot))
-
-\* The values chosen in each slot: Consensus's `chosen`.
-ChosenValues == [s \in Slots |-> IF s \in DOMAIN lin THEN {lin[s]} ELSE {}]
 ===============================================================================

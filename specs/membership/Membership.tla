@@ -59,14 +59,16 @@ environmentVars == <<made, alive, crashes>>
 vars == <<msgs, environmentVars, lin, configVars, acceptorVars, leaderVars,
           commit, keptVars, grants>>
 
+\* The values of the variables that never change here.
+LOCAL Fixed == [zero |-> [r \in Replica |-> 0], noWrites |-> [r \in Replica |-> <<>>],
+                noReplies |-> [r \in Replica |-> {}]]
+
 LOCAL Group == INSTANCE GroupProtocol WITH
   InitialMembers <- First,
-  AtomicFsync <- TRUE, Drift <- 0,
-  Op <- <<>>, Retried <- {}, DedupWindow <- 0, calls <- <<>>,
-  unsynced <- [r \in Replica |-> <<>>],
-  waiting <- [r \in Replica |-> {}],
-  missed <- [r \in Replica |-> 0],
-  relinquished <- [r \in Replica |-> 0]
+  AtomicFsync <- TRUE, unsynced <- Fixed.noWrites,
+  Drift <- 0, missed <- Fixed.zero, relinquished <- Fixed.zero,
+  Op <- <<>>, Retried <- {}, DedupWindow <- 0,
+  calls <- <<>>, waiting <- Fixed.noReplies
 
 Noop == Group!Noop
 Change == Group!Change
@@ -207,8 +209,11 @@ CommittedPrefixProp == Group!CommittedPrefixProp
 KeptProp == Group!KeptProp
 HealedProp == Group!HealedProp
 
+Slots == Group!Slots
+
 ConsensusBar == INSTANCE Consensus WITH
-  Value <- Command, Slot <- Group!Slots, chosen <- Group!ChosenValues
+  Value <- Command, Slot <- Slots,
+  chosen <- [s \in Slots |-> IF s \in DOMAIN lin THEN {lin[s]} ELSE {}]
 
 ConsensusSpec == ConsensusBar!Spec
 
@@ -219,7 +224,6 @@ Epochs == Group!Epochs
 Bases == Group!Bases
 Grants == Group!Grants
 Message == Group!Message
-Slots == Group!Slots
 Min(S) == Group!Min(S)
 Max(S) == Group!Max(S)
 IsPrefix(s, t) == Group!IsPrefix(s, t)

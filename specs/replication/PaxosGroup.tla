@@ -120,7 +120,8 @@ KeyValueStoreBar == INSTANCE KeyValueStore WITH
 KeyValueStoreSpec == KeyValueStoreBar!Spec
 
 ConsensusBar == INSTANCE Consensus WITH
-  Value <- Command, Slot <- Slots, chosen <- ChosenValues
+  Value <- Command, Slot <- Slots,
+  chosen <- [s \in Slots |-> IF s \in DOMAIN lin THEN {lin[s]} ELSE {}]
 
 ConsensusSpec == ConsensusBar!Spec
 ===============================================================================
