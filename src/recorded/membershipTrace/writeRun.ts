@@ -2,7 +2,10 @@
 import { createRecorder } from 'bisim/recorder';
 import type { LoweredRun } from './lower.ts';
 
-export function writeRun(file: string, { constants, steps }: LoweredRun): void {
+export function writeRun(
+  file: string,
+  { constants, steps }: Pick<LoweredRun, 'constants' | 'steps'>,
+): void {
   const recorder = createRecorder({ file, process: 'region', constants });
   for (const { action, args, changed, partial = false } of steps) {
     recorder.record(action, args, changed, { partial });

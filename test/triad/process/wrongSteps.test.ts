@@ -7,13 +7,15 @@
  * table's partition (the parent), and the child that splits off from it. `lower` translates a
  * group's recorded steps into the spec's actions.
  */
-import { readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { expect, it } from 'vitest';
+import { change } from 'bisim/recorder';
+import { expect, it, onTestFinished } from 'vitest';
 import { boundModel } from '../../../conformance/project/config/bindingFiles.ts';
 import { validateTraces } from '../../../conformance/checks/validate/validateTraces.ts';
 import { recorded } from '../../../src/recorded/membershipTrace/binding.ts';
-import { lower } from '../../../src/recorded/membershipTrace/lower.ts';
+import { lower, type ModelStep } from '../../../src/recorded/membershipTrace/lower.ts';
 import { readGroups } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import type { RawStep } from '../../../src/recorded/membershipTrace/rawSteps.ts';
 import { writeRun } from '../../../src/recorded/membershipTrace/writeRun.ts';
@@ -171,5 +173,44 @@ it.skipIf(!hasJava)(
       return `${title}: ${step?.action ?? verdict} at ${step?.source}`;
     });
     expect(actualRejections).toEqual(runs.map(({ expected }) => expected));
+  },
+);
+
+it.skipIf(!hasJava)(
+  'lets a crash lose a copy only before its fsync',
+  { timeout: 300_000 },
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'triad-copy-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    // The only member, q, has inherited one slot from a split. r is in no epoch.
+    const [member, replicas] = [new Set(['q']), new Set(['q', 'r'])];
+    const constants = {
+      ...{ Replica: replicas, Storage: replicas, First: member, Leader: 'q' },
+      ...{ Ballot: new Set([11]), Rounds: 10, Owner: new Map([[11, 'q']]), Inherited: ['noop'] },
+      ...{ Keeping: replicas, Crashable: replicas, CrashLimit: 1, Batch: 1, Known: new Set([0]) },
+    };
+    const step = (action: string, args: ModelStep['args'], changed = {}): ModelStep => ({
+      ...{ action, args: { r: 'r', ...args }, changed },
+      ...{ partial: true, source: '' },
+    });
+    const copy = step('Copy', { q: 'q' }, { log: change().put(['r'], ['noop']) });
+    const crash = [
+      step('Kept', { n: 0 }),
+      step('Crash', {}),
+      step('Lose', { n: 0 }, { log: change().put(['r'], []), commit: change().put(['r'], 0) }),
+    ];
+    const files = Object.entries({
+      unsynced: [copy, ...crash],
+      synced: [copy, step('Persisted', { n: 1 }), ...crash],
+    }).map(([name, steps]) => {
+      const file = join(folder, `${name}.ndjson`);
+      writeRun(file, { constants, steps });
+      return file;
+    });
+
+    const model = await boundModel(recorded, { path: import.meta.filename, from: folder });
+    const { traces } = await validateTraces(model, files, { explain: false });
+
+    expect(traces).toMatchObject([{ verdict: 'accepted' }, { verdict: 'rejected', matched: 4 }]);
   },
 );

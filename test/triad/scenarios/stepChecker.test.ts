@@ -159,6 +159,7 @@ it.each([
     followerState,
     { message: repeatedAccept },
   ],
+  ['Truncate', 'of a committed slot', actions.Truncate, leaderState, { through: 1 }],
 ] as const)('allows %s %s', async (name, _, action, state, actionArgs) => {
   const checker = await checkReplicaSteps();
   try {
