@@ -107,7 +107,7 @@ CaughtUpInv ==
                            /\ Cardinality(ChangeSlots(before)) = epoch[r] - 1
 
 \* A replica that has committed the stop sign of an epoch has left that epoch.
-\* Progress depends on this, because no slot is committed twice.
+\* No slot is committed twice, so only another's announcement could move it on.
 EnteredInv ==
   \A r \in Replica : epoch[r] > 0 =>
     \A i \in ChangeSlots(log[r]) : i <= commit[r] => i <= opened[r]

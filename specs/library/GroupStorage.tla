@@ -53,8 +53,8 @@ PersistableCommit(r) ==
 \* r persists its commit index in `kept`. The implementation appends a record to
 \* its log, so the index never becomes durable before r's entry into its epoch,
 \* or its join of a ballot. Otherwise a crash could leave r in an epoch whose
-\* stop sign it has committed, which as its leader r would never end (see
-\* EnteredInv), or with a leader's log that is shorter than the index.
+\* stop sign it has committed (see EnteredInv), or with a leader's log that is
+\* shorter than the index.
 Keep(r) ==
   /\ alive[r]
   /\ Durable(r).logBallot = logBallot[r]
