@@ -64,7 +64,7 @@ const rules: Record<string, Rule> = {
   'has a header on every spec': specs.specModulesHaveHeaders,
   'has cfgs that state what they check': specs.cfgsAreExplicit,
   'lists every model in its manifest': specs.modelsAreComplete,
-  'checks the refinement in every model of Replication': specs.replicationModelsCheckRefinement,
+  'checks the refinement in every model with client calls': specs.replicationModelsCheckRefinement,
   'has mutants that apply': specs.mutantsApply,
   'binds only protocol code that production uses': boundCodeRunsInProduction,
   'has a test for each guarantee ("hard rule") that its docs state': hardRulesNameTests,

@@ -306,6 +306,9 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'a model without the refinement': repository({
         'specs/lock/MCLock.tla': 'EXTENDS Naturals, Replication\n',
       }),
+      'a model of PaxosGroup without the refinement': repository({
+        'specs/lock/MCLock.tla': 'EXTENDS PaxosGroup\n',
+      }),
       'the refinement in a comment, two modules away': repository({
         'specs/lock/MCLock.tla': 'EXTENDS Lock\n',
         'specs/lock/Lock.tla': 'EXTENDS Replication\n',
