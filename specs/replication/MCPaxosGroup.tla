@@ -20,6 +20,7 @@ OnlyA == {"a"}
 OnlyC == {"c"}
 OnlyD == {"d"}
 AAndB == {"a", "b"}
+AAndD == {"a", "d"}
 ABC == {"a", "b", "c"}
 ABCD == {"a", "b", "c", "d"}
 ABCE == {"a", "b", "c", "e"}
