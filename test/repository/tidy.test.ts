@@ -126,13 +126,13 @@ const hasJava = await findJava().then(
 describe.skipIf(!hasJava)(
   'names that mirror a spec (needs Java, to parse the spec with SANY)',
   () => {
-    for (const { spec, stem } of modulesWithCode(files)) {
+    for (const { spec, stems } of modulesWithCode(files)) {
       it(`match between ${spec} and its code, tests and binding`, async () => {
         const names = await namesOf(spec);
         const violations = [
-          ...codeNamesFollowSpec(files, stem, names),
-          ...actionsHaveDescribeBlocks(files, stem, names),
-          ...bindingKeysFollowSpec(files, stem, names),
+          ...codeNamesFollowSpec(files, stems, names),
+          ...actionsHaveDescribeBlocks(files, stems, names),
+          ...bindingKeysFollowSpec(files, names),
         ];
         expect(formatViolations(violations)).toEqual([]);
       }, 120_000);

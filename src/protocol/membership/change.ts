@@ -1,6 +1,6 @@
 /**
  * Membership changes. The leader proposes a new configuration, replicas announce the epoch that it
- * opens, and the members of that epoch install it. Spec: specs/membership/Membership.tla.
+ * opens, and the members of that epoch install it. Spec: specs/library/GroupEpochs.tla.
  *
  * The guards are named after the spec's operators.
  */

@@ -1,5 +1,5 @@
 /**
- * The invariants of specs/membership/Membership.tla as runtime checks, under the spec's names. Each
+ * The invariants of specs/library/GroupProperties.tla as runtime checks, under their names. Each
  * one examines all replicas of a group at once.
  */
 import { sameCommand } from '../replication/commandLog.ts';

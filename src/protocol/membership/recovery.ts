@@ -1,6 +1,6 @@
 /**
  * Crash recovery: a replica restarts in the epoch of the ballot that it durably promised. Spec:
- * specs/membership/Membership.tla, `Crash` and `Restart`.
+ * specs/library/GroupStorage.tla, `Crash` and `Restart`.
  */
 import * as recovery from '../replication/recovery.ts';
 import type { Image } from '../replication/state.ts';

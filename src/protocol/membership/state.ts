@@ -1,6 +1,6 @@
 /**
  * The state of one replica across membership changes. An epoch is a period of fixed membership, and
- * a reconfiguration is the log entry that ends it. Spec: specs/membership/Membership.tla; the
+ * a reconfiguration is the log entry that ends it. Spec: specs/library/GroupState.tla; the
  * fields are its variables, for one replica.
  *
  * This module extends src/protocol/replication. The state is Replication's (log, ballots, lease)

@@ -1,6 +1,6 @@
 /**
  * Log truncation, and how a joining replica copies a truncated log. `log.base` is the number of
- * truncated slots. Spec: specs/membership/Membership.tla, which calls that number `first[r]`.
+ * truncated slots. Spec: specs/library/GroupStorage.tla, which calls that number `first[r]`.
  *
  * These functions check only the replica's own state. The caller must ensure that every slot that
  * it truncates is archived, is durable in this replica's item store, and is durably committed by

@@ -1,7 +1,7 @@
 /**
  * The placement rule that makes every quorum span two zones. Quorums count members, not zones, so
  * it is the placement that lets a chosen write survive the loss of a zone.
- * Spec: specs/membership/Membership.tla, `Spread` and `KeepsSpread`.
+ * Spec: specs/library/GroupEpochs.tla, `Spread` and `KeepsSpread`.
  */
 import { isQuorum } from '../replication/operators.ts';
 

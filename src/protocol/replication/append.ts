@@ -1,7 +1,7 @@
 /**
  * Log replication (Paxos phase 2): the leader sends its log to the members that have joined its
  * ballot (adopted its log), and commits the slots that a quorum holds. Spec:
- * specs/replication/Replication.tla.
+ * specs/library/GroupLog.tla and GroupCommit.tla.
  */
 import { sameBallot } from './ballot.ts';
 import { acceptedMessage, isOwnPromiseDurable } from './election.ts';

@@ -1,7 +1,7 @@
 /**
  * Ballots, the numbers under which replicas lead. They are compared by epoch,
  * then round, then replica id, so that two replicas never share one.
- * Spec: specs/replication/Replication.tla, `Ballot` and `Owner`.
+ * Spec: specs/library/GroupState.tla, `Ballot` and `Owner`.
  */
 export type ReplicaId = string;
 

@@ -1,5 +1,5 @@
 /**
- * Client reads and writes ("calls"). Spec: specs/replication/Replication.tla.
+ * Client reads and writes ("calls"). Spec: specs/library/GroupClients.tla.
  *
  * A condition is evaluated on the whole log, including uncommitted writes, so that writes can be
  * pipelined. A failed condition is therefore a strong read of uncommitted state. Requests may be

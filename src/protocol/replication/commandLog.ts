@@ -3,7 +3,7 @@
  * An append costs O(1), because a log shares its array with the log that it was appended to. Only
  * an append to a log that is not the longest on its array makes a copy. A prefix of the log may be
  * truncated; src/protocol/membership/truncation.ts decides when.
- * Spec: `log[r]` of specs/replication/Replication.tla.
+ * Spec: `log[r]` of specs/library/GroupState.tla.
  */
 /** A write to one key; a null value deletes the key. */
 export interface KeyValue {

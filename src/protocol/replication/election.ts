@@ -1,7 +1,7 @@
 /**
  * Leader election (Paxos phase 1): how a storage replica becomes the leader of a ballot, and how
  * the members join that ballot by adopting its leader's log. Spec:
- * specs/replication/Replication.tla.
+ * specs/library/GroupElection.tla.
  *
  * A leader inherits the best log (highest ballot, then longest) as a whole, and a member joins by
  * replacing its entire unchosen suffix in one durable step. Merging logs slot by slot could keep a
@@ -59,7 +59,7 @@ export function startElection(state: State, args: { ballot: Ballot }): Step | un
  *
  * The promise omits only the slots that both replicas have committed: at a slot that only this
  * replica has committed, the candidate may hold a different command. It also omits truncated slots,
- * which every member has committed (`NeededInv` in Membership).
+ * which every member has committed (the spec's `NeededInv`).
  */
 export function promise(state: State, args: { message: Prepare; nowMs: number }): Step | undefined {
   const { ballot } = args.message;
@@ -135,7 +135,7 @@ export function receivePromise(
 /**
  * Becomes the leader: inherits the best log as a whole, and appends a no-op as the barrier, which
  * the leader must commit before it serves. If the log ends with the epoch's reconfiguration, that
- * entry is the barrier instead (see Membership).
+ * entry is the barrier instead.
  */
 function becomeLeader(state: State, votes: readonly PromiseMessage[], nowMs: number): Step {
   const { base } = state.log;

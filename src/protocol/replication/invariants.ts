@@ -1,5 +1,5 @@
 /**
- * The invariants of specs/replication/Replication.tla as runtime checks, under the spec's names.
+ * The invariants of specs/library/GroupProperties.tla as runtime checks, under the spec's names.
  * Each one examines all replicas of a group at once.
  */
 import { sameBallot } from './ballot.ts';

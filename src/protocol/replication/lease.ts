@@ -1,7 +1,7 @@
 /**
  * The leader's lease. The leader counts the lease from the moment that it sent the renewal. A
  * grantor counts from the moment that it received the renewal, and adds the maximum clock drift.
- * The lease therefore always expires at the leader first. Spec: specs/replication/Replication.tla.
+ * The lease therefore always expires at the leader first. Spec: specs/library/GroupLease.tla.
  *
  * Three fields of the state concern leases. `grants` lists the leases that this replica has
  * granted. `held` gives, for a leader, the expiry time of each member's grant. `waits` lists the

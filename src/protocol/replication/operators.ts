@@ -1,7 +1,7 @@
 /**
- * The operators of specs/replication/Replication.tla over one replica's state, under the spec's
- * names, and the helpers with which actions change that state: `write` for durable changes,
- * `resetRole` and `follow` for volatile ones.
+ * The operators of specs/library/GroupState.tla and the other Group modules over one replica's
+ * state, under the specs' names, and the helpers with which actions change that state: `write` for
+ * durable changes, `resetRole` and `follow` for volatile ones.
  */
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { compareBallots, noBallot, sameBallot } from './ballot.ts';
@@ -203,7 +203,7 @@ export function write(
 
 /**
  * Throws if `next` changes or removes a slot at or below the commit index, which no action may do
- * (`CommittedPrefixProp` in Membership). Stopping is better than letting the replicas diverge.
+ * (the spec's `CommittedPrefixProp`). Stopping is better than letting the replicas diverge.
  */
 function assertKeepsCommitted({ group, log, commit }: State, next: CommandLog): void {
   const lastSlot = Math.min(commit, log.length);

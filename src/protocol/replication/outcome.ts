@@ -1,6 +1,6 @@
 /**
  * Decides what a client may conclude from the attempts of one write. Spec:
- * specs/replication/Replication.tla, `StatusAfterReply`, `AskAgain` and `Overdue`.
+ * specs/library/GroupClients.tla, `StatusAfterReply`, `AskAgain` and `Overdue`.
  */
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Crash recovery of a replica.
- * Spec: specs/replication/Replication.tla, `Crash` and `Restart`. `Crash` is an action of the
+ * Spec: specs/library/GroupStorage.tla, `Crash` and `Restart`. `Crash` is an action of the
  * environment, so it has no function here.
  */
 import { noBallot } from './ballot.ts';

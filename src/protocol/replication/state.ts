@@ -1,6 +1,6 @@
 /**
  * The state of one replica, the messages that it exchanges, and the outputs that its driver must
- * carry out. The fields of State are the variables of specs/replication/Replication.tla for one
+ * carry out. The fields of State are variables of specs/library/GroupState.tla for one
  * replica, except `group`, which holds the spec's constants.
  *
  * Times are milliseconds on this replica's own monotonic clock, passed as `nowMs` to each action

@@ -80,7 +80,7 @@ const lockSpecNames: specNaming.SpecNames = {
 const forLockSpec =
   (rule: typeof specNaming.codeNamesFollowSpec): Rule =>
   (files) =>
-    rule(files, 'src/protocol/lock', lockSpecNames);
+    rule(files, ['src/protocol/lock'], lockSpecNames);
 
 /** Each rule, with the repositories that violate it. */
 const planted: [string, Rule, Record<string, FileSet>][] = [
@@ -374,7 +374,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'bindingKeysFollowSpec',
-    forLockSpec(specNaming.bindingKeysFollowSpec),
+    (files) => specNaming.bindingKeysFollowSpec(files, lockSpecNames),
     {
       'no binding': repositoryWithout('test/triad/bindings/lock.ts'),
       'a missing key': repository({ 'test/triad/bindings/lock.ts': 'const actions = {};\n' }),
@@ -404,7 +404,7 @@ describe('the tidy rules', () => {
       'src/protocol/lock/queue.ts': 'export const shift = 1;\n',
       'src/protocol/lock.ts': `import { shift } from './lock/queue.ts';\n${cleanFiles['src/protocol/lock.ts'] ?? ''}`,
     });
-    expect(specNaming.codeNamesFollowSpec(files, 'src/protocol/lock', lockSpecNames)).toEqual([]);
+    expect(specNaming.codeNamesFollowSpec(files, ['src/protocol/lock'], lockSpecNames)).toEqual([]);
   });
 
   it('reports a rule of hard-rules.md without a test, and a listed test that does not exist', () => {
@@ -426,7 +426,7 @@ describe('the tidy rules', () => {
 
   it('finds the modules that have code in the table of specs/README.md', () => {
     expect(specNaming.modulesWithCode(repository())).toEqual([
-      { spec: 'specs/lock/Lock.tla', stem: 'src/protocol/lock' },
+      { spec: 'specs/lock/Lock.tla', stems: ['src/protocol/lock'] },
     ]);
   });
 });

@@ -4,6 +4,7 @@
  * maps the spec to the code). The spec's declarations come from the SANY parser, and everything
  * else from the file set.
  */
+import { basename } from 'node:path/posix';
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, importsOf, isCode, parse } from './fileSet.ts';
@@ -17,29 +18,29 @@ export interface SpecNames {
 
 /** A binding's environment.ts implements the actions that have no protocol code, e.g. faults. */
 const isEnvironment = (path: string): boolean =>
-  /^test\/triad\/bindings\/(\w+\/)?environment\.ts$/.test(path);
+  /^test\/triad\/bindings\/\w+\/environment\.ts$/.test(path);
 
 export function lowerFirst(name: string): string {
   return name.slice(0, 1).toLowerCase() + name.slice(1);
 }
 
 /**
- * Returns the unit of one spec, that is, the files that implement it: `src/protocol/x.ts`, a folder
- * `x/`, or both. `stem` is their path without an extension.
+ * Returns the unit of one spec, that is, the files that implement it. Each of `stems` is a path
+ * without an extension, and stands for `src/protocol/x.ts`, a folder `x/`, or both.
  */
-export function unitFiles(files: FileSet, stem: string): string[] {
-  return [...files.keys()].filter(
-    (path) => path === `${stem}.ts` || (path.startsWith(`${stem}/`) && isCode(path)),
+function unitFiles(files: FileSet, stems: readonly string[]): string[] {
+  return [...files.keys()].filter((path) =>
+    stems.some((stem) => path === `${stem}.ts` || (path.startsWith(`${stem}/`) && isCode(path))),
   );
 }
 
-/** Returns the specs in the table of specs/README.md that have code, with the code's path stem. */
-export function modulesWithCode(files: FileSet): { spec: string; stem: string }[] {
-  const found: { spec: string; stem: string }[] = [];
+/** Returns the specs in the table of specs/README.md that have code, with the code's path stems. */
+export function modulesWithCode(files: FileSet): { spec: string; stems: string[] }[] {
+  const found: { spec: string; stems: string[] }[] = [];
   for (const line of (files.get('specs/README.md') ?? '').split('\n')) {
-    const code = /src\/protocol\/(\w+)/.exec(line)?.[0];
+    const stems = line.match(/src\/protocol\/\w+/g);
     const spec = /\(([\w/]+\.tla)\)/.exec(line)?.[1];
-    if (line.startsWith('|') && code && spec) found.push({ spec: `specs/${spec}`, stem: code });
+    if (line.startsWith('|') && stems && spec) found.push({ spec: `specs/${spec}`, stems });
   }
   return found;
 }
@@ -57,8 +58,9 @@ const valueFiles: readonly string[] = [
  * The code must export `init`, `invariants` and each action, and otherwise only the spec's
  * operators.
  */
-export function codeNamesFollowSpec(files: FileSet, stem: string, spec: SpecNames): Violation[] {
-  const unit = unitFiles(files, stem);
+export function codeNamesFollowSpec(files: FileSet, stems: readonly string[], spec: SpecNames): Violation[] {
+  const unit = unitFiles(files, stems);
+  const stem = stems.join(', ');
   if (unit.length === 0) return [{ path: stem, message: `has no code for ${spec.module}` }];
   const exported = new Map<string, string>();
   for (const path of unit) {
@@ -114,13 +116,11 @@ function environmentNames(files: FileSet): Set<string> {
 /** Every action must have a `describe` block of the same name in the tests of its code. */
 export function actionsHaveDescribeBlocks(
   files: FileSet,
-  stem: string,
+  stems: readonly string[],
   spec: SpecNames,
 ): Violation[] {
-  const testStem = stem.replace(/^src\//, 'test/triad/');
-  const tests = unitFiles(files, testStem).concat(
-    [...files.keys()].filter((path) => path === `${testStem}.test.ts`),
-  );
+  const testStems = stems.map((stem) => stem.replace(/^src\//, 'test/triad/'));
+  const tests = unitFiles(files, [...testStems, ...testStems.map((stem) => `${stem}.test`)]);
   const described = new Set<string>();
   for (const path of tests) {
     for (const [, title] of (files.get(path) ?? '').matchAll(/describe\(\s*['"`](\w+)/g)) {
@@ -131,14 +131,14 @@ export function actionsHaveDescribeBlocks(
   return spec.actions
     .filter((action) => !described.has(action) && !environmentExports.has(lowerFirst(action)))
     .map((action) => ({
-      path: `${testStem}.test.ts`,
+      path: testStems.join(', '),
       message: `has no describe('${action}')`,
     }));
 }
 
 /** The keys of a binding's `actions` must be exactly the spec's actions. */
-export function bindingKeysFollowSpec(files: FileSet, stem: string, spec: SpecNames): Violation[] {
-  const path = stem.replace('src/protocol/', 'test/triad/bindings/') + '.ts';
+export function bindingKeysFollowSpec(files: FileSet, spec: SpecNames): Violation[] {
+  const path = `test/triad/bindings/${lowerFirst(basename(spec.module, '.tla'))}.ts`;
   const text = files.get(path);
   if (text === undefined) return [{ path, message: `has no binding of ${spec.module}` }];
   const keys = actionKeys(parse(path, text));

@@ -161,6 +161,7 @@ const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
   IndexFeed: ['src/api/indexes/'],
   IndexSplit: ['src/api/indexes/'],
   ItemCommit: ['src/storage/items/itemStore.ts'],
+  PaxosGroup: ['src/protocol/replication/', 'src/protocol/membership/'],
   PointInTime: ['src/services/backup/tableHistory.ts'],
 };
 

@@ -1,192 +1,107 @@
 /**
  * Checks src/protocol/membership, which changes the members of a Multi-Paxos group, against
- * specs/membership/Membership.tla. An epoch is a period of fixed membership. Each action of the
- * spec calls the corresponding code on a simulated group (a `World`), and returns undefined if it
- * is disabled.
- *
- * The actions' parameters are the replicas `r` and `q`, a client call `c`, a planned change of
- * members `p`, a ballot `b` and a number of slots `n`.
+ * specs/membership/Membership.tla. Like that spec, it is paxosGroup.ts without replies to clients,
+ * separate fsyncs, clock drift and handovers.
  */
 import { defineBinding } from '../../../conformance/project/binding/binding.ts';
-import type { TlaValue } from '../../../conformance/tla/value/value.ts';
-import * as change from '../../../src/protocol/membership/change.ts';
+import { defineView } from '../../../conformance/project/binding/view.ts';
 import * as epoch from '../../../src/protocol/membership/epoch.ts';
-import type { EpochMessage, Message, State, Step } from '../../../src/protocol/membership/state.ts';
-import { copy, truncate } from '../../../src/protocol/membership/truncation.ts';
-import * as actions from './membership/actions.ts';
-import { decode } from './membership/decode.ts';
-import * as environment from './membership/environment.ts';
-import { deliverable } from './membership/network.ts';
-import { view } from './membership/view.ts';
-import type { World } from './membership/world.ts';
-import { lookUp, ballotOf, durableCommitOf, modelOf, storageOf } from './membership/world.ts';
+import { actions as group, choicesOf } from './paxosGroup.ts';
+import { decode } from './paxosGroup/decode.ts';
+import { advance } from './paxosGroup/environment.ts';
+import { mapByName, memoize, none, readModel, sortedNames } from './paxosGroup/model.ts';
+import type { ByName, Model, Values } from './paxosGroup/model.ts';
+import { network } from './paxosGroup/network.ts';
+import { perform, putArgsOf } from './paxosGroup/steps.ts';
+import type { WorldStep } from './paxosGroup/steps.ts';
+import { variablesExcept } from './paxosGroup/view.ts';
+import { callOf, idleCall, init, nowOf, replicaOf } from './paxosGroup/world.ts';
+import type { World } from './paxosGroup/world.ts';
 
-type Args = Readonly<Record<string, TlaValue>>;
+// `modelOf` and `fixedVariablesOf` make the substitutions of the spec's INSTANCE.
+export const modelOf = memoize((constants: Values) =>
+  readModel({
+    ...constants,
+    InitialMembers: constants['First']!,
+    AtomicFsync: true,
+    Drift: 0,
+    Op: mapByName(sortedNames(constants['Call']), () => ({ kind: 'put', key: 'k', expected: none })),
+    Retried: new Set(),
+    DedupWindow: 0,
+    Yielding: new Set(),
+    Suspendable: new Set(),
+  }),
+);
 
-const replicaIn = (args: Args): string => args['r'] as string;
+const fixedVariablesOf = memoize(({ replicas }: Model): Values => {
+  const zeros = mapByName(replicas, () => 0);
+  const unsynced = mapByName(replicas, () => []);
+  const waiting = mapByName(replicas, () => new Set<never>());
+  return { unsynced, waiting, missed: zeros, relinquished: zeros };
+});
 
-/**
- * Adapts a message handler to an action. Replay passes the message to deliver as the action's
- * choice.
- */
-function onMessage<T extends Message['type']>(
-  handler: (
-    state: State,
-    args: { message: Message & { type: T }; nowMs: number },
-  ) => Step | undefined,
-) {
-  return (world: World, args: Args, message: unknown) =>
-    actions.perform(world, replicaIn(args), (state, nowMs) =>
-      handler(state, { message: message as Message & { type: T }, nowMs }),
-    );
-}
+/** The state of the calls in `made`, which a leader has appended and will never answer. */
+const takenCall = { ...idleCall, status: 'taken' } as const;
 
-function deliverableOfType(type: Message['type']) {
-  return (world: World, args: Args) => deliverable(world, replicaIn(args), type);
-}
+const callsDecoderOf = memoize((model: Model) =>
+  memoize((made: ReadonlySet<string>) =>
+    mapByName(model.calls, (c) => ({ ...(made.has(c) ? takenCall : idleCall) })),
+  ),
+);
 
-function reconfigure(world: World, args: Args): World | undefined {
-  const plan = world.model.plans[args['p'] as string];
-  if (plan === undefined) throw new Error(`no plan ${String(args['p'])}`);
-  const { epoch: newEpoch, members } = plan;
-  const storage = storageOf(world.model, members);
-  const zoneOf = (member: string): string => lookUp(world.model.zones, member);
-  return actions.perform(world, replicaIn(args), (state, nowMs) =>
-    change.reconfigure(state, { epoch: newEpoch, members, storage, nowMs, zoneOf }),
-  );
-}
+const put: WorldStep = (world, { r, c }) => {
+  if (callOf(world, c).status !== 'idle') return undefined;
+  const change = perform(world, r, (state) => {
+    const step = epoch.put(state, putArgsOf(world, state, c));
+    return step && { ...step, state: { ...step.state, waiting: [] } };
+  });
+  return change && { ...change, set: { calls: { ...world.calls, [c]: takenCall } } };
+};
 
-/** Each call is submitted only once in this spec, so the deduplication table is empty. */
-const noKnownCalls = { slotOf: () => undefined, forgotten: 0 };
+/** The spec says only whether a replica may answer, so the step changes nothing. */
+const strongRead: WorldStep = (world, { r }) => {
+  const read = { call: 'read', key: 'k', applied: () => null, nowMs: nowOf(world, r) };
+  return world.alive[r] === true && epoch.strongRead(replicaOf(world, r), read) ? {} : undefined;
+};
 
-function put(world: World, args: Args): World | undefined {
-  const call = args['c'] as string;
-  if (world.made.includes(call)) return undefined;
-  const next = actions.perform(world, replicaIn(args), (state) =>
-    epoch.put(state, {
-      call,
-      key: 'k',
-      value: call,
-      applied: () => null,
-      deduplicationTable: noKnownCalls,
-    }),
-  );
-  return next && { ...next, made: [...next.made, call] };
-}
-
-function commit(world: World, args: Args): World | undefined {
-  const r = replicaIn(args);
-  const next = actions.perform(world, r, (state, nowMs) => epoch.commit(state, { nowMs }));
-  return actions.recordCommits(world, next, r);
-}
-
-function renew(world: World, args: Args): World | undefined {
-  if (!world.model.renewing.has(replicaIn(args))) return undefined;
-  return actions.perform(world, replicaIn(args), (state, nowMs) => epoch.renew(state, { nowMs }));
-}
-
-function strongRead(world: World, args: Args): World | undefined {
-  const before = lookUp(world.replicas, replicaIn(args));
-  const read = { call: 'read', key: 'k', applied: () => null };
-  const step = epoch.strongRead(before, { ...read, nowMs: world.now });
-  return step && world.alive[replicaIn(args)] === true ? world : undefined;
-}
-
-/** Records that the storage of replica `r` has persisted `slot` as chosen. */
-function withStored(world: World, r: string, slot: number): World {
-  return { ...world, stored: { ...world.stored, [r]: slot } };
-}
-
-/**
- * Drops the log of a replica up to `lastSlot`. In production, the replica service first checks that
- * every member has durably committed that slot, and the item store keeps the effects of the dropped
- * slots. The binding simulates both.
- */
-function truncateLog(world: World, args: Args, lastSlot: unknown): World | undefined {
-  const r = replicaIn(args);
-  const n = lastSlot as number;
-  const { members } = lookUp(world.replicas, r).group;
-  const isDurableEverywhere = [r, ...members].every((q) => durableCommitOf(world, q) >= n);
-  if (!world.model.persistingCommit.has(r) || !isDurableEverywhere) return undefined;
-  const next = actions.perform(world, r, (state) => truncate(state, { through: n }));
-  return next && withStored(next, r, Math.max(n, lookUp(world.stored, r)));
-}
-
-/**
- * Replica `r` copies the log of `q` up to slot `last`, along with its items. The copy is then
- * durable.
- */
-function copyReplica(world: World, args: Args, last: unknown): World | undefined {
-  const [r, q, n] = [replicaIn(args), args['q'] as string, last as number];
-  if (world.alive[q] !== true || !world.model.persistingCommit.has(q)) return undefined;
-  const { log, epoch: sourceEpoch, opened, group } = lookUp(world.replicas, q);
-  const { members, storage } = group;
-  const next = actions.perform(world, r, (state) =>
-    copy(state, {
-      start: log.base,
-      entries: log.slice(log.base + 1, n),
-      from: { epoch: sourceEpoch, members, storage, opened },
-    }),
-  );
-  return next && withStored(next, r, n);
-}
-
-function committedSlots(world: World, r: string): readonly number[] {
-  const { log, commit } = lookUp(world.replicas, r);
-  return Array.from({ length: commit - log.base + 1 }, (_, i) => log.base + i);
-}
+const actions = {
+  Put: put,
+  StrongRead: strongRead,
+  Advance: (world) => advance(world, none),
+  Reconfigure: group.Reconfigure,
+  Announce: group.Announce,
+  Install: group.Install,
+  Keep: group.Keep,
+  Truncate: group.Truncate,
+  Copy: group.Copy,
+  StartElection: group.StartElection,
+  Promise: group.Promise,
+  ReceivePromise: group.ReceivePromise,
+  Join: group.Join,
+  Accept: group.Accept,
+  ReceiveAccepted: group.ReceiveAccepted,
+  Commit: group.Commit,
+  LearnCommit: group.LearnCommit,
+  Renew: group.Renew,
+  Grant: group.Grant,
+  ReceiveGrant: group.ReceiveGrant,
+  Crash: group.Crash,
+  Restart: group.Restart,
+} satisfies ByName<WorldStep>;
 
 export const binding = defineBinding<World>({
   name: 'membership',
   spec: 'specs/membership/Membership.tla',
-  init: (constants) => actions.init(modelOf(constants)),
-  decode: (values, constants) => decode(modelOf(constants), values),
-  view,
-  choices: {
-    Install: deliverableOfType('epoch'),
-    Truncate: (world, args) => committedSlots(world, replicaIn(args)),
-    Copy: (world, args) => committedSlots(world, args['q'] as string),
-    Promise: deliverableOfType('prepare'),
-    ReceivePromise: deliverableOfType('promise'),
-    Join: deliverableOfType('join'),
-    Accept: deliverableOfType('accept'),
-    ReceiveAccepted: deliverableOfType('accepted'),
-    LearnCommit: deliverableOfType('commit'),
-    Grant: deliverableOfType('renew'),
-    ReceiveGrant: deliverableOfType('grant'),
+  init: (constants) => init(modelOf(constants)),
+  decode: (vars, constants) => {
+    const model = modelOf(constants);
+    const calls = callsDecoderOf(model)(vars['made'] as ReadonlySet<string>);
+    return decode(model, { ...vars, ...fixedVariablesOf(model), calls });
   },
-  actions: {
-    Reconfigure: reconfigure,
-    Announce: (world, args) =>
-      actions.perform(world, replicaIn(args), (state) =>
-        change.announce(state, { start: args['n'] as number }),
-      ),
-    Install: (world, args, message) =>
-      actions.perform(world, replicaIn(args), (state) =>
-        change.install(state, { message: message as EpochMessage }),
-      ),
-    // The replica persists its commit index.
-    Keep: (world, args) => environment.keep(world, replicaIn(args)),
-    Truncate: truncateLog,
-    Copy: copyReplica,
-    StartElection: (world, args) =>
-      actions.perform(world, replicaIn(args), (state) =>
-        epoch.startElection(state, { ballot: ballotOf(world.model, args['b'] as number) }),
-      ),
-    Promise: onMessage<'prepare'>(epoch.promise),
-    ReceivePromise: onMessage<'promise'>(epoch.receivePromise),
-    Join: onMessage<'join'>(epoch.join),
-    Put: put,
-    Accept: onMessage<'accept'>(epoch.accept),
-    ReceiveAccepted: onMessage<'accepted'>(epoch.receiveAccepted),
-    Commit: commit,
-    LearnCommit: onMessage<'commit'>(epoch.learnCommit),
-    Renew: renew,
-    Grant: onMessage<'renew'>(epoch.grant),
-    ReceiveGrant: onMessage<'grant'>(epoch.receiveGrant),
-    StrongRead: strongRead,
-    Advance: (world) => environment.advance(world),
-    Crash: (world, args) => environment.crash(world, replicaIn(args)),
-    Restart: (world, args) => environment.restartReplica(world, replicaIn(args)),
-  },
+  view: defineView<World>({
+    ...variablesExcept(['calls', 'unsynced', 'waiting', 'missed', 'relinquished']),
+    made: ({ model, calls }) => new Set(model.calls.filter((c) => calls[c]!.status !== 'idle')),
+  }),
+  choices: choicesOf(actions),
+  actions: network.actions(actions),
 });

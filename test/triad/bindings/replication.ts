@@ -1,199 +1,105 @@
 /**
  * Checks src/protocol/replication, Multi-Paxos with leases, against
- * specs/replication/Replication.tla. Each action of the spec calls the corresponding code on a
- * simulated group (a `World`), and returns undefined if it is disabled. The actions' parameters are
- * a replica `r`, a client call `c` and a ballot `b`.
+ * specs/replication/Replication.tla. Like that spec, it is paxosGroup.ts with fixed members. It
+ * bypasses the wrappers of src/protocol/membership, whose guards could hide a missing one.
  */
 import { defineBinding } from '../../../conformance/project/binding/binding.ts';
-import type { NetworkStep } from '../../../conformance/project/binding/network.ts';
+import { defineView } from '../../../conformance/project/binding/view.ts';
+import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import * as append from '../../../src/protocol/replication/append.ts';
-import * as clientCalls from '../../../src/protocol/replication/calls.ts';
+import * as calls from '../../../src/protocol/replication/calls.ts';
 import * as election from '../../../src/protocol/replication/election.ts';
 import * as lease from '../../../src/protocol/replication/lease.ts';
-import type { Message, State, Step } from '../../../src/protocol/replication/state.ts';
-import * as environment from './environment.ts';
-import * as steps from './replication/actions.ts';
-import { decode } from './replication/decode.ts';
-import { historyEvent } from './replication/history.ts';
-import { mayReach, network } from './replication/network.ts';
-import { view } from './replication/view.ts';
-import type { World, WorldChange } from './replication/world.ts';
-import { ballotOf, callOf, modelOf, none, replicaOf, valueWrittenBy } from './replication/world.ts';
-import type { TlaValue } from '../../../conformance/tla/value/value.ts';
+import { persistableCommit } from '../../../src/protocol/replication/operators.ts';
+import { restart } from '../../../src/protocol/replication/recovery.ts';
+import { actions as group, choicesOf, range } from './paxosGroup.ts';
+import { decode } from './paxosGroup/decode.ts';
+import { diskOf, loseVolatileState, restartReplica } from './paxosGroup/environment.ts';
+import type { Recover } from './paxosGroup/environment.ts';
+import { historyEvent } from './paxosGroup/history.ts';
+import { mapByName, memoize, readModel } from './paxosGroup/model.ts';
+import type { ByName, Model, Values } from './paxosGroup/model.ts';
+import { network } from './paxosGroup/network.ts';
+import { onBallot, onMessage, onRead, onReplica, onWrite, sameEpoch } from './paxosGroup/steps.ts';
+import type { Args, WorldStep } from './paxosGroup/steps.ts';
+import { variablesExcept } from './paxosGroup/view.ts';
+import { init, nowOf, replicaOf } from './paxosGroup/world.ts';
+import type { World } from './paxosGroup/world.ts';
 
-type Args = Readonly<Record<string, TlaValue>>;
+// `modelOf` and `fixedVariablesOf` make the substitutions of the spec's INSTANCE.
+const modelOf = memoize((constants: Values) =>
+  readModel({
+    ...constants,
+    Retried: constants['Again']!,
+    DedupWindow: constants['Memory']!,
+    InitialMembers: constants['Replica']!,
+    Renewing: constants['Replica']!,
+    Plan: {},
+    Zone: {},
+    Rounds: 2_147_483_647,
+  }),
+);
 
-function replicaIn(args: Args): string {
-  return args['r'] as string;
+const fixedVariablesOf = memoize(({ replicas }: Model): Values => {
+  const zeros = mapByName(replicas, () => 0);
+  const members = mapByName(replicas, () => new Set(replicas));
+  return { epoch: zeros, members, opened: zeros, kept: zeros, first: zeros };
+});
+
+function recoverWith(kept: number): Recover {
+  return (world, r) => {
+    const state = replicaOf(world, r);
+    const args = { group: state.group, image: diskOf(state), kept, nowMs: nowOf(world, r) };
+    return withinEpoch(state, restart(args)).state;
+  };
 }
 
-function callIn(args: Args): string {
-  return args['c'] as string;
-}
-
-/**
- * Adapts a message handler to an action. Replay passes the message to deliver as the action's
- * choice.
- */
-function onMessage<T extends Message['type']>(
-  handler: (
-    state: State,
-    args: { message: Message & { type: T }; nowMs: number },
-  ) => Step | undefined,
-) {
-  return (world: World, args: Args, message: unknown) =>
-    steps.perform(world, replicaIn(args), (state, nowMs) =>
-      handler(state, { message: message as Message & { type: T }, nowMs }),
-    );
-}
-
-function deliverableOfType(type: Message['type']) {
-  return network.deliverable(
-    (world, args, message) => message.type === type && mayReach(world, message, replicaIn(args)),
-  );
-}
-
-/**
- * Whether call `c` is of one of these kinds and can reach a replica, because it was just invoked or
- * a delayed copy is in flight (`late`).
- */
-function isInFlight(world: World, c: string, kinds: readonly string[]): boolean {
-  const { status, late } = callOf(world, c);
-  return (status === 'invoked' || late) && kinds.includes(world.model.ops[c]?.kind ?? '');
-}
-
-/**
- * Whether a write reaches the protocol code. A duplicate of a request that is already waiting at
- * the replica does not, because src/services attaches it to the original.
- */
-function canReceiveWrite(world: World, args: Args): boolean {
-  const c = callIn(args);
-  if (!isInFlight(world, c, ['put', 'cas', 'delete'])) return false;
-  if (!world.model.retriedCalls.has(c)) return true;
-  return !replicaOf(world, replicaIn(args)).waiting.some((waiting) => waiting.call === c);
-}
-
-/** The leader recognizes a retry of a write that is already in its log. */
-function recognize(world: World, args: Args): WorldChange | undefined {
-  const c = callIn(args);
-  if (!canReceiveWrite(world, args)) return undefined;
-  const change = steps.perform(world, replicaIn(args), (state) =>
-    clientCalls.recognize(state, {
-      call: c,
-      deduplicationTable: steps.knownCallsOf(state, world.model),
-    }),
-  );
-  return steps.markReceived(world, change, c);
-}
-
-function put(world: World, args: Args): WorldChange | undefined {
-  const c = callIn(args);
-  if (!canReceiveWrite(world, args)) return undefined;
-  const op = world.model.ops[c]!;
-  const { kind, key, expected } = op;
-  const condition = { expected: expected === none ? null : expected };
-  const change = steps.perform(world, replicaIn(args), (state) =>
-    clientCalls.put(state, {
-      call: c,
-      key,
-      value: valueWrittenBy(op, c),
-      ...(kind === 'cas' && { condition }),
-      applied: steps.storeReaderOf(state),
-      deduplicationTable: steps.knownCallsOf(state, world.model),
-      ...(world.model.retriedCalls.has(c) && { chosenAtCallStart: callOf(world, c).since }),
-    }),
-  );
-  return steps.markReceived(world, change, c);
-}
-
-function strongRead(world: World, args: Args): WorldChange | undefined {
-  const c = callIn(args);
-  if (!isInFlight(world, c, ['read'])) return undefined;
-  const { key } = world.model.ops[c]!;
-  return steps.perform(world, replicaIn(args), (state, nowMs) =>
-    clientCalls.strongRead(state, { call: c, key, applied: steps.storeReaderOf(state), nowMs }),
-  );
-}
-
-function eventualRead(world: World, args: Args): WorldChange | undefined {
-  const c = callIn(args);
-  if (!isInFlight(world, c, ['eventual'])) return undefined;
-  const { key } = world.model.ops[c]!;
-  return steps.perform(world, replicaIn(args), (state) =>
-    clientCalls.eventualRead(state, { call: c, key, applied: steps.storeReaderOf(state) }),
-  );
-}
-
-/** A leader gives up its lease voluntarily, if the model lets it. */
-function relinquish(world: World, args: Args): WorldChange | undefined {
-  if (!world.model.yielding.has(replicaIn(args))) return undefined;
-  return steps.perform(world, replicaIn(args), lease.relinquish);
+/** The spec has no `kept`. Instead, any commit index that could have been persisted may survive. */
+function persistableCommits(world: World, { r }: Args): readonly number[] {
+  return range(0, world.model.persistingCommit.has(r) ? persistableCommit(replicaOf(world, r)) : 0);
 }
 
 const actions = {
-  StartElection: (world, args) =>
-    steps.perform(world, replicaIn(args), (state) =>
-      election.startElection(state, { ballot: ballotOf(world.model, args['b'] as number) }),
-    ),
-  Promise: onMessage<'prepare'>(election.promise),
-  ReceivePromise: onMessage<'promise'>(election.receivePromise),
-  Join: onMessage<'join'>(election.join),
-  Accept: onMessage<'accept'>(append.accept),
-  ReceiveAccepted: onMessage<'accepted'>(append.receiveAccepted),
-  Commit: (world, args) =>
-    steps.perform(world, replicaIn(args), (state, nowMs) => append.commit(state, { nowMs })),
-  LearnCommit: onMessage<'commit'>(append.learnCommit),
-  Resend: (world, args) => steps.perform(world, replicaIn(args), (state) => append.resend(state)),
-  Persisted: (world, args, writes) =>
-    steps.perform(world, replicaIn(args), (state) =>
-      append.persisted(state, { writes: writes as number }),
-    ),
-  Renew: (world, args) =>
-    steps.perform(world, replicaIn(args), (state, nowMs) => lease.renew(state, { nowMs })),
-  Grant: onMessage<'renew'>(lease.grant),
-  ReceiveGrant: onMessage<'grant'>(lease.receiveGrant),
-  Relinquish: relinquish,
-  ReceiveRelinquish: onMessage<'relinquish'>(lease.receiveRelinquish),
-  Advance: (world, args) => environment.advance(world, args['slow'] as string),
-  Suspend: (world, args) => environment.suspend(world, replicaIn(args)),
-  Invoke: (world, args) => environment.invoke(world, callIn(args)),
-  AskAgain: (world, args) => environment.askAgain(world, callIn(args)),
-  Overdue: (world, args) => environment.overdue(world, callIn(args)),
-  Put: put,
-  Recognize: recognize,
-  Reply: (world, args) =>
-    steps.perform(world, replicaIn(args), (state, nowMs) =>
-      clientCalls.reply(state, { call: callIn(args), nowMs }),
-    ),
-  StrongRead: strongRead,
-  EventualRead: eventualRead,
-  GiveUp: (world, args) => environment.giveUp(world, callIn(args)),
-  Crash: (world, args, persistedCommit) =>
-    environment.crash(world, replicaIn(args), persistedCommit as number),
-  Restart: (world, args) => environment.restartReplica(world, replicaIn(args)),
-} satisfies Record<string, NetworkStep<World, State, Message>>;
+  StartElection: onBallot(sameEpoch(election.startElection)),
+  Promise: onMessage(sameEpoch(election.promise)),
+  ReceivePromise: onMessage(sameEpoch(election.receivePromise)),
+  Join: onMessage(sameEpoch(election.join)),
+  Accept: onMessage(sameEpoch(append.accept)),
+  ReceiveAccepted: onMessage(sameEpoch(append.receiveAccepted)),
+  Commit: onReplica(sameEpoch(append.commit)),
+  LearnCommit: onMessage(sameEpoch(append.learnCommit)),
+  Renew: onReplica(sameEpoch(lease.renew)),
+  Grant: onMessage(sameEpoch(lease.grant)),
+  ReceiveGrant: onMessage(sameEpoch(lease.receiveGrant)),
+  Put: onWrite(sameEpoch(calls.put)),
+  StrongRead: onRead('read', sameEpoch(calls.strongRead)),
+  Crash: (world, { r }, kept) => loseVolatileState(world, r, recoverWith(kept as number)),
+  Restart: (world, { r }) => restartReplica(world, r, recoverWith(replicaOf(world, r).commit)),
+  Resend: group.Resend,
+  Persisted: group.Persisted,
+  Relinquish: group.Relinquish,
+  ReceiveRelinquish: group.ReceiveRelinquish,
+  Advance: group.Advance,
+  Suspend: group.Suspend,
+  Invoke: group.Invoke,
+  AskAgain: group.AskAgain,
+  Overdue: group.Overdue,
+  GiveUp: group.GiveUp,
+  Recognize: group.Recognize,
+  Reply: group.Reply,
+  EventualRead: group.EventualRead,
+} satisfies ByName<WorldStep>;
 
 export const binding = defineBinding<World>({
   name: 'replication',
   spec: 'specs/replication/Replication.tla',
-  init: (constants) => steps.init(modelOf(constants)),
-  decode: (model, constants) => decode(modelOf(constants), model),
-  view,
-  choices: {
-    Promise: deliverableOfType('prepare'),
-    ReceivePromise: deliverableOfType('promise'),
-    Join: deliverableOfType('join'),
-    Accept: deliverableOfType('accept'),
-    ReceiveAccepted: deliverableOfType('accepted'),
-    LearnCommit: deliverableOfType('commit'),
-    Grant: deliverableOfType('renew'),
-    ReceiveGrant: deliverableOfType('grant'),
-    ReceiveRelinquish: deliverableOfType('relinquish'),
-    Crash: (world, args) => environment.persistableCommits(world, replicaIn(args)),
-    // The number of writes that the fsync completes: from 1 to all pending ones, and also 0.
-    Persisted: (world, args) =>
-      [...replicaOf(world, replicaIn(args)).unsynced.keys(), -1].map((index) => index + 1),
+  init: (constants) => init(modelOf(constants)),
+  decode: (vars, constants) => {
+    const model = modelOf(constants);
+    return decode(model, { ...vars, ...fixedVariablesOf(model) });
   },
+  view: defineView(variablesExcept(['epoch', 'members', 'opened', 'kept', 'first'])),
+  choices: { ...choicesOf(actions), Crash: persistableCommits },
   actions: network.actions(actions),
   history: (_action, _args, before, after) => historyEvent(before, after),
 });

@@ -9,17 +9,19 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { truncate } from '../../../../src/protocol/membership/truncation.ts';
 import { base } from '../../../../src/protocol/membership/state.ts';
-import { lookUp, durableCommitOf } from '../../bindings/membership/world.ts';
-import { perform } from '../../bindings/membership/actions.ts';
-import type { World } from '../../bindings/membership/world.ts';
-import type { Bounds } from './schedules.ts';
+import { network } from '../../bindings/paxosGroup/network.ts';
+import { perform } from '../../bindings/paxosGroup/steps.ts';
+import type { WorldStep } from '../../bindings/paxosGroup/steps.ts';
+import { keptOf, replicaOf } from '../../bindings/paxosGroup/world.ts';
+import type { World } from '../../bindings/paxosGroup/world.ts';
+import type { ActionOverrides, Bounds } from './schedules.ts';
 import { runSchedule } from './schedules.ts';
 import { isLong } from '../../../tier.ts';
 
 const bounds: fc.Arbitrary<Bounds> = fc.record({
   changes: fc.integer({ min: 1, max: 5 }),
   ballots: fc.integer({ min: 1, max: 6 }),
-  calls: fc.integer({ min: 0, max: 8 }),
+  calls: fc.integer({ min: 1, max: 8 }),
   crashes: fc.integer({ min: 0, max: 4 }),
   lease: fc.integer({ min: 0, max: 4 }),
   atomicFsync: fc.boolean(),
@@ -42,7 +44,7 @@ describe('random schedules', () => {
         } = runSchedule(scheduleBounds, scheduleSeed, 1_500);
         for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
         const finalEpoch = Math.max(
-          ...world.model.replicas.map((r) => lookUp(world.replicas, r).epoch),
+          ...world.model.replicas.map((r) => replicaOf(world, r).epoch),
         );
         finalEpochCounts.set(finalEpoch, (finalEpochCounts.get(finalEpoch) ?? 0) + 1);
         expect(violation).toBeUndefined();
@@ -60,9 +62,8 @@ const simpleBounds = { atomicFsync: true, logReplicaEvery: 99 };
 
 describe('the invariants', () => {
   it('catch a member that truncates slots that another has not persisted', () => {
-    const truncateTooMuch = (world: World, args: Readonly<Record<string, unknown>>) => {
-      const r = args['r'] as string;
-      const through = durableCommitOf(world, r);
+    const truncateTooMuch: WorldStep = (world, { r }) => {
+      const through = keptOf(world, r);
       return perform(world, r, (state) => truncate(state, { through }));
     };
     const scheduleBounds = {
@@ -73,10 +74,14 @@ describe('the invariants', () => {
       calls: 4,
       crashes: 0,
     };
+    const { Truncate } = network.actions({ Truncate: truncateTooMuch });
+    const overrides: ActionOverrides = {
+      Truncate: (world, args, choice) => Truncate(world, args, choice, {}),
+    };
     const violation = Array.from(
       { length: 10 },
       (_, i) =>
-        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, { Truncate: truncateTooMuch })
+        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, overrides)
           .violatedInvariant,
     );
     expect(violation).toContain('NeededInv');
@@ -84,12 +89,12 @@ describe('the invariants', () => {
   it('catch a replica that takes part in an epoch before it holds the log', () => {
     const installTooEarly = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
-      const state = lookUp(world.replicas, r);
+      const state = replicaOf(world, r);
       const replicaInLaterEpoch = world.model.replicas.find(
-        (q) => lookUp(world.replicas, q).epoch > state.epoch,
+        (q) => replicaOf(world, q).epoch > state.epoch,
       );
       if (replicaInLaterEpoch === undefined) return undefined;
-      const { epoch, opened, group } = lookUp(world.replicas, replicaInLaterEpoch);
+      const { epoch, opened, group } = replicaOf(world, replicaInLaterEpoch);
       const baseBallots = { promised: base(epoch), logBallot: base(epoch) };
       const stateInLaterEpoch = {
         ...state,

@@ -6,10 +6,12 @@
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { invariants } from '../../../../src/protocol/membership/invariants.ts';
 import type { ObservedGroup } from '../../../../src/protocol/membership/invariants.ts';
-import { binding } from '../../bindings/membership.ts';
-import { fsync, init, perform } from '../../bindings/membership/actions.ts';
-import { lookUp, durableCommitOf } from '../../bindings/membership/world.ts';
-import type { Model, Plan, World } from '../../bindings/membership/world.ts';
+import { binding, modelOf } from '../../bindings/membership.ts';
+import { binding as groupBinding } from '../../bindings/paxosGroup.ts';
+import { mapByName } from '../../bindings/paxosGroup/model.ts';
+import type { Model, Values } from '../../bindings/paxosGroup/model.ts';
+import { keptOf, init, nowOf, replicaOf } from '../../bindings/paxosGroup/world.ts';
+import type { World } from '../../bindings/paxosGroup/world.ts';
 import { seededRandom } from '../replication/schedules.ts';
 
 export interface Bounds {
@@ -38,15 +40,15 @@ const numberedNames = (prefix: string, count: number): string[] =>
  * replaces the oldest member. `owners` maps each ballot number to the replica that may campaign
  * with it.
  */
-export function modelOfBounds(bounds: Bounds): Model {
+function modelOfBounds(bounds: Bounds): Model {
   const replicas = numberedNames('r', bounds.changes + 3);
   const storage = replicas.filter((_, i) => (i + 1) % bounds.logReplicaEvery !== 0);
   const membersOf = (epoch: number): string[] => replicas.slice(epoch - 1, epoch + 2);
-  const plans: Record<string, Plan> = {};
+  const plans: Record<string, Values> = {};
   const owners = new Map<number, string>();
   const rounds = bounds.ballots + 1;
   for (let epoch = 1; epoch <= bounds.changes + 1; epoch += 1) {
-    if (epoch <= bounds.changes) plans[`p${epoch}`] = { epoch, members: membersOf(epoch + 1) };
+    if (epoch <= bounds.changes) plans[`p${epoch}`] = { epoch, members: new Set(membersOf(epoch + 1)) };
     const storageMembers = membersOf(epoch).filter((r) => storage.includes(r));
     for (let round = 1; round <= bounds.ballots; round += 1) {
       owners.set(
@@ -55,24 +57,24 @@ export function modelOfBounds(bounds: Bounds): Model {
       );
     }
   }
-  return {
-    replicas,
-    storage,
-    zones: Object.fromEntries(replicas.map((r, i) => [r, `z${i % 3}`])),
-    first: membersOf(1),
-    owners,
-    rounds,
-    leader: 'r1',
-    calls: numberedNames('c', bounds.calls),
-    plans,
-    lease: bounds.lease,
-    brokenLinks: new Set(),
-    renewing: new Set(replicas),
-    persistingCommit: new Set(bounds.truncation ? replicas : []),
-    crashable: new Set(replicas),
-    crashLimit: bounds.crashes,
-    atomicFsync: bounds.atomicFsync,
-  };
+  const model = modelOf({
+    Replica: new Set(replicas),
+    Storage: new Set(storage),
+    Zone: mapByName(replicas, (r) => `z${replicas.indexOf(r) % 3}`),
+    First: new Set(membersOf(1)),
+    Owner: owners,
+    Rounds: rounds,
+    Leader: 'r1',
+    Call: new Set(numberedNames('c', bounds.calls)),
+    Plan: plans,
+    Lease: bounds.lease,
+    Cut: new Set(),
+    Renewing: new Set(replicas),
+    Keeping: new Set(bounds.truncation ? replicas : []),
+    Crashable: new Set(replicas),
+    CrashLimit: bounds.crashes,
+  });
+  return { ...model, atomicFsync: bounds.atomicFsync };
 }
 
 /** The relative frequency with which each action is tried. */
@@ -131,13 +133,14 @@ function tryAction(
   overrides: ActionOverrides,
 ): World | undefined {
   const { model } = world;
-  const actionFunction =
-    overrides[action] ?? (action === 'Persisted' ? persist : binding.actions[action]);
+  // In Membership, writes are durable at once.
+  const { actions, choices } = action === 'Persisted' ? groupBinding : binding;
+  const actionFunction = overrides[action] ?? actions[action];
   if (actionFunction === undefined) throw new Error(`no action ${action}`);
-  const choicesOf = binding.choices?.[action];
-  const newestEpoch = Math.max(...model.replicas.map((r) => lookUp(world.replicas, r).epoch));
+  const choicesOf = choices?.[action];
+  const newestEpoch = Math.max(...model.replicas.map((r) => replicaOf(world, r).epoch));
   const isRecent = (epoch: number): boolean => Math.abs(epoch - newestEpoch) <= 1;
-  const ballots = [...model.owners.keys()].filter((b) => isRecent(Math.floor(b / model.rounds)));
+  const ballots = [...model.ballots.keys()].filter((b) => isRecent(Math.floor(b / model.rounds)));
   const plans = Object.keys(model.plans).filter((p) => isRecent(model.plans[p]!.epoch));
   for (let i = 0; i < attemptsMax; i += 1) {
     const b = pick(ballots, random) ?? 0;
@@ -145,7 +148,7 @@ function tryAction(
     // reconfiguration, `c` a client request and `n` a slot.
     const args: Record<string, TlaValue> = {
       r:
-        (action === 'StartElection' ? model.owners.get(b) : undefined) ??
+        (action === 'StartElection' ? model.ballots.get(b)?.replica : undefined) ??
         pick(model.replicas, random)!,
       b,
       q: pick(model.replicas, random)!,
@@ -162,23 +165,16 @@ function tryAction(
   return undefined;
 }
 
-/** Completes an fsync of a replica's oldest writes. In the spec, writes are durable at once. */
-const persist: ActionFunction = (world, args) =>
-  perform(world, args['r'] as string, (state) => {
-    const { length } = state.unsynced;
-    return length === 0 ? undefined : fsync({ state, outputs: [] }, Math.min(length, 2));
-  });
-
 /** Converts the simulated group to the form that the invariants take. */
 export function toObserved(world: World): ObservedGroup {
-  const { model, alive, lin, now } = world;
+  const { model, alive, lin } = world;
   const replicas = model.replicas.map((r) => ({
-    state: lookUp(world.replicas, r),
+    state: replicaOf(world, r),
     alive: alive[r] === true,
-    nowMs: now,
-    kept: durableCommitOf(world, r),
+    nowMs: nowOf(world, r),
+    kept: keptOf(world, r),
   }));
-  return { replicas, lin, first: model.first, zoneOf: (r) => lookUp(model.zones, r) };
+  return { replicas, lin, first: model.initialMembers, zoneOf: (r) => model.zones[r]! };
 }
 
 export interface Outcome {
@@ -206,7 +202,6 @@ export function runSchedule(
     const next = tryAction(world, action, random, overrides);
     if (next === undefined) continue;
     steps.push(action);
-    if (next === world) continue;
     const isAppendOnly = isPrefix(world, next);
     world = next;
     if (!isAppendOnly) return { world, steps, violatedInvariant: 'AppendOnlyProp' };

@@ -5,8 +5,8 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mapByName } from '../../bindings/replication/world.ts';
-import type { World } from '../../bindings/replication/world.ts';
+import { mapByName } from '../../bindings/paxosGroup/model.ts';
+import type { World } from '../../bindings/paxosGroup/world.ts';
 import type { Bounds } from './schedules.ts';
 import { runSchedule } from './schedules.ts';
 import { isLong } from '../../../tier.ts';

@@ -4,13 +4,12 @@
  * duplicate and reorder them.
  */
 import { binding } from '../../bindings/replication.ts';
-import { init } from '../../bindings/replication/actions.ts';
-import { toObserved } from '../../bindings/replication/observed.ts';
-import { mapByName, none } from '../../bindings/replication/world.ts';
-import type { Model, Op, World } from '../../bindings/replication/world.ts';
-import type { Ballot } from '../../../../src/protocol/replication/ballot.ts';
-import { noBallot } from '../../../../src/protocol/replication/ballot.ts';
+import { mapByName, none, noneToNull } from '../../bindings/paxosGroup/model.ts';
+import type { Values } from '../../bindings/paxosGroup/model.ts';
+import { callOf, nowOf, replicaOf } from '../../bindings/paxosGroup/world.ts';
+import type { World } from '../../bindings/paxosGroup/world.ts';
 import { invariants } from '../../../../src/protocol/replication/invariants.ts';
+import type { ObservedGroup } from '../../../../src/protocol/replication/invariants.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 
 export interface Bounds {
@@ -44,45 +43,51 @@ export function seededRandom(seed: number): (below: number) => number {
 
 const operationKinds = ['put', 'put', 'cas', 'read', 'eventual'] as const;
 
-export function modelOfBounds(bounds: Bounds): Model {
+/** Returns the constants of the spec Replication. */
+function constantsOf(bounds: Bounds): Values {
   const replicas = Array.from({ length: bounds.replicas }, (_, i) => `r${i + 1}`);
   const storage = replicas.slice(0, bounds.replicas - bounds.logReplicas);
   const calls = Array.from({ length: bounds.calls }, (_, i) => `c${i + 1}`);
-  const ops: Record<string, Op> = {};
-  calls.forEach((c, i) => {
+  const ops = mapByName(calls, (c) => {
+    const i = calls.indexOf(c);
     const kind = operationKinds[i % operationKinds.length] ?? 'put';
-    ops[c] = { kind, key: `k${i % 2}`, expected: i % 3 === 0 || i < 5 ? none : `c${i - 4}` };
+    return { kind, key: `k${i % 2}`, expected: i % 3 === 0 || i < 5 ? none : `c${i - 4}` };
   });
-  const ballots = new Map<number, Ballot>([[0, noBallot]]);
-  for (let round = 1; round <= bounds.ballots; round += 1) {
-    const replica = storage[(round - 1) % storage.length] ?? 'r1';
-    ballots.set(round, { epoch: 0, round, replica });
-  }
   return {
-    replicas,
-    groups: mapByName(replicas, (id) => ({
-      id,
-      members: replicas,
-      storage,
-      leaseMs: bounds.lease,
-      driftMs: bounds.drift,
-    })),
-    ballots,
-    leader: bounds.startsWithLeader ? storage[0] : undefined,
-    calls,
-    ops,
-    retriedCalls: new Set(calls.filter((c) => ops[c]!.kind === 'put' || ops[c]!.kind === 'cas')),
-    deduplicationWindow: bounds.calls,
-    lease: bounds.lease,
-    drift: bounds.drift,
-    reachable: mapByName(replicas, (from) => replicas.filter((to) => to !== from)),
-    atomicFsync: bounds.atomicFsync,
-    suspendable: new Set(replicas),
-    yielding: new Set(storage),
-    crashable: new Set(replicas),
-    persistingCommit: new Set(replicas),
-    crashLimit: bounds.crashes,
+    Replica: new Set(replicas),
+    Storage: new Set(storage),
+    Owner: Array.from({ length: bounds.ballots }, (_, i) => storage[i % storage.length]!),
+    Leader: bounds.startsWithLeader ? storage[0]! : none,
+    Call: new Set(calls),
+    Op: ops,
+    Again: new Set(calls.filter((c) => ops[c]!.kind === 'put' || ops[c]!.kind === 'cas')),
+    Memory: bounds.calls,
+    Lease: bounds.lease,
+    Drift: bounds.drift,
+    Cut: new Set(),
+    AtomicFsync: bounds.atomicFsync,
+    Suspendable: new Set(replicas),
+    Yielding: new Set(storage),
+    Crashable: new Set(replicas),
+    Keeping: new Set(replicas),
+    CrashLimit: bounds.crashes,
   };
+}
+
+/** Converts the simulated group to the form that the invariants take. */
+function toObserved(world: World): ObservedGroup {
+  const { model, lin } = world;
+  const members = model.replicas.map((r) => ({
+    state: replicaOf(world, r),
+    alive: world.alive[r] === true,
+    nowMs: nowOf(world, r),
+  }));
+  const calls = model.calls.map((call) => {
+    const { kind, key, expected } = model.ops[call]!;
+    const { status, value } = callOf(world, call);
+    return { call, kind, key, expected: noneToNull(expected), status, value: noneToNull(value) };
+  });
+  return { members, lin, calls };
 }
 
 /** The relative frequency with which each action is attempted. */
@@ -157,7 +162,7 @@ function tryAction(
     const args: Record<string, TlaValue> = {
       r: pick(model.replicas, random) ?? 'r1',
       c: pick(model.calls, random) ?? 'c1',
-      b: 1 + random(model.ballots.size - 1),
+      b: 1 + random(model.ballots.size),
       slow: pick(slowClockChoices, random) ?? none,
     };
     const choice =
@@ -184,7 +189,7 @@ export function runSchedule(
   overrides: ActionOverrides = {},
 ): Outcome {
   const random = seededRandom(seed);
-  let world = init(modelOfBounds(bounds));
+  let world = binding.init(constantsOf(bounds)) as World;
   const steps: string[] = [];
   const invariantNames = Object.keys(invariants);
   for (let i = 0; i < tries; i += 1) {

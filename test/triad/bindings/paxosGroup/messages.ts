@@ -2,11 +2,13 @@
 import { sameBallot } from '../../../../src/protocol/replication/ballot.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
 import { sameCommand } from '../../../../src/protocol/replication/commandLog.ts';
-import type { Message, PromiseMessage } from '../../../../src/protocol/replication/state.ts';
+import type { PromiseMessage } from '../../../../src/protocol/replication/state.ts';
+import type { Message } from './world.ts';
 
 export function sameMessage(a: Message, b: Message): boolean {
   if (a === b) return true;
-  return a.type === b.type && sameBallot(a.ballot, b.ballot) && sameFields(a, b);
+  if ('ballot' in a && 'ballot' in b && !sameBallot(a.ballot, b.ballot)) return false;
+  return sameFields(a, b);
 }
 
 function sameFields(a: Message, b: Message): boolean {
@@ -30,7 +32,17 @@ function sameFields(a: Message, b: Message): boolean {
     case 'grant':
       return b.type === 'grant' && a.from === b.from && a.sentAtMs === b.sentAtMs;
     case 'relinquish':
-      return true;
+      return b.type === 'relinquish';
+    case 'epoch':
+      return (
+        b.type === 'epoch' &&
+        a.epoch === b.epoch &&
+        a.start === b.start &&
+        [a.members, a.storage].join(';') === [b.members, b.storage].join(';') &&
+        sameLog(a.entries, b.entries)
+      );
+    case 'reply':
+      return b.type === 'reply' && a.call === b.call && a.status === b.status;
   }
 }
 

@@ -6,8 +6,9 @@
  * stores its call's name as the value. In a history, 'info' marks an unknown outcome.
  */
 import type { HistoryEvent } from '../../../../conformance/project/binding/binding.ts';
-import type { CallState, Op, World } from './world.ts';
-import { none } from './world.ts';
+import { noneToNull } from './model.ts';
+import type { Op } from './model.ts';
+import type { CallState, World } from './world.ts';
 
 export function historyEvent(before: World, after: World): HistoryEvent | undefined {
   if (before.calls === after.calls) return undefined;
@@ -24,17 +25,13 @@ export function historyEvent(before: World, after: World): HistoryEvent | undefi
   return undefined;
 }
 
-function valueOf(name: string): string | null {
-  return name === none ? null : name;
-}
-
 function invocation(c: string, op: Op): HistoryEvent {
   const common = { type: 'invoke', process: c, key: op.key } as const;
   switch (op.kind) {
     case 'put':
       return { ...common, op: 'put', value: c };
     case 'cas':
-      return { ...common, op: 'cas', value: [valueOf(op.expected), c] };
+      return { ...common, op: 'cas', value: [noneToNull(op.expected), c] };
     case 'delete':
       return { ...common, op: 'delete', value: null };
     case 'read':
@@ -47,6 +44,6 @@ function invocation(c: string, op: Op): HistoryEvent {
 function completion(c: string, op: Op, call: CallState): HistoryEvent {
   const common = { type: 'return', process: c } as const;
   if (call.status === 'unknown') return { ...common, result: null, status: 'info' };
-  const result = op.kind === 'cas' ? call.status === 'ok' : valueOf(call.value);
+  const result = op.kind === 'cas' ? call.status === 'ok' : noneToNull(call.value);
   return { ...common, result: op.kind === 'put' ? null : result, status: 'ok' };
 }
