@@ -1,7 +1,8 @@
 /**
  * Replication within an epoch. These functions wrap the actions of src/protocol/replication, so
- * that only the members of a ballot's epoch take part in that ballot. Spec:
- * specs/membership/Membership.tla.
+ * that only the members of a ballot's epoch take part in that ballot. Spec: the guards
+ * `ParticipatesIn`, `EpochOpen` and `IsEpochDurable` of specs/library/GroupState.tla, and
+ * specs/library/GroupCommit.tla.
  */
 import * as append from '../replication/append.ts';
 import type { Ballot } from '../replication/ballot.ts';
@@ -21,7 +22,7 @@ import type {
   State as ReplicationState,
   Step as ReplicationStep,
 } from '../replication/state.ts';
-import { enter, epochOpen, serving, participatesIn, withinEpoch } from './operators.ts';
+import { enter, epochOpen, isEpochDurable, serving, participatesIn, withinEpoch } from './operators.ts';
 import type { State, Step } from './state.ts';
 
 /** Starts an election in this replica's current epoch. */
@@ -129,8 +130,14 @@ export function renew(state: State, args: { nowMs: number }): Step | undefined {
   return withinEpoch(state, lease.renew(state, args));
 }
 
+/**
+ * A member grants a lease only once its entry into the epoch is durable. Otherwise it could crash,
+ * enter the epoch a second time, and so discard the grant that it assumes on a restart. This delays
+ * no leader, because the quorum that elected it has synced its promises.
+ */
 export function grant(state: State, args: { message: Renew; nowMs: number }): Step | undefined {
   if (!participatesIn(state, args.message.ballot)) return undefined;
+  if (!isEpochDurable(state)) return undefined;
   return withinEpoch(state, lease.grant(state, args));
 }
 

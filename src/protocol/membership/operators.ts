@@ -1,11 +1,12 @@
 /**
- * The operators of specs/membership/Membership.tla over one replica's state, under the spec's
- * names. state.ts describes how this module builds on src/protocol/replication.
+ * The operators of specs/library/GroupState.tla and GroupEpochs.tla that concern epochs, under the
+ * specs' names. state.ts describes how this module builds on src/protocol/replication.
  */
 import type { Ballot } from '../replication/ballot.ts';
 import type { CommandLog } from '../replication/commandLog.ts';
 import {
   abortPendingCalls,
+  durable,
   follow,
   hasLease,
   haveOldLeasesExpired,
@@ -39,6 +40,11 @@ export function isEstablishedLeader(state: State, nowMs: number): boolean {
  */
 export function serving(state: State, nowMs: number): boolean {
   return isEstablishedLeader(state, nowMs) && hasLease(state, nowMs) && epochOpen(state);
+}
+
+/** Whether this replica would still be in its current epoch after a crash. */
+export function isEpochDurable(state: State): boolean {
+  return durable(state).promised.epoch === state.promised.epoch;
 }
 
 /** Whether this replica takes part in a ballot: it is a member of the ballot's epoch. */
