@@ -394,11 +394,18 @@ export class Network {
   ): void {
     const outbound = new Channel(this, proc.host, address.host);
     const inbound = new Channel(this, address.host, proc.host);
+    const isRefused = (): boolean =>
+      this.interceptor?.refusesConnection(proc.host, address.host) === true;
+    const refuse = (): void => proc.runNow(() => callback(connectionRefusedError));
+    // The interceptor also answers for an unreachable host, as a router may.
+    if (this.isCut(proc.host, address.host) && isRefused()) {
+      this.events.schedule(this.delayUs(proc.host, address.host), refuse);
+      return;
+    }
     outbound.send(() => {
       const socket = this.#listeners.get(formatAddress(address));
-      const isRefused = this.interceptor?.refusesConnection(proc.host, address.host) === true;
-      if (socket === undefined || socket.proc.hasExited || isRefused) {
-        inbound.send(() => proc.runNow(() => callback(connectionRefusedError)));
+      if (socket === undefined || socket.proc.hasExited || isRefused()) {
+        inbound.send(refuse);
         return;
       }
       const serverEnd = this.#createEnd(socket.proc, socket.events, proc.host);

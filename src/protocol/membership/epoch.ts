@@ -22,7 +22,14 @@ import type {
   State as ReplicationState,
   Step as ReplicationStep,
 } from '../replication/state.ts';
-import { enter, epochOpen, isEpochDurable, serving, participatesIn, withinEpoch } from './operators.ts';
+import {
+  enter,
+  epochOpen,
+  isEpochDurable,
+  serving,
+  participatesIn,
+  withinEpoch,
+} from './operators.ts';
 import type { State, Step } from './state.ts';
 
 /** Starts an election in this replica's current epoch. */

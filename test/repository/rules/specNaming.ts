@@ -58,7 +58,11 @@ const valueFiles: readonly string[] = [
  * The code must export `init`, `invariants` and each action, and otherwise only the spec's
  * operators.
  */
-export function codeNamesFollowSpec(files: FileSet, stems: readonly string[], spec: SpecNames): Violation[] {
+export function codeNamesFollowSpec(
+  files: FileSet,
+  stems: readonly string[],
+  spec: SpecNames,
+): Violation[] {
   const unit = unitFiles(files, stems);
   const stem = stems.join(', ');
   if (unit.length === 0) return [{ path: stem, message: `has no code for ${spec.module}` }];

@@ -33,6 +33,8 @@ export class DirectedClient {
   requestCount = 0;
   /** For each node, a function that delivers a duplicate of the last request sent to it. */
   readonly redeliverByNode = new Map<string, () => void>();
+  /** Whether the response to the current request is lost. The next `disconnect` resets it. */
+  losesResponse = false;
   readonly #options: DirectedClientOptions;
   /** The nodes that accept this client's connections. Undefined means all of them. */
   #admittedNodes: ReadonlySet<string> | undefined;
@@ -86,6 +88,7 @@ export class DirectedClient {
   disconnect(): void {
     const { region, host } = this.#options;
     this.#admittedNodes = new Set();
+    this.losesResponse = false;
     this.#hasAbandonedRequest ||= this.#isAwaitingResponse;
     for (const node of region.hosts)
       this.#heldFrameReleasers.push(region.network.closeAndHoldFrames(host, node));
@@ -113,10 +116,11 @@ export class DirectedClient {
   }
 
   onResponseArrived({ from, frame, deliver }: Arrival): void {
-    deliver(frame);
-    if (this.#admittedNodes === undefined) return;
+    if (this.#admittedNodes === undefined) return deliver(frame);
     // A node answers a clock query with this status, so the request itself is still open.
-    if (readResponse(new ByteReader(frame)).status === 'noGroup') return;
+    if (readResponse(new ByteReader(frame)).status === 'noGroup') return deliver(frame);
+    if (this.losesResponse) return;
+    deliver(frame);
     this.#isAwaitingResponse = false;
     // TCP does not repeat a request that was answered, and the client relies on that.
     if (!this.#hasAbandonedRequest) this.redeliverByNode.delete(from);

@@ -1,6 +1,6 @@
 /**
- * Makes simulated nodes follow a behaviour (a sequence of steps) of the spec Replication or
- * Membership. The stage (stage.ts) holds back all messages, fsyncs and timers, and each action of
+ * Makes simulated nodes follow a behaviour (a sequence of steps) of the spec PaxosGroup or its
+ * instances. The stage (stage.ts) holds back all messages, fsyncs and timers, and each action of
  * the spec becomes the event that causes it: a message action delivers a held message, `Persisted`
  * completes an fsync, `Crash` cuts the power and `Advance` moves the clocks.
  *
@@ -27,7 +27,8 @@ import type { HeldMessage } from './heldMessages.ts';
 import { directedLeaseMs, logNode } from './layout.ts';
 import type { Layout } from './layout.ts';
 import { addedElements, firstChangedName, constantsOf, none, stepsOf } from './specValues.ts';
-import type { SpecConstants, SpecOperation, SpecStep } from './specValues.ts';
+import { retriesDespiteReply } from './specValues.ts';
+import type { SpecConstants, SpecOperation, SpecState, SpecStep } from './specValues.ts';
 import { StepNotFollowed, Stage } from './stage.ts';
 
 /** A client that every node has refused retries within this time. */
@@ -277,10 +278,10 @@ export class Director {
     await this.#stage.settle();
   }
 
-  readonly #deliverRequest: ActionHandler = async ({
-    args: [replicaName = '', call = ''],
-    before,
-  }) => {
+  readonly #deliverRequest: ActionHandler = async (
+    { args: [replicaName = '', call = ''], before },
+    laterSteps,
+  ) => {
     const [client, node] = [this.clients.clientFor(call), this.#node(replicaName)];
     const isLateDuplicate = before.calls !== undefined && before.calls[call]?.status !== 'invoked';
     if (isLateDuplicate || this.clients.hasReturned(call)) {
@@ -288,6 +289,7 @@ export class Director {
       if (redeliver === undefined) throw new StepNotFollowed('the call has returned already');
       return redeliver();
     }
+    client.losesResponse = retriesDespiteReply(call, laterSteps);
     await this.#send(call, node, false);
   };
 
@@ -304,6 +306,14 @@ export class Director {
     const isSent = (): boolean => client.requestCount > earlierRequestCount;
     await this.#stage.waitFor(isSent, clientRetryUs, 'the client does not send its request');
     await this.#stage.settle();
+  }
+
+  async #awaitReply(call: string, before: SpecState): Promise<void> {
+    await this.#stage.settle();
+    // The spec's status "taken" means that a leader has received the call's write.
+    const isAwaited = before.calls?.[call]?.status === 'taken';
+    if (isAwaited && !this.clients.hasReturned(call))
+      throw new StepNotFollowed('the call is not answered');
   }
 
   readonly #performRead: ActionHandler = async (step, laterSteps) => {
@@ -352,8 +362,18 @@ export class Director {
         source,
       });
     const isBuilt = (): boolean => this.#stage.replicaOn(node)?.state.epoch === 0;
-    await this.#stage.waitFor(isBuilt, replicaCopyUs, 'the new replica is not built');
+    // The spec has no step for this, so it has none for the fsyncs either.
+    if (!isBuilt())
+      await this.#stage.withSyncs(node, () =>
+        this.#stage.waitFor(isBuilt, replicaCopyUs, 'the new replica is not built'),
+      );
     return this.#replica(replicaName);
+  }
+
+  async #announceTo(replicaName: string, epoch: number | undefined): Promise<void> {
+    const replicas = [...this.#layout.nodes.values()].map((node) => this.#stage.replicaOn(node));
+    replicas.find((each) => each?.state.epoch === epoch)?.announce(this.#node(replicaName));
+    await this.#stage.settle();
   }
 
   readonly #actions: Readonly<Record<string, ActionHandler>> = {
@@ -493,12 +513,10 @@ export class Director {
     EventualRead: this.#performRead,
     Reply: async ({ args: [replicaName = '', call = ''], before }) => {
       this.#replica(replicaName).settle();
-      await this.#stage.settle();
-      // The spec's status "taken" means that a leader has received the call's write.
-      const isAwaited = before.calls?.[call]?.status === 'taken';
-      if (isAwaited && !this.clients.hasReturned(call))
-        throw new StepNotFollowed('the call is not answered');
+      await this.#awaitReply(call, before);
     },
+    // The client already has the reply, unless it was lost and the client has retried.
+    ReceiveReply: ({ args: [call = ''], before }) => this.#awaitReply(call, before),
     // The client retries: after its leader has stepped down, or after a timeout.
     AskAgain: this.#abandonAttempt,
     Overdue: this.#abandonAttempt,
@@ -534,6 +552,8 @@ export class Director {
         this.#stage
           .messagesTo(this.#node(replicaName))
           .findLast(({ message }) => message.type === 'epoch' && message.epoch === epoch);
+      // In the spec, a replica that a crash took back may receive its own announcement.
+      if (newestAnnouncement() === undefined) await this.#announceTo(replicaName, epoch);
       await this.#deliver(newestAnnouncement(), 'epoch');
       // A replica that lacks the log copies it, and then receives the announcement again.
       if (this.#replica(replicaName).state.epoch === epoch) return;
@@ -561,10 +581,9 @@ export class Director {
         this.#replica(replicaName),
         after.kept![replicaName]! + this.#slotOffset,
       ];
-      return this.#stage.runTimers(
-        () => floor.durableCommit >= slots,
-        maintenanceUs,
-        'the commit is not persisted',
+      const isKept = (): boolean => floor.durableCommit >= slots;
+      return this.#stage.withSyncs(this.#node(replicaName), () =>
+        this.#stage.runTimers(isKept, maintenanceUs, 'the commit is not persisted'),
       );
     },
     Truncate: ({ args: [replicaName = ''], after }) => {

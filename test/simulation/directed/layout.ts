@@ -29,10 +29,10 @@ export interface Layout {
  * messages, which a quorum of two tolerates. Returns the reason if the region is too small.
  */
 export function layoutOf(constants: SpecConstants): Layout | string {
-  // `First` is the set of initial members, and `Storage` the set of replicas that store items.
-  const { Replica, First = Replica, Storage, Zone, Lease, Drift = 0 } = constants;
-  const initialMembers = [...First].sort();
-  const laterMembers = [...Replica].filter((name) => !First.has(name)).sort();
+  const { Replica, First = Replica, InitialMembers = First } = constants;
+  const { Storage, Zone, Lease, Drift = 0 } = constants;
+  const initialMembers = [...InitialMembers].sort();
+  const laterMembers = [...Replica].filter((name) => !InitialMembers.has(name)).sort();
   const nodes = new Map(
     initialMembers.map((name, index): [string, string] => [name, storageNodes[index]!]),
   );

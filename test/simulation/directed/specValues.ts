@@ -1,4 +1,4 @@
-/** Typed access to the states and constants of the TLA+ specs Replication and Membership. */
+/** Typed access to the states and constants of the TLA+ spec PaxosGroup and its instances. */
 import type { ModelBehaviour, ModelStep } from 'bisim';
 
 type ByName<T> = Readonly<Record<string, T>>;
@@ -9,12 +9,14 @@ export interface SpecMessage {
   readonly bal?: number;
   readonly from?: string;
   readonly to?: string;
+  /** The call that a reply answers. */
+  readonly call?: string;
   /** The remaining time of a lease renewal or grant, in ticks. */
   readonly left?: number;
 }
 
 /**
- * The fields mirror the specs' variables. Variables that only one of the two specs has are
+ * The fields mirror the specs' variables. Variables that Replication or Membership lacks are
  * optional.
  */
 export interface SpecState {
@@ -55,7 +57,8 @@ export interface SpecConstants {
   readonly Drift?: number;
   readonly AtomicFsync?: boolean;
   readonly Op?: ByName<SpecOperation>;
-  /** The members of the first epoch. */
+  /** The members of the first epoch. Membership calls them `First`. */
+  readonly InitialMembers?: ReadonlySet<string>;
   readonly First?: ReadonlySet<string>;
   readonly Zone?: ByName<string>;
   /** The number of rounds per epoch. A ballot is `epoch * Rounds + round`. */
@@ -102,4 +105,12 @@ export function firstChangedName(
   after: ByName<number>,
 ): string | undefined {
   return Object.keys(after).find((name) => before[name] !== after[name]);
+}
+
+/** Whether the client's next retry of `call` overtakes a reply that is in the network. */
+export function retriesDespiteReply(call: string, steps: readonly SpecStep[]): boolean {
+  const retry = steps.find(
+    ({ action, args }) => (action === 'AskAgain' || action === 'Overdue') && args[0] === call,
+  );
+  return [...(retry?.before.msgs ?? [])].some((m) => m.type === 'reply' && m.call === call);
 }

@@ -142,6 +142,23 @@ export class Stage {
     return complete !== undefined;
   }
 
+  /** Lets a node's fsyncs complete by themselves during `work`. */
+  async withSyncs(node: string, work: () => Promise<void>): Promise<void> {
+    const machine = this.region.machine(node);
+    this.#releaseSyncs(machine);
+    try {
+      await work();
+    } finally {
+      this.#holdSyncs(machine);
+    }
+  }
+
+  #releaseSyncs({ state }: Machine): void {
+    const { heldSyncs = [] } = state;
+    state.heldSyncs = undefined;
+    for (const complete of heldSyncs) complete();
+  }
+
   /** Advances time for the nodes, but not for the clients. */
   async advance(durationUs: number): Promise<void> {
     const resume = this.clients.freeze();
@@ -197,12 +214,10 @@ export class Stage {
     network.times = network.baseTimes;
     this.clients.release();
     this.#releaseTimers();
-    for (const { id, state } of this.#machines) {
-      const { heldSyncs = [] } = state;
-      state.heldSyncs = undefined;
-      state.times = state.baseTimes;
-      for (const complete of heldSyncs) complete();
-      network.reset(id);
+    for (const machine of this.#machines) {
+      machine.state.times = machine.state.baseTimes;
+      this.#releaseSyncs(machine);
+      network.reset(machine.id);
     }
   }
 }

@@ -25,7 +25,11 @@ export const modelOf = memoize((constants: Values) =>
     InitialMembers: constants['First']!,
     AtomicFsync: true,
     Drift: 0,
-    Op: mapByName(sortedNames(constants['Call']), () => ({ kind: 'put', key: 'k', expected: none })),
+    Op: mapByName(sortedNames(constants['Call']), () => ({
+      kind: 'put',
+      key: 'k',
+      expected: none,
+    })),
     Retried: new Set(),
     DedupWindow: 0,
     Yielding: new Set(),

@@ -43,9 +43,7 @@ describe('random schedules', () => {
           violatedInvariant: violation,
         } = runSchedule(scheduleBounds, scheduleSeed, 1_500);
         for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
-        const finalEpoch = Math.max(
-          ...world.model.replicas.map((r) => replicaOf(world, r).epoch),
-        );
+        const finalEpoch = Math.max(...world.model.replicas.map((r) => replicaOf(world, r).epoch));
         finalEpochCounts.set(finalEpoch, (finalEpochCounts.get(finalEpoch) ?? 0) + 1);
         expect(violation).toBeUndefined();
       }),
@@ -80,9 +78,7 @@ describe('the invariants', () => {
     };
     const violation = Array.from(
       { length: 10 },
-      (_, i) =>
-        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, overrides)
-          .violatedInvariant,
+      (_, i) => runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, overrides).violatedInvariant,
     );
     expect(violation).toContain('NeededInv');
   });

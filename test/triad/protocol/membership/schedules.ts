@@ -48,7 +48,8 @@ function modelOfBounds(bounds: Bounds): Model {
   const owners = new Map<number, string>();
   const rounds = bounds.ballots + 1;
   for (let epoch = 1; epoch <= bounds.changes + 1; epoch += 1) {
-    if (epoch <= bounds.changes) plans[`p${epoch}`] = { epoch, members: new Set(membersOf(epoch + 1)) };
+    if (epoch <= bounds.changes)
+      plans[`p${epoch}`] = { epoch, members: new Set(membersOf(epoch + 1)) };
     const storageMembers = membersOf(epoch).filter((r) => storage.includes(r));
     for (let round = 1; round <= bounds.ballots; round += 1) {
       owners.set(
