@@ -36,16 +36,46 @@ interface LoadedRow<Row> extends ModelInstance {
 
 const introduction = `# The specifications
 
+\`\`\`mermaid
+flowchart BT
+  code[src/protocol] -->|replayed| PaxosGroup
+  code -->|replayed| Replication
+  code -->|replayed| Membership
+  Replication -.->|instance| PaxosGroup
+  Membership -.->|instance| PaxosGroup
+  PaxosGroup -->|model-checked| KeyValueStore[KeyValueStore: linearizable]
+  PaxosGroup -->|model-checked| EpochCore
+  Replication -->|model-checked| LeaseCore
+  Replication -->|model-checked| PaxosCore
+  EpochCore ==>|proved| across[one chosen log, across all epochs]
+  LeaseCore ==>|proved| lease[one serving leader]
+  PaxosCore ==>|proved| fixed[one chosen log, with fixed members]
+\`\`\`
+
+An arrow means "refines" or "satisfies". _Proved_ holds for any number of replicas, ballots and epochs.
+_Model-checked_ holds in every state of small models, and _replayed_ compares each of their transitions
+with the code.
+
+**Read [EpochCore](replication/EpochCore.tla) first.** It is Paxos with changing members in nine actions,
+and its header says why a log replica is safe and what is assumed. Then read:
+
+1. [KeyValueStore](replication/KeyValueStore.tla), for what clients may rely on.
+2. [PaxosGroup](replication/PaxosGroup.tla), the protocol as it is implemented: log replicas, epochs,
+   truncation, fsyncs, leases, handover and retries. [GroupProtocol](library/GroupProtocol.tla) lists the
+   modules that define its actions.
+3. [Replication](replication/Replication.tla) and [Membership](membership/Membership.tla), only if you
+   work on their models. Each is the same protocol with some features off, which allows wider models.
+
 In each directory, \`models.json\` lists the proofs and the finite \`MC\` models, and \`mutants.json\` the seeded
 bugs that they must catch. \`npx vitest run test/repository/tidy.test.ts -u\` generates this page.`;
 
 const proofsIntroduction = `## Proved
 
 [\`bisim prove\`](../docs/bisim/reference/prove.md) proves these properties under each module's assumptions.
-That Replication refines its cores is only model-checked. [PaxosCore](replication/PaxosCore.tla) omits
-unsynced writes, log transfer, leases, clients, membership changes and disk loss.
+[EpochCore](replication/EpochCore.tla) omits unsynced writes, truncation, log transfer, leases, clients
+and disk loss, and [PaxosCore](replication/PaxosCore.tla) also membership changes.
 [LeaseCore](replication/LeaseCore.tla) assumes fixed members, bounded drift per lease, and that a suspended
-leader steps down. The admission proofs assume no drift.`;
+leader steps down, so leases across epochs are only model-checked. The admission proofs assume no drift.`;
 
 const modelsIntroduction = `## Model-checked and replayed
 
