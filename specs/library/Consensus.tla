@@ -4,7 +4,8 @@
 (* for each slot, and a chosen value never changes. One step may choose    *)
 (* values for several slots.                                               *)
 (*                                                                         *)
-(* This module has no implementation of its own. Replication refines it.   *)
+(* This module has no implementation of its own. PaxosGroup, Replication   *)
+(* and Membership refine it.                                               *)
 (***************************************************************************)
 EXTENDS Naturals, FiniteSets
 

@@ -36,8 +36,9 @@ FinalReplies(r) ==
 \* The leader commits the slots that a quorum has synced, provided that they
 \* include its barrier. It must first wait for all older leases to expire.
 \* Otherwise a reply, a commit index or an eventual read could expose a write
-\* that an old leader, still serving reads, does not have. If its log ends with
-\* the stop sign, no leader serves in this epoch any more, so it need not wait.
+\* that an old leader, still serving reads, does not have. It need not wait to
+\* commit a stop sign, because no leader serves once that is chosen (see
+\* GroupEpochs).
 Commit(r) ==
   /\ alive[r]
   /\ phase[r] = "leader"

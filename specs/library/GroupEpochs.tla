@@ -12,14 +12,17 @@
 (*                                                                         *)
 (* This is why a log replica is safe. Paxos needs from a member only its   *)
 (* promise and its log, never its items. A new member votes only after it  *)
-(* has entered the epoch, and so after it holds every entry chosen before. *)
-(* Quorums of different epochs therefore need not intersect.               *)
+(* has entered the epoch, and so after it holds every entry chosen before, *)
+(* except those that all members have truncated. Quorums of different      *)
+(* epochs therefore need not intersect.                                    *)
 (*                                                                         *)
 (* Leases. No leader serves in an epoch whose stop sign is chosen, so the  *)
 (* next epoch has no old lease to wait for. Only a serving leader proposes *)
 (* a stop sign, and it has already waited for all older leases. From then  *)
 (* on it stops serving, and so does any leader that inherits the stop      *)
-(* sign. Replicas therefore discard their grants on entering an epoch.     *)
+(* sign. A later leader without it serves only after committing its        *)
+(* barrier, and then the stop sign can no longer be chosen. Replicas       *)
+(* therefore discard their grants on entering an epoch.                    *)
 (*                                                                         *)
 (* Zones. Quorums count members, not zones. A committed write is           *)
 (* nevertheless durable in two zones, because no single zone holds a       *)
@@ -47,6 +50,8 @@ PlanIsWellFormed ==
     /\ Plan[p].members # {}
 
 \* No change removes more than one member, whichever change preceded it.
+\* Agreement does not need this. It means that in a group of two or more, a
+\* member that stays holds the chosen log, so the removed disk may be discarded.
 PlanRemovesOneAtATime ==
   \A p \in Change : \A before \in PlannedMembers(Plan[p].epoch) :
     Cardinality(before \ Plan[p].members) <= 1

@@ -8,7 +8,8 @@
 (* - A conditional write ("cas") fails only if its condition was false at  *)
 (*   some moment during the call (see Invoke).                             *)
 (*                                                                         *)
-(* This module has no implementation of its own. Replication refines it.   *)
+(* This module has no implementation of its own. PaxosGroup and            *)
+(* Replication refine it.                                                  *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
@@ -46,14 +47,14 @@ Init ==
 AfterReturn(c, status, value) ==
   [calls EXCEPT ![c] = [status |-> status, since |-> 0, value |-> value]]
 
-\* A client makes a call. `since` may be any number up to the current number of
-\* writes, because Replication records the exact number only for the calls that
-\* need it. Only Fail reads `since`, and for conditional writes Replication's
-\* refinement mapping supplies the exact number.
+\* A client makes a call. Only Fail reads `since`, so it must be exact only for a
+\* conditional write. The models that refine this one are smaller if they need
+\* not record it for every call.
 Invoke(c) ==
   /\ calls[c].status = "idle"
   /\ \E n \in 0 .. Len(writes) :
-       calls' = [calls EXCEPT ![c].status = "invoked", ![c].since = n]
+       /\ Op[c].kind = "cas" => n = Len(writes)
+       /\ calls' = [calls EXCEPT ![c].status = "invoked", ![c].since = n]
   /\ UNCHANGED writes
 
 \* One or more invoked writes take effect. The condition of each cas must hold

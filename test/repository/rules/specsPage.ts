@@ -41,20 +41,22 @@ flowchart BT
   code[src/protocol] -->|replayed| PaxosGroup
   code -->|replayed| Replication
   code -->|replayed| Membership
-  Replication -.->|instance| PaxosGroup
-  Membership -.->|instance| PaxosGroup
+  PaxosGroup -.->|extends| GroupProtocol[GroupProtocol: each action, once]
+  Replication -.->|instantiates| GroupProtocol
+  Membership -.->|instantiates| GroupProtocol
   PaxosGroup -->|model-checked| KeyValueStore[KeyValueStore: linearizable]
   PaxosGroup -->|model-checked| EpochCore
   Replication -->|model-checked| LeaseCore
   Replication -->|model-checked| PaxosCore
   EpochCore ==>|proved| across[one chosen log, across all epochs]
-  LeaseCore ==>|proved| lease[one serving leader]
+  LeaseCore ==>|proved| lease[one serving leader, with fixed members]
   PaxosCore ==>|proved| fixed[one chosen log, with fixed members]
 \`\`\`
 
-An arrow means "refines" or "satisfies". _Proved_ holds for any number of replicas, ballots and epochs.
+A solid arrow means "refines" or "satisfies". _Proved_ holds for any number of replicas and ballots.
 _Model-checked_ holds in every state of small models, and _replayed_ compares each of their transitions
-with the code.
+with the code. PaxosGroup's listed models follow a written schedule of milestones; its generated models and
+walks do not. Truncation, and leases and reads across a change of members, are only model-checked.
 
 **Read [EpochCore](replication/EpochCore.tla) first.** It is Paxos with changing members in nine actions,
 and its header says why a log replica is safe and what is assumed. Then read:
