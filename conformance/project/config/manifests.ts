@@ -62,6 +62,8 @@ const modelRowFields = z.strictObject({
       steps: z.number().int().positive().optional(),
       seconds: z.number().positive().optional(),
       depth: z.number().int().positive().optional(),
+      /** Checks the cfg's properties along the walks, without running any code. */
+      specOnly: z.boolean().optional(),
     })
     .optional(),
 });
@@ -74,6 +76,10 @@ export const modelRow = modelRowFields
   .refine(({ mode, guided }) => guided === undefined || mode === 'guided', {
     path: ['guided'],
     error: 'this budget requires "mode": "guided"',
+  })
+  .refine(({ replay, guided }) => !(replay && guided?.specOnly === true), {
+    path: ['replay'],
+    error: 'walks with `specOnly` run no code; remove one of the two fields',
   })
   .refine(
     ({ mode, tours, expect: { verdict, ...counts } }) =>

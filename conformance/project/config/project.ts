@@ -269,8 +269,8 @@ interface SpecDirectoryContext {
   readonly exec: string | undefined;
 }
 
-const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
-  replay || tours || mode === 'simulate' || mode === 'guided';
+const isReplayed = ({ replay, tours, mode, guided }: ModelRow): boolean =>
+  replay || tours || mode === 'simulate' || (mode === 'guided' && guided?.specOnly !== true);
 
 /**
  * If no configured binding fits a replayed model, looks for one in the folders of the configured

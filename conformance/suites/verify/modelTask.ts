@@ -438,6 +438,14 @@ function progressLine(report: ModelReport, { row }: Model): string {
   return parts.filter((part) => part !== '').join(', ');
 }
 
+async function sample(taskContext: ModelTaskContext): Promise<ModelReplayResult> {
+  const { mode, guided } = taskContext.model.row;
+  if (mode !== 'guided') return simulateModel(taskContext);
+  if (guided?.specOnly !== true) return walkModel(taskContext);
+  // Only these walks need the engine in the main thread.
+  return (await import('./specWalkTask.ts')).walkSpecOnly(taskContext);
+}
+
 /** Samples a model that is too large to explore, by guided walks or by TLC's simulation. */
 async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResult> {
   const { model, context } = taskContext;
@@ -452,7 +460,7 @@ async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResul
     return skippedModelResult(model, '--checker engine: TLC generates its behaviours');
   const key = hashParts([mode, model.hash, context.tlc.sha256]);
   const { result, cached } = await withResultCache(taskContext, key, async () => ({
-    replayed: await (isGuided ? walkModel : simulateModel)(taskContext),
+    replayed: await sample(taskContext),
   }));
   const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
   const report: ModelReport = {

@@ -73,8 +73,14 @@ function extendPath(model: SteppedModel, prefix: Path, steps: Path): Path {
   return path;
 }
 
+/** What it takes to shrink a path of the model. */
+interface ModelSetting {
+  readonly model: SteppedModel;
+  readonly options: Pick<WalkSetting['options'], 'signal' | 'parameterNames'>;
+}
+
 async function shrinkPath(
-  setting: WalkSetting,
+  setting: ModelSetting,
   failingPath: Path,
   reproduce: Reproducer,
 ): Promise<Path> {
@@ -238,8 +244,8 @@ export async function shrinkMismatch(setting: WalkSetting, found: Mismatch): Pro
 /**
  * Shrinks a violation of the model itself. No code is involved, so hidden variables are shown too.
  */
-async function shrinkViolation(
-  setting: WalkSetting,
+export async function shrinkViolation(
+  setting: ModelSetting,
   violation: ModelViolation,
 ): Promise<ShardFailure> {
   const { model } = setting;
@@ -287,7 +293,7 @@ export async function guidedWalks(context: ReplayContext): Promise<ShardResult> 
   }
 }
 
-function toUsageError(error: unknown): unknown {
+export function toUsageError(error: unknown): unknown {
   if (error instanceof UnsupportedError) {
     const next = 'Use --mode simulate, in which TLC generates the behaviours.';
     return new UsageError('engine', `guided walks are not possible: ${error.message}`, next, error);

@@ -220,6 +220,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
   it.each([
     [{ mode: 'check' }, 'requires "mode": "guided"'],
     [{ expect: { distinct: 5 } }, 'not available in guided mode'],
+    [{ replay: true, guided: { specOnly: true } }, 'run no code'],
   ])('reject a models.json row with %j', async (change, message) => {
     project.write({ 'specs/models.json': { models: [{ ...modelRow, ...change }] } });
     const { exitCode, stdout, stderr } = await runInProcess(project, ['verify']);
