@@ -44,7 +44,9 @@ function findingsOf(model: Model, walks: SpecWalks, specGaps: readonly Gap[]): F
   const next = 'Raise the budget, or choose constants with which it is enabled.';
   const untaken = coverage.actions
     .filter(({ taken }) => taken === 0)
-    .map(({ action: name }) => gap('untaken-action', `no guided walk took ${name}`, { name, next }));
+    .map(({ action: name }) =>
+      gap('untaken-action', `no guided walk took ${name}`, { name, next }),
+    );
   return { claims, gaps: [...unreached, ...untaken, ...specGaps] };
 }
 
