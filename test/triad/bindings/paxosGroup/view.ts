@@ -9,7 +9,12 @@ import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import type { Ballot, ReplicaId } from '../../../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
-import type { Grant, State, UnsyncedWrite } from '../../../../src/protocol/replication/state.ts';
+import type {
+  Grant,
+  Group,
+  State,
+  UnsyncedWrite,
+} from '../../../../src/protocol/replication/state.ts';
 import { commandOf, configurationOf, mapByName, memoize, none } from './model.ts';
 import type { ByName, Model } from './model.ts';
 import { remainingLease } from './network.ts';
@@ -54,6 +59,14 @@ function linIfTruncated(world: World, r: ReplicaId): readonly Command[] {
   return log.base > 0 || unsynced.some(({ was }) => was.log.base > 0) ? world.lin : noCommands;
 }
 
+function hasRightStorage(
+  members: readonly ReplicaId[],
+  storage: readonly ReplicaId[],
+  model: Model,
+): boolean {
+  return storage.join() === configurationOf(model, members).storage.join();
+}
+
 function viewOfMessage(m: Message, model: Model, now: World['now'] = {}): TlaValue {
   const { type } = m;
   if (m.type === 'reply') {
@@ -62,7 +75,7 @@ function viewOfMessage(m: Message, model: Model, now: World['now'] = {}): TlaVal
   }
   if (m.type === 'epoch') {
     const { epoch, members, storage, start } = m;
-    if (storage.join() !== configurationOf(model, members).storage.join()) return JSON.stringify(m);
+    if (!hasRightStorage(members, storage, model)) return JSON.stringify(m);
     const entries = viewOfCommands(m.entries, model);
     return { type, epoch, members: new Set(members), start, entries };
   }
@@ -97,6 +110,14 @@ function viewOfMessage(m: Message, model: Model, now: World['now'] = {}): TlaVal
     case 'relinquish':
       return { type, bal };
   }
+}
+
+/** The rest of a group is constant in the spec. If the code changes it, it is shown in full. */
+function viewOfMembers(group: Group, model: Model): TlaValue {
+  const { members, storage, leaseMs, driftMs } = group;
+  const hasConstants =
+    leaseMs === model.lease && driftMs === model.drift && hasRightStorage(members, storage, model);
+  return hasConstants ? new Set(members) : JSON.stringify(group);
 }
 
 function viewOfVotes(votes: State['votes'], model: Model): TlaValue {
@@ -154,7 +175,7 @@ export const variables = {
   crashes: (world) => world.crashes,
   missed: (world) => world.missed,
   epoch: replica('epoch'),
-  members: replica('group', ({ members }) => new Set(members)),
+  members: replica('group', viewOfMembers, modelIn),
   opened: replica('opened'),
   promised: replica('promised', ballotNumber, modelIn),
   logBallot: replica('logBallot', ballotNumber, modelIn),
