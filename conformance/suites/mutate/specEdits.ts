@@ -8,6 +8,7 @@
  * - An edit touches only text that SANY has located.
  * - Every edit changes the meaning of its expression.
  */
+import { ownBodyOf } from '../../tla/spec/instanceBody.ts';
 import { levelOf, spanOf, type Definition, type SpecSyntax } from '../../tla/spec/syntax.ts';
 import { child, childText, type XmlElement } from '../../tla/spec/xml.ts';
 import type { Edit } from './edit.ts';
@@ -86,16 +87,22 @@ export function specEdits(
     unparenthesizedChains: new Set(),
   };
   // Next itself only lists actions, so it is not mutated.
-  if (next.body) visitCalls(traversal, next.body);
+  const body = ownBodyOf(next);
+  if (body) visitCalls(traversal, body);
   return traversal.edits;
 }
 
 function visitDefinition(traversal: Traversal, operator: Definition): void {
-  if (traversal.visitedDefinitions.has(operator.id)) return;
-  traversal.visitedDefinitions.add(operator.id);
-  const source = traversal.sources.get(operator.span.module);
-  if (!source || !operator.body) return;
-  visitExpression(traversal, operator.body, { source, inside: operator.name });
+  const body = ownBodyOf(operator);
+  if (body === undefined) return;
+  // Each INSTANCE has its own copy of a definition, but all copies share one text.
+  const span = spanOf(body);
+  const position = JSON.stringify(span);
+  if (traversal.visitedDefinitions.has(position)) return;
+  traversal.visitedDefinitions.add(position);
+  const source = traversal.sources.get(span.module);
+  const inside = operator.name.slice(operator.name.lastIndexOf('!') + 1);
+  if (source) visitExpression(traversal, body, { source, inside });
 }
 
 /** Visits the definitions that an expression refers to, without mutating the expression itself. */

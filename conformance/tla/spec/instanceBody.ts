@@ -25,6 +25,10 @@ function layersOf({ instance, body }: Definition): readonly XmlElement[] {
   return layers;
 }
 
+/** The body of a definition as it is written, without the substitutions of any INSTANCE. */
+export const ownBodyOf = (definition: Definition): XmlElement | undefined =>
+  layersOf(definition).at(-1);
+
 const keyOf = (layers: readonly XmlElement[]): string => JSON.stringify(layers.map(spanOf));
 
 const rewrittenSpans = ({ children }: XmlElement): readonly Span[] =>
