@@ -43,7 +43,7 @@ async function verify(property: string, goal: string) {
     'specs/models.json': { models: [row] },
   });
   const { exitCode, stdout } = await runInProcess(project, ['verify', '--json']);
-  return { exitCode, ...verifyReportSchema.parse(JSON.parse(stdout)) };
+  return { ...verifyReportSchema.parse(JSON.parse(stdout)), exitCode };
 }
 
 describe.skipIf(!hasJava)('guided walks of a spec alone', () => {
