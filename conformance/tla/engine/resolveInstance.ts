@@ -22,6 +22,7 @@ let instanceCount = 0;
 class Substituter {
   readonly #suffix = ` in instance ${++instanceCount}`;
   readonly #copies = new Map<string, Operator>();
+  readonly #inner = new Map<string, Substituter>();
 
   constructor(
     private readonly substitutions: ReadonlyMap<string, Term>,
@@ -89,11 +90,20 @@ class Substituter {
     return { kind: 'instance', substitutions, body, isResolved: true, span: term.span };
   }
 
-  /** The body of an unresolved INSTANCE has only the names of its own module. */
   #applyToInstance(term: Instance): Term {
     const own = [...term.substitutions].map(([id, each]) => [id, this.apply(each)] as const);
-    const body = term.isResolved ? this.apply(term.body) : term.body;
-    return { ...term, substitutions: new Map(own), body };
+    const substituter = term.isResolved ? this : this.#forBodyOf(term);
+    return { ...term, substitutions: new Map(own), body: substituter.apply(term.body) };
+  }
+
+  /** An INSTANCE binds the names that it substitutes, but a nested module may use others too. */
+  #forBodyOf({ substitutions }: Instance): Substituter {
+    const visible = [...this.substitutions].filter(([id]) => !substitutions.has(id));
+    if (visible.length === this.substitutions.size) return this;
+    const key = visible.map(([id]) => id).join();
+    const inner = this.#inner.get(key) ?? new Substituter(new Map(visible), this.isRenaming);
+    this.#inner.set(key, inner);
+    return inner;
   }
 
   #copy(operator: Operator): Operator {

@@ -266,6 +266,7 @@ export class Compiler {
   /** Returns the scope of an INSTANCE's body, in which its substitutions apply. */
   enterInstance(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
     if (term.isResolved && term.substitutions.size === 0) return { ...scope, isInstantiated: true };
+    if (!term.isResolved) this.#rejectHiddenSubstitution(term, scope.substitution);
     const terms = [...term.substitutions.values()];
     const dependencies = terms.map((each) => this.analysis.dependencies(each));
     const isLocal =
@@ -289,6 +290,19 @@ export class Compiler {
       isLocal,
     };
     return { ...scope, substitution };
+  }
+
+  /** A scope has only the innermost substitution, but a nested module may need an outer one too. */
+  #rejectHiddenSubstitution(
+    { substitutions, body, span }: Extract<Term, { kind: 'instance' }>,
+    outer: Substitution | undefined,
+  ): void {
+    if (outer === undefined) return;
+    for (const id of this.analysis.reachableDeclarations(body)) {
+      const hidden = substitutions.has(id) ? undefined : outer.terms.get(id);
+      if (hidden !== undefined && !('id' in hidden && hidden.id === id))
+        throw new UnsupportedError('an INSTANCE of a nested module within another INSTANCE', span);
+    }
   }
 
   /**

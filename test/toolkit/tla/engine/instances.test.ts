@@ -27,9 +27,23 @@ Scaled(k) == INSTANCE Counter WITH n <- b, other <- a, By <- k * Half, Adjust <-
 AddScaled == \E k \in {1, 2} : Scaled(k)!Add
 `;
 
-const root = String.raw`
+const base = String.raw`
 EXTENDS Integers
 VARIABLES x, y
+---- MODULE Nested ----
+CONSTANT p
+Set == x' = p /\ y' = y
+====
+With(q) == INSTANCE Nested WITH p <- q
+SetToTwo == With(2)!Set
+`;
+
+const root = String.raw`
+EXTENDS Base
+Swapped == INSTANCE Base WITH x <- y, y <- x
+SwappedFor(k) == INSTANCE Base WITH x <- IF k = 1 THEN y ELSE x, y <- x
+NestedModule == Swapped!SetToTwo
+NestedModuleWithParameter == SwappedFor(1)!SetToTwo
 Same(v) == v
 X == INSTANCE Counter WITH n <- x, other <- y, By <- 1, Adjust <- Same
 Y == INSTANCE Counter WITH n <- y, other <- x, By <- 2, Adjust <- Same
@@ -51,6 +65,7 @@ NotRenamed == Fixed!CanOverwrite
 `;
 
 async function load(cfg: string) {
+  await writeModule('Base', base);
   await writeModule('Counter', counter);
   await writeModule('Doubled', doubled);
   const module = await writeModule('Root', root);
@@ -66,6 +81,7 @@ describe.skipIf(!hasJava)('an action of an instantiated module', () => {
     ['Contradicted', []],
     ['Nested', ['2,0']],
     ['NestedWithParameter', ['1,0', '2,0']],
+    ['NestedModule', ['0,2']],
     ['InLet', ['0,1', '0,3']],
   ])('has the expected steps in %s, in both the search and the oracle', async (action, steps) => {
     const program = await load(`NEXT ${action}`);
@@ -73,6 +89,10 @@ describe.skipIf(!hasJava)('an action of an instantiated module', () => {
     program.step([0, 0], () => found.push(program.next.map(Number).join()));
     const allowed = states.filter((next) => program.judge([0, 0], next) !== undefined);
     expect([found.sort(), allowed.map(String)]).toEqual([steps, steps]);
+  });
+
+  it('is left to TLC if a nested module needs the substitutions of a parameterized INSTANCE', async () => {
+    await expect(load('NEXT NestedModuleWithParameter')).rejects.toThrow('a nested module');
   });
 
   it('is tested for ENABLED only if the INSTANCE merely renames variables', async () => {
