@@ -139,7 +139,10 @@ NeededInv ==
     epoch[q] > 0 => first[r] <= IF HasDurablyJoined(q) THEN kept[q] ELSE commit[q]
 
 \* A durable commit index never decreases.
-KeptProp == [][\A r \in Replica : DurableCommit(r) <= DurableCommit(r)']_vars
+KeptProp ==
+  [][\A r \in Replica :
+       /\ DurableCommit(r) <= DurableCommit(r)'
+       /\ ~LosesWrites(r) => kept[r] <= kept'[r]]_vars
 
 -------------------------------------------------------------------------------
 (* Clients *)

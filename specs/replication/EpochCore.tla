@@ -26,10 +26,13 @@
 (* - Messages may be lost, delayed, reordered or repeated, but not         *)
 (*   altered. Here they are never removed, and need never be received.     *)
 (* - Nothing is assumed about time.                                        *)
+(* - A ballot is won at most once (Lead), because its owner syncs its own  *)
+(*   promise first. PaxosProof proves that for fixed members.              *)
 (*                                                                         *)
-(* Omitted: unsynced writes, truncation, and the transfer of entries. Here *)
-(* a message names a prefix of a leader's log, and the receiver reads it   *)
-(* from `proposed`. PaxosGroup adds these, and leases and clients. That it *)
+(* Omitted: unsynced writes, the transfer of entries, and truncation, with *)
+(* the copies of truncated logs that new members make. Here a message      *)
+(* names a prefix of a leader's log, and the receiver reads it from        *)
+(* `proposed`. PaxosGroup adds these, and leases and clients. That it      *)
 (* refines this module is model-checked (EpochRefinement), not proved.     *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences
@@ -273,7 +276,8 @@ AppendOnlyProp == [][SameUpTo(Len(chosen), chosen, chosen')]_vars
 QuorumsOf(b) == Quorums[epochs[BallotEpoch[b]].config]
 
 \* What a leader has committed stays on the disks of a quorum of its epoch, so a
-\* chosen entry is never lost.
+\* chosen entry is never lost. That quorum may include removed members; those of
+\* later epochs hold the entry too, once they have entered (CaughtUpInv).
 DurableInv ==
   \A b \in Ballot : committed[b] > 0 =>
     \E Q \in QuorumsOf(b) : \A q \in Q : SameUpTo(committed[b], log[q], chosen)

@@ -144,7 +144,7 @@ async function proveInScope(run: ProofRun, widest: WidestScope): Promise<Proof> 
     instance?.result === 'refuted' && generalProof.result === 'undecided' ? instance : generalProof;
   const report = reportOf(run, decisiveProof, widest.obstacles);
   // The actions that were not yet shown to be enabled are gaps of the proof.
-  if (report.result === 'proved' && problems.length > 0)
+  if (report.result === 'proved' && problems[0]?.kind === 'timeout')
     report.notes.push('The time limit ended the search for states that enable the other actions.');
   else report.problems.push(...problems);
   if (decisiveProof === generalProof)
