@@ -18,6 +18,7 @@ import {
   recordedStatesMax,
   recordingPath,
 } from '../../conformance/checks/modelCheck/recordedGraph.ts';
+import { readSavedGraphHeader } from '../../conformance/tla/graph/saved/savedGraph.ts';
 import { boundCodeRunsInProduction } from './rules/boundCode.ts';
 import type { Rule, Violation } from './rules/fileSet.ts';
 import { readRepository } from './rules/fileSet.ts';
@@ -102,10 +103,11 @@ describe('recorded graphs', () => {
     let total = 0;
     for (const model of recorded) {
       const bytes = readFileSync(recordingPath(model));
-      const { hash, facts, graph } = readRecording(recordingPath(model), bytes);
+      const { hash, graph } = readRecording(recordingPath(model), bytes);
       expect([model.name, hash]).toEqual([model.name, model.hash]);
-      // `distinct` is the model's number of distinct states.
-      expect(graph.length / facts.distinct, model.name).toBeLessThanOrEqual(6);
+      // A graph also stores the states that violate the model's constraint, which TLC does not count.
+      const { nodeCount } = readSavedGraphHeader(graph);
+      expect(graph.length / nodeCount, model.name).toBeLessThanOrEqual(6);
       total += bytes.length;
     }
     expect(total).toBeLessThanOrEqual(10_000_000);
