@@ -88,15 +88,21 @@ export function applyControlVerdicts(
   project: Project,
   models: readonly ModelReport[],
 ): MutantReport[] {
+  // Mutants of different directories may have the same id, and edit the same library module.
+  const keyOf = ({ id, file, model }: Pick<MutantReport, 'id' | 'file' | 'model'>): string =>
+    `${id} ${file} ${model}`;
   const controlNameByMutant = new Map(
-    project.mutants.map(({ row, control }) => [`${row.id} ${row.file}`, control.name]),
+    project.mutants.map(({ row, model, control }) => [
+      keyOf({ ...row, model: model.name }),
+      control.name,
+    ]),
   );
   const order = [...controlNameByMutant.keys()];
-  const position = ({ id, file }: MutantReport): number => order.indexOf(`${id} ${file}`);
+  const position = (mutant: MutantReport): number => order.indexOf(keyOf(mutant));
   return [...mutants]
     .sort((a, b) => position(a) - position(b))
     .map((mutant) => {
-      const name = controlNameByMutant.get(`${mutant.id} ${mutant.file}`);
+      const name = controlNameByMutant.get(keyOf(mutant));
       const control = models.find((model) => model.name === name);
       if (mutant.verdict !== 'killed' || control?.verdict === 'ok') return mutant;
       const reason = `its control ${name ?? ''} did not pass (${control?.verdict ?? 'not run'})`;
