@@ -167,7 +167,7 @@ function isClosed(term: Term, isLocal: (id: string) => boolean, bound: readonly 
   }
 }
 
-/** SANY repeats the substitutions for each operator. They are told apart by their text's position. */
+/** Identifies an INSTANCE statement by source positions, because SANY repeats it for each operator. */
 function statementKey({ substitutions }: Instance): string {
   const parts = [...substitutions].map(([id, term]) => {
     const name = term.kind === 'call' ? term.operator.id : 'id' in term ? term.id : '';
