@@ -3,7 +3,7 @@
 // Invariants:
 // - The verdict is the server's.
 // - A worker that dies is replaced, and other workers search its states. If the server fails
-//   afterwards, the search starts again, once.
+//   afterwards, or through a race of its own, the search starts again.
 // - No process outlives the run.
 //
 // The server of TLC 1.7 checks only invariants, deadlock and Assert. The caller is responsible for
@@ -82,26 +82,59 @@ const javaFlags = (settings: JvmSettings, tmp: string): string[] => [
   `-D${serverClass}.port=${settings.port}`,
 ];
 
+/** How often a search may start. */
+const searchesMax = 3;
+/** In a longer search, all local workers have joined well before its end. */
+const shortSearchSeconds = 120;
+
 /**
- * TLC's server does not always survive the loss of a worker. Its error then says nothing about the
+ * The server reads a worker's batch of states without a lock, and that is null once the queue is
+ * empty. It therefore fails if a worker joins, or progress is reported, just as the search ends.
+ * Before Java 14, the exception has no message.
+ */
+const hasFailedAtEnd = ({ verdict, message = '' }: TlcResult): boolean =>
+  verdict === 'error' && /"this\.states" is null|NullPointerException\s*$/.test(message);
+
+/**
+ * Decides whether a search must be repeated, and with how many local workers. TLC's server does not
+ * always survive the loss or the late arrival of a worker. Its error then says nothing about the
  * model, whereas an error in the model recurs.
  */
+export function planRepeat(
+  result: TlcResult,
+  { workers, hasWorkerDied }: { readonly workers: number; readonly hasWorkerDied: boolean },
+): { readonly workers: number; readonly cause: string } | undefined {
+  if (hasFailedAtEnd(result))
+    return {
+      // A single worker cannot arrive late, because the search waits for it.
+      workers: result.seconds < shortSearchSeconds ? Math.min(workers, 1) : workers,
+      cause: 'as the search ended',
+    };
+  const hasServerFailed =
+    (result.verdict === 'error' || result.kind === 'crash') &&
+    result.message !== allWorkersDiedResult.message;
+  return hasWorkerDied && hasServerFailed ? { workers, cause: 'after a worker died' } : undefined;
+}
+
 export async function runDistributed(
   options: TlcOptions,
   distribution: DistributionOptions,
 ): Promise<TlcResult> {
-  let hasReplacedWorker = false;
-  const onWorkerDied = (): void => void (hasReplacedWorker = true);
-  const first = await search(options, { ...distribution, onWorkerDied });
-  const hasServerFailed =
-    (first.verdict === 'error' || first.kind === 'crash') &&
-    first.message !== allWorkersDiedResult.message;
-  const timeoutMs = options.timeoutMs - first.seconds * 1000;
-  if (!hasReplacedWorker || !hasServerFailed || timeoutMs <= 0 || options.signal?.aborted)
-    return first;
-  distribution.onStatus?.('the server failed after a worker died; searching again');
-  const second = await search({ ...options, timeoutMs }, distribution);
-  return { ...second, seconds: first.seconds + second.seconds };
+  let { workers } = distribution;
+  for (let count = 1, seconds = 0; ; count++) {
+    let hasWorkerDied = false;
+    const result = await search(
+      { ...options, timeoutMs: options.timeoutMs - seconds * 1000 },
+      { ...distribution, workers, onWorkerDied: () => void (hasWorkerDied = true) },
+    );
+    seconds += result.seconds;
+    const repeat = planRepeat(result, { workers, hasWorkerDied });
+    const mayRepeat =
+      count < searchesMax && seconds * 1000 < options.timeoutMs && !options.signal?.aborted;
+    if (repeat === undefined || !mayRepeat) return { ...result, seconds };
+    distribution.onStatus?.(`the server failed ${repeat.cause}; searching again`);
+    workers = repeat.workers;
+  }
 }
 
 interface Distribution extends DistributionOptions {

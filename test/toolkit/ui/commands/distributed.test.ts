@@ -13,6 +13,7 @@ import {
   reconstructCounterexample,
 } from '../../../../conformance/checks/modelCheck/distributedSearch.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
+import { planRepeat } from '../../../../conformance/tla/tlc/distributed.ts';
 import { TlcReader } from '../../../../conformance/tla/tlc/outputParser.ts';
 import type { TlcResult } from '../../../../conformance/tla/tlc/result.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -60,7 +61,8 @@ function search(
   return checkModel(
     { module: join(folder, 'Cube.tla'), cfg, libraryPaths: [] },
     {
-      timeoutMs: 60_000,
+      // A search may have to start three times.
+      timeoutMs: 180_000,
       memoryMb: 900,
       coverage: false,
       run: distributedSearch({ workers: 2, onStatus: onProgress }),
@@ -84,7 +86,25 @@ function pidsOf(javaClass: 'TLCServer' | 'TLCWorker'): number[] {
     .map((line) => Number.parseInt(line, 10));
 }
 
-describe.skipIf(!hasJava)('a distributed search', () => {
+describe('a failure of the server', () => {
+  const failure = (message: string, seconds = 15): TlcResult => ({
+    ...emptyResult,
+    ...{ verdict: 'error', kind: 'evaluation', message, seconds },
+  });
+  const race = 'Cannot read the array length because "this.states" is null';
+
+  it.each([
+    ['a race in a short search', failure(race), 2, false, 1],
+    ['a race in a long search', failure(race, 600), 2, false, 2],
+    ['a race with remote workers', failure(race), 0, false, 0],
+    ['any error after a worker died', failure('lost'), 2, true, 2],
+    ['an error of the model', failure('division by zero'), 2, false, undefined],
+  ])('decides the workers of a further search: %s', (_, result, workers, hasWorkerDied, next) => {
+    expect(planRepeat(result, { workers, hasWorkerDied })?.workers).toBe(next);
+  });
+});
+
+describe.skipIf(!hasJava)('a distributed search', { timeout: 240_000 }, () => {
   it('finds every state although one of two workers is killed', async () => {
     let killedPid = 0;
     const messages: string[] = [];
