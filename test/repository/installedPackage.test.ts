@@ -31,7 +31,8 @@ import {
 
 const jest = 'jest@30.5.2';
 /** vitest.config.ts sets this for the run on another Node. */
-const nodeMajor = process.env['BISIM_EXPECTED_NODE'] ?? process.versions.node.split('.')[0]!;
+const otherNodeMajor = process.env['BISIM_EXPECTED_NODE'];
+const nodeMajor = otherNodeMajor ?? process.versions.node.split('.')[0]!;
 
 let folder = '';
 let productionProject = '';
@@ -117,12 +118,12 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
 
   it.each(commands)('%s', expectReports);
 
-  it(`runs on Node ${nodeMajor}`, () => {
-    const { out } = bisim('verify', '--config', 'twoPhase/bisim.config.ts', '--json');
-    expect(JSON.parse(out)).toHaveProperty(
-      'environment.node',
-      expect.stringMatching(`^${nodeMajor}\\.`),
-    );
+  it(`ran verify on Node ${nodeMajor}`, () => {
+    const report = readFileSync(join(productionProject, 'verify.json'), 'utf8');
+    expect(JSON.parse(report)).toMatchObject({
+      verdict: 'ok',
+      environment: { node: expect.stringMatching(`^${nodeMajor}\\.`) as unknown },
+    });
   });
 
   it('prove, once the optional solver is installed in the project of the spec', () => {
@@ -183,11 +184,15 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
   const section = /^## Other test runners\n[^]*?(?=^## )/m.exec(page)![0];
   const example = /^```js\n([^]*?)^```/m.exec(section)![1]!;
   const [nodeCommand, jestCommand] = /^```sh\n([^]*?)^```/m.exec(section)![1]!.split('\n');
+  const nodeTest: [string, string, RegExp] = ['node:test', nodeCommand!, /^\S+ pass (\d+)$/m];
+  const jestTest: [string, string, RegExp] = ['@jest/globals', jestCommand!, /^Tests: +(\d+) passed/m];
+  /** The two runs of CI take one runner each. */
+  const runners = isLong ? [nodeTest, jestTest] : [otherNodeMajor ? nodeTest : jestTest];
   let project = '';
 
   beforeAll(() => {
     // Packages resolve upwards, and the subcommands' project has no Jest among its own.
-    installWithNpm(folder, jest);
+    if (runners.includes(jestTest)) installWithNpm(folder, jest);
     project = join(productionProject, 'runners');
     cpSync(join(import.meta.dirname, 'runnerProject'), project, { recursive: true });
     const typeScript = (define: string, file: string): string =>
@@ -210,10 +215,7 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
     writeFileSync(join(project, 'cases.json'), JSON.stringify(withReports));
   }, 2 * installTimeoutMs);
 
-  it.each([
-    ['node:test', nodeCommand!, /^\S+ pass (\d+)$/m],
-    ['@jest/globals', jestCommand!, /^Tests: +(\d+) passed/m],
-  ])(
+  it.each(runners)(
     "passes the manual's example, and returns the commands' claims and gaps: %s",
     (runner, command, summary) => {
       const parity = "import { registerTests } from './parity.mjs';\nregisterTests(test);\n";

@@ -108,11 +108,11 @@ it('CI runs the first tier and the rest of both commands, lint, and the package 
   const commands = [...read('.ci/run').matchAll(/^ *run '(.*)'$/gm)].map(([, command]) => command);
   expect(commands).toEqual([
     'npm run lint',
+    'npm run test:node24',
     'npm ci && npm run verify',
     'npm test',
     'npm run verify:rest',
     'npm run test:rest',
-    'npm run test:node24',
   ]);
   const tierOf = (name: string): unknown => /--(?:tier|mode) (\w+)/.exec(scripts[name]!)?.[1];
   for (const name of ['verify', 'test'])
