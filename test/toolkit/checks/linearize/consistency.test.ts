@@ -13,6 +13,7 @@ import type { Operation, SessionGuarantee } from '../../../../conformance/histor
 import { causalOrderExists, partialOrders, sequentialOrderExists } from './consistencyOracle.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 type Row = [process: number, op: 'get' | 'put', key: string, value: unknown];
 
@@ -25,7 +26,7 @@ function sequentialHistory(...rows: Row[]): Operation[] {
 }
 
 const isLongRun = process.env['BISIM_LONG'] === '1';
-const seed = Date.now() & 0x7fffffff;
+const seed = seedOfTier;
 
 /**
  * A random history of three processes, in which writes are unique and each read returns a random

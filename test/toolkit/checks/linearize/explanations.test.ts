@@ -15,6 +15,7 @@ import { fuzz } from './fuzz.ts';
 import { randomFrom } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
 import { plantWrongRead } from './planted.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 /** An operation on key k. An `end` of null means that its outcome is unknown. */
 type Row = [op: string, value: unknown, result: unknown, invoke: number, end: number | null];
@@ -182,7 +183,7 @@ describe('the reason given for a violation', () => {
 });
 
 describe('the minimal set of operations that explains a violation', () => {
-  const seed = Date.now() & 0x7fffffff;
+  const seed = seedOfTier;
 
   /**
    * Weakens every operation that is not in `involvedTexts`: a read is dropped, and a write may take effect

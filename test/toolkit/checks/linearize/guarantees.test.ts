@@ -10,6 +10,7 @@ import { sessionGuarantees } from '../../../../conformance/checks/linearize/cons
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { guaranteesHold, sourceCounts, worstStaleness } from './sessionOracle.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 type Span = [invoke: number, end: number];
 
@@ -136,7 +137,7 @@ function tinyHistory(random: Random): Operation[] {
 }
 
 describe('tiny histories', () => {
-  const seed = Date.now() & 0x7fffffff;
+  const seed = seedOfTier;
   const runs = process.env['BISIM_LONG'] === '1' ? 100_000 : 1000;
 
   it('produce no false violation, and no missed violation if each read has only one possible source', () => {

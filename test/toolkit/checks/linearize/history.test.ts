@@ -16,6 +16,7 @@ import { fuzz } from './fuzz.ts';
 import type { FuzzResult } from './fuzz.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 /** An `end` of null means that the outcome is unknown. */
 type Row = [op: string, value: unknown, result: unknown, invoke: number, end: number | null];
@@ -200,7 +201,7 @@ describe('the explanation of a violation', () => {
 });
 
 describe('against brute force', () => {
-  const seed = Date.now() & 0x7fffffff;
+  const seed = seedOfTier;
   const isLongRun = process.env['BISIM_LONG'] === '1';
   const runs = Number(process.env['BISIM_FUZZ'] ?? (isLongRun ? 100_000 : 10_000));
   const report = (name: string, fuzzResult: FuzzResult): void =>

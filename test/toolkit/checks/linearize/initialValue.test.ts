@@ -7,6 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { linearizeFiles } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-first-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -33,7 +34,7 @@ function withZeros(history: readonly Operation[]): Operation[] {
 
 describe('a store that reads missing keys as 0', () => {
   it('gets the same verdict at every level as a store that reads them as null', async () => {
-    const seed = Date.now() & 0x7fffffff;
+    const seed = seedOfTier;
     const verdictCounts = { ok: 0, violation: 0 } as Record<string, number>;
     for (let run = 0; run < 60; run += 1) {
       const random = randomFrom(seed + run);

@@ -15,7 +15,7 @@ import {
   snapshotOrderExists,
 } from './transactionOracle.ts';
 import type { Part } from './transactionOracle.ts';
-import { isLong } from '../../../tier.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 /**
  * Each part is an access, ['r' or 'w', key, value read or written]. The last argument is the time
@@ -83,7 +83,7 @@ const oracles: [IsolationLevel, (history: Operation[]) => boolean][] = [
 
 describe('isolation levels against brute force', () => {
   const runs = isLong ? 40_000 : 1000;
-  const seed = Date.now() & 0x7fffffff;
+  const seed = seedOfTier;
 
   it.each(oracles)('%s: gives the same verdict, and never unknown', (level, oracle) => {
     const counts = { ok: 0, violation: 0, unknown: 0 };

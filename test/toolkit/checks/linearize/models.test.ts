@@ -19,6 +19,7 @@ import { registerMachine } from '../../../../conformance/checks/linearize/models
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
 import { isLinearizableUnder } from './oracle.ts';
+import { isLong, seedOfTier } from '../../../tier.ts';
 
 /**
  * The optional last element has the invoke and return times. A null return is an unknown outcome.
@@ -188,7 +189,7 @@ function randomHistory(random: Random, randomCall: (random: Random) => [string, 
 }
 
 describe('models against brute force', () => {
-  const seed = Date.now() & 0x7fffffff;
+  const seed = seedOfTier;
   const isLinearizablePerKey =
     <S>(model: Model<S>) =>
     (history: Operation[]): boolean =>
@@ -245,9 +246,9 @@ describe('models against brute force', () => {
         return [['get', 'increment'][random(2)] as string, null, seen];
       },
     ],
-  ])('%s: 3,000 small histories', (_name, model, randomCall) => {
+  ])('%s: small histories', (_name, model, randomCall) => {
     const counts = { ok: 0, violation: 0 };
-    for (let run = 0; run < 3000; run += 1) {
+    for (let run = 0; run < (isLong ? 3000 : 1000); run += 1) {
       const history = randomHistory(randomFrom(seed + run), randomCall);
       const expected = isLinearizablePerKey(model)(history) ? 'ok' : 'violation';
       counts[expected] += 1;

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLinearizable, checkTransactions, kv } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { generate, randomFrom } from './generator.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 /**
  * Asserts that `order` has every completed operation exactly once, and that no operation precedes
@@ -20,7 +21,7 @@ function expectRespectsRealTime(order: readonly Operation[], history: readonly O
 
 describe('the order that is reported for a valid history', () => {
   it('is legal in the model and respects real time across keys', () => {
-    const seed = Date.now() & 0x7fffffff;
+    const seed = seedOfTier;
     const shape = { clients: 4, operations: 12, keys: 3, values: 3, info: 15, fail: 10, ties: 20 };
     let validCount = 0;
     for (let run = 0; run < 2000; run += 1) {

@@ -11,6 +11,7 @@ import {
 } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { randomFrom } from './generator.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 function completedOperation(
   process: number,
@@ -94,7 +95,7 @@ describe('checkStaleness', () => {
   });
 
   it('agrees with brute force on random histories', () => {
-    const seed = Date.now() & 0x7fffffff;
+    const seed = seedOfTier;
     for (let run = 0; run < 300; run += 1) {
       const random = randomFrom(seed + run);
       const history = Array.from({ length: 12 }, (_, n): Operation => {

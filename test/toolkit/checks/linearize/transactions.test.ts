@@ -7,6 +7,7 @@ import { checkTransactions } from '../../../../conformance/history.ts';
 import type { IsolationLevel, Operation, Status } from '../../../../conformance/history.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
+import { seedOfTier } from '../../../tier.ts';
 
 /** One read or write within a transaction. */
 type Part = [kind: 'r' | 'w', key: string, value: unknown];
@@ -180,7 +181,7 @@ describe('against brute force', () => {
     ['serializable', false],
     ['strict-serializable', true],
   ] as const)('%s: never gives a wrong verdict', (level, strict) => {
-    const seed = Date.now() & 0x7fffffff;
+    const seed = seedOfTier;
     const counts = { ok: 0, violation: 0, unknown: 0 };
     let violations = 0;
     for (let run = 0; run < 5000; run += 1) {
