@@ -185,7 +185,11 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
   const example = /^```js\n([^]*?)^```/m.exec(section)![1]!;
   const [nodeCommand, jestCommand] = /^```sh\n([^]*?)^```/m.exec(section)![1]!.split('\n');
   const nodeTest: [string, string, RegExp] = ['node:test', nodeCommand!, /^\S+ pass (\d+)$/m];
-  const jestTest: [string, string, RegExp] = ['@jest/globals', jestCommand!, /^Tests: +(\d+) passed/m];
+  const jestTest: [string, string, RegExp] = [
+    '@jest/globals',
+    jestCommand!,
+    /^Tests: +(\d+) passed/m,
+  ];
   /** The two runs of CI take one runner each. */
   const runners = isLong ? [nodeTest, jestTest] : [otherNodeMajor ? nodeTest : jestTest];
   let project = '';

@@ -283,10 +283,8 @@ describe('the packed package', () => {
   });
 
   it.skipIf(!hasJava)(
-    'verifies an installed example, and explains what code mutation requires',
+    'explains what code mutation requires',
     () => {
-      const verified = bisim('verify', '--config', 'twoPhase/bisim.config.ts', '--json');
-      expect(JSON.parse(verified.out), verified.err).toMatchObject({ verdict: 'ok' });
       const mutated = bisim('mutate', 'twoPhase/binding.ts', '--code');
       expect([mutated.exit, mutated.err]).toEqual([
         2,

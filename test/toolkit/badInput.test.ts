@@ -243,8 +243,9 @@ describe('a binding', () => {
     });
   }
 
+  const replay = (path: string) => run(['replay', path, '--steps', '200']);
   const expectViolation = async (path: string, messagePattern: RegExp): Promise<void> => {
-    const { exitCode, stdout, stderr } = await run(['replay', path]);
+    const { exitCode, stdout, stderr } = await replay(path);
     expect(exitCode, stdout + stderr).toBe(1);
     expect(stdout).toMatch(messagePattern);
     expect(stdout + stderr).not.toMatch(stackTracePattern);
@@ -259,7 +260,7 @@ describe('a binding', () => {
     return expectViolation('test/outOfOrder.ts', /Apply/);
   });
   it('without a fault passes the same replay', async () => {
-    const { exitCode, stdout, stderr } = await run(['replay', 'test/running.ts']);
+    const { exitCode, stdout, stderr } = await replay('test/running.ts');
     expect(exitCode, stdout + stderr).toBe(0);
   });
 });

@@ -450,6 +450,7 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
         cache,
         timeout,
         exec,
+        steps: isLong || row.code === undefined ? undefined : 100,
         reach: row.reach ?? [],
         checker: row.checker,
       };

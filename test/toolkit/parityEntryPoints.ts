@@ -24,6 +24,8 @@ export interface Project {
   readonly timeout: number;
   /** The command of an adapter, which replaces the binding. */
   readonly exec: string | undefined;
+  /** The budget of `replay` and the library for stateful code, instead of the default. */
+  readonly steps: number | undefined;
   /** The goals that the model and the code must reach. */
   readonly reach: readonly string[];
   readonly checker: 'engine' | 'tlc' | undefined;
@@ -42,7 +44,7 @@ const binding = 'binding.ts';
 const command =
   (...args: string[]) =>
   async (project: Project): Promise<Observation> => {
-    const { exec, timeout, reach, checker } = project;
+    const { exec, timeout, steps, reach, checker } = project;
     // `verify` reads its goals from models.json.
     const goalFlags = args[0] === 'verify' ? [] : reach.flatMap((goal) => ['--reach', goal]);
     const code = exec === undefined ? [binding] : [spec, '--exec', exec];
@@ -52,6 +54,7 @@ const command =
     const { exitCode, stdout, stderr } = await runInProcess(project, [
       ...expandedArgs,
       ...goalFlags,
+      ...(args[0] === 'replay' && steps !== undefined ? ['--steps', `${steps}`] : []),
       ...(checker ? ['--checker', checker] : []),
     ]);
     return { exitCode, text: stdout + stderr };
@@ -76,7 +79,7 @@ function stringsOf(value: unknown): string[] {
 }
 
 function runLibrary(
-  { root, timeout, reach, checker }: Project,
+  { root, timeout, steps, reach, checker }: Project,
   form: 'path' | 'value',
 ): Promise<Observation> {
   return catchAsObservation(async () => {
@@ -85,6 +88,7 @@ function runLibrary(
     const { report } = await replayBinding(source, {
       from: root,
       timeoutMs: timeout * 1_000,
+      ...(steps !== undefined && { steps }),
       reach,
       checker,
       onWarning: (warning) => warnings.push(warning),

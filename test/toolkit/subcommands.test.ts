@@ -60,7 +60,7 @@ const cases: [name: string, args: string[], exitCodes: number[]][] = [
   ['explore', ['explore', registerSpec, '--out', 'explorer.html'], [0]],
   ['graph', ['graph', registerSpec], [0]],
   ['types', ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg'], [0]],
-  ['replay', ['replay', 'test/running.ts'], [0]],
+  ['replay', ['replay', 'test/running.ts', '--steps', '200'], [0]],
   ['replay', ['replay', 'test/throws.ts'], [1]],
   ['fuzz', ['fuzz', 'test/idle.ts', '--steps', '20'], [0]],
   ['fuzz', ['fuzz', 'test/diverged.ts', '--waive', 'crash'], [1]],

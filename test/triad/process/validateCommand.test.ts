@@ -88,20 +88,24 @@ describe.skipIf(!hasJava)(
     const withUnknownAction = (line: string): string =>
       /"group":1\b/.test(line) ? line.replace('"Reconfigure"', '"Teleport"') : line;
 
-    it('is inconclusive if one group cannot be translated, and checks the others', () => {
-      const report = reportOn(
-        unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
-      );
-      expect([report.exitCode, ...verdicts(report)]).toEqual([
-        4,
-        'unknown',
-        'accepted',
-        'accepted',
-      ]);
-      expect(report.notChecked[0]).toMatch(
-        /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
-      );
-    });
+    // The next two tests check the same in every tier.
+    it.runIf(isLong)(
+      'is inconclusive if one group cannot be translated, and checks the others',
+      () => {
+        const report = reportOn(
+          unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+        );
+        expect([report.exitCode, ...verdicts(report)]).toEqual([
+          4,
+          'unknown',
+          'accepted',
+          'accepted',
+        ]);
+        expect(report.notChecked[0]).toMatch(
+          /^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/,
+        );
+      },
+    );
 
     it('reports a stale read in an old recording, even if another group cannot be translated', () => {
       const withStaleRead = (line: string): string =>
@@ -114,6 +118,9 @@ describe.skipIf(!hasJava)(
         'rejected',
         'unknown',
       ]);
+      expect(report.notChecked).toContainEqual(
+        expect.stringMatching(/^group 1: .*n\d\.ndjson:\d+: the action Teleport is unknown/),
+      );
       const { reason } = report.groups.find(({ verdict }) => verdict === 'rejected')!;
       expect(reason).toMatch(/n\d\.ndjson:\d+: StrongReadReturns\(.*during-put-a/);
     });
@@ -122,7 +129,7 @@ describe.skipIf(!hasJava)(
       const recording = unpackRecording(savedRecordings.version2);
       rmSync(join(recording, 'n1.ndjson'));
       const report = reportOn(recording);
-      expect(report.verdict).toBe('unknown');
+      expect([report.exitCode, report.verdict]).toEqual([4, 'unknown']);
       expect(report.notChecked[0]).toContain('the recording of n1-1 is missing');
     });
   },

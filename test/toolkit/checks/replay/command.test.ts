@@ -294,7 +294,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect(loopResult.report.reason).toMatch(
       /was still blocking its thread .*\(last started: \w+\)$/,
     );
-    const uncaught = await replayWithCli('test/stray.ts');
+    const uncaught = await replayWithCli('test/stray.ts', '--steps', '200');
     expect(uncaught.exitCode).toBe(1);
     expect(uncaught.report.failures.at(-1)!.summary).toContain(
       'uncaught exception in the code under test: stray',

@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
 import { bindingFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import { codeEdits, codeOperators } from '../../../../conformance/suites/mutate/makeMutants.ts';
 import { applyEdit, mutantsOf, randomSample } from '../../../../conformance/suites/mutate/edit.ts';
@@ -22,6 +23,7 @@ import {
   type MutateReport,
 } from '../../../../conformance/report/schemas/mutateReport.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
+import { testJar } from '../../tlcPresent.ts';
 
 const repository = fileURLToPath(new URL('../../../..', import.meta.url));
 
@@ -420,7 +422,12 @@ describe('a mutation run', () => {
 });
 
 it('does not cache a verdict for code that was edited while its mutants were checked', async () => {
-  vi.stubEnv('BISIM_CACHE', join(workspace, 'cache'));
+  // Only results need a new cache. Fetching TLC and archiving its classes take longer than the test.
+  const cache = join(workspace, 'cache');
+  for (const folder of [cache, cacheFolder('classes')]) mkdirSync(folder, { recursive: true });
+  symlinkSync(cacheFolder('classes'), join(cache, 'classes'));
+  vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
+  vi.stubEnv('BISIM_CACHE', cache);
   const bindingSources = await bindingFiles({ path: 'test/gate.ts', from: root });
   const { signal } = new AbortController();
   const sharedFile = join(root, '../shared/step.ts');

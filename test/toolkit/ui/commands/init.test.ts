@@ -158,7 +158,8 @@ describe('init', () => {
     symlinkSync(repository, join(directory, 'node_modules/bisim'));
     const { out } = bisim(directory, ['init', '--async']);
     expect(out).toContain('\n  npx bisim replay test/leaseBinding.ts\n');
-    const replay = () => bisim(directory, ['replay', 'test/leaseBinding.ts']);
+    // Unlike the default budget, a number of steps does not depend on the machine's speed.
+    const replay = () => bisim(directory, ['replay', 'test/leaseBinding.ts', '--steps', '1000']);
     const correct = replay();
     expect(correct.exit, correct.out).toBe(0);
     expect(correct.out).toContain('schedules: exhaustive');
