@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import type { SymmetryResult } from '../../report/schemas/symmetry.ts';
-import { symmetryText } from '../../report/text/symmetryText.ts';
+import { isSearchedWithout, symmetryText } from '../../report/text/symmetryText.ts';
 import {
   detailLines,
   escapeControlCharacters,
@@ -50,7 +50,7 @@ export function modelNotes(
   if (tlc.verdict === 'error') return [];
   const isTlc = decidedBy === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
-  const notes = cfgWarnings(original);
+  const notes = cfgWarnings(original, checker);
   const addNoteIf = (applies: boolean | undefined, caveat: Caveat): void =>
     void (applies && notes.push(caveat));
   for (const path of options.allowOverrides ? [] : original.closure) {
@@ -130,9 +130,10 @@ export function editedAlgorithms({ closure }: CfgAndModules): string[] {
     );
 }
 
-export function cfgWarnings({ cfg, closure }: CfgAndModules): Caveat[] {
+/** `checker` is the one that decided the model, as the warnings name it. */
+export function cfgWarnings({ cfg, closure }: CfgAndModules, checker = 'TLC'): Caveat[] {
   const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
-  return [...repeatedConstants(cfg), ...viewWarnings(cfg), ...constraintWarnings(cfg, bodies)];
+  return [...repeatedConstants(cfg), ...viewWarnings(cfg, checker), ...constraintWarnings(cfg, bodies)];
 }
 
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */
@@ -153,13 +154,13 @@ export function repeatedConstants({ constants }: Cfg): Gap[] {
 
 type DefinitionBodies = ReadonlyMap<string, string>;
 
-/** TLC trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
-function viewWarnings({ view }: Cfg): Gap[] {
+/** A checker trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
+function viewWarnings({ view }: Cfg, checker: string): Gap[] {
   if (view === undefined) return [];
   return [
     gap(
       'view-assumed',
-      `of the states that VIEW ${view} merges, TLC explored only the first: violations that depend on more than ${view} may be missed`,
+      `of the states that VIEW ${view} merges, ${checker} explored only the first: violations that depend on more than ${view} may be missed`,
       { name: view },
     ),
   ];
@@ -168,9 +169,9 @@ function viewWarnings({ view }: Cfg): Gap[] {
 /** A SYMMETRY is a caveat of the verdict unless it passed every test. */
 export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
   if (symmetry === undefined || symmetry.status === 'holds') return [];
-  const { name, status } = symmetry;
+  const { name } = symmetry;
   return symmetryText(symmetry).map((text) =>
-    status === 'false' ? text : gap('symmetry-assumed', text, { name }),
+    isSearchedWithout(symmetry) ? text : gap('symmetry-assumed', text, { name }),
   );
 }
 

@@ -9,8 +9,9 @@ export const symmetrySchema = z.object({
    * - `partial`: no difference was found that could hide a violation, but `detail` has a caveat.
    * - `untested`: the verdict relies on the SYMMETRY, for the reason in `detail`.
    * - `false`: the verdict is that of a second search, without the SYMMETRY.
+   * - `dropped`: the same, but the SYMMETRY is only in doubt, and may be true.
    */
-  status: z.enum(['holds', 'partial', 'untested', 'false']),
+  status: z.enum(['holds', 'partial', 'untested', 'false', 'dropped']),
   /** What was tested, or why nothing was. */
   detail: z.string(),
 });

@@ -11,7 +11,7 @@ import type {
   GeneratedModel,
   TupleCoverage,
 } from '../schemas/combinationsReport.ts';
-import { symmetryText } from './symmetryText.ts';
+import { isSearchedWithout, symmetryText } from './symmetryText.ts';
 
 const tuplesShownMax = 20;
 
@@ -71,13 +71,13 @@ export const combinationsWarnings = (report: CombinationsReport): string[] =>
 
 /** One caveat for each result but `holds`, with the first model that has it. */
 function symmetryCaveats(generated: readonly GeneratedModel[]): (Gap | string)[] {
-  return (['false', 'untested', 'partial'] as const).flatMap((status): (Gap | string)[] => {
+  return (['false', 'dropped', 'untested', 'partial'] as const).flatMap((status): (Gap | string)[] => {
     const models = generated.filter(({ symmetry }) => symmetry?.status === status);
     const [first] = models;
     if (first === undefined) return [];
     const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
     const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
-    return [status === 'false' ? text : gap('symmetry-assumed', text)];
+    return [isSearchedWithout(first.symmetry!) ? text : gap('symmetry-assumed', text)];
   });
 }
 

@@ -4,7 +4,8 @@
 // such a state behaves like the state itself: the properties and constraints have the same values,
 // and the successors are in the same classes. By induction, every reachable state is then an image
 // of a state that the search visited. Because classes are compared, the test accepts an arbitrary
-// choice among values that are interchangeable in the state.
+// choice among values that are interchangeable in the state, or that the cfg's VIEW hides. The
+// constraints count as one conjunction, so each may be about one of the permuted values.
 
 import { Int32List } from '../../base/collections/int32List.ts';
 import { symmetryGroup } from './equivalenceClasses.ts';
@@ -70,11 +71,12 @@ export class SymmetryTest {
     const expected = this.#signature(state);
     const tested = new Set([this.#stateKey(state)]);
     for (const permutation of permutations) {
-      const image = state.map((value) => this.#canonicalizer.image(value, permutation));
+      const image = this.#image(state, permutation);
       this.work++;
       if (tested.size === tested.add(this.#stateKey(image)).size) continue;
-      const actual = this.#signature(image);
-      const formula = firstMissing(actual, expected) ?? firstMissing(expected, actual);
+      let formula = firstDifference(this.#signature(image), expected);
+      if (formula && this.#program.view)
+        formula = firstDifference(this.#signature(image, true), this.#signature(state, true));
       if (formula) return { formula, state, permutation: this.group[permutation]! };
     }
     return undefined;
@@ -107,10 +109,8 @@ export class SymmetryTest {
     const classes = new Set<string>();
     for (const state of states) {
       if (classes.size === classes.add(this.#classKey(state)).size) continue;
-      for (let i = 1; i < this.group.length; i++) {
-        const image = state.map((value) => this.#canonicalizer.image(value, i));
-        if (!keys.has(this.#stateKey(image))) return false;
-      }
+      for (let i = 1; i < this.group.length; i++)
+        if (!keys.has(this.#stateKey(this.#image(state, i)))) return false;
       yield;
     }
     return true;
@@ -135,27 +135,29 @@ export class SymmetryTest {
     return { size: states.length, read: (i, target) => void Object.assign(target, states[i]) };
   }
 
-  #signature(state: State): Signature {
+  /** Classes of views are coarser than those of states, but take longer to compute. */
+  #signature(state: State, byView = false): Signature {
     const program = this.#program;
     const { invariants, constraints, stepConstraints, steps, nextActions, next } = program;
     const signature: Signature = new Map();
-    const addFalse = (prefix: string, properties: Properties): boolean => {
+    const addFalse = (fact: string, properties: Properties): boolean => {
       const formula = properties.find((each) => !isTrue(each));
-      if (formula) signature.set(`${prefix} ${formula.name}`, formula);
+      if (formula) signature.set(fact, formula);
       return formula !== undefined;
     };
     program.setStep(state, state);
-    addFalse('', invariants);
-    addFalse('', constraints);
+    addFalse('violates', invariants);
+    addFalse('excluded', constraints);
+    const bounds = [...constraints, ...stepConstraints];
     try {
       program.step(state, (action) => {
         this.work++;
-        const key = this.#classKey(next);
+        const key = byView ? this.#viewKey(state, [...next]) : this.#classKey(next);
         if (!signature.has(key)) signature.set(key, nextActions[action]!);
         // A successor beyond a constraint is not stored, but its invariants are checked.
-        if (addFalse(key, constraints) || addFalse(key, stepConstraints)) addFalse(key, invariants);
+        if (addFalse(`${key} excluded`, bounds)) addFalse(`${key} violates`, invariants);
         else signature.set(`${key} stored`, stepConstraints[0] ?? nextActions[action]!);
-        addFalse(key, steps);
+        addFalse(`${key} bad step`, steps);
       });
     } catch (error) {
       if (!isEvaluationFailure(error)) throw error;
@@ -165,6 +167,25 @@ export class SymmetryTest {
       ]);
     }
     return signature;
+  }
+
+  /** Equal for two successors if and only if an image of one has the same view as one of the other. */
+  #viewKey(current: State, successor: State): string {
+    const program = this.#program;
+    const { viewVariables } = program.behaviour;
+    if (viewVariables) return this.#classKey(viewVariables.map((i) => successor[i]!));
+    let least = Infinity;
+    for (let i = 0; i < this.group.length; i++) {
+      program.setStep(current, this.#image(successor, i));
+      least = Math.min(least, this.#codec.encode(program.view!()));
+    }
+    this.work += this.group.length;
+    program.setStep(current, successor);
+    return String(least);
+  }
+
+  #image(state: State, permutation: number): State {
+    return state.map((value) => this.#canonicalizer.image(value, permutation));
   }
 
   #stateKey(state: State): string {
@@ -188,6 +209,9 @@ function isTrue({ holds }: Properties[number]): boolean {
     throw error;
   }
 }
+
+const firstDifference = (a: Signature, b: Signature): Formula | undefined =>
+  firstMissing(a, b) ?? firstMissing(b, a);
 
 function firstMissing(signature: Signature, other: Signature): Formula | undefined {
   for (const [fact, formula] of signature) if (!other.has(fact)) return formula;

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - A pass under a SYMMETRY says how far the SYMMETRY was tested.
- * - A pass under a SYMMETRY that was found to be false is discarded.
+ * - A pass under a SYMMETRY that was found to be false, or is in doubt, is discarded.
  * - A counterexample that the specification excludes is not a violation, and a graph with such
  *   steps is not replayed.
  * - If the engine cannot evaluate a lint's part of the spec, the lint is silent.
@@ -12,6 +12,7 @@
 import { loadProgram, runYielding, type Program } from '../../../tla/engine/entry/programs.ts';
 import { budgetOf, withinBudget } from '../../../tla/engine/entry/values.ts';
 import { nextStep } from '../../../report/text/nextStep.ts';
+import { isSearchedWithout } from '../../../report/text/symmetryText.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
 import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import type { TlcResult } from '../../../tla/tlc/result.ts';
@@ -50,8 +51,11 @@ interface Search {
 export async function decideAndLint(context: CheckContext): Promise<SearchOutcome> {
   let search = await decide(context);
   try {
-    const { symmetry, lint } = (await checkSymmetry(search)) ?? {};
-    if (symmetry?.status === 'false') search = await decide(withoutSymmetry(context));
+    const first = search.outcome.tlc;
+    const tested = await checkSymmetry(search);
+    if (tested && isSearchedWithout(tested.symmetry)) search = await decide(withoutSymmetry(context));
+    const isRefuted = refutesSymmetry(first, search.outcome.tlc);
+    const { symmetry, lint } = (isRefuted ? tested?.ifViolated : undefined) ?? tested ?? {};
     const lints = [...(lint ? [lint] : []), ...(await findLints(search))];
     const { verdict } = search.outcome.tlc;
     const isDoubtful =
@@ -71,6 +75,10 @@ async function decide(context: CheckContext): Promise<Search> {
   const outcome = await decideModel({ ...context, onVisited: (states) => (visited = states) });
   return { context, outcome, visited };
 }
+
+/** Even a true SYMMETRY can hide a violation of liveness. */
+const refutesSymmetry = (first: TlcResult, second: TlcResult): boolean =>
+  first.verdict === 'ok' && second.verdict === 'violation' && second.kind !== 'liveness';
 
 /** The checkpoints and the distributed workers belong to the first search. */
 function withoutSymmetry(context: CheckContext): CheckContext {
@@ -120,6 +128,7 @@ async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefine
   if (context.checker === 'tlc' && visited === undefined)
     return untested('the engine was switched off');
   if (context.options.allowOverrides) return untested('the engine cannot run Java overrides');
+  let outcomeSoFar: SymmetryOutcome | undefined;
   try {
     const [model, program] = [
       await termsOf(context),
@@ -127,10 +136,12 @@ async function checkSymmetry(search: Search): Promise<SymmetryOutcome | undefine
     ];
     // Limited searches come by the hundred, so each gets the smallest sample.
     const counts = { distinct, generated: statesMax === undefined ? generated : distinct };
-    return await runWithinLimits(context, testSymmetry(model, program, visited, counts));
+    outcomeSoFar = await runWithinLimits(context, testSymmetry(model, program, visited, counts));
+    const { completeTest } = outcomeSoFar;
+    return completeTest ? await runWithinLimits(context, completeTest) : outcomeSoFar;
   } catch (error) {
     if (!isModelProblem(error)) throw error;
-    return untested(error.message);
+    return outcomeSoFar ?? untested(error.message);
   }
 }
 

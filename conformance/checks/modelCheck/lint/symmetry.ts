@@ -2,8 +2,12 @@
  * Tests a cfg's SYMMETRY after a pass, and locates the cause if it is false.
  *
  * Comparing every state with all its images costs as much as a search without the SYMMETRY, so only
- * a small model is tested completely. Of a larger one, a sample is tested. Its constants must then
- * be symmetric too, because one that is not may matter only in a few states.
+ * a small model is tested completely. Of a larger one, a sample is tested, and so are its
+ * constants. One that a permutation changes may matter only in a few states, or in none, as in
+ * `IF x = p THEN q ELSE p`. It therefore calls for the complete test, or else for a search without
+ * the SYMMETRY.
+ *
+ * Invariant: a SYMMETRY is called false only with a state or a violation that shows it.
  */
 import type { Subformula, Term } from '../../../tla/engine/entry/terms.ts';
 import {
@@ -41,6 +45,10 @@ export interface SymmetryOutcome {
   readonly symmetry: SymmetryResult;
   /** Set if the SYMMETRY is false. */
   readonly lint?: Lint;
+  /** With `dropped`: the outcome if the search without the SYMMETRY finds a violation. */
+  readonly ifViolated?: SymmetryOutcome;
+  /** With `dropped`: the complete test, if it is feasible. Its outcome replaces this one. */
+  readonly completeTest?: Generator<void, SymmetryOutcome>;
 }
 
 /** A sample generates this many states, or this fraction of the search's if that is more. */
@@ -48,6 +56,8 @@ const sampleWorkMin = 10_000;
 const sampleWorkFraction = 0.01;
 /** A model is tested completely if that takes at most this many times the work of a sample. */
 const completeWorkFactor = 4;
+/** Beyond this, a search without the SYMMETRY is much faster than the complete test. */
+const completeWorkMax = 5_000_000;
 /** With symmetric constants, only a CHOOSE is likely to break the symmetry, so it gets more work. */
 const chooseWorkFactor = 5;
 /** In a sample, more states find more than further permutations of one state do. */
@@ -81,33 +91,41 @@ export function* testSymmetry(
     Math.max(sampleWorkMin, generated * sampleWorkFraction) *
     (choicesIn(model, symmetricFormulas(model)).length > 0 ? chooseWorkFactor : 1);
   const isSmall = generated * test.group.length <= sampleWork * completeWorkFactor;
-  const [perState, workMax] = isSmall
-    ? [permutationCount, Infinity]
-    : [Math.min(permutationCount, sampledPermutationsMax), sampleWork];
-  const { count, asymmetry } = yield* compareStates(test, states, perState, workMax);
-  const found =
-    asymmetry ?? initial?.map((each) => test.checkInitialProperties(each)).find(Boolean);
-  if (found) return falsified(yield* explain(model, test, found));
-  const isComplete = visited?.isComplete && count === states.size && perState === permutationCount;
-  const constant = isComplete
-    ? undefined
-    : yield* findConstant(model, test, symmetricFormulas(model));
-  if (constant) return falsified(constant);
-  const stateText = isComplete ? 'all' : `${formatInteger(count)} of`;
-  const groupText = perState === permutationCount ? 'all' : `${perState + 1} of`;
-  const tested = `tested on ${stateText} ${formatInteger(isComplete ? count : Math.max(count, distinct))} states, each with ${groupText} ${formatInteger(test.group.length)} permutations`;
-  const caveats = [
-    ...(isComplete ? [] : ['a difference elsewhere could hide a violation']),
-    ...(model.behaviour.temporal.length > 0
-      ? ['it can hide a violation of liveness even if it holds']
-      : []),
-    ...(initial === undefined ? ['the initial states were too many to test'] : []),
-    ...(initial === undefined || (yield* test.isClosed(initial))
-      ? []
-      : ['the initial states are not symmetric, which by itself hides no violation']),
-  ];
-  const status = caveats.length === 0 ? 'holds' : 'partial';
-  return { symmetry: { name, status, detail: [tested, ...caveats].join('; ') } };
+  function* testStates(perState: number, workMax: number): Generator<void, SymmetryOutcome> {
+    const { count, asymmetry } = yield* compareStates(test, states, perState, workMax);
+    const found =
+      asymmetry ?? initial?.map((each) => test.checkInitialProperties(each)).find(Boolean);
+    if (found) return falsified(yield* explain(model, test, found));
+    const isComplete = visited?.isComplete && count === states.size && perState === permutationCount;
+    const stateText = isComplete ? 'all' : `${formatInteger(count)} of`;
+    const groupText = perState === permutationCount ? 'all' : `${perState + 1} of`;
+    const tested = `tested on ${stateText} ${formatInteger(isComplete ? count : Math.max(count, distinct))} states, each with ${groupText} ${formatInteger(test.group.length)} permutations`;
+    const caveats = [
+      ...(isComplete ? [] : ['a difference elsewhere could hide a violation']),
+      ...(model.behaviour.temporal.length > 0
+        ? ['it can hide a violation of liveness even if it holds']
+        : []),
+      ...(initial === undefined ? ['the initial states were too many to test'] : []),
+      ...(initial === undefined || (yield* test.isClosed(initial))
+        ? []
+        : ['the initial states are not symmetric, which by itself hides no violation']),
+    ];
+    const status = caveats.length === 0 ? 'holds' : 'partial';
+    const symmetry = { name, status, detail: [tested, ...caveats].join('; ') } as const;
+    const constant = isComplete
+      ? undefined
+      : yield* findConstant(model, test, symmetricFormulas(model));
+    if (constant === undefined) return { symmetry };
+    const isFeasible = visited?.isComplete && generated * test.group.length <= completeWorkMax;
+    return {
+      symmetry: { name, status: 'dropped', detail: constant.message },
+      ifViolated: falsified(constant),
+      ...(isFeasible && { completeTest: testStates(permutationCount, Infinity) }),
+    };
+  }
+  return yield* isSmall
+    ? testStates(permutationCount, Infinity)
+    : testStates(Math.min(permutationCount, sampledPermutationsMax), sampleWork);
 }
 
 /** Compares states with `perState` of their images each, until the work is used up. */

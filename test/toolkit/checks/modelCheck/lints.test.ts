@@ -290,7 +290,10 @@ BossIdle == load[Boss] = 0
 BossNeverFirst == [][Busy # {} \/ load'[Boss] = 0]_load
 Head1 == load = [Zero EXCEPT ![First] = 1]
 AnyHead == \E n \in Nodes : load = [Zero EXCEPT ![n] = 1]
-Rare == load[Boss] # 7 \/ Small`,
+Rare == load[Boss] # 7 \/ Small
+Needle == ~(load[Boss] = 11 /\ {load[n] : n \in Nodes \ {Boss}} = {7, 23})
+OthersIdle == \A n \in Nodes \ {Boss} : load[n] < 2
+BossLow == load[Boss] < 2`,
   );
   const cfg = (rest: string, top = 2): string =>
     `CONSTANTS Nodes = {a, b, c} Boss = c Top = ${top} SYMMETRY Same ${rest}`;
@@ -330,11 +333,50 @@ Rare == load[Boss] # 7 \/ Small`,
     expect(symmetry?.detail).toMatch(/all 9 states.*the initial states are not symmetric/);
   });
 
-  it('of a large model is tested on a sample, and on the constants', async () => {
+  it('holds if the constraints are symmetric only together', async () => {
+    const { symmetry } = await check(cfg(`${usual} CONSTRAINT OthersIdle BossLow`));
+    expect(symmetry?.status).toBe('holds');
+  });
+
+  it('holds if the VIEW hides the only difference', async () => {
+    const checkHidden = spec(
+      'Hidden',
+      String.raw`EXTENDS Naturals, TLC
+CONSTANT Nodes
+VARIABLES load, last
+Same == Permutations(Nodes)
+Init == load = [n \in Nodes |-> 0] /\ last = {}
+Next == \E n \in Nodes : /\ load' = [load EXCEPT ![n] = (@ + 1) % 3]
+                         /\ last' = {CHOOSE m \in Nodes : TRUE}
+Loads == load
+Doubled == [n \in Nodes |-> 2 * load[n]]`,
+    );
+    const statuses: unknown[] = [];
+    for (const view of ['VIEW Loads', 'VIEW Doubled', '']) {
+      const result = await checkHidden(`${usual} CONSTANT Nodes = {a, b} SYMMETRY Same ${view}`);
+      statuses.push(result.symmetry?.status);
+      expect(result.notes.join()).not.toContain('TLC explored');
+    }
+    expect(statuses).toEqual(['holds', 'holds', 'false']);
+  });
+
+  it('of a large model is tested on a sample', async () => {
     const sampled = await check(cfg(`${usual} INVARIANT Small`, 30));
     expect(sampled.notes.join()).toMatch(/not fully confirmed: tested on [\d,]+ of 5,456 states/);
-    const { lints } = await check(cfg(`${usual} INVARIANT Rare`, 30));
-    expect(lints[0]?.message).toContain('the constant Boss changes');
+  });
+
+  it('of a large model is tested completely if a constant names one of its values', async () => {
+    const harmless = await check(cfg(`${usual} INVARIANT Rare`, 30));
+    expect([harmless.symmetry?.status, harmless.distinct]).toEqual(['holds', 5_456]);
+    const rare = await check(cfg(`${usual} INVARIANT Needle`, 30));
+    expect([rare.verdict, rare.symmetry?.status]).toEqual(['violation', 'false']);
+    expect(marked(rare, /^SYMMETRY Same is false/)).toEqual(['Boss']);
+  });
+
+  it('is dropped, but not called false, if such a model cannot be tested completely', async () => {
+    const limited = { checker: undefined, statesMax: 50 };
+    const { symmetry } = await check(cfg(`${usual} INVARIANT Rare`, 30), limited);
+    expect(symmetry?.status).toBe('dropped');
   });
 
   it('is tested if both checkers ran, and named as an assumption if only TLC did', async () => {
