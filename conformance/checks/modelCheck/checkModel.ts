@@ -227,7 +227,8 @@ function rejectUnfitChecker(options: CheckOptions): void {
     throw new Error('statesMax cannot be combined with checker, mode or output');
   const needsTlc = {
     '--dfid': typeof mode === 'object' && 'dfid' in mode,
-    '--simulate': typeof mode === 'object',
+    // Replay needs behaviours whose actions are split as in the binding.
+    '--simulate': typeof mode === 'object' && options.forReplay,
     '--distributed': options.run,
     '--recover': options.checkpoints,
     '--continue': options.continueAfter,

@@ -37,12 +37,13 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
   }
   if (options.statesMax !== undefined)
     return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
-  const outcome = await addFalseConjuncts(
+  const searched = await addFalseConjuncts(
     checker === 'engine'
       ? await (await import('./engineCheck.ts')).checkWithEngineAlone(context)
       : await searchWithFallback(context),
     context,
   );
+  const outcome = withMemoryAdvice(searched, context);
   const { profile, message } = outcome.tlc;
   if (profile !== undefined) {
     const sentence = `${message?.replace(/\.?$/, '.') ?? ''} ${profileSentence(profile)}`;
@@ -53,6 +54,18 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
   if (!outcome.tlc.trace?.length) return outcome;
   const { withAlias } = await import('./hostedCheck.ts');
   return { ...outcome, tlc: await withAlias(outcome.tlc, options, original.cfgText) };
+}
+
+/** The engine keeps all states in memory, so TLC can finish a model that the engine cannot. */
+function withMemoryAdvice(
+  outcome: SearchOutcome,
+  { checker, options }: CheckContext,
+): SearchOutcome {
+  const isSearch = typeof options.mode !== 'object';
+  if (checker !== 'engine' || !isSearch || outcome.tlc.kind !== 'memory') return outcome;
+  const next =
+    'Raise the limit (--memory MB, or memoryMb in bisim.config.ts), or use --checker tlc, which keeps its states on disk. With TLC, bisim check can also save checkpoints (--recover FOLDER --checkpoint MINUTES), or use several machines (--distributed).';
+  return { ...outcome, next };
 }
 
 async function addFalseConjuncts(
@@ -131,7 +144,7 @@ function searchWithTlc(context: CheckContext): Promise<SearchOutcome> {
 
 function findReasonToSkipEngine({ options, checker }: CheckContext): string | undefined {
   if (checker === 'tlc') return 'the engine was switched off';
-  if (typeof options.mode === 'object') return 'the engine runs only breadth-first searches';
+  if (typeof options.mode === 'object') return 'the engine confirms only breadth-first searches';
   return options.allowOverrides ? 'the engine cannot run Java overrides' : undefined;
 }
 

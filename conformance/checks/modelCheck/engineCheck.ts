@@ -27,7 +27,7 @@ const reason = 'TLC did not run (--checker engine)';
 export async function checkWithEngineAlone(context: CheckContext): Promise<SearchOutcome> {
   const startedAt = performance.now();
   const outcome = await withConstantArguments(await search(context), context);
-  const { verdict, kind } = outcome.tlc;
+  const { verdict, kind, prints: shown } = outcome.tlc;
   const prints = context.model.closure.some((path) =>
     /\bPrintT?\(/.test(withoutComments(readModule(path))),
   );
@@ -35,7 +35,9 @@ export async function checkWithEngineAlone(context: CheckContext): Promise<Searc
   return {
     ...outcome,
     tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 },
-    ...(prints && verdict !== 'error' && { notes: [...(outcome.notes ?? []), printNote] }),
+    ...(prints &&
+      shown.length === 0 &&
+      verdict !== 'error' && { notes: [...(outcome.notes ?? []), printNote] }),
     ...(kind === 'unsupported' && { next: 'Omit --checker engine, so that TLC can decide.' }),
   };
 }
@@ -50,6 +52,8 @@ async function search(context: CheckContext): Promise<SearchOutcome> {
     if (!isModelProblem(error)) throw error;
     return stopped(error, context);
   }
+  if (typeof options.mode === 'object')
+    return (await import('./hostedCheck.ts')).hostedCheck(context, reason, { maySimulate: true });
   const loaded = await loadEngineSearch(context, output === 'graph');
   const searchSafety = (): Promise<EngineRun> => loaded.run({ timeoutMs, memoryMb, signal });
   const isTemporal = loaded.temporal.length > 0;

@@ -229,6 +229,7 @@ export const toCoverage = (actions: readonly ActionCounts[]): TlcCoverage[] =>
 
 export function progressReporter(
   onProgress: ((progress: TlcProgress) => void) | undefined,
+  phase: TlcProgress['phase'] = 'search',
 ): (getCounts: () => Omit<TlcProgress, 'phase'>) => void {
   const startedAt = performance.now();
   let nextReportAt = startedAt + progressIntervalMs;
@@ -237,7 +238,7 @@ export function progressReporter(
     if (now < nextReportAt) return;
     nextReportAt = now + Math.max(progressIntervalMs, (now - startedAt) * progressIntervalFraction);
     const { distinct, generated, depth, queue } = getCounts();
-    onProgress?.({ phase: 'search', distinct, generated, depth, queue });
+    onProgress?.({ checker: 'engine', phase, distinct, generated, depth, queue });
   };
 }
 

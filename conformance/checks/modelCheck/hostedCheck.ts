@@ -85,13 +85,17 @@ async function search(
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
   const program = await model.program();
   const { stats } = model.host;
-  const report = progressReporter(options.onProgress);
-  const hostedSearch = new HostedSearch(program, model.host);
   const simulation = simulationOf(options);
+  const report = progressReporter(options.onProgress, simulation ? 'simulation' : 'search');
+  const onProgress = (): void => report(() => ({ ...stats, depth: stats.diameter }));
+  const hostedSearch = new HostedSearch(program, model.host);
   try {
     const steps = simulation
-      ? hostedSearch.simulate(simulation, checkDeadlock, onBehaviour)
-      : hostedSearch.run(checkDeadlock, () => report(() => ({ ...stats, depth: stats.diameter })));
+      ? hostedSearch.simulate(simulation, checkDeadlock, (behaviour) => {
+          onBehaviour(behaviour);
+          onProgress();
+        })
+      : hostedSearch.run(checkDeadlock, onProgress);
     await runYielding(steps, { timeoutMs, memoryMb, signal });
     if (!simulation)
       onVisited?.({ states: hostedSearch.reachedStates, isComplete: stats.queue === 0 });
@@ -258,7 +262,8 @@ export async function hostedCheck(
   const explained = options.explain === false ? tlc : await withFalseConjuncts(tlc, model);
   const hasOutput = explained.verdict === 'ok' && behaviours.length > 0;
   return {
-    tlc: rejectEmptySearch(explained, input),
+    // A simulation counts no distinct states, but has a depth if it visited any.
+    tlc: depth > 0 ? explained : rejectEmptySearch(explained, input),
     ...(hasOutput && (await model.traces(behaviours))),
     notes,
     gaps,

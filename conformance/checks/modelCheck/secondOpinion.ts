@@ -56,6 +56,9 @@ type ViolatingRun = FinishedRun & { readonly outcome: { tlc: { verdict: 'violati
 const isViolation = (run: EngineRun | undefined): run is ViolatingRun =>
   run !== undefined && !run.error && run.outcome.tlc.verdict === 'violation';
 
+/** A search that found no state is not a pass. TLC reports it. */
+const isPass = ({ verdict, distinct }: TlcResult): boolean => verdict === 'ok' && distinct > 0;
+
 const covers = (done: TlcTasks, needed: TlcTasks): boolean =>
   (done.coverage || !needed.coverage) && (done.graph || !needed.graph);
 
@@ -130,11 +133,17 @@ class SecondOpinionSearch {
   }
 
   #announce(outcome: SearchOutcome): void {
-    // A search that found no state is not a pass. TLC reports it.
-    if (outcome.tlc.verdict === 'ok' && outcome.tlc.distinct === 0) return;
+    if (outcome.tlc.verdict === 'ok' && !isPass(outcome.tlc)) return;
+    this.#context.options.onEngineResult?.({ ...outcome, notes: this.#caveats(outcome) });
+  }
+
+  /** What the engine's verdict does not cover. */
+  #caveats({ tlc }: SearchOutcome): string[] {
+    const { symmetry } = this.#context.model.cfg;
     const { temporal } = this.#search;
     const notes = temporal.length > 0 ? [`not checked by the engine: ${temporal.join(', ')}`] : [];
-    this.#context.options.onEngineResult?.({ ...outcome, notes });
+    if (symmetry === undefined || tlc.verdict !== 'ok') return notes;
+    return [...notes, `SYMMETRY ${symmetry} is not yet tested`];
   }
 
   /** Returns undefined if the engine ended first, with a result that calls for another run. */
@@ -219,6 +228,8 @@ class SecondOpinionSearch {
     const run = this.#engineRun!;
     if (run.error && run.counts.profile && isStopped(tlc))
       return withEngineCounts(outcome, run.counts);
+    if (!run.error && isStopped(tlc) && isPass(run.outcome.tlc))
+      return withUnconfirmedPass(outcome, run.outcome.tlc, this.#caveats(run.outcome));
     const withWarning = (warning: string): SearchOutcome => ({
       ...outcome,
       tlc: { ...tlc, warnings: [...tlc.warnings, warning] },
@@ -331,6 +342,22 @@ function withEngineCounts(outcome: SearchOutcome, counts: Counts): SearchOutcome
   const note = `TLC came further than the engine, to at least ${formatInteger(tlc.distinct)} distinct states and depth ${formatInteger(tlc.depth)}`;
   const notes = [...(outcome.notes ?? []), ...(tlc.distinct > counts.distinct ? [note] : [])];
   return { ...outcome, tlc: { ...tlc, ...counts }, notes };
+}
+
+/** The verdict stays inconclusive, but says what the engine had established when TLC was stopped. */
+function withUnconfirmedPass(
+  outcome: SearchOutcome,
+  { distinct }: TlcResult,
+  caveats: readonly string[],
+): SearchOutcome {
+  const secondOpinion: SecondOpinion = {
+    status: 'unconfirmed',
+    distinct,
+    ...(caveats.length > 0 && { reason: caveats.join('; ') }),
+  };
+  const stop = outcome.tlc.message?.replace(/\.?$/, '.') ?? '';
+  const message = `${stop} So far, ${secondOpinionText(secondOpinion)}.`.trim();
+  return { ...outcome, tlc: { ...outcome.tlc, message }, secondOpinion };
 }
 
 const describeViolation = ({ property }: TlcResult): string =>

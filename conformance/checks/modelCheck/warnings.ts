@@ -133,7 +133,11 @@ export function editedAlgorithms({ closure }: CfgAndModules): string[] {
 /** `checker` is the one that decided the model, as the warnings name it. */
 export function cfgWarnings({ cfg, closure }: CfgAndModules, checker = 'TLC'): Caveat[] {
   const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
-  return [...repeatedConstants(cfg), ...viewWarnings(cfg, checker), ...constraintWarnings(cfg, bodies)];
+  return [
+    ...repeatedConstants(cfg),
+    ...viewWarnings(cfg, checker),
+    ...constraintWarnings(cfg, bodies),
+  ];
 }
 
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */

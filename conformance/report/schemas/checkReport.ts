@@ -118,8 +118,8 @@ const checkRun = z.object({
   /** Whether every reachable state of the model was searched. */
   exhaustive: z.boolean(),
   /**
-   * Whether the engine confirms the result. Present only if TLC found no error, or rejected the
-   * engine's counterexample.
+   * Whether the engine confirms the result. Present only if TLC found no error, rejected the
+   * engine's counterexample, or was stopped after the engine had passed the model.
    */
   secondOpinion: secondOpinionSchema.optional(),
   /**

@@ -8,8 +8,9 @@ export const secondOpinionSchema = z.object({
   /**
    * `agreed`: a complete search found the model safe too. `partial`: the search reached its budget
    * without a difference. `unavailable`: the engine cannot evaluate the model. `off`: it was not run.
+   * `unconfirmed`: the engine passed the model, but TLC was stopped, so the result is inconclusive.
    */
-  status: z.enum(['agreed', 'partial', 'unavailable', 'disagreed', 'off']),
+  status: z.enum(['agreed', 'partial', 'unavailable', 'disagreed', 'off', 'unconfirmed']),
   /** The number of distinct states that the engine found. */
   distinct: count,
   reason: z.string().optional(),

@@ -71,14 +71,16 @@ export const combinationsWarnings = (report: CombinationsReport): string[] =>
 
 /** One caveat for each result but `holds`, with the first model that has it. */
 function symmetryCaveats(generated: readonly GeneratedModel[]): (Gap | string)[] {
-  return (['false', 'dropped', 'untested', 'partial'] as const).flatMap((status): (Gap | string)[] => {
-    const models = generated.filter(({ symmetry }) => symmetry?.status === status);
-    const [first] = models;
-    if (first === undefined) return [];
-    const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
-    const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
-    return [isSearchedWithout(first.symmetry!) ? text : gap('symmetry-assumed', text)];
-  });
+  return (['false', 'dropped', 'untested', 'partial'] as const).flatMap(
+    (status): (Gap | string)[] => {
+      const models = generated.filter(({ symmetry }) => symmetry?.status === status);
+      const [first] = models;
+      if (first === undefined) return [];
+      const others = models.length === 1 ? '' : ` and ${formatInteger(models.length - 1)} more`;
+      const text = `in the generated model ${modelLabel(first)}${others}, ${symmetryText(first.symmetry).join()}`;
+      return [isSearchedWithout(first.symmetry!) ? text : gap('symmetry-assumed', text)];
+    },
+  );
 }
 
 /** Lists the uncovered pairs and triples, and each model that was searched. */

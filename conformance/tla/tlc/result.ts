@@ -84,6 +84,8 @@ export interface TlcViolation {
 }
 
 export interface TlcProgress {
+  /** Absent in the reports of TLC. */
+  readonly checker?: 'engine';
   /** TLC's current phase. In a simulation, `distinct` and `queue` are not counted, and stay 0. */
   readonly phase: 'search' | 'liveness' | 'simulation';
   readonly depth: number;

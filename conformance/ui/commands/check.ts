@@ -36,7 +36,7 @@ const flags = {
   simulate: parsed(
     parseSimulate,
     'Check random behaviours instead of all states. Format and defaults: ' +
-      'num=1000,depth=100,seed=1 (num is per worker)',
+      'num=1000,depth=100,seed=1 (in TLC, num is per worker)',
   ),
   dfid: integer(
     1,

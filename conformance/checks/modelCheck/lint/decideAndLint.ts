@@ -53,7 +53,8 @@ export async function decideAndLint(context: CheckContext): Promise<SearchOutcom
   try {
     const first = search.outcome.tlc;
     const tested = await checkSymmetry(search);
-    if (tested && isSearchedWithout(tested.symmetry)) search = await decide(withoutSymmetry(context));
+    if (tested && isSearchedWithout(tested.symmetry))
+      search = await decide(withoutSymmetry(context));
     const isRefuted = refutesSymmetry(first, search.outcome.tlc);
     const { symmetry, lint } = (isRefuted ? tested?.ifViolated : undefined) ?? tested ?? {};
     const lints = [...(lint ? [lint] : []), ...(await findLints(search))];

@@ -96,7 +96,8 @@ export function* testSymmetry(
     const found =
       asymmetry ?? initial?.map((each) => test.checkInitialProperties(each)).find(Boolean);
     if (found) return falsified(yield* explain(model, test, found));
-    const isComplete = visited?.isComplete && count === states.size && perState === permutationCount;
+    const isComplete =
+      visited?.isComplete && count === states.size && perState === permutationCount;
     const stateText = isComplete ? 'all' : `${formatInteger(count)} of`;
     const groupText = perState === permutationCount ? 'all' : `${perState + 1} of`;
     const tested = `tested on ${stateText} ${formatInteger(isComplete ? count : Math.max(count, distinct))} states, each with ${groupText} ${formatInteger(test.group.length)} permutations`;

@@ -1,7 +1,7 @@
 // Breadth-first search for a spec that observes the search itself, through TLCGet and TLCSet. The
 // host holds the statistics and registers that those operators access. Unlike
 // conformance/tla/engine/explore.ts, this search evaluates such expressions every time, in the order of
-// single-worker TLC. It can also generate random behaviours, where TLC cannot evaluate the spec.
+// single-worker TLC. It also generates the engine's random behaviours.
 
 import { Random } from '../../../base/runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
@@ -64,6 +64,21 @@ export interface SimulatedStep {
   /** Undefined for an initial state. */
   readonly action: string | undefined;
   readonly state: State;
+}
+
+/** A step of a simulation can take less time than a yield, after which the clock is read. */
+const stepsPerYield = 8;
+
+/** The groups are in the order of their first steps. */
+function groupByAction(steps: readonly SimulatedStep[]): SimulatedStep[][] {
+  const groups: SimulatedStep[][] = [];
+  for (const step of steps) {
+    let i = groups.length - 1;
+    while (i >= 0 && groups[i]![0]!.action !== step.action) i--;
+    if (i < 0) groups.push([step]);
+    else groups[i]!.push(step);
+  }
+  return groups;
 }
 
 /** A behaviour. Its earlier states are read on demand, because it may be as long as a log. */
@@ -146,6 +161,7 @@ export class HostedSearch {
   /**
    * Generates random behaviours instead of searching. Each step takes a random enabled action, and
    * then one of its steps within the constraints. The properties are checked on all successors.
+   * Only the initial states and the current behaviour are kept, so distinct states are not counted.
    * Throws `SearchFailure`.
    */
   *simulate(
@@ -153,32 +169,33 @@ export class HostedSearch {
     checkDeadlock: boolean,
     onBehaviour: (steps: readonly SimulatedStep[]) => void,
   ): Generator<void, void> {
-    const { stats } = this.#host;
-    if (this.#temporalCheck) throw new UnsupportedError('temporal properties in a simulation');
+    const host = this.#host;
+    const { stats } = host;
+    if (this.#program.behaviour.temporal.length > 0)
+      throw new UnsupportedError('temporal properties in a simulation');
     if (this.#program.postconditions.length > 0)
       throw new UnsupportedError('POSTCONDITION in a simulation');
     this.#rejectUnsupportedFeatures();
     const random = new Random(seed);
     this.#behaviour = [];
     this.#check('assumptions');
-    const initial = this.#checkedSteps(false);
+    const initial = groupByAction(this.#checkedSteps(false));
     stats.initial = stats.generated;
-    for (let count = 0; count < num && initial.length > 0 && !this.#host.hasExited; count++) {
+    this.#currentIndex = 0;
+    for (let count = 0; count < num && initial.length > 0 && !host.hasExited; count++) {
       const steps: SimulatedStep[] = [];
       this.#behaviour = [];
       for (let choices = initial; choices.length > 0;) {
-        const action = random.pick([...new Set(choices.map((each) => each.action))]);
-        const step = random.pick(choices.filter((each) => each.action === action));
+        const step = random.pick(random.pick(choices));
         steps.push(step);
         this.#level = this.#behaviour.push((this.#currentState = step.state));
-        this.#currentIndex = this.#states.findOrAdd(step.state);
-        stats.distinct = this.#states.size;
         stats.diameter = Math.max(stats.diameter, steps.length);
-        const isComplete = steps.length >= depth || this.#host.hasExited;
-        choices = isComplete ? [] : this.#checkedSteps(checkDeadlock);
-        yield;
+        const isComplete = steps.length >= depth || host.hasExited;
+        choices = isComplete ? [] : groupByAction(this.#checkedSteps(checkDeadlock));
+        if (steps.length % stepsPerYield === 0) yield;
       }
       onBehaviour(steps);
+      yield;
     }
   }
 
@@ -189,7 +206,7 @@ export class HostedSearch {
     const isInitial = this.#currentIndex < 0;
     const steps: SimulatedStep[] = [];
     this.#forEachSuccessor((action) => {
-      const state = (this.#successorState = [...this.#program.next]);
+      const state = (this.#successorState = this.#program.next.slice());
       stats.generated++;
       if (!isInitial) actions[action]!.generated++;
       if (this.#satisfiesConstraints(isInitial))

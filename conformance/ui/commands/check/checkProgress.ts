@@ -1,11 +1,14 @@
 /**
  * Shows the progress of searches on stderr: depth, distinct states, states per second, queue length
  * and estimated time left. An estimate is shown only while the queue shrinks, because a growing
- * queue predicts nothing. TLC 1.7 reports only once a minute, so between reports only the elapsed
- * time changes.
+ * queue predicts nothing, or if the engine has already counted the states. TLC 1.7 reports only once
+ * a minute, so between reports only the elapsed time changes.
+ *
+ * Invariant: a rate or an estimate comes from two samples of one search by one checker.
  */
 import { formatInteger } from '../../../report/text/columns.ts';
 import {
+  isLive,
   makeProgress,
   type Progress,
   type ProgressOptions,
@@ -18,21 +21,27 @@ export interface Sample extends TlcProgress {
 }
 
 const tickMs = 1_000;
-/** Older samples say little about the rest of the search. */
-const samplesMax = 4;
+/** TLC reports twice as it ends, and so close a pair of samples gives no usable rate. */
+const sampleGapSecondsMin = 0.25;
 
-/** Estimates the remaining time from the latest rate at which the queue shrank. */
-export function formatEstimate(samples: readonly Sample[]): string {
+/**
+ * Estimates the remaining time from the latest rate: of new states if their `total` is known, and
+ * otherwise that at which the queue shrank.
+ */
+export function formatEstimate(samples: readonly Sample[], total?: number): string {
   const last = samples.at(-1);
   const previous = samples.at(-2);
   if (last === undefined || previous === undefined) return 'no estimate yet';
   if (last.phase !== 'search') return 'no estimate';
+  const timeFor = (remaining: number, done: number): string =>
+    `about ${formatElapsed((remaining / done) * (last.at - previous.at))} left`;
+  if (total !== undefined && last.distinct < total && last.distinct > previous.distinct)
+    return timeFor(total - last.distinct, last.distinct - previous.distinct);
   // An empty queue does not mean that the search is nearly done: a narrow search can continue like
   // that indefinitely.
   if (last.queue === 0) return 'no estimate';
   if (last.queue >= previous.queue) return 'no estimate (the queue grows)';
-  const perSecond = (previous.queue - last.queue) / Math.max(0.001, last.at - previous.at);
-  return `about ${formatElapsed(last.queue / perSecond)} left`;
+  return timeFor(last.queue, previous.queue - last.queue);
 }
 
 export function formatElapsed(totalSeconds: number): string {
@@ -42,35 +51,47 @@ export function formatElapsed(totalSeconds: number): string {
   return minutes < 100 ? `${minutes} min` : `${(minutes / 60).toFixed(1)} h`;
 }
 
-/** States per second between the last two samples, or since the start. */
-function statesPerSecond(samples: readonly Sample[]): number {
-  const last = samples.at(-1);
-  if (last === undefined) return 0;
-  const previous = samples.at(-2) ?? { generated: 0, at: 0 };
-  return (last.generated - previous.generated) / Math.max(0.001, last.at - previous.at);
+/** The rate between the last two samples. It is unknown when the search began, so one has none. */
+function formatSpeed(samples: readonly Sample[]): string[] {
+  const [last, previous] = [samples.at(-1), samples.at(-2)];
+  if (last === undefined || previous === undefined) return [];
+  const perSecond = (last.generated - previous.generated) / (last.at - previous.at);
+  return [`${formatInteger(Math.round(perSecond))} states/s`];
 }
 
-export function progressText(samples: readonly Sample[], elapsed: number): string {
+/** `total` is the number of distinct states that the engine found, if it has finished. */
+export function progressText(samples: readonly Sample[], elapsed: number, total?: number): string {
   const last = samples.at(-1);
   const elapsedText = formatElapsed(elapsed);
-  if (last === undefined) return elapsedText;
-  const speed = `${formatInteger(Math.round(statesPerSecond(samples)))} states/s`;
-  if (last.phase === 'simulation') {
-    return `${formatInteger(last.generated)} states of random behaviours, ${speed}, ${elapsedText}`;
-  }
-  const parts = [
-    `depth ${formatInteger(last.depth)}`,
-    `${formatInteger(last.distinct)} distinct`,
-    speed,
-    `${formatInteger(last.queue)} on the queue`,
-    last.phase === 'liveness' ? 'checking liveness' : formatEstimate(samples),
-    elapsedText,
-  ];
-  return parts.join(', ');
+  if (last === undefined) return total === undefined ? elapsedText : `TLC, ${elapsedText}`;
+  // Under a VIEW or a SYMMETRY, TLC may find more states than the engine.
+  const share = total !== undefined && last.distinct <= total ? ` of ${formatInteger(total)}` : '';
+  const parts =
+    last.phase === 'simulation'
+      ? [`${formatInteger(last.generated)} states of random behaviours`, ...formatSpeed(samples)]
+      : [
+          `depth ${formatInteger(last.depth)}`,
+          `${formatInteger(last.distinct)}${share} distinct`,
+          ...formatSpeed(samples),
+          `${formatInteger(last.queue)} on the queue`,
+          last.phase === 'liveness' ? 'checking liveness' : formatEstimate(samples, total),
+        ];
+  return [last.checker ?? 'TLC', ...parts, elapsedText].join(', ');
+}
+
+/** Returns the new sample, after an earlier one of the same search if there is a suitable one. */
+function withSample(samples: readonly Sample[], sample: Sample): Sample[] {
+  const last = samples.at(-1);
+  if (!last || last.checker !== sample.checker || last.generated > sample.generated)
+    return [sample];
+  const previous = samples.findLast(({ at }) => sample.at - at >= sampleGapSecondsMin);
+  return previous ? [previous, sample] : [sample];
 }
 
 interface RunProgress {
   report(progress: TlcProgress): void;
+  /** Starts the progress of TLC, which should find this many distinct states if that is known. */
+  handOver(distinct?: number): void;
   /** Prints a permanent line. */
   note(text: string): void;
   end(text: string): void;
@@ -85,10 +106,10 @@ export function createChecksProgress(
   options: ProgressOptions & { now?: () => number },
 ): ChecksProgress {
   const progress = makeProgress(options);
-  const isLive = options.sink.isTTY === true && !options.environment['CI'];
+  const isLiveLine = isLive(options);
   const now = options.now ?? ((): number => performance.now());
   return {
-    start: (name) => trackRun(progress, name, isLive, now),
+    start: (name) => trackRun(progress, name, isLiveLine, now),
     end: () => progress.end(),
   };
 }
@@ -96,27 +117,34 @@ export function createChecksProgress(
 function trackRun(
   progress: Progress,
   name: string,
-  isLive: boolean,
+  isLiveLine: boolean,
   now: () => number,
 ): RunProgress {
   const startedAt = now();
-  const samples: Sample[] = [];
+  let samples: Sample[] = [];
+  let total: number | undefined;
   const elapsed = (): number => (now() - startedAt) / 1000;
-  const show = (): void => progress.detail(name, progressText(samples, elapsed()));
+  const text = (): string => progressText(samples, elapsed(), total);
+  const show = (): void => progress.detail(name, text());
   progress.started(name);
-  const timer = isLive ? setInterval(show, tickMs) : undefined;
+  const timer = isLiveLine ? setInterval(show, tickMs) : undefined;
   timer?.unref();
   return {
-    report(tlcProgress) {
-      samples.push({ ...tlcProgress, at: elapsed() });
-      if (samples.length > samplesMax) samples.shift();
-      if (isLive) show();
-      else progress.note(`${name}: ${progressText(samples, elapsed())}`);
+    report(report) {
+      samples = withSample(samples, { ...report, at: elapsed() });
+      if (report.checker === 'engine') total = undefined;
+      if (isLiveLine) show();
+      else progress.note(`${name}: ${text()}`);
     },
-    note: (text) => progress.note(`${name}: ${text}`),
-    end(text) {
+    handOver(distinct) {
+      samples = [];
+      total = distinct;
+      show();
+    },
+    note: (line) => progress.note(`${name}: ${line}`),
+    end(status) {
       clearInterval(timer);
-      progress.finished(name, text);
+      progress.finished(name, status);
     },
   };
 }

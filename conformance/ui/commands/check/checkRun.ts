@@ -7,6 +7,7 @@ import type {
   SearchOutcome,
 } from '../../../checks/modelCheck/checkTypes.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
+import { formatInteger, formatSeconds } from '../../../report/text/columns.ts';
 import type { TlcTraceStep } from '../../../tla/tlc/result.ts';
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
 import { failedInputGap, type Gap } from '../../../base/verdict/findings.ts';
@@ -104,7 +105,12 @@ function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
 
 const atLeastZero = (count: number): number => Math.max(0, count);
 
-function announcement({ tlc: { property, trace = [] } }: SearchOutcome): string {
+function announcement({ tlc, notes = [] }: SearchOutcome): string {
+  const { verdict, distinct, seconds, property, trace = [] } = tlc;
+  if (verdict === 'ok') {
+    const pass = `the engine finds no violation in ${formatInteger(distinct)} distinct states (${formatSeconds(seconds)} s)`;
+    return [pass, ...notes, 'TLC follows'].join('; ');
+  }
   const finding = property === undefined ? 'a deadlock' : `${property} violated`;
   const states = trace.length === 1 ? '1 state' : `${trace.length} states`;
   return `the engine finds ${finding} after ${states}; TLC follows`;
@@ -125,7 +131,7 @@ export async function runChecks(
   scheduling: {
     concurrency: number;
     progress: ChecksProgress;
-    /** Replaces the line of progress that announces the engine's violation. */
+    /** Replaces the line of progress that announces the engine's verdict. */
     onEngineResult?: ((files: SpecFiles, outcome: SearchOutcome) => void) | undefined;
   },
 ): Promise<{ completed: readonly CompletedCheck[]; unchecked: readonly Gap[] }> {
@@ -143,8 +149,9 @@ export async function runChecks(
           ...options,
           onProgress: (p) => progress.report(p),
           onEngineResult: (outcome) => {
+            progress.handOver(outcome.tlc.verdict === 'ok' ? outcome.tlc.distinct : undefined);
             if (scheduling.onEngineResult) scheduling.onEngineResult(options.files, outcome);
-            else if (outcome.tlc.verdict === 'violation') progress.note(announcement(outcome));
+            else progress.note(announcement(outcome));
           },
         });
         completed[index] = { result, run: toCheckRun(result, options, settings) };

@@ -10,7 +10,7 @@ import { formatColumns, formatInteger, formatSeconds } from '../../../report/tex
 import type { CheckRun } from '../../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../../report/text/secondOpinionText.ts';
 import { profileLines } from '../../../report/text/unfinishedText.ts';
-import { symmetryText } from '../../../report/text/symmetryText.ts';
+import { isSearchedWithout, symmetryText } from '../../../report/text/symmetryText.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import type { ModelInput } from '../../../checks/modelCheck/modelInput.ts';
 import { escapeControlCharacters } from '../../../base/errors/diagnostic.ts';
@@ -28,6 +28,9 @@ const expressionsMax = 400;
 const furtherCounterexamplesMax = 3;
 const sourceLengthMax = 60;
 
+const isUnconfirmed = ({ secondOpinion }: CheckRun): boolean =>
+  secondOpinion?.status === 'unconfirmed';
+
 export function checkText(run: CheckRun, result: ModelResult): string {
   const { tlc, parameterNames } = result;
   const lines = [headline(run), `  ${formatCounts(run)}`];
@@ -35,7 +38,9 @@ export function checkText(run: CheckRun, result: ModelResult): string {
   // A search that did not pass says why, and what to do next, instead of listing gaps.
   const listedGaps = tlc.verdict === 'ok' ? (run.gaps ?? []) : [];
   const isTlcOnly = listedGaps.some(({ id }) => id === 'tlc-only');
-  if (run.secondOpinion && !isTlcOnly) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
+  // Among the gaps or in the message, the second opinion has already been given.
+  if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
+    lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
   else if (run.foundBy) lines.push('  found by the engine; TLC confirms its trace');
   // Any other result of the test is among the notes.
   if (run.symmetry?.status === 'holds') lines.push(`  ${symmetryText(run.symmetry).join()}`);
@@ -73,9 +78,10 @@ export function checkText(run: CheckRun, result: ModelResult): string {
  * settings do not apply here.
  */
 function formatAdvice(
-  { kind, message, spec, profile }: CheckRun,
+  run: CheckRun,
   { model, tlc, lints, next: knownAdvice }: ModelResult,
 ): string {
+  const { kind, message, spec, profile } = run;
   if (kind === 'parse' && tlc.diagnostic?.fix !== undefined) return tlc.diagnostic.fix;
   if (kind === 'deadlock' && lints.length > 0 && tlc.diagnostic?.file === undefined)
     return `Start with the warning below, which may be the cause. ${knownAdvice}`;
@@ -84,20 +90,22 @@ function formatAdvice(
   if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
     return `${basename(spec)} holds a PlusCal algorithm that was never translated: add --translate.`;
   }
-  if (knownAdvice !== undefined) return knownAdvice;
   const flag = { timeout: '--timeout SECONDS', memory: '--memory MB' }[kind ?? ''];
+  const retry = flag === undefined ? 'Run again' : `Raise the limit with ${flag}`;
   if (profile?.variables.some(({ growth }) => growth)) {
-    const otherwise = flag === undefined ? 'run again' : `raise the limit with ${flag}`;
-    return `If nothing bounds a growing variable, the model is infinite: add a guard, or a CONSTRAINT to the cfg. Otherwise ${otherwise}.`;
+    const otherwise = (knownAdvice ?? `${retry}.`).replace(/^./, (first) => first.toLowerCase());
+    return `If nothing bounds a growing variable, the model is infinite: add a guard, or a CONSTRAINT to the cfg. Otherwise ${otherwise}`;
   }
+  if (knownAdvice !== undefined) return knownAdvice;
+  if (isUnconfirmed(run)) return `${retry}, or rely on the engine alone with --checker engine.`;
   return flag === undefined
     ? nextStep(kind ?? '', message ?? '')
-    : `Raise the limit with ${flag}, or make the model smaller.`;
+    : `${retry}, or make the model smaller.`;
 }
 
 function headline({ cfg, verdict, kind, property, symmetry }: CheckRun): string {
   const reduction =
-    symmetry && `${symmetry.status === 'false' ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
+    symmetry && `${isSearchedWithout(symmetry) ? 'without' : 'under'} SYMMETRY ${symmetry.name}`;
   const detail = [kind, property, reduction].filter(Boolean).join(' ');
   return `${cfg}: ${verdict}${detail === '' ? '' : ` (${detail})`}`;
 }
@@ -123,12 +131,13 @@ function formatCounts(run: CheckRun): string {
   return parts.join(', ');
 }
 
-function countsOriginLines({ profile, countsAgeSeconds, decidedBy, mode }: CheckRun): string[] {
+function countsOriginLines(run: CheckRun): string[] {
+  const { profile, countsAgeSeconds, decidedBy, mode } = run;
   if (profile) return decidedBy === 'engine' ? [] : ["  the counts are the engine's, at the stop"];
   if (countsAgeSeconds === undefined) return [];
   const age = `  the counts are from TLC's last report, ${formatSeconds(countsAgeSeconds)} s before the stop`;
   const advice = '  --checker engine also shows the actions, and the variables that grow';
-  return mode === 'check' ? [age, advice] : [age];
+  return mode === 'check' && !isUnconfirmed(run) ? [age, advice] : [age];
 }
 
 function coverageLines(run: CheckRun): string[] {

@@ -137,6 +137,19 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(result.warnings.join()).toContain('the engine finds Near violated');
   });
 
+  it('say what the engine had established if TLC is interrupted or runs out of time', async () => {
+    const controller = new AbortController();
+    const interrupt = { signal: controller.signal, onEngineResult: () => controller.abort() };
+    const run = async () =>
+      resultWithoutTlc(await getJar(), { verdict: 'unknown', kind: 'timeout' });
+    const { distinct } = await check('', { checker: 'engine' });
+    const established = { verdict: 'unknown', secondOpinion: { status: 'unconfirmed', distinct } };
+    expect(await check('', interrupt)).toMatchObject({ ...established, kind: 'interrupted' });
+    const late = await check('', { run });
+    expect(late).toMatchObject({ ...established, kind: 'timeout' });
+    expect(late.findings.claims.map(({ evidence }) => evidence)).toEqual([0]);
+  });
+
   it('announce what the engine has left unchecked, and no pass without states', async () => {
     const announced: unknown[] = [];
     const options: Partial<CheckOptions> = { onEngineResult: ({ notes }) => announced.push(notes) };
@@ -210,6 +223,36 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     const result = await check('', { checker, ...limit }, 1_000_000);
     expect([result.verdict, result.kind]).toEqual(['unknown', kind]);
     expect(result.distinct).toBeGreaterThan(0);
+    expect(/--checker tlc.*--distributed/.test(result.next ?? '')).toBe(kind === 'memory');
+  });
+
+  const simulation = (seed = 1) =>
+    ({ checker, mode: { simulate: { num: 20, depth: 9, seed } } }) as const;
+
+  it.each([
+    ['', 'ok', null],
+    ['INVARIANT Near', 'violation', 'invariant'],
+    ['PROPERTY Still', 'violation', 'action-property'],
+    ['CHECK_DEADLOCK TRUE', 'violation', 'deadlock'],
+    ['CONSTRAINT Nowhere', 'violation', 'empty'],
+    ['INVARIANT Undefined', 'error', 'evaluation'],
+    ['PROPERTY Stays', 'unknown', 'unsupported'],
+    ['POSTCONDITION Near', 'unknown', 'unsupported'],
+  ])('gives a simulation of %j the verdict %s', async (cfg, verdict, kind) => {
+    const result = await check(cfg, simulation());
+    expect(result).toMatchObject({ verdict, kind, decidedBy: 'engine', tlc: { command: [] } });
+    expect(new Set(result.findings.claims.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
+  });
+
+  it('simulates the same behaviours for the same seed', async () => {
+    const statesFor = async (seed: number) => {
+      const { traces } = await check('', { ...simulation(seed), output: 'traces' });
+      return traces.map((trace) => stateText(trace, trace.length - 1));
+    };
+    const first = await statesFor(1);
+    expect(first).toHaveLength(20);
+    expect(await statesFor(1)).toEqual(first);
+    expect(await statesFor(2)).not.toEqual(first);
   });
 
   it('stops when it is interrupted', async () => {
@@ -224,6 +267,7 @@ describe.skipIf(!hasJava)('the engine alone', { timeout: 180_000 }, () => {
     { coverage: true },
     { allowOverrides: true },
     { mode: { dfid: 3 } },
+    { mode: simulation().mode, forReplay: true },
   ])('refuses %j, which needs TLC', (options) =>
     expect(check('', { checker, ...options })).rejects.toThrow('needs TLC'),
   );

@@ -49,7 +49,7 @@ describe('the time estimate', () => {
 
   it('is shown next to depth, states, speed and queue length', () => {
     expect(progressText([sample(60, 400), sample(120, 300)], 130)).toBe(
-      'depth 9, 12,000 distinct, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
+      'TLC, depth 9, 12,000 distinct, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
     );
     expect(progressText([sample(60, 4, { phase: 'liveness' })], 61)).toContain('checking liveness');
     expect([formatElapsed(5), formatElapsed(500), formatElapsed(50_000)]).toEqual([
@@ -67,7 +67,49 @@ describe('the time estimate', () => {
     run.report(sample(1, 5));
     run.end('ok');
     progress.end();
-    expect(lines.join('')).toMatch(/^M: depth 9, .*\n\[1\/1\] M: ok\n$/);
+    expect(lines.join('')).toMatch(/^M: TLC, depth 9, .*\n\[1\/1\] M: ok\n$/);
+  });
+});
+
+describe('the progress of a check', () => {
+  const engine = { checker: 'engine' } as const;
+
+  /** The lines for reports that arrive ten seconds apart. A number is the engine's final count. */
+  function linesFor(...events: (Sample | number)[]): string[] {
+    const lines: string[] = [];
+    const sink = { write: (text: string) => lines.push(text.trim()) };
+    let nowMs = 0;
+    const run = createChecksProgress({ sink, environment: {}, total: 1, now: () => nowMs }).start(
+      'M',
+    );
+    for (const event of events) {
+      nowMs += 10_000;
+      if (typeof event === 'number') run.handOver(event);
+      else run.report(event);
+    }
+    return lines;
+  }
+
+  it('takes no rate or estimate from the samples of another checker or search', () => {
+    const lines = linesFor(
+      sample(80, 9, engine),
+      sample(90, 8, engine),
+      sample(95, 5),
+      sample(2, 3),
+    );
+    expect(lines.map((line) => /^M: (\w+),/.exec(line)?.[1])).toEqual([
+      'engine',
+      'engine',
+      'TLC',
+      'TLC',
+    ]);
+    expect(lines.map((line) => /states\/s|left/.test(line))).toEqual([false, true, false, false]);
+  });
+
+  it('measures TLC against the states that the engine found', () => {
+    expect(linesFor(sample(80, 9, engine), 9_000, sample(10, 5), sample(20, 7)).at(-1)).toBe(
+      'M: TLC, depth 9, 2,000 of 9,000 distinct, 1,000 states/s, 7 on the queue, about 70 s left, 40 s',
+    );
   });
 });
 
