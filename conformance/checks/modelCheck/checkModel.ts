@@ -4,8 +4,8 @@
  *
  * 1. Read the cfg (modelInput.ts), and return a cached result if there is one.
  * 2. Run the selected checkers (decide.ts). By default the engine searches first (engineSearch.ts),
- *    TLC confirms its result (secondOpinion.ts), and the engine confirms liveness (confirmLiveness.ts).
- *    With a limit on states, TLC confirms only a failure (limitedSearch.ts).
+ *    and TLC confirms its result (secondOpinion.ts). With a limit on states, TLC confirms only a
+ *    failure (limitedSearch.ts).
  * 3. Explain a violation (counterexample.ts, explain.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
@@ -304,7 +304,7 @@ async function checkGoals(
 const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(property);
 
 /**
- * Names the violated temporal property. TLC does not report which one it is, so this works only if
+ * Names the violated temporal property if neither TLC nor counterexample.ts has. This works only if
  * the cfg has a single property; otherwise the message lists the candidates. The kind `doubtful` is
  * a temporal violation that a recheck did not confirm.
  */
@@ -414,7 +414,6 @@ class ResultCache {
       checker: options.checker ?? 'both',
       secondOpinion: options.secondOpinion ?? true,
       comparesGraphs: output === 'graph' && options.comparesGraphs === true,
-      confirmsAllLiveness: options.confirmsAllLiveness === true,
       coverage: options.coverage,
       alias: options.alias ?? true,
       explain: options.explain ?? true,

@@ -88,11 +88,9 @@ export interface CheckOptions {
   readonly secondOpinion?: boolean | 'counterexamples' | undefined;
   /** With both checkers, the engine's time limit. Default: it runs until TLC has finished. */
   readonly engineTimeoutMs?: number | undefined;
-  /** With both checkers, the engine confirms liveness even if the model is large. */
-  readonly confirmsAllLiveness?: boolean | undefined;
   /** With both checkers, compares their graphs as a whole even if they are large. */
   readonly comparesGraphs?: boolean | undefined;
-  /** With both checkers, receives the engine's verdict on safety before TLC has confirmed it. */
+  /** With both checkers, receives the engine's verdict before TLC has confirmed it. */
   readonly onEngineResult?: (outcome: SearchOutcome) => void;
   /** Results are cached only if this is set. */
   readonly cache?: Cache;

@@ -48,6 +48,8 @@ export interface RepeatedSimulation {
 export type ConfirmOptions = TlcQueryOptions & {
   /** Skips the confirmation by the engine. */
   readonly isTlcOnly?: boolean;
+  /** Lets the engine find out which of several properties a lasso violates, even with `isTlcOnly`. */
+  readonly namesProperty?: boolean;
   /** Set for a simulation: generates the same random behaviours again. */
   readonly repeatSimulation?: () => Promise<RepeatedSimulation>;
 };
@@ -60,7 +62,10 @@ export async function confirmCounterexample(
   const { verdict, kind, trace = [], depth } = tlc;
   const isCheckable =
     trace.length > 0 && trace.length <= stepsMax && options.cfg.alias === undefined;
-  if (verdict !== 'violation' || !isCheckable || options.signal?.aborted) return tlc;
+  if (verdict !== 'violation' || options.signal?.aborted) return tlc;
+  if (trace.length > stepsMax && options.cfg.alias === undefined)
+    return confirmLassoWithEngine(tlc, { ...options, isTlcOnly: true });
+  if (!isCheckable) return tlc;
   const { symmetry, view } = options.cfg;
   if (kind === 'liveness') {
     if (options.repeatSimulation)
@@ -115,27 +120,31 @@ export async function confirmWithTlc(
 
 /**
  * Has the engine evaluate a lasso (a counterexample that ends in a loop) too, because TLC 1.7
- * ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604).
+ * ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604). This also shows which
+ * property is violated, which TLC does not say.
  */
 async function confirmLassoWithEngine(
   tlc: TlcResult,
   options: ConfirmOptions & SpecSource,
 ): Promise<TlcResult> {
   const { kind, lasso, trace = [] } = tlc;
-  if (kind !== 'liveness' || options.isTlcOnly) return tlc;
+  const needsName =
+    options.namesProperty === true &&
+    tlc.property === undefined &&
+    options.cfg.properties.length > 1;
+  if (kind !== 'liveness' || lasso === undefined || (options.isTlcOnly && !needsName)) return tlc;
   try {
     const { readProperties } = await import('../../tla/engine/entry/terms.ts');
-    const allPropertiesHold = await readProperties(
+    const findViolated = await readProperties(
       { ...options, cfgText: formatCfg(options.cfg) },
       await loadSyntax(options),
     );
     const states = trace.map(({ state }) => state);
     const loopStart = (typeof lasso === 'number' ? lasso : trace.length) - 1;
-    if (
-      lasso === undefined ||
-      !withinBudget(budgetOf(lassoLimits), () => allPropertiesHold(states, loopStart))
-    )
-      return tlc;
+    const property = withinBudget(budgetOf(lassoLimits), () => findViolated(states, loopStart));
+    if (property !== undefined && needsName)
+      return { ...tlc, property, message: `Temporal property ${property} is violated.` };
+    if (property !== undefined || options.isTlcOnly) return tlc;
   } catch (error) {
     if (
       shouldFallBackToTlc(error) ||

@@ -20,6 +20,7 @@ import {
   type Counts,
   type EngineRun,
 } from './engineSearch.ts';
+import { ModelTerms } from './lint/modelTerms.ts';
 import { engineAloneNote, rejectEmptySearch } from './warnings.ts';
 
 const reason = 'TLC did not run (--checker engine)';
@@ -54,22 +55,44 @@ async function search(context: CheckContext): Promise<SearchOutcome> {
   }
   if (typeof options.mode === 'object')
     return (await import('./hostedCheck.ts')).hostedCheck(context, reason, { maySimulate: true });
-  const loaded = await loadEngineSearch(context, output === 'graph');
-  const searchSafety = (): Promise<EngineRun> => loaded.run({ timeoutMs, memoryMb, signal });
-  const isTemporal = loaded.temporal.length > 0;
-  const run = isTemporal && output === undefined ? undefined : await searchSafety();
-  if (run?.error) {
-    const isFinal = [LimitReached, SpecError, GraphError].some((each) => run.error instanceof each);
-    if (isFinal || signal.aborted) return stopped(run.error, context, run.counts);
-  } else if (run && (!isTemporal || run.outcome.tlc.verdict !== 'ok')) {
-    const tlc = rejectEmptySearch(run.outcome.tlc, model);
-    return requireGraph({ ...run.outcome, tlc, notes: [engineAloneNote(reason)] }, context);
+  // The order of the states decides among equally short lassos, and a host follows TLC's too.
+  const inTlcOrder = output === 'graph' || (await hasTemporalProperty(context));
+  const searchFast = async (withTemporal: boolean): Promise<EngineRun> => {
+    const loaded = await loadEngineSearch(context, { inTlcOrder, withTemporal });
+    return loaded.run({ timeoutMs, memoryMb, signal });
+  };
+  const run = await searchFast(true);
+  if (!run.error) {
+    const { error, outcome = run.outcome } = run.liveness ?? {};
+    if (error) return stopped(error, context, countsOf(outcome.tlc));
+    const tlc = rejectEmptySearch(outcome.tlc, model);
+    return requireGraph({ ...outcome, tlc, notes: [engineAloneNote(reason)] }, context);
   }
+  const isFinal = [LimitReached, SpecError, GraphError].some((each) => run.error instanceof each);
+  if (isFinal || signal.aborted) return stopped(run.error, context, run.counts);
   // This search also gives an evaluation error its trace.
   const hosted = await (await import('./hostedCheck.ts')).hostedCheck(context, reason);
-  if (run?.error) return requireGraph(hosted, context, run.error.message);
-  // The model compiled without a host, so it reads no file.
-  return requireGraph({ ...run?.outcome, ...hosted, mayReadFiles: false }, context);
+  if (output === undefined || hosted.tlc.verdict !== 'ok') return hosted;
+  // If only the temporal properties need a host, the fast search can still build the graph.
+  const safety = await searchFast(false);
+  if (safety.error) return requireGraph(hosted, context, safety.error.message);
+  return requireGraph({ ...safety.outcome, ...hosted }, context);
+}
+
+async function hasTemporalProperty(context: CheckContext): Promise<boolean> {
+  const { cfg, closure } = context.model;
+  if (cfg.properties.length === 0) return false;
+  try {
+    return (await ModelTerms.load(modelSource(context), closure)).behaviour.temporal.length > 0;
+  } catch (error) {
+    if (!isModelProblem(error)) throw error;
+    return false;
+  }
+}
+
+function countsOf(tlc: TlcResult): Counts {
+  const { distinct, generated, initial, initialGenerated, queue, depth, coverage } = tlc;
+  return { distinct, generated, initial, initialGenerated, queue, depth, coverage };
 }
 
 async function stopped(

@@ -1,6 +1,6 @@
 /**
- * Runs the engine's search of a model's safety properties, and returns the result in TLC's format.
- * It does not check temporal properties, and stops at operators that need a host (hostedCheck.ts).
+ * Runs the engine's search of a model, and returns the result in TLC's format. It stops at
+ * postconditions, and at operators that need a host (hostedCheck.ts).
  */
 import {
   formatState,
@@ -10,9 +10,11 @@ import {
   UnsupportedError,
 } from '../../tla/engine/entry/values.ts';
 import {
+  describeTemporalViolation,
   exploreYielding,
   profileStates,
   SearchLimitReached,
+  vacuousLivenessGap,
   type ActionCounts,
   type EngineSearchResult,
   type ReachedStates,
@@ -42,10 +44,18 @@ import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 
 export type Counts = Pick<TlcOutput, keyof ReturnType<typeof zeroCounts> | 'coverage' | 'profile'>;
 
+/** The verdict on a safe model with its temporal properties, or the reason why there is none. */
+export type LivenessRun =
+  | { readonly error?: undefined; readonly outcome: SearchOutcome }
+  | { readonly error: Error; readonly outcome?: undefined };
+
 /** A search that reached a verdict on safety. */
 export interface FinishedRun {
   readonly error?: undefined;
+  /** Covers safety only. */
   readonly outcome: SearchOutcome;
+  /** Set if the model is safe, and the search was to check its temporal properties. */
+  readonly liveness?: LivenessRun;
   /** The counterexample's states. Empty if there is none. */
   readonly trace: readonly State[];
 }
@@ -59,8 +69,10 @@ export interface StoppedRun {
 export type EngineRun = FinishedRun | StoppedRun;
 
 export interface LoadedSearch {
-  /** The temporal properties, which the search ignores. */
+  /** The names of the temporal properties. */
   readonly temporal: readonly string[];
+  /** Whether the search checks temporal properties, or may have failed to compile because of them. */
+  readonly checksTemporal: boolean;
   /** Whether a pass has the requested graph, with its nodes numbered as TLC would. */
   readonly hasTlcGraph: boolean;
   run(limits: Limits): Promise<EngineRun>;
@@ -87,27 +99,37 @@ export const modelSource = ({ options, model, jar }: CheckContext): ModelSource 
   ...(options.signal && { signal: options.signal }),
 });
 
-/**
- * Compiles the model. With `inTlcOrder`, the search finds states in TLC's order if it can, and so
- * reports the counterexample and the counts that TLC would. If the engine cannot run the model, the
- * search stops at once with the reason.
- */
+interface SearchRequest {
+  /**
+   * Finds states in TLC's order if it can, and so reports the counterexample and the counts that
+   * TLC would.
+   */
+  readonly inTlcOrder: boolean;
+  /** If false, temporal properties are ignored. */
+  readonly withTemporal: boolean;
+}
+
+/** Compiles the model. If the engine cannot run it, the search stops at once with the reason. */
 export async function loadEngineSearch(
   context: CheckContext,
-  inTlcOrder: boolean,
+  request: SearchRequest,
 ): Promise<LoadedSearch> {
+  const { inTlcOrder } = request;
+  const withTemporal = request.withTemporal && context.model.cfg.properties.length > 0;
   try {
-    const { program, graph } = await compile(context, inTlcOrder);
+    const { program, graph } = await compile(context, { inTlcOrder, withTemporal });
     return {
       temporal: [...new Set(program.behaviour.temporal)],
+      checksTemporal: program.behaviour.hasTemporalCode,
       hasTlcGraph: graph !== undefined && inTlcOrder,
       run: (limits) => search({ program, graph }, context, limits),
     };
   } catch (error) {
     if (!isModelProblem(error)) throw error;
-    if (inTlcOrder && error instanceof UnsupportedError) return loadEngineSearch(context, false);
-    const stopped = { error, counts: noCounts };
-    return { temporal: [], hasTlcGraph: false, run: () => Promise.resolve(stopped) };
+    if (inTlcOrder && error instanceof UnsupportedError)
+      return loadEngineSearch(context, { inTlcOrder: false, withTemporal });
+    const run = (): Promise<StoppedRun> => Promise.resolve({ error, counts: noCounts });
+    return { temporal: [], checksTemporal: withTemporal, hasTlcGraph: false, run };
   }
 }
 
@@ -117,9 +139,9 @@ interface CompiledModel {
   readonly graph?: (() => Omit<SearchOutcome, 'tlc'>) | undefined;
 }
 
-async function compile(context: CheckContext, inTlcOrder: boolean): Promise<CompiledModel> {
+async function compile(context: CheckContext, request: SearchRequest): Promise<CompiledModel> {
   const isSingleUse = context.options.statesMax !== undefined;
-  const source = { ...modelSource(context), inTlcOrder, isSingleUse };
+  const source = { ...modelSource(context), ...request, isSingleUse };
   const compiled =
     context.options.output === 'graph' && (await compileWithRecorder(source, context));
   return compiled || { program: await loadProgram(source) };
@@ -163,42 +185,62 @@ async function search(
   const { statesMax } = options;
   const visit = (states: ReachedStates, isComplete: boolean): void =>
     context.onVisited?.({ states, isComplete, ...(statesMax !== undefined && { program }) });
+  const toOutcome = async (result: EngineSearchResult): Promise<SearchOutcome> => {
+    const { distinct, depth, trace, workers, temporal } = result;
+    const gaps = temporal?.isVacuous ? [vacuousLivenessGap()] : [];
+    const tlc = resultWithoutTlc(jar, {
+      ...toFinding(program, result),
+      ...convert(result),
+      depth: temporal ? depth : trace.length || depth,
+      seconds: (performance.now() - startedAt) / 1_000,
+      workers: workers.count,
+      warnings: [...(workers.note ? [workers.note] : []), ...gaps.map(({ text }) => text)],
+    });
+    const common = { decidedBy: 'engine', ...(gaps.length > 0 && { gaps }) } as const;
+    if (tlc.verdict !== 'ok') {
+      const steps = await nameSteps(trace, program, modelSource(context));
+      return { ...common, tlc: { ...tlc, trace: steps } };
+    }
+    const output = graph ? distinct > 0 && graph() : { actionCounts: toCoverage(result.actions) };
+    return { ...common, ...output, tlc };
+  };
+  const checksTemporal = program.behaviour.hasTemporalCode;
+  let isSafe = false as boolean;
   let profile: StateProfile | undefined;
   let latestCounts: (() => SearchCounts) | undefined;
   try {
     const result = await exploreYielding(program, {
       ...limits,
       checkDeadlock: model.cfg.checkDeadlock ?? true,
+      checksTemporal,
       workers: options.workers ?? 1,
       onStart: (states) => visit(states, false),
-      onComplete: (states) => visit(states, true),
+      onComplete: (states) => {
+        isSafe = true;
+        visit(states, true);
+      },
       onProgress: (distinct, _depth, counts) => {
         report((latestCounts = counts));
         if (distinct >= (statesMax ?? Infinity))
           throw new StateLimitReached(`The search stopped at its limit of ${statesMax} states.`);
       },
-      onStop: (states) => (profile = profileStates(program.variables, states)),
+      onStop: (states) => (profile = isSafe ? undefined : profileStates(program.variables, states)),
       // A search with `onStep` expands every state on this thread, as the recorder requires.
       ...(graph && { onStep: () => undefined }),
+    }).catch((error: unknown) => {
+      // Only the search for cycles was cut short, so the verdict on safety stands.
+      if (!isSafe || !latestCounts || !(limits.signal.aborted || isModelProblem(error)))
+        throw error;
+      return { error: error as Error, counts: latestCounts() };
     });
-    const { distinct, depth, trace, workers } = result;
-    const tlc = resultWithoutTlc(jar, {
-      ...toFinding(program, result),
-      ...convert(result),
-      depth: trace.length || depth,
-      seconds: (performance.now() - startedAt) / 1_000,
-      workers: workers.count,
-      warnings: workers.note === undefined ? [] : [workers.note],
-    });
-    const outcome =
-      tlc.verdict === 'ok'
-        ? {
-            ...(distinct > 0 && graph?.()),
-            ...(!graph && { actionCounts: toCoverage(result.actions) }),
-            tlc,
-          }
-        : { tlc: { ...tlc, trace: await nameSteps(trace, program, modelSource(context)) } };
-    return { outcome: { ...outcome, decidedBy: 'engine' }, trace };
+    if ('error' in result) {
+      const outcome = await toOutcome(safeResult(result.counts));
+      return { outcome, trace: [], liveness: { error: result.error } };
+    }
+    const outcome = await toOutcome(result);
+    if (result.temporal === undefined) return { outcome, trace: result.trace };
+    const safety = result.temporal.violation ? await toOutcome(safeResult(result)) : outcome;
+    return { outcome: safety, trace: [], liveness: { outcome } };
   } catch (error) {
     const isStopped = limits.signal.aborted || error instanceof StateLimitReached;
     if (!isStopped && !isModelProblem(error)) throw error;
@@ -209,6 +251,14 @@ async function search(
     };
   }
 }
+
+const safeResult = (counts: SearchCounts): EngineSearchResult => ({
+  ...counts,
+  verdict: 'ok',
+  temporal: { isVacuous: false },
+  workers: { count: 1, delegated: 0 },
+  trace: [],
+});
 
 const byLocation = ({ span: a }: ActionCounts, { span: b }: ActionCounts): number =>
   Number(a.module > b.module) - Number(a.module < b.module) ||
@@ -242,17 +292,25 @@ export function progressReporter(
   };
 }
 
-export type Finding = Pick<TlcResult, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
+export type Finding = Pick<
+  TlcResult,
+  'verdict' | 'kind' | 'property' | 'message' | 'trace' | 'lasso'
+>;
 
 /** Converts a search's verdict to TLC's format. The steps are named if `program` has a step check. */
 export function toFinding(
   program: Program,
-  { verdict, property = '', trace: states }: EngineSearchResult,
+  { verdict, property = '', trace: states, temporal }: EngineSearchResult,
 ): Finding {
   if (verdict === 'ok') return { verdict };
   const violation = { verdict: 'violation', trace: toSteps(states, program) } as const;
   if (verdict === 'deadlock')
     return { ...violation, kind: 'deadlock', message: 'Deadlock reached.' };
+  if (temporal?.violation) {
+    const { lasso, usesMergedStates } = temporal.violation;
+    const finding = { ...violation, ...describeTemporalViolation(temporal.violation) };
+    return { ...finding, verdict: usesMergedStates ? 'unknown' : 'violation', property, lasso };
+  }
   const isInvariant = program.invariants.some(({ name }) => name === property);
   const [kind, label] =
     states.length === 0

@@ -1,7 +1,7 @@
 /**
  * Checks a model with the engine in place of TLC. This search is slower than that of
- * engineSearch.ts, but also checks temporal properties and postconditions, and evaluates the
- * operators that need a host. If it cannot check the model, the result is inconclusive.
+ * engineSearch.ts, but also checks postconditions, and evaluates the operators that need a host.
+ * If it cannot check the model, the result is inconclusive.
  *
  * The `Host` gives the spec what TLC's runtime normally would, such as files, environment variables
  * and TLCGet. A `HostedModel` is a model that is compiled to use a host.
@@ -88,7 +88,7 @@ async function search(
   const simulation = simulationOf(options);
   const report = progressReporter(options.onProgress, simulation ? 'simulation' : 'search');
   const onProgress = (): void => report(() => ({ ...stats, depth: stats.diameter }));
-  const hostedSearch = new HostedSearch(program, model.host);
+  const hostedSearch = new HostedSearch(program, model.host, memoryMb);
   try {
     const steps = simulation
       ? hostedSearch.simulate(simulation, checkDeadlock, (behaviour) => {

@@ -17,7 +17,7 @@ export async function limitedSearch(
 ): Promise<SearchOutcome> {
   const { statesMax: _, ...options } = context.options;
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
-  const search = await loadEngineSearch(context, false);
+  const search = await loadEngineSearch(context, { inTlcOrder: false, withTemporal: false });
   const run = await search.run({ timeoutMs, memoryMb, signal });
   const common = { decidedBy: 'engine', unchecked: search.temporal } as const;
   if (run.error) {

@@ -166,7 +166,6 @@ function toCheckOptions(options: Omit<GraphSettings, 'seed'>): CheckOptions {
     signal,
     checker,
     engineTimeoutMs,
-    confirmsAllLiveness: engineTimeoutMs !== undefined,
     coverage: false,
     ...(jar !== undefined && { jar: { jar } }),
     cache: new Cache({ folder: options.cache, warn: options.onWarning ?? (() => undefined) }),
@@ -214,7 +213,6 @@ function projectCheckArguments(
     ...(effort !== 'none' && { reach }),
     secondOpinion,
     comparesGraphs,
-    confirmsAllLiveness: engineTimeoutMs !== undefined,
     engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
     // `tiny` tunes the JVM for a short run.
     tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyModelStatesMax },

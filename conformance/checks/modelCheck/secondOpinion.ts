@@ -9,7 +9,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AssertFailed, EvaluationError, LimitReached } from '../../tla/engine/entry/values.ts';
-import { loadProgram } from '../../tla/engine/entry/programs.ts';
+import { loadProgram, type Limits } from '../../tla/engine/entry/programs.ts';
 import { sameGraph } from '../../tla/graph/sameGraph.ts';
 import { formatInteger } from '../../report/text/columns.ts';
 import type { SecondOpinion } from '../../report/schemas/secondOpinion.ts';
@@ -18,6 +18,7 @@ import { formatCfg } from '../../tla/spec/cfg.ts';
 import { isStopped, type TlcResult } from '../../tla/tlc/result.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, ModelCheck, SearchOutcome } from './checkTypes.ts';
+import { confirmLiveness, temporalDisagreement } from './confirmLiveness.ts';
 import { confirmWithTlc } from './counterexample.ts';
 import { describeDivergence, type TlcFinding } from './divergence.ts';
 import {
@@ -39,14 +40,18 @@ const stallMs = 5_000;
 const slowerWorkersMax = 4;
 /** Graphs of up to this many steps are always compared as a whole, which costs little. */
 const smallGraphStepsMax = 20_000;
+/** Up to this many steps, the engine may finish checking liveness after TLC has passed the model. */
+const awaitedLivenessStepsMax = 500_000;
 /** The time limit for locating the cause of a disagreement. */
 const explanationTimeoutMs = 120_000;
+/** Node fires a longer timer at once. */
+const timerMsMax = 2 ** 31 - 1;
 
 export async function searchWithSecondOpinion(context: CheckContext): Promise<SearchOutcome> {
   const startedAt = performance.now();
   const outcome = await new SecondOpinionSearch(
     context,
-    await loadEngineSearch(context, true),
+    await loadEngineSearch(context, { inTlcOrder: true, withTemporal: true }),
   ).run();
   return { ...outcome, tlc: { ...outcome.tlc, seconds: (performance.now() - startedAt) / 1_000 } };
 }
@@ -58,6 +63,10 @@ const isViolation = (run: EngineRun | undefined): run is ViolatingRun =>
 
 /** A search that found no state is not a pass. TLC reports it. */
 const isPass = ({ verdict, distinct }: TlcResult): boolean => verdict === 'ok' && distinct > 0;
+
+/** The engine's verdict with the temporal properties if it has one, and otherwise that on safety. */
+const decidedOutcome = ({ outcome, liveness }: FinishedRun): SearchOutcome =>
+  liveness?.outcome && liveness.outcome.tlc.verdict !== 'unknown' ? liveness.outcome : outcome;
 
 const covers = (done: TlcTasks, needed: TlcTasks): boolean =>
   (done.coverage || !needed.coverage) && (done.graph || !needed.graph);
@@ -73,7 +82,7 @@ interface TlcRun {
 
 class SecondOpinionSearch {
   readonly #context: CheckContext;
-  readonly #search: LoadedSearch;
+  #search: LoadedSearch;
   /** Whether the options ask for a search by TLC, whatever the engine finds. */
   readonly #needsWholeSearch: boolean;
   /** Under VIEW or SYMMETRY, the result may depend on which equivalent state is found first. */
@@ -115,16 +124,23 @@ class SecondOpinionSearch {
       engineTimeoutMs === undefined
         ? { timeoutMs: Infinity, stallMs }
         : { timeoutMs: engineTimeoutMs };
-    const engine = this.#search.run({ ...time, memoryMb, signal }).then((run) => {
+    const engine = this.#searchWithEngine({ ...time, memoryMb, signal }).then((run) => {
       this.#engineRun = run;
-      if (!run.error) this.#announce(run.outcome);
+      if (!run.error) this.#announce(run);
     });
+    const awaitEngine = (delayMs: number): Promise<void> =>
+      Promise.race([
+        engine,
+        sleep(Math.min(delayMs, timerMsMax), undefined, { signal }).catch(() => undefined),
+      ]);
     try {
-      const delayMs = Math.min(headStartMs, timeoutMs * headStartFraction);
-      await Promise.race([engine, sleep(delayMs, undefined, { signal }).catch(() => undefined)]);
+      await awaitEngine(Math.min(headStartMs, timeoutMs * headStartFraction));
       if (this.#engineRun !== undefined || signal.aborted) return undefined;
       const tlcRun = await this.#runTlcBeside(engine);
-      if (tlcRun?.outcome.tlc.verdict === 'ok' && engineTimeoutMs !== undefined) await engine;
+      if (tlcRun?.outcome.tlc.verdict !== 'ok') return tlcRun;
+      const isSmall = tlcRun.outcome.tlc.generated <= awaitedLivenessStepsMax;
+      if (engineTimeoutMs !== undefined) await engine;
+      else if (isSmall && this.#search.checksTemporal) await awaitEngine(timeoutMs);
       return tlcRun;
     } finally {
       controller.abort();
@@ -132,18 +148,34 @@ class SecondOpinionSearch {
     }
   }
 
-  #announce(outcome: SearchOutcome): void {
+  /** If the search fails with the temporal properties, it may still decide safety without them. */
+  async #searchWithEngine(limits: Limits): Promise<EngineRun> {
+    const run = await this.#search.run(limits);
+    if (!run.error || !this.#search.checksTemporal || limits.signal.aborted) return run;
+    this.#search = await loadEngineSearch(this.#context, { inTlcOrder: true, withTemporal: false });
+    const safety = await this.#search.run(limits);
+    if (safety.error || this.#search.temporal.length === 0) return safety;
+    return isViolation(safety) ? safety : { ...safety, liveness: { error: run.error } };
+  }
+
+  #announce(run: FinishedRun): void {
+    const outcome = decidedOutcome(run);
     if (outcome.tlc.verdict === 'ok' && !isPass(outcome.tlc)) return;
-    this.#context.options.onEngineResult?.({ ...outcome, notes: this.#caveats(outcome) });
+    this.#context.options.onEngineResult?.({ ...outcome, notes: this.#caveats(run) });
   }
 
   /** What the engine's verdict does not cover. */
-  #caveats({ tlc }: SearchOutcome): string[] {
+  #caveats(run: FinishedRun): string[] {
     const { symmetry } = this.#context.model.cfg;
     const { temporal } = this.#search;
-    const notes = temporal.length > 0 ? [`not checked by the engine: ${temporal.join(', ')}`] : [];
-    if (symmetry === undefined || tlc.verdict !== 'ok') return notes;
-    return [...notes, `SYMMETRY ${symmetry} is not yet tested`];
+    const { tlc, gaps = [] } = decidedOutcome(run);
+    if (tlc.verdict !== 'ok') return [];
+    const isUnchecked = temporal.length > 0 && run.liveness?.outcome?.tlc.verdict !== 'ok';
+    return [
+      ...(isUnchecked ? [`not checked by the engine: ${temporal.join(', ')}`] : []),
+      ...gaps.map(({ text }) => text),
+      ...(symmetry === undefined ? [] : [`SYMMETRY ${symmetry} is not yet tested`]),
+    ];
   }
 
   /** Returns undefined if the engine ended first, with a result that calls for another run. */
@@ -201,7 +233,8 @@ class SecondOpinionSearch {
     const { model } = this.#context;
     const found = run.outcome.tlc;
     const tlc = await confirmWithTlc(found, { ...tlcOptions(this.#context), cfg: model.cfg });
-    if (tlc === undefined) return undefined;
+    // TLC may check a [] under a quantifier only on fair behaviours, of which the trace has none.
+    if (tlc === undefined || (tlc.verdict === 'ok' && this.#isTemporal(found))) return undefined;
     if (tlc.verdict === 'ok')
       return this.#disagree(
         { tlc: found },
@@ -212,6 +245,10 @@ class SecondOpinionSearch {
     const counts = { distinct, generated, initial, initialGenerated, queue, depth };
     const { coverage } = found;
     return { ...outcome, tlc: { ...outcome.tlc, ...counts, coverage }, foundBy: 'engine' };
+  }
+
+  #isTemporal({ property = '' }: TlcResult): boolean {
+    return this.#search.temporal.includes(property);
   }
 
   /** Adds the engine's counts of actions to the result of a TLC that did not count them. */
@@ -228,15 +265,16 @@ class SecondOpinionSearch {
     const run = this.#engineRun!;
     if (run.error && run.counts.profile && isStopped(tlc))
       return withEngineCounts(outcome, run.counts);
-    if (!run.error && isStopped(tlc) && isPass(run.outcome.tlc))
-      return withUnconfirmedPass(outcome, run.outcome.tlc, this.#caveats(run.outcome));
+    if (!run.error && isStopped(tlc) && isPass(decidedOutcome(run).tlc))
+      return withUnconfirmedPass(outcome, run.outcome.tlc, this.#caveats(run));
     const withWarning = (warning: string): SearchOutcome => ({
       ...outcome,
       tlc: { ...tlc, warnings: [...tlc.warnings, warning] },
     });
-    if (isViolation(run) && tlc.verdict === 'unknown')
+    const found = run.error ? undefined : decidedOutcome(run).tlc;
+    if (found?.verdict === 'violation' && tlc.verdict === 'unknown')
       return withWarning(
-        `the engine finds ${describeViolation(run.outcome.tlc)}, which TLC has not confirmed: --checker engine shows the counterexample`,
+        `the engine finds ${describeViolation(found)}, which TLC has not confirmed: --checker engine shows the counterexample`,
       );
     const isSafety = ['invariant', 'action-property', 'deadlock'].includes(tlc.kind ?? '');
     // TLC finds some violations of temporal properties with its safety checks.
@@ -251,17 +289,27 @@ class SecondOpinionSearch {
   async #withPass(tlcRun: TlcRun): Promise<SearchOutcome> {
     const outcome = this.#withCoverage(tlcRun);
     const run = this.#engineRun!;
+    if (this.#search.temporal.length > 0 && this.#context.options.signal?.aborted) {
+      const message = 'The search was interrupted.';
+      return { tlc: { ...outcome.tlc, verdict: 'unknown', kind: 'interrupted', message } };
+    }
     const difference = this.#findDifference(outcome);
     if (difference !== undefined) {
       const confirmation = isViolation(run) ? await this.#confirm(run) : undefined;
       if (confirmation?.tlc.kind === 'disagreement') return confirmation;
+      if (confirmation === undefined && isViolation(run) && this.#isTemporal(run.outcome.tlc))
+        return temporalDisagreement(outcome.tlc, run.outcome.tlc);
       const disagreement = await this.#disagree(outcome, difference);
       if (confirmation === undefined) return disagreement;
       const message = `${disagreement.tlc.message}\nGiven this trace, TLC confirms the violation that its search missed.`;
       return { ...disagreement, ...confirmation, tlc: { ...confirmation.tlc, message } };
     }
+    const tlcOnly = [...this.#search.temporal];
     if (run.error) {
-      const secondOpinion = opinionAfter(run.error, run.counts);
+      const secondOpinion = {
+        ...opinionAfter(run.error, run.counts),
+        ...(tlcOnly.length > 0 && { tlcOnly }),
+      };
       const text = `the model was checked by ${secondOpinionText(secondOpinion)}`;
       return { ...outcome, secondOpinion, gaps: [gap('tlc-only', text)] };
     }
@@ -270,12 +318,11 @@ class SecondOpinionSearch {
       status: 'agreed',
       distinct: tlc.distinct,
       compared: graph && outcome.graph ? 'graph' : this.#mergesStates ? 'verdict' : 'counts',
-      tlcOnly: [...this.#search.temporal],
+      tlcOnly,
     };
     const engineGraph = tlcRun.tasks.graph ? {} : { ...run.outcome, decidedBy: 'tlc' as const };
     const agreed = { ...outcome, ...engineGraph, tlc: outcome.tlc, secondOpinion };
-    if (this.#search.temporal.length === 0) return agreed;
-    return (await import('./confirmLiveness.ts')).confirmLiveness(agreed, this.#context);
+    return run.liveness ? confirmLiveness(agreed, run.liveness) : agreed;
   }
 
   /** Describes how the engine's result contradicts TLC's pass, if it does. */

@@ -303,6 +303,8 @@ async function confirmViolation(
       options.checker === 'tlc' ||
       options.secondOpinion === false ||
       options.allowOverrides === true,
+    // A Java override may differ from the definition that the engine would evaluate.
+    namesProperty: options.explain !== false && options.allowOverrides !== true,
     ...(simulationOptions(options) && { repeatSimulation }),
   });
   return {

@@ -19,7 +19,8 @@ import {
 import { HostedModel } from '../../tla/engine/entry/hosted.ts';
 import { runYielding, type ModelSource, type Program } from '../../tla/engine/entry/programs.ts';
 import {
-  fairnessConditions,
+  assumesMoreThanFairness,
+  TableMemory,
   TemporalCheck,
   type TemporalViolation,
 } from '../../tla/engine/entry/searches.ts';
@@ -155,8 +156,8 @@ class LivenessCheck {
     const { edgeLabel, edgeTarget } = driver.graph;
     const stateOf = graphStateReader(program, driver.graph);
     const targetState = (edge: number): ReturnType<typeof stateOf> => stateOf(edgeTarget[edge]!);
-    const check = new TemporalCheck();
-    for (const node of this.#reachedNodes(starts)) {
+    const check = new TemporalCheck(program, new TableMemory(evaluationLimits.memoryMb));
+    for (const node of this.#reachedNodes(starts).sort((a, b) => a - b)) {
       const edges = edgesOf(driver, [node]);
       const untaken = edges.filter((edge) => !driver.coverage.has(edge));
       const steps = this.#takenEdges(node).map((edge) => ({
@@ -165,10 +166,10 @@ class LivenessCheck {
         insteadOf: untaken.filter((each) => edgeLabel[each] === edgeLabel[edge]).map(targetState),
       }));
       const ignored = untaken.filter((edge) => this.#isIgnored[edgeLabel[edge]!] === 1);
-      check.recordImplementation(program, node, stateOf(node), steps, ignored.map(targetState));
+      check.recordImplementation(node, stateOf(node), steps, ignored.map(targetState));
       yield;
     }
-    const violation = yield* check.violation(program, starts);
+    const { violation } = yield* check.decide(starts);
     return violation && toLasso(violation);
   }
 
@@ -176,7 +177,7 @@ class LivenessCheck {
     const isUntried = (edge: number): boolean => this.requested[edge] === 0;
     if (this.#reachedNodes(starts).some((node) => this.#refusedEdges(node).some(isUntried)))
       return undecided('the tours could not try every step in the states that the code reaches');
-    if (!fairnessConditions(this.program).isComplete)
+    if (assumesMoreThanFairness(this.program))
       return undecided('the spec assumes more than WF and SF, which the code need not satisfy');
     return { ...emptyResult, liveness: { edges: this.driver.coverage.replayed } };
   }

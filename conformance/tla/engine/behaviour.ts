@@ -2,8 +2,8 @@
 // next-state relation and the properties. Each property is split into conjuncts, which are either
 // checked on single states and steps, or listed as temporal.
 //
-// A host (see host/) lets the engine stand in for TLC entirely: with one, it also checks liveness
-// and postconditions.
+// A host (see host/) lets the engine stand in for TLC entirely: with one, it also checks
+// postconditions.
 
 import { isNextName } from '../spec/behaviourSpec.ts';
 import type { Cfg } from '../spec/cfg.ts';
@@ -171,7 +171,13 @@ function describeUnsupportedSymmetry(symmetry: Property | undefined): string | u
     : `the form of the SYMMETRY ${name}`;
 }
 
-export function readBehaviour(reader: TermReader, cfg: Cfg, hasHost = false): Behaviour {
+/** With `withTemporal`, the safety formulas inside temporal properties become properties too. */
+export function readBehaviour(
+  reader: TermReader,
+  cfg: Cfg,
+  hasHost = false,
+  withTemporal = hasHost,
+): Behaviour {
   const resolveName = (name: string): Term => {
     const term = reader.namedInCfg(name);
     if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
@@ -185,7 +191,7 @@ export function readBehaviour(reader: TermReader, cfg: Cfg, hasHost = false): Be
     hasHost && !reader.syntax.visible.some(({ kind }) => kind === 'variable')
       ? { initial: [], next: undefined, fairness: [], unsupportedFeatures: [] }
       : readSpecification(resolveName, cfg);
-  const isLivenessChecked = hasHost && classifier.temporal.length > 0;
+  const isLivenessChecked = withTemporal && classifier.temporal.length > 0;
   const nestedSafetyOf = <T extends Subformula>(parts: readonly T[], forSteps: boolean): T[] =>
     (isLivenessChecked ? parts : []).flatMap((part) =>
       extractNestedSafety(part.term, forSteps).map((term) => ({ ...part, term })),

@@ -26,7 +26,8 @@ import { RecordTable } from './search/recordTable.ts';
 import { TableMemory } from './search/tableMemory.ts';
 import { ValueCodec } from './search/valueCodec.ts';
 import { WorkerTeam } from './search/workerTeam.ts';
-import type { Value } from './value/value.ts';
+import { TemporalCheck, type Successor, type TemporalVerdict } from './temporal/temporalCheck.ts';
+import { order, type Value } from './value/value.ts';
 import type { FoundStates } from './variableProfile.ts';
 
 export interface ActionCounts extends NextAction {
@@ -76,6 +77,11 @@ export interface EngineSearchResult extends SearchCounts {
    * finds first.
    */
   readonly isOneOfSeveral?: boolean;
+  /**
+   * Set if temporal properties were checked, which happens only if the model is safe. With a
+   * violation, the verdict is `violated`, and `trace` has the states of the lasso.
+   */
+  readonly temporal?: TemporalVerdict;
   readonly workers: WorkerUsage;
   /**
    * The counterexample: the states from an initial state to the violation. Empty if there is none.
@@ -91,6 +97,8 @@ export interface ReachedStates {
 
 export interface ExploreOptions {
   readonly checkDeadlock: boolean;
+  /** Also checks the temporal properties. The program must have been loaded `withTemporal`. */
+  readonly checksTemporal?: boolean;
   /** The most threads to use, including this one. The default is 1. */
   readonly workers?: number | 'auto';
   /**
@@ -108,7 +116,7 @@ export interface ExploreOptions {
   readonly finishesLevel?: boolean;
   /** Called once with the states found, which the search keeps up to date. */
   readonly onStart?: (states: ReachedStates) => void;
-  /** Called with all states after a search that found no error. */
+  /** Called with all states once they are known to be safe, before temporal properties are decided. */
   readonly onComplete?: (states: ReachedStates) => void;
   /** Called with the states found so far, if `exploreYielding` reaches a limit or is aborted. */
   readonly onStop?: (states: FoundStates) => void;
@@ -138,13 +146,19 @@ class ViolationFound extends Error {
   }
 }
 
+const hasTemporalCheck = ({ behaviour }: Program, options: ExploreOptions): boolean =>
+  options.checksTemporal === true && behaviour.temporal.length > 0;
+
 /** Returns the number of threads to use, with the reason if that is fewer than requested. */
 function planThreads(
   program: Program,
-  { workers = 1, onStep, memoryMb = Infinity }: ExploreOptions,
+  options: ExploreOptions,
 ): { readonly count: number; readonly note?: string } {
+  const { workers = 1, onStep, memoryMb = Infinity } = options;
   const count = workers === 'auto' ? availableParallelism() : workers;
   if (count <= 1) return { count: 1 };
+  if (hasTemporalCheck(program, options))
+    return { count: 1, note: 'the search checks temporal properties, so it uses one thread' };
   if (onStep !== undefined)
     return { count: 1, note: 'the search reports every step, so it uses one thread' };
   if (portableFormOf(program) === undefined)
@@ -167,6 +181,9 @@ class BreadthFirstSearch {
   readonly #threadsNote: string | undefined;
   /** Undefined until the assumptions have been checked. */
   #expander: Expander | undefined;
+  #temporalCheck: TemporalCheck | undefined;
+  /** For the temporal check, the successors of the state that is being expanded. */
+  readonly #successors: Successor[] = [];
   #parents: Int32Array;
   readonly #distinctByAction: Float64Array;
   #initialCount = 0;
@@ -179,6 +196,8 @@ class BreadthFirstSearch {
     const [unsupported] = program.behaviour.unsupportedFeatures;
     if (unsupported !== undefined)
       throw new UnsupportedError(`${unsupported}, which the cfg names`);
+    if (hasTemporalCheck(program, options) && program.symmetry !== undefined)
+      throw new UnsupportedError('temporal properties under a SYMMETRY');
     const { checkDeadlock, memoryMb = Infinity, fixedBatchSize } = options;
     const threads = planThreads(program, options);
     this.#program = program;
@@ -206,7 +225,7 @@ class BreadthFirstSearch {
       yield* this.#searchAll();
       const result = { ...this.counts(), workers: this.#workerUsage(), trace: [] };
       this.#options.onComplete?.(this.#reachedStates());
-      return { verdict: 'ok', ...result };
+      return { verdict: 'ok', ...result, ...(yield* this.#decideTemporal()) };
     } catch (error) {
       if (error instanceof ViolationFound) return this.#violationResult(error);
       const current = this.#expander?.current ?? [];
@@ -278,11 +297,14 @@ class BreadthFirstSearch {
           property: name || 'ASSUME',
           lastStoredIndex: -1,
         });
+    if (hasTemporalCheck(this.#program, this.#options))
+      this.#temporalCheck = new TemporalCheck(this.#program, this.#memory);
     this.#expander = new Expander(this.#program, this.#tables, this.#codec, {
       memoPolicy: this.#options.memoPolicy,
       checkDeadlock,
       onNewState: this.#onNewState,
       onStep: onStep && ((previous, state) => onStep(previous, state, this.#depth + 1)),
+      onEdge: this.#temporalCheck && this.#onEdge,
       onViolation: (violation) => this.#report(violation),
     });
     this.#options.onMemo?.(this.#expander.memo.statistics);
@@ -291,7 +313,28 @@ class BreadthFirstSearch {
   }
 
   #expandUpTo(end: number, expander: Expander): void {
-    while (this.#head < end) expander.expand(this.#head++);
+    while (this.#head < end) {
+      const index = this.#head++;
+      expander.expand(index);
+      this.#temporalCheck?.record(index, expander.current, this.#successors.splice(0));
+    }
+  }
+
+  readonly #onEdge = (to: number, state: State): void => {
+    const isMerged =
+      this.#program.view !== undefined &&
+      this.#readState(to, []).some((value, i) => order(value, state[i]!) !== 0);
+    this.#successors.push({ to, state, isMerged });
+  };
+
+  *#decideTemporal(): Generator<void, Partial<EngineSearchResult>> {
+    if (this.#temporalCheck === undefined) return {};
+    const initial = Array.from({ length: this.#initialCount }, (_, index) => index);
+    const temporal = yield* this.#temporalCheck.decide(initial);
+    if (temporal.violation === undefined) return { temporal };
+    const { property, states } = temporal.violation;
+    const trace = states.map((index) => this.#readState(index, []));
+    return { verdict: 'violated', property, trace, temporal };
   }
 
   #merge(result: BatchResult, { generated }: Expander): void {

@@ -30,6 +30,8 @@ export interface ModelSource extends SpecSource {
   readonly withStepCheck?: boolean;
   /** Also provides `Program.probedActions`, which explain why no action allows a given step. */
   readonly explainsSteps?: boolean;
+  /** Also compiles the temporal properties and the fairness, which the engine may not support. */
+  readonly withTemporal?: boolean;
   /** Bypasses the cache, which hundreds of programs that run once would only fill. */
   readonly isSingleUse?: boolean;
   /** Finds successors in the order in which TLC does. */
@@ -84,6 +86,7 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     String(source.withStepCheck === true),
     String(source.explainsSteps === true),
     String(source.inTlcOrder === true),
+    String(source.withTemporal === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
   const isCacheable = source.actions === undefined && source.isSingleUse !== true;

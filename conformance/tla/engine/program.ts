@@ -65,6 +65,8 @@ export interface BehaviourInfo {
   readonly unsupportedFeatures: readonly string[];
   /** The names of the temporal properties. */
   readonly temporal: readonly string[];
+  /** Whether there are temporal properties, and they were compiled: see `Program.temporal`. */
+  readonly hasTemporalCode: boolean;
   /** A further conjunct of the specification that may forbid steps which Next allows. */
   readonly restriction: Span | undefined;
   /** The position of the next-state relation. */
@@ -233,7 +235,8 @@ export interface Program {
   /** Empty unless the program was compiled with a `ProgramHost`. */
   readonly postconditions: readonly EvaluableProperty[];
   /**
-   * Available only with a `ProgramHost`. The properties are those that `behaviour.temporal` names.
+   * Available only with `behaviour.hasTemporalCode`. The properties are those that
+   * `behaviour.temporal` names.
    */
   temporal(): TemporalFormulas;
   /** Evaluates the cfg's VIEW, if it has one, in the state `next`. */

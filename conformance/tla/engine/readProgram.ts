@@ -54,20 +54,24 @@ export async function readConstants(
 }
 
 /**
- * Returns a function that tests whether every PROPERTY of the cfg holds on a lasso, a behaviour
+ * Returns a function that finds the first PROPERTY of the cfg that is false on a lasso, a behaviour
  * that ends in a loop. Throws `UnsupportedError` or `EvaluationError` if it cannot decide.
  */
 export async function readProperties(
   source: ModelSource,
   syntax: SpecSyntax,
-): Promise<(states: readonly Readonly<Record<string, string>>[], loopStart: number) => boolean> {
-  const compiled = writeProperties(syntax, parseCfg(source.cfgText));
+): Promise<
+  (states: readonly Readonly<Record<string, string>>[], loopStart: number) => string | undefined
+> {
+  const cfg = parseCfg(source.cfgText);
+  const compiled = writeProperties(syntax, cfg);
   const { functions } = instantiateCode(compiled, {
     order: new FirstSeenOrder(await orderRules(source)),
   });
   return (states, loopStart) => {
     const parsedStates = states.map((state) => parseState(compiled.variables, state));
-    return functions['holds']!(new Lasso(parsedStates, loopStart, functions['setStep']!)) === true;
+    const lasso = new Lasso(parsedStates, loopStart, functions['setStep']!);
+    return cfg.properties.find((_, i) => functions[`holds${i}`]!(lasso) !== true);
   };
 }
 
@@ -125,6 +129,7 @@ export async function readProgram(
     writeProgram(syntax, cfg, {
       withStepCheck: source.withStepCheck === true && !tracksPosition,
       hasHost: host !== undefined,
+      withTemporal: source.withTemporal === true,
       inTlcOrder: source.inTlcOrder === true,
       replacements,
       tracksPosition,

@@ -249,23 +249,23 @@ export function writeConstants(
 }
 
 /**
- * Compiles a function `holds`, which evaluates the conjunction of the cfg's properties on a
- * `Lasso`: a behaviour that ends in a loop.
+ * Compiles functions `holds0`, `holds1` and so on, which evaluate the cfg's properties on a `Lasso`:
+ * a behaviour that ends in a loop.
  */
 export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
   const { reader, variables, c, writer } = writerFor(syntax, cfg);
   c.hasLasso = true;
-  const args = cfg.properties.map((name): Term => {
+  c.code.addTopLevel('var lasso;');
+  const exported = cfg.properties.map((name, i) => {
     const term = reader.namedInCfg(name);
     if (term === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
-    return term;
+    c.code.defineFunction(`holds${i}`, ['behaviour'], () => {
+      c.code.add('lasso = behaviour;');
+      c.code.add(`return ${c.truth(term, rootScope)};`);
+    });
+    return `holds${i}`;
   });
-  c.code.addTopLevel('var lasso;');
-  c.code.defineFunction('holds', ['behaviour'], () => {
-    c.code.add('lasso = behaviour;');
-    c.code.add(`return ${c.truth(builtin('\\land', args, noSpan), rootScope)};`);
-  });
-  return { ...writer.finish(['holds']), variables };
+  return { ...writer.finish(exported), variables };
 }
 
 /** Compiles a function `alias`, which evaluates the cfg's ALIAS on a step. It needs a host. */
@@ -323,6 +323,8 @@ export interface WriteOptions {
   readonly withStepCheck: boolean;
   /** Whether the spec may use files, environment variables and TLCGet. */
   readonly hasHost: boolean;
+  /** Also compiles the temporal formulas. A program with a host always has them. */
+  readonly withTemporal?: boolean;
   /** Finds successors in the order in which TLC does. */
   readonly inTlcOrder?: boolean;
   /** The definitions that a variant of the spec replaces. */
@@ -380,7 +382,8 @@ export function writeProgram(
   { withStepCheck, replacements, tracksPosition, requirements, assumed, ...options }: WriteOptions,
 ): CompiledSpec {
   const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
-  const behaviour = readBehaviour(reader, cfg, options.hasHost);
+  const withTemporal = options.hasHost || options.withTemporal === true;
+  const behaviour = readBehaviour(reader, cfg, options.hasHost, withTemporal);
   c.hasHost = options.hasHost;
   c.isInTlcOrder =
     options.inTlcOrder === true ||
@@ -425,8 +428,8 @@ export function writeProgram(
   writer.defineValue('view', behaviour.view);
   writer.defineValue('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'view', 'symmetry', ...actions];
-  if (options.hasHost && behaviour.temporal.length > 0)
-    exported.push(writer.defineTemporal(behaviour));
+  const hasTemporalCode = withTemporal && behaviour.temporal.length > 0;
+  if (hasTemporalCode) exported.push(writer.defineTemporal(behaviour));
   const compileProperties = (
     kind: PropertyKind,
     properties: readonly Property[],
@@ -462,6 +465,7 @@ export function writeProgram(
     behaviour: {
       unsupportedFeatures,
       temporal: temporal.map(({ name }) => name),
+      hasTemporalCode,
       restriction: withStepCheck ? findExtraSafetyConjunct(syntax, cfg) : undefined,
       next: next?.term.span,
       ...features,

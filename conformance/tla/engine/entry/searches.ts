@@ -8,10 +8,13 @@ export {
   type SearchCounts,
 } from '../explore.ts';
 export type { Permutation } from '../search/symmetry.ts';
+export { TableMemory } from '../search/tableMemory.ts';
 export { SymmetryTest, type Asymmetry } from '../symmetryTest.ts';
 export {
-  fairnessConditions,
+  assumesMoreThanFairness,
+  describeTemporalViolation,
   TemporalCheck,
+  vacuousLivenessGap,
   type TemporalViolation,
 } from '../temporal/temporalCheck.ts';
 export { profileStates } from '../variableProfile.ts';

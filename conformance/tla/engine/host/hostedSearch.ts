@@ -17,8 +17,15 @@ import {
   UnsupportedError,
 } from '../errors.ts';
 import type { ReachedStates } from '../explore.ts';
+import { TableMemory } from '../search/tableMemory.ts';
 import { StateTable } from '../stateTable.ts';
-import { pathTo, TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
+import { pathTo } from '../temporal/lassoSearch.ts';
+import {
+  describeTemporalViolation,
+  TemporalCheck,
+  vacuousLivenessGap,
+  type Successor,
+} from '../temporal/temporalCheck.ts';
 import { order, type Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import type { FoundStates } from '../variableProfile.ts';
@@ -103,7 +110,10 @@ export class HostedSearch {
   /** Under a VIEW, maps the number of a state to its index in `#states`. */
   readonly #stateIndexes: number[] = [];
   readonly #parents: number[] = [];
-  readonly #temporalCheck: TemporalCheck | undefined;
+  readonly #hasTemporal: boolean;
+  readonly #memory: TableMemory;
+  /** Undefined until the first state is expanded. */
+  #temporalCheck: TemporalCheck | undefined;
   /** Under a SYMMETRY, tests that no state symmetric to the successor was found before. */
   #isFirstOfClass: (() => boolean) | undefined;
   /** Under both a SYMMETRY and a VIEW, returns the image of the successor whose view counts. */
@@ -116,11 +126,12 @@ export class HostedSearch {
   #level = 0;
   #target: EvaluationTarget = 'nothing';
 
-  constructor(program: Program, host: Host) {
+  constructor(program: Program, host: Host, memoryMb: number) {
     this.#program = program;
     this.#host = host;
     this.#states = new StateTable(program.variables.length);
-    this.#temporalCheck = program.behaviour.temporal.length > 0 ? new TemporalCheck() : undefined;
+    this.#hasTemporal = program.behaviour.temporal.length > 0;
+    this.#memory = new TableMemory(memoryMb);
     host.actions = program.nextActions.map((action) => ({ ...action, generated: 0, distinct: 0 }));
     host.trace = () =>
       this.#pathToState(this.#target === 'successor').map((state) =>
@@ -171,8 +182,7 @@ export class HostedSearch {
   ): Generator<void, void> {
     const host = this.#host;
     const { stats } = host;
-    if (this.#program.behaviour.temporal.length > 0)
-      throw new UnsupportedError('temporal properties in a simulation');
+    if (this.#hasTemporal) throw new UnsupportedError('temporal properties in a simulation');
     if (this.#program.postconditions.length > 0)
       throw new UnsupportedError('POSTCONDITION in a simulation');
     this.#rejectUnsupportedFeatures();
@@ -279,7 +289,7 @@ export class HostedSearch {
         });
     this.#rejectUnsupportedFeatures();
     if (symmetry === undefined) return;
-    if (this.#temporalCheck) throw new UnsupportedError('temporal properties under a SYMMETRY');
+    if (this.#hasTemporal) throw new UnsupportedError('temporal properties under a SYMMETRY');
     if (view === undefined) this.#isFirstOfClass = this.#evaluate('nothing', createClassFilter);
     else this.#canonicalImage = this.#evaluate('nothing', createCanonicalImage);
   }
@@ -377,8 +387,7 @@ export class HostedSearch {
     this.#forEachSuccessor((action) =>
       found.push([this.#visitSuccessor(action), this.#successorState]),
     );
-    const temporal = this.#temporalCheck;
-    if (temporal === undefined || isInitial) return;
+    if (!this.#hasTemporal || isInitial) return;
     const successors = found
       .filter(([to]) => to >= 0)
       .map(([to, state]): Successor => {
@@ -387,9 +396,10 @@ export class HostedSearch {
           this.#readState(to).some((value, i) => order(value, state[i]!) !== 0);
         return { to, state, isMerged };
       });
-    this.#evaluate('current', (program) =>
-      temporal.record(program, this.#currentIndex, this.#currentState, successors),
-    );
+    this.#evaluate('current', (program) => {
+      this.#temporalCheck ??= new TemporalCheck(program, this.#memory);
+      this.#temporalCheck.record(this.#currentIndex, this.#currentState, successors, program);
+    });
   }
 
   /**
@@ -450,35 +460,23 @@ export class HostedSearch {
   }
 
   *#checkTemporal(): Generator<void, void> {
-    if (this.#temporalCheck === undefined || this.#currentIndex < 0) return;
+    if (this.#temporalCheck === undefined) return;
     const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
-    const found = yield* this.#temporalCheck.violation(this.#program, initial);
-    if (found === undefined) {
-      const { stats, gaps } = this.#host;
-      if (stats.queue > 0)
-        gaps.push(
-          gap(
-            'search-ended-by-spec',
-            'the spec ended the search early, so temporal properties were checked only in part',
-          ),
-        );
-      else if (yield* this.#temporalCheck.isVacuous(this.#program, initial))
-        gaps.push(
-          gap(
-            'vacuous-liveness',
-            'liveness holds vacuously: no behaviour within the search satisfies the fairness conditions',
-          ),
-        );
-      return;
+    const { violation, isVacuous } = yield* this.#temporalCheck.decide(initial);
+    if (violation !== undefined) {
+      const { property, states, lasso } = violation;
+      const { kind, message } = describeTemporalViolation(violation);
+      const trace = states.map((each) => this.#readState(each));
+      throw new SearchFailure(kind, message, { property, lasso, trace });
     }
-    const { property, states, lasso, usesMergedStates } = found;
-    const evidence = { property, lasso, trace: states.map((each) => this.#readState(each)) };
-    throw usesMergedStates
-      ? new SearchFailure(
-          'doubtful',
-          `${property} is violated only through states that the VIEW merges.`,
-          evidence,
-        )
-      : new SearchFailure('liveness', `Temporal property ${property} is violated.`, evidence);
+    const { stats, gaps } = this.#host;
+    if (stats.queue > 0)
+      gaps.push(
+        gap(
+          'search-ended-by-spec',
+          'the spec ended the search early, so temporal properties were checked only in part',
+        ),
+      );
+    else if (isVacuous) gaps.push(vacuousLivenessGap());
   }
 }

@@ -23,7 +23,7 @@ function write(
 ): MemoizedCode {
   const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
   const { code } = c;
-  const behaviour = readBehaviour(reader, cfg);
+  const behaviour = readBehaviour(reader, cfg, false, plain.behaviour.hasTemporalCode);
   const { next, view } = behaviour;
   if (next === undefined) throw new UnsupportedError('a memo without a next-state relation');
   const sites = (c.memo = new MemoSites(c));

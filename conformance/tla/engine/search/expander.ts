@@ -45,6 +45,8 @@ export interface ExpanderOptions {
   readonly onNewState: (parent: number, action: number) => void;
   /** Called for each initial state and each step within the constraints. */
   readonly onStep?: ((previous: State | undefined, state: State) => void) | undefined;
+  /** Called for each step within the constraints, with its target's index and its values. */
+  readonly onEdge?: ((to: number, state: State) => void) | undefined;
   /** The expansion continues if this returns. */
   readonly onViolation: (violation: Violation) => void;
 }
@@ -81,6 +83,8 @@ export class Expander {
   /** The result of `#encode` for the state just found, unless that is not to be stored. */
   #encodedChanges = notEncoded;
   #currentIndex = -1;
+  /** After `#store`, the index of the state just found, or of its stored equivalent. */
+  #successorIndex = -1;
   #hasSuccessor = false;
   /**
    * A bit for each action property that was already evaluated on a step from the current state that
@@ -168,6 +172,10 @@ export class Expander {
     if (this.#satisfiesConstraints() && allHold(stepConstraints)) {
       this.#options.onStep?.(this.#current, next);
       isKnown = !this.#store(action);
+      if (this.#options.onEdge !== undefined) {
+        if (this.memo.hasStep) this.memo.decodeSuccessor();
+        this.#options.onEdge(this.#successorIndex, [...next]);
+      }
     }
     if (isKnown && steps.length === 0) return;
     const changedMask = this.#changedVariables();
@@ -186,6 +194,7 @@ export class Expander {
 
   /** Stores the state just found unless it, or an equivalent one, is known. Returns whether it did. */
   #store(action: number): boolean {
+    this.#successorIndex = this.#currentIndex;
     if (this.memo.hasStep && this.memo.changedVariables() === 0) return false;
     if (this.#writeClassKey !== undefined) {
       const key = this.#words;
@@ -193,12 +202,14 @@ export class Expander {
       if (this.memo.hasStep && this.#program.view === undefined) this.memo.decodeSuccessor();
       this.#writeClassKey(key);
       const { classes } = this.#tables;
-      if (classes.size !== classes.add(key.items, 0, key.length)) return false;
+      if (classes.size !== (this.#successorIndex = classes.add(key.items, 0, key.length)))
+        return false;
     }
     this.#encodedChanges = this.#encode();
     if (this.#encodedChanges === 0 && this.#currentIndex >= 0) return false;
     const { states } = this.#tables;
-    if (states.size !== states.add(this.#stepIds, 0, this.#width)) return false;
+    if (states.size !== (this.#successorIndex = states.add(this.#stepIds, 0, this.#width)))
+      return false;
     this.#options.onNewState(this.#currentIndex, action);
     return true;
   }

@@ -18,7 +18,7 @@ export type Formula =
   | { readonly kind: 'not' | 'always' | 'eventually'; readonly part: Formula };
 
 /** One input symbol of the automaton: the truth value of every atom in one step. */
-export type Letter = readonly boolean[];
+type Letter = (atom: number) => boolean;
 
 /** The alternative sets of obligations that remain after a step; none if the formula is false. */
 type Expansion = (letter: Letter) => readonly bigint[];
@@ -63,52 +63,53 @@ export class Tableau {
   readonly initial: bigint;
   /** The bits of the <> subformulas. A run is accepted if each bit is clear infinitely often. */
   readonly eventualities: bigint[] = [];
+  /**
+   * The obligations that an accepted run has only finitely often: the initial one, and each <> that
+   * no enclosing [] renews.
+   */
+  transient = 0n;
+  readonly atoms = new Set<number>();
   readonly #obligations = new Map<bigint, Expansion>();
-  readonly #transitions = new Map<Letter, Map<bigint, readonly bigint[]>>();
 
   constructor(formula: Formula) {
-    const rootExpansion = this.#expansion(formula, true);
+    const rootExpansion = this.#expansion(formula, true, false);
     this.initial = this.#freeBit();
+    this.transient |= this.initial;
     this.#obligations.set(this.initial, rootExpansion);
   }
 
-  /**
-   * Returns the automaton's possible next states. Results are cached by the identity of the letter.
-   */
+  /** Returns the automaton's possible next states. */
   next(obligations: bigint, letter: Letter): readonly bigint[] {
-    let cache = this.#transitions.get(letter);
-    if (cache === undefined)
-      this.#transitions.set(letter, (cache = new Map<bigint, readonly bigint[]>()));
-    let sets = cache.get(obligations);
-    if (sets === undefined) {
-      const parts = [...this.#obligations].flatMap(([bit, part]) =>
-        obligations & bit ? [part] : [],
-      );
-      cache.set(obligations, (sets = allOf(parts)(letter)));
-    }
-    return sets;
+    const parts = [...this.#obligations].flatMap(([bit, part]) =>
+      obligations & bit ? [part] : [],
+    );
+    return allOf(parts)(letter);
   }
 
   #freeBit(): bigint {
     return 1n << BigInt(this.#obligations.size);
   }
 
-  #expansion(formula: Formula, isPositive: boolean): Expansion {
-    if ('atom' in formula) return (letter) => (letter[formula.atom] === isPositive ? [0n] : []);
-    if ('taken' in formula) return this.#expansion(definitionOf(formula), isPositive);
+  #expansion(formula: Formula, isPositive: boolean, isRenewed: boolean): Expansion {
+    if ('atom' in formula) {
+      this.atoms.add(formula.atom);
+      return (letter) => (letter(formula.atom) === isPositive ? [0n] : []);
+    }
+    if ('taken' in formula) return this.#expansion(definitionOf(formula), isPositive, isRenewed);
     if ('parts' in formula) {
-      const parts = formula.parts.map((part) => this.#expansion(part, isPositive));
+      const parts = formula.parts.map((part) => this.#expansion(part, isPositive, isRenewed));
       if ((formula.kind === 'and') === isPositive) return allOf(parts);
       return (letter) => parts.flatMap((part) => part(letter));
     }
-    if (formula.kind === 'not') return this.#expansion(formula.part, !isPositive);
-    const expandOperand = this.#expansion(formula.part, isPositive);
-    const bit = this.#freeBit();
+    if (formula.kind === 'not') return this.#expansion(formula.part, !isPositive, isRenewed);
     const isAlways = (formula.kind === 'always') === isPositive;
+    const expandOperand = this.#expansion(formula.part, isPositive, isRenewed || isAlways);
+    const bit = this.#freeBit();
     const expansion: Expansion = (letter) =>
       isAlways ? expandOperand(letter).map((set) => set | bit) : [...expandOperand(letter), bit];
     this.#obligations.set(bit, expansion);
     if (!isAlways) this.eventualities.push(bit);
+    if (!isAlways && !isRenewed) this.transient |= bit;
     return expansion;
   }
 }

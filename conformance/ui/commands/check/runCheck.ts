@@ -203,9 +203,7 @@ function toCheckOptions(
     ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
     checker: flags.checker,
     secondOpinion: flags.secondOpinion ?? true,
-    ...(flags.engineTimeout === undefined
-      ? {}
-      : { engineTimeoutMs: flags.engineTimeout * 1000, confirmsAllLiveness: true }),
+    ...(flags.engineTimeout === undefined ? {} : { engineTimeoutMs: flags.engineTimeout * 1000 }),
     ...(flags.allowOverrides ? { allowOverrides: true } : {}),
     ...(!flags.cache ? {} : { cache: new Cache() }),
     ...(flags.distributed === undefined

@@ -150,12 +150,15 @@ describe.skipIf(!hasJava)('both checkers', { timeout: 180_000 }, () => {
     expect(late.findings.claims.map(({ evidence }) => evidence)).toEqual([0]);
   });
 
-  it('announce what the engine has left unchecked, and no pass without states', async () => {
+  it('announce the verdict on liveness, and no pass without states', async () => {
     const announced: unknown[] = [];
-    const options: Partial<CheckOptions> = { onEngineResult: ({ notes }) => announced.push(notes) };
-    await check('PROPERTY Stays', options);
+    const options: Partial<CheckOptions> = {
+      onEngineResult: ({ tlc, notes }) => announced.push([tlc.kind, tlc.property, notes]),
+    };
+    const result = await check('PROPERTIES Stays Arrives', options);
+    expect(result).toMatchObject({ kind: 'liveness', property: 'Arrives', decidedBy: 'tlc' });
     expect((await check('CONSTRAINT Nowhere', options)).verdict).not.toBe('ok');
-    expect(announced).toEqual([['not checked by the engine: Stays']]);
+    expect(announced).toEqual([['liveness', 'Arrives', []]]);
   });
 
   it('do not reuse the cached result of one checker', async () => {
