@@ -9,7 +9,7 @@
 import { appendFileSync, cpSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, defineConfig } from 'rolldown';
 
 export const manifest = JSON.parse(
@@ -39,6 +39,8 @@ const toolkitChunks = {
   traces: /graph.traces.\w+\.js$/,
   check:
     /commands.check.runCheck\.js$|modelCheck.(\w+.)?(decideAndLint|engineCheck|tlcInputs)\.js$/,
+  // A check needs these, and Zod, only for a model that a models.json lists.
+  manifests: /config.(manifests|project)\.js$/,
   // `conformance/checks/replay/failure.ts` recognizes replay's stack frames by this name.
   tasks: /verify.runTask\.js$/,
   verify: /commands.verify.runVerify\.js$/,
@@ -74,6 +76,21 @@ const originalUrls = (dir) => ({
     },
   },
 });
+
+/** Hashes the modules that are being bundled, for `conformance/base/installation/toolkitHash.ts`. */
+const sourceHashes = {
+  name: 'source-hashes',
+  transform: {
+    filter: { id: /installation.toolkitHash\.js$/ },
+    async handler(code, id) {
+      const { checkDirectories, hashDirectory } = await import(pathToFileURL(id).href);
+      const hashes = Object.fromEntries(
+        checkDirectories.map((name) => [name, hashDirectory(name)]),
+      );
+      return code.replace('import.meta.hashes', () => `(${JSON.stringify(hashes)})`);
+    },
+  },
+};
 
 const isLicence = (fileName) => /^(licen[cs]e|notice|copying)/i.test(fileName);
 
@@ -136,7 +153,7 @@ const toolkit = defineConfig({
     toolkitEntries.map((name) => [name.replaceAll('/', '-'), join(dist, `conformance/${name}.js`)]),
   ),
   platform: 'node',
-  plugins: [originalUrls(toolkitFolder), licences],
+  plugins: [sourceHashes, originalUrls(toolkitFolder), licences],
   external: installedExcept([
     '@sinonjs/fake-timers',
     '@stricli/core',

@@ -12,8 +12,13 @@ const toolkitFolder = fileURLToPath(new URL('../..', import.meta.url));
 const isSourceFile = (path: string): boolean =>
   /\.(js|tsx?)$/.test(path) && !path.endsWith('.d.ts');
 
-/** The hashes are memoized, because the running code does not change. */
-const hashes = new Map<string, string>();
+/**
+ * The hashes are memoized, because the running code does not change. The bundler supplies those of
+ * `checkDirectories`, so that a command need not read hundreds of files as it starts.
+ */
+const hashes = new Map<string, string>(
+  Object.entries((import.meta as { hashes?: Record<string, string> }).hashes ?? {}),
+);
 
 /** Hashes the named directories recursively, or the whole toolkit if none is named. */
 export function hashToolkitSources(...directories: readonly string[]): string {
@@ -32,6 +37,16 @@ export const specReaders: readonly string[] = [
   'tla/value',
 ];
 
+/** The directories that every model check hashes. */
+export const checkDirectories: readonly string[] = [
+  ...specReaders,
+  'tla/engine',
+  'tla/transitions',
+  'project/config',
+  'checks/modelCheck',
+  'base/verdict',
+];
+
 /** Hashes a top-level file of the toolkit, as TypeScript source or compiled JavaScript. */
 export function hashToolkitFile(name: string): string {
   const candidates = ['js', 'ts'].map((extension) => join(toolkitFolder, `${name}.${extension}`));
@@ -41,7 +56,7 @@ export function hashToolkitFile(name: string): string {
   );
 }
 
-function hashDirectory(directory: string): string {
+export function hashDirectory(directory: string): string {
   const hash =
     hashes.get(directory) ??
     hashFiles(toolkitFolder, listFilesUnder(resolveDirectory(directory), isSourceFile));

@@ -132,7 +132,7 @@ async function collectCaveats(
   const { original, options } = context;
   const { decidedBy = 'tlc', symmetry, actionCounts = [] } = outcome;
   const { lints, falsePremises, ...linted }: PresentedLints = outcome.lints
-    ? (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
+    ? await (await import('./lint/presentLints.ts')).presentLints(outcome.lints, context)
     : { lints: [], falsePremises: [], gaps: [], sharedGaps: [] };
   const tlcWarnings = [
     ...editedAlgorithms(original),
@@ -145,7 +145,8 @@ async function collectCaveats(
   const hasAllSteps = tlc.verdict === 'ok' && options.output === undefined;
   const coverage = tlc.coverage.length > 0 ? tlc.coverage : actionCounts;
   const subject = subjectOf(options.files);
-  const shared = [...linted.sharedGaps, ...neverTakenActions(hasAllSteps ? coverage : [], context)];
+  const neverTaken = await neverTakenActions(hasAllSteps ? coverage : [], context);
+  const shared = [...linted.sharedGaps, ...neverTaken];
   const allNotes = [...notes, ...symmetryNotes(symmetry)];
   return {
     notes: allNotes.map(caveatText),

@@ -5,7 +5,7 @@ import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
-import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
+import { checkDirectories, hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isSelfNamedModelValue, parseCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
@@ -126,14 +126,7 @@ export function checkKey(
 ): string {
   return cacheKey([
     'check',
-    hashToolkitSources(
-      ...specReaders,
-      'tla/engine',
-      'tla/transitions',
-      'project/config',
-      'checks/modelCheck',
-      'base/verdict',
-    ),
+    hashToolkitSources(...checkDirectories),
     jar.sha256,
     basename(files.module),
     // The cfg's file name is included because it appears in messages.

@@ -5,8 +5,6 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { readModels } from '../../project/config/manifests.ts';
-import { rootModule } from '../../project/config/project.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -52,11 +50,14 @@ export function gapsOfAllModels(
  * Returns the models of the models.json that lists the checked cfg, or none. One that is expected
  * to fail establishes nothing, and so cannot close a gap.
  */
-function listedModels({ options, original }: CheckContext): ListedModel[] {
+async function listedModels({ options, original }: CheckContext): Promise<ListedModel[]> {
   const { cfg } = options.originalFiles ?? original.files;
   const folder = resolve(dirname(cfg));
   const manifest = join(folder, 'models.json');
   if (!cfg.endsWith('.cfg') || !existsSync(manifest)) return [];
+  // Loaded late, because the manifest's schema takes a tenth of a small check's time.
+  const { readModels } = await import('../../project/config/manifests.ts');
+  const { rootModule } = await import('../../project/config/project.ts');
   const models = readModels(manifest).models.map((row) => ({
     module: rootModule(folder, row),
     cfg: resolve(folder, row.cfg),
@@ -67,16 +68,16 @@ function listedModels({ options, original }: CheckContext): ListedModel[] {
     : [];
 }
 
-function share(
+async function share(
   found: Gap,
   place: string,
   context: CheckContext,
   couldClose: (model: ListedModel) => boolean,
-): SharedGap {
+): Promise<SharedGap> {
   const { cfg } = context.options.originalFiles ?? context.original.files;
   const key = JSON.stringify([found.id, resolve(dirname(cfg)), place]);
   try {
-    const names = listedModels(context)
+    const names = (await listedModels(context))
       .filter(couldClose)
       .map((model) => basename(model.cfg, '.cfg'));
     return { gap: found, key, models: names.length, names };
@@ -89,7 +90,11 @@ function share(
 }
 
 /** `found.name` is the property that has the premise. */
-export const sharedPremise = (found: Gap, place: string, context: CheckContext): SharedGap =>
+export const sharedPremise = (
+  found: Gap,
+  place: string,
+  context: CheckContext,
+): Promise<SharedGap> =>
   share(found, place, context, ({ cfg }) => {
     const { invariants, properties } = readCfg(cfg);
     return [...invariants, ...properties].includes(found.name ?? '');
@@ -98,7 +103,7 @@ export const sharedPremise = (found: Gap, place: string, context: CheckContext):
 export function neverTakenActions(
   coverage: readonly TlcCoverage[],
   context: CheckContext,
-): SharedGap[] {
+): Promise<SharedGap[]> {
   const taken = new Set(coverage.filter(({ generated }) => generated).map(({ action }) => action));
   // An algorithm that loops for ever has the translator's Terminating too.
   const neverTaken = coverage.filter(
@@ -109,7 +114,7 @@ export function neverTakenActions(
   const filesOf = (root: string): readonly string[] =>
     closures.get(root) ??
     closures.set(root, specClosure(root, libraryPaths, withoutComments).files).get(root)!;
-  return [...new Map(neverTaken.map(({ action, module }) => [action, module]))].map(
+  const shared = [...new Map(neverTaken.map(({ action, module }) => [action, module]))].map(
     ([name, module]) =>
       share(
         gap('action-never-taken', `the action ${name} was never taken`, { name }),
@@ -118,4 +123,5 @@ export function neverTakenActions(
         (model) => filesOf(model.module).some((path) => basename(path, '.tla') === module),
       ),
   );
+  return Promise.all(shared);
 }

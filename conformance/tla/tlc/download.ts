@@ -5,7 +5,7 @@
 
 import { createHash, randomUUID } from 'node:crypto';
 import { createWriteStream, createReadStream } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rename, rm, stat } from 'node:fs/promises';
 import { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
@@ -91,11 +91,24 @@ export async function download(options: {
   }
 }
 
-/** The SHA-256 of a file, in hexadecimal. */
+/** The hashes that this process has computed, by path. `version` changes whenever the file does. */
+const knownHashes = new Map<string, { readonly version: string; readonly sha256: string }>();
+/** A file that changed more recently could change again without getting a new timestamp. */
+const settledAfterMs = 2_000;
+const hashChunkBytes = 1 << 20;
+
+/** The SHA-256 of a file, in hexadecimal. Each phase of a check asks for that of the same jar. */
 export async function sha256OfFile(path: string): Promise<string> {
+  const { dev, ino, size, mtimeMs, ctimeMs } = await stat(path);
+  const version = [dev, ino, size, mtimeMs, ctimeMs].join();
+  const known = knownHashes.get(path);
+  if (known?.version === version) return known.sha256;
+  const isSettled = Date.now() - Math.max(mtimeMs, ctimeMs) > settledAfterMs;
   const hash = createHash('sha256');
-  await pipeline(createReadStream(path), hash);
-  return hash.digest('hex');
+  await pipeline(createReadStream(path, { highWaterMark: hashChunkBytes }), hash);
+  const sha256 = hash.digest('hex');
+  if (isSettled) knownHashes.set(path, { version, sha256 });
+  return sha256;
 }
 
 export function checksumError(subject: string, expected: string, actual: string): EnvironmentError {

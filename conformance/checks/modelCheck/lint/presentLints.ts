@@ -15,7 +15,10 @@ export interface PresentedLints {
   readonly falsePremises: Readonly<NonNullable<ModelReport['falsePremises']>>;
 }
 
-export function presentLints(found: readonly Lint[], context: CheckContext): PresentedLints {
+export async function presentLints(
+  found: readonly Lint[],
+  context: CheckContext,
+): Promise<PresentedLints> {
   const lints: Diagnostic[] = [];
   const gaps: Gap[] = [];
   const sharedGaps: SharedGap[] = [];
@@ -29,7 +32,8 @@ export function presentLints(found: readonly Lint[], context: CheckContext): Pre
       location: { file, line, column },
     };
     const own = lint.gap && gap(lint.gap, lintText(diagnostic), details);
-    const shared = own?.id === 'false-premise' ? sharedPremise(own, place, context) : undefined;
+    const shared =
+      own?.id === 'false-premise' ? await sharedPremise(own, place, context) : undefined;
     if (shared === undefined || shared.models < 2) {
       lints.push(diagnostic);
       if (own) gaps.push(own);

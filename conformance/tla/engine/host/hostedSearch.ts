@@ -214,15 +214,18 @@ export class HostedSearch {
     const { stats, actions } = this.#host;
     const { generated } = stats;
     const isInitial = this.#currentIndex < 0;
+    const { constraints, stepConstraints, steps: actionProperties } = this.#program;
+    const isUnconstrained = constraints.length + stepConstraints.length === 0;
     const steps: SimulatedStep[] = [];
     this.#forEachSuccessor((action) => {
       const state = (this.#successorState = this.#program.next.slice());
       stats.generated++;
       if (!isInitial) actions[action]!.generated++;
-      if (this.#satisfiesConstraints(isInitial))
+      if (isUnconstrained || this.#satisfiesConstraints(isInitial))
         steps.push({ action: actions[action]?.name, state });
       this.#check('invariants');
-      this.#check(isInitial ? 'initialProperties' : 'steps');
+      if (isInitial) this.#check('initialProperties');
+      else if (actionProperties.length > 0) this.#check('steps');
     });
     if (checkDeadlock && stats.generated === generated)
       throw new SearchFailure('deadlock', 'Deadlock reached.', { trace: this.#pathToState(false) });
@@ -357,18 +360,23 @@ export class HostedSearch {
       propertyKind === 'invariants' && this.#currentIndex >= 0
         ? this.#changedVariables()
         : undefined;
-    const isUnaffected = (reads: number): boolean =>
-      changed !== undefined && (reads & (changed | volatileBit)) === 0;
-    return this.#evaluate(target, (program) =>
-      program[propertyKind].find(({ holds, reads }) => !isUnaffected(reads) && !holds()),
-    );
+    return this.#evaluate(target, (program) => {
+      for (const property of program[propertyKind]) {
+        const isUnaffected =
+          changed !== undefined && (property.reads & (changed | volatileBit)) === 0;
+        if (!isUnaffected && !property.holds()) return property;
+      }
+      return undefined;
+    });
   }
 
   #changedVariables(): number {
-    return this.#successorState.reduce<number>(
-      (bits, value, i) => (value === this.#currentState[i] ? bits : bits | variableBit(i)),
-      0,
-    );
+    const current = this.#currentState;
+    const successor = this.#successorState;
+    let bits = 0;
+    for (let i = 0; i < successor.length; i++)
+      if (successor[i] !== current[i]) bits |= variableBit(i);
+    return bits;
   }
 
   #check(propertyKind: keyof typeof checks): void {

@@ -25,9 +25,11 @@ const heapFraction = 0.7;
 
 /** Undefined in a browser, where only time is limited. */
 const nodeProcess = globalThis.process as Partial<NodeJS.Process> | undefined;
-const heapUsed = (): number => nodeProcess?.memoryUsage?.().heapUsed ?? 0;
-const heapLimit = (): number =>
-  nodeProcess?.getBuiltinModule?.('node:v8').getHeapStatistics().heap_size_limit ?? Infinity;
+const heapStatistic = (name: 'used_heap_size' | 'heap_size_limit'): number | undefined =>
+  nodeProcess?.getBuiltinModule?.('node:v8').getHeapStatistics()[name];
+// Cheaper than `process.memoryUsage`, which also asks the kernel for the resident size.
+const heapUsed = (): number => heapStatistic('used_heap_size') ?? 0;
+const heapLimit = (): number => heapStatistic('heap_size_limit') ?? Infinity;
 
 /** Returns a budget that starts now. */
 export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
