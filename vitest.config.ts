@@ -136,7 +136,7 @@ const builtFiles = /\/dist\/(src|conformance|test)\//;
 const common = {
   env: { ...certificateVariables, BISIM_FIXTURES: '1' },
   execArgv,
-  setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts'],
+  setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts', 'test/keepParser.ts'],
   server: { deps: { external: [builtFiles] } },
   testTimeout: 180_000,
   hookTimeout: 180_000,

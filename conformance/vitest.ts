@@ -5,6 +5,7 @@
 import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
 import type { StepOracle } from './checks/validate/createOracle.ts';
+import { keepParser } from './tla/tlc/resident/residentParser.ts';
 import { registerMatchers, type ConformOptions } from './ui/vitest/matchers.ts';
 
 export { conformanceSuite } from './ui/vitest/conformanceSuite.ts';
@@ -43,3 +44,5 @@ declare module 'vitest' {
 }
 
 registerMatchers();
+// The parser ends with Vitest's worker.
+keepParser();

@@ -24,6 +24,7 @@ import { makeFolder } from '../../base/io/makeFolder.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { getJar, type Jar, type JarOptions } from '../../tla/tlc/jar.ts';
 import { findJava, type Java } from '../../tla/tlc/java.ts';
+import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
@@ -82,6 +83,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
   const java = await findJavaFor(options.tier);
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
+  const releaseParser = keepParser();
   try {
     const context = makeContext(project, {
       options,
@@ -112,6 +114,7 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
     const attachments = mergeAttachments(completed.results, project);
     return { report, pictures: attachments, stacks: errors.flatMap(({ stack }) => stack ?? []) };
   } finally {
+    await releaseParser();
     rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
   }
 }

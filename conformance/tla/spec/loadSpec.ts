@@ -12,7 +12,8 @@ import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
-import { SanyMessages } from '../tlc/sanyMessages.ts';
+import { askResidentParser } from '../tlc/resident/residentParser.ts';
+import { SanyMessages, type SanyProblem } from '../tlc/sanyMessages.ts';
 import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
 import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
 import { SpecTexts } from './mistakes/specTexts.ts';
@@ -32,6 +33,23 @@ export interface SpecSource {
 
 const parseErrorHint = 'Correct the spec at the reported location.';
 
+/** The exporter was observed to continue after semantic errors, with meaningless levels. */
+const hasErrors = (messages: string): boolean =>
+  /^\*\*\* (Errors|Abort messages): /m.test(messages);
+
+function firstProblem(output: string): SanyProblem | undefined {
+  const messages = new SanyMessages();
+  for (const line of output.split(/\r?\n/)) messages.line(line);
+  return messages.problem();
+}
+
+async function parseError(problem: SanyProblem, source: SpecSource): Promise<SpecError> {
+  const { diagnoseParseError } = await import('./mistakes/parseErrors.ts');
+  const diagnostic = diagnoseParseError(problem, new SpecTexts(source));
+  const hint = diagnostic.fix ?? translationHint(source.module) ?? parseErrorHint;
+  return new SpecError('parse', diagnostic.message, hint, diagnostic);
+}
+
 /** Runs SANY directly to get its error messages, some of which the XML exporter omits. */
 async function findParseError(
   stage: Stage,
@@ -40,40 +58,42 @@ async function findParseError(
   exporterStderr: string,
 ): Promise<SpecError> {
   const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], source);
-  const messages = new SanyMessages();
-  for (const line of stdout.split(/\r?\n/)) messages.line(line);
-  const problem = messages.problem();
-  if (problem === undefined) {
-    const message = `SANY rejects the spec: ${exporterStderr.trim().slice(0, 2_000)}`;
-    return new SpecError('parse', message, limitAdvice(message) ?? javaFailureAdvice);
-  }
-  const { diagnoseParseError } = await import('./mistakes/parseErrors.ts');
-  const diagnostic = diagnoseParseError(problem, new SpecTexts(source));
-  const hint = diagnostic.fix ?? translationHint(source.module) ?? parseErrorHint;
-  return new SpecError('parse', diagnostic.message, hint, diagnostic);
+  const problem = firstProblem(stdout);
+  if (problem !== undefined) return parseError(problem, source);
+  const message = `SANY rejects the spec: ${exporterStderr.trim().slice(0, 2_000)}`;
+  return new SpecError('parse', message, limitAdvice(message) ?? javaFailureAdvice);
 }
 
+async function exportInNewJvm(stage: Stage, source: SpecSource, name: string): Promise<string> {
+  // -o: offline, without validating the XML against its schema. -I: the module search path.
+  const run = await runJavaTool(stage, ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name], source);
+  const start = run.stdout.indexOf('<?xml');
+  if (run.end === 'aborted')
+    throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
+  if (run.exitCode !== 0 || start < 0 || hasErrors(run.stderr))
+    throw await findParseError(stage, source, name, run.stderr);
+  return run.stdout.slice(start);
+}
+
+/**
+ * Asks the resident parser, if there is one. Only a complete export or an error at a location in
+ * the spec is taken from it. Any other failure may be its own, so a new JVM decides.
+ */
 export async function exportXml(source: SpecSource): Promise<string> {
   await assertSpecExists(source.module);
-  const [jar] = await Promise.all([jarFor(source), findJava()]);
+  const [jar, java] = await Promise.all([jarFor(source), findJava()]);
   await refreshTranslations(source);
   const stage = await makeStage(source, jar);
   try {
     const name = basename(source.module, '.tla');
-    // -o: offline, without validating the XML against its schema. -I: the module search path.
-    const run = await runJavaTool(
-      stage,
-      ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name],
-      source,
-    );
-    const start = run.stdout.indexOf('<?xml');
-    if (run.end === 'aborted')
-      throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
-    // The exporter was observed to continue after semantic errors, with meaningless levels.
-    const hasErrors = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
-    if (run.exitCode !== 0 || start < 0 || hasErrors)
-      throw await findParseError(stage, source, name, run.stderr);
-    return run.stdout.slice(start);
+    const { folder, specs } = stage;
+    const result = await askResidentParser({ jar, java, folder, specs, name }, source.signal);
+    if (result === 'timeout') throw await findParseError(stage, source, name, '');
+    if (result !== undefined && hasErrors(result.messages)) {
+      const problem = firstProblem(result.messages);
+      if (problem?.location !== undefined) throw await parseError(problem, source);
+    } else if (result?.xml !== undefined) return result.xml;
+    return await exportInNewJvm(stage, source, name);
   } finally {
     await stage.remove();
   }

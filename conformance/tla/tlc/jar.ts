@@ -85,7 +85,8 @@ const manualDownloadHint = [
   'or install Maven, which gets it from its own repositories.',
 ].join('\n  ');
 
-const pinOf = (sha256: string): JarPin | undefined => pins.find((pin) => pin.sha256 === sha256);
+export const pinOf = (sha256: string): JarPin | undefined =>
+  pins.find((pin) => pin.sha256 === sha256);
 
 async function isFile(path: string): Promise<boolean> {
   try {

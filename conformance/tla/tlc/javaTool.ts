@@ -4,13 +4,31 @@
  */
 import { classArchive, classPathOf } from './classArchive.ts';
 import { shortRunJitFlags } from './flags.ts';
-import { jarFor, type JarOptions } from './jar.ts';
-import { findJava } from './java.ts';
+import { jarFor, type Jar, type JarOptions } from './jar.ts';
+import { findJava, type Java } from './java.ts';
 import { runJvm, localeFlags, type JvmRun } from './jvm.ts';
 import type { Stage } from './stage.ts';
 
-const timeoutMs = 120_000;
+export const toolTimeoutMs = 120_000;
 const memoryMb = 1_024;
+
+/** The JVM's flags for a tool, without the class path. */
+export async function toolFlags(
+  jar: Jar,
+  java: Java,
+  { folder, tmp }: Pick<Stage, 'folder' | 'tmp'>,
+): Promise<string[]> {
+  const archive = await classArchive({ jar, java, folder, write: false });
+  return [
+    '-XX:+UseSerialGC',
+    ...shortRunJitFlags,
+    `-Xmx${memoryMb}m`,
+    '-Xss8m',
+    ...localeFlags,
+    ...archive.flags,
+    `-Djava.io.tmpdir=${tmp}`,
+  ];
+}
 
 /** `command` is the main class and its arguments. */
 export async function runJavaTool(
@@ -19,22 +37,14 @@ export async function runJavaTool(
   options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
 ): Promise<JvmRun & { readonly stdout: string }> {
   const [jar, java] = await Promise.all([jarFor(options), findJava()]);
-  const archive = await classArchive({ jar, java, folder, write: false });
-  const flags = [
-    '-XX:+UseSerialGC',
-    ...shortRunJitFlags,
-    `-Xmx${memoryMb}m`,
-    '-Xss8m',
-    ...localeFlags,
-  ];
-  const paths = [`-Djava.io.tmpdir=${tmp}`, '-cp', await classPathOf(jar, folder)];
+  const flags = await toolFlags(jar, java, { folder, tmp });
   const chunks: Uint8Array[] = [];
   const run = await runJvm({
     java: java.path,
-    args: [...flags, ...archive.flags, ...paths, ...command],
+    args: [...flags, '-cp', await classPathOf(jar, folder), ...command],
     cwd: specs,
     folder,
-    timeoutMs,
+    timeoutMs: toolTimeoutMs,
     signal: options.signal,
     onStdout: (chunk) => chunks.push(chunk),
   });

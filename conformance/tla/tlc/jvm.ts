@@ -56,7 +56,7 @@ export interface JvmOptions {
 }
 
 /** Omits JAVA_TOOL_OPTIONS and similar variables, which would silently change the JVM's flags. */
-function cleanEnvironment(): NodeJS.ProcessEnv {
+export function cleanEnvironment(): NodeJS.ProcessEnv {
   const { JAVA_TOOL_OPTIONS: _a, _JAVA_OPTIONS: _b, JDK_JAVA_OPTIONS: _c, ...rest } = process.env;
   return rest;
 }

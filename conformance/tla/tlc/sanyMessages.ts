@@ -7,7 +7,7 @@ const linesMax = 2_000;
 const ignoredLinePattern =
   /^(\*+ SANY2? Version |Parsing file |Semantic processing of module |Linting of module |tla2sany\.semantic\.AbortException|\*\*\* |Residual stack trace|Fatal errors while parsing|Could not parse module)/;
 
-interface SanyProblem {
+export interface SanyProblem {
   readonly message: string;
   readonly location?: TlcLocation;
 }

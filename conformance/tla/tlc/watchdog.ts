@@ -20,7 +20,7 @@ process.stdin.setEncoding('utf8').on('data', (text) => {
 process.on('exit', () => {
   for (const { pid } of runs) {
     try {
-      process.kill(process.platform === 'win32' ? pid : -pid, 'SIGKILL');
+      if (pid) process.kill(process.platform === 'win32' ? pid : -pid, 'SIGKILL');
     } catch {
       // It has already exited.
     }
@@ -30,7 +30,12 @@ process.on('exit', () => {
   }
 });`;
 
-const runs = new Set<{ readonly pid: number; readonly folder: string | undefined }>();
+interface Run {
+  readonly pid?: number;
+  readonly folder: string | undefined;
+}
+
+const runs = new Set<Run>();
 /** One watchdog serves all runs of this thread, so Node's startup cost is paid once. */
 let watchdogStdin: Socket | undefined;
 
@@ -59,8 +64,13 @@ function sendRuns(): void {
 
 /** Watches the process group `pid` until the returned function is called. */
 export function watch(pid: number | undefined, folder?: string): () => void {
-  if (pid === undefined) return () => undefined;
-  const run = { pid, folder };
+  return pid === undefined ? () => undefined : add({ pid, folder });
+}
+
+/** Watches a folder that no process of this thread works in, until the returned function is called. */
+export const watchFolder = (folder: string): (() => void) => add({ folder });
+
+function add(run: Run): () => void {
   watchdogStdin ??= startWatchdog();
   runs.add(run);
   sendRuns();

@@ -16,6 +16,8 @@ import { formatError } from '../../../report/text/formatError.ts';
 import { toBehaviourView } from '../../../report/views/behaviourView.ts';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { exportXml } from '../../../tla/spec/loadSpec.ts';
+import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
@@ -33,8 +35,22 @@ export async function runWatch(
   context: WatchContext,
 ): Promise<Outcome> {
   rejectConflictingFlags(flags);
+  const releaseParser = keepParser();
+  try {
+    return await checkOnEachChange(spec, flags, context);
+  } finally {
+    await releaseParser();
+  }
+}
+
+async function checkOnEachChange(
+  spec: string,
+  flags: CheckFlags,
+  context: WatchContext,
+): Promise<never> {
   const findFiles = (): Promise<readonly SpecFiles[]> => resolveAllFiles(spec, flags, context.cwd);
   for (let change: FileChange | undefined; ;) {
+    const isFirstCheck = change === undefined;
     change = await watchForChange(findFiles, context.signal, change);
     const signal = AbortSignal.any([context.signal, change.signal]);
     try {
@@ -43,8 +59,23 @@ export async function runWatch(
       if (!signal.aborted) context.print(formatError(taskError('check', error), false));
     }
     if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
+    if (isFirstCheck && !signal.aborted) await startParser(findFiles, flags, context.signal);
     await change.settled;
     context.signal.throwIfAborted();
+  }
+}
+
+/** The first check may have come from the cache, and the first edit should not wait for a JVM. */
+async function startParser(
+  findFiles: () => Promise<readonly SpecFiles[]>,
+  { jar }: CheckFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const { module, libraryPaths } = (await findFiles())[0]!;
+    await exportXml({ module, libraryPaths, signal, ...(jar && { jar: { jar } }) });
+  } catch {
+    // The checks report what is wrong with the spec.
   }
 }
 

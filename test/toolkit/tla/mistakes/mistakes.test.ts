@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../../conformance/checks/modelCheck/checkModel.ts';
 import type {
   CheckOptions,
@@ -24,13 +24,11 @@ import { diagnoseParseError } from '../../../../conformance/tla/spec/mistakes/pa
 import { SpecTexts } from '../../../../conformance/tla/spec/mistakes/specTexts.ts';
 import { EngineSystem, fixedTable } from '../../../../conformance/tla/transitions/engineSystem.ts';
 import type { ActionError } from '../../../../conformance/tla/transitions/transitionSystem.ts';
-import { SanyMessages } from '../../../../conformance/tla/tlc/sanyMessages.ts';
 import {
   describeSpecError,
   specUsageError,
 } from '../../../../conformance/checks/validate/verdict.ts';
 import { hasJava } from '../../tlcPresent.ts';
-import { hasToolchain } from '../../toolchains.ts';
 import {
   cfg,
   cfgMistakes,
@@ -40,11 +38,9 @@ import {
   undoneMistakes,
   type Edit,
 } from './seeded.ts';
-import { cacheSyntax, runSany } from './sharedParser.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'bisim-mistakes-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
-const canParse = hasJava && hasToolchain('java');
 
 const noEdit: Edit = ['', ''];
 const apply = (text: string, [from, to]: Edit): string => text.replace(from, () => to);
@@ -94,38 +90,29 @@ describe('a diagnostic', () => {
   });
 });
 
-describe.skipIf(!canParse)('a spec that does not parse', () => {
-  const outputs = new Map<string, string>();
+describe.skipIf(!hasJava)('a spec that does not parse', () => {
   const unknownMistake: Edit = ['Tail(queue)', 'queue[2:]'];
-  beforeAll(async () => {
-    const seeded = [...undoneMistakes, ...parseMistakes, unknownMistake].map(([from, to]) =>
-      seed([from, to]),
-    );
-    for (const [i, output] of (await runSany('messages', seeded)).entries())
-      outputs.set(seeded[i]!, output);
-  }, 120_000);
 
-  function diagnose(edit: Edit): Diagnostic {
-    const messages = new SanyMessages();
-    for (const line of outputs.get(seed(edit))!.split('\n')) messages.line(line);
-    return diagnoseParseError(
-      messages.problem()!,
-      new SpecTexts({ module: join(seed(edit), 'Shop.tla') }),
-    );
+  async function diagnose(edit: Edit): Promise<Diagnostic> {
+    const module = join(seed(edit), 'Shop.tla');
+    return taskError('types', await loadSyntax({ module }).catch((error: unknown) => error))
+      .diagnostic!;
   }
 
-  it.each(undoneMistakes)('gets its original line back if %j is written %j', (from, to) => {
+  it.each(undoneMistakes)('gets its original line back if %j is written %j', async (from, to) => {
     const line = spec.slice(0, spec.indexOf(from)).split('\n').length;
     const fix = expect.stringContaining(`Write: ${spec.split('\n')[line - 1]!.trim()}`);
-    expect(diagnose([from, to])).toMatchObject({ line, fix });
+    expect(await diagnose([from, to])).toMatchObject({ line, fix });
   });
 
-  it.each(parseMistakes)('gets advice if %j is written %j', (from, to, line, fix) => {
-    expect(diagnose([from, to])).toMatchObject({ line, fix: expect.stringContaining(fix) });
+  it.each(parseMistakes)('gets advice if %j is written %j', async (from, to, line, fix) => {
+    expect(await diagnose([from, to])).toMatchObject({ line, fix: expect.stringContaining(fix) });
   });
 
-  it("retains SANY's message if the mistake is not recognized", () => {
-    expect(diagnose(unknownMistake).notes).toEqual([expect.stringContaining('Encountered ":"')]);
+  it("retains SANY's message if the mistake is not recognized", async () => {
+    expect((await diagnose(unknownMistake)).notes).toEqual([
+      expect.stringContaining('Encountered ":"'),
+    ]);
   });
 
   it('gets a diagnostic wherever SANY may locate the error', () => {
@@ -160,17 +147,13 @@ describe.skipIf(!canParse)('a spec that does not parse', () => {
   });
 });
 
-describe.skipIf(!canParse)('a model that cannot be checked', () => {
+describe.skipIf(!hasJava)('a model that cannot be checked', () => {
   const emptyHead: Edit = ['queue # <<>>', 'TRUE'];
   const endingSpec: Edit = ['![order.client] = "idle"', '![order.client] = "waiting"'];
   const stuckAction: Edit = [
     'Next == \\/',
     'Reset == total = 3 /\\ total = 0 /\\ UNCHANGED <<queue, status, served>>\nNext == \\/ Reset\n        \\/',
   ];
-  beforeAll(async () => {
-    const edits = [noEdit, endingSpec, stuckAction, ...evaluationMistakes];
-    await cacheSyntax(edits.map(([from, to]) => seed([from, to])));
-  }, 120_000);
 
   it.each(evaluationMistakes)('gets advice if %j is written %j', async (from, to, line, fix) => {
     const { diagnostic } = (await check(seed([from, to]))).tlc;
