@@ -11,7 +11,10 @@ const machineFraction = 0.8;
 const checkedBytesMin = 1 << 16;
 
 const heapUsed = (): number => getHeapStatistics().used_heap_size;
-const machineBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Infinity);
+let knownMachineBytes: number | undefined;
+/** Asking the operating system reads several files, so it is done once. */
+const machineBytes = (): number =>
+  (knownMachineBytes ??= Math.min(totalmem(), process.constrainedMemory() || Infinity));
 
 /**
  * V8 does not count shared buffers when it decides to collect garbage, so those of finished searches

@@ -25,10 +25,6 @@ export class FairComponents {
   /** For each state, the least state of its fair component, or `none`. */
   readonly #components: Int32Array;
   #removedSteps: Uint8Array | undefined;
-  /** The atoms that hold in some step, and those that hold in every step, of the current component. */
-  readonly #inSomeStep: Int32Array;
-  readonly #inEveryStep: Int32Array;
-  #hasStep = false;
   /** The `enabled` atoms of the strongly fair actions that the current component never takes. */
   readonly #starved: Int32Array;
 
@@ -37,8 +33,6 @@ export class FairComponents {
     this.#conditions = conditions;
     this.#accepts = accepts;
     this.#components = graph.memory.integers(graph.stateCount).fill(none);
-    this.#inSomeStep = graph.alphabet.newBits();
-    this.#inEveryStep = graph.alphabet.newBits();
     this.#starved = graph.alphabet.newBits();
   }
 
@@ -78,62 +72,24 @@ export class FairComponents {
         yield;
         continue;
       }
-      const { start, end } = search;
-      this.#clearLetters();
-      for (let at = start; at < end; at += statesPerYield) {
-        if (at > start) yield;
-        this.#collectLetters(search, at, Math.min(end, at + statesPerYield));
-      }
-      const verdict = this.#judge();
+      const verdict = this.#judge(search);
       if (verdict === 'unfair') continue;
-      const states = search.stack.subarray(start, end);
+      const states = search.stack.subarray(search.start, search.end);
       if (this.#accepts?.(states) === false) continue;
       if (verdict === 'fair') this.#addComponent(states);
       else yield* this.#removeStarvingSteps(states, search);
     }
   }
 
-  #clearLetters(): void {
-    this.#hasStep = false;
-    for (let i = 0; i < this.#inSomeStep.length; i++) {
-      this.#inSomeStep[i] = this.#starved[i] = 0;
-      this.#inEveryStep[i] = -1;
-    }
-  }
-
-  #collectLetters(search: ComponentSearch, from: number, to: number): void {
-    const graph = this.#graph;
-    const { words, width } = graph.alphabet;
-    const removedSteps = this.#removedSteps;
-    const inSomeStep = this.#inSomeStep;
-    const inEveryStep = this.#inEveryStep;
-    for (let at = from; at < to; at++) {
-      const state = search.stack[at]!;
-      for (
-        let step = graph.firstStep(state), end = graph.firstStep(state + 1);
-        step < end;
-        step++
-      ) {
-        if (!search.isInside(graph.target(step))) continue;
-        if (removedSteps !== undefined && removedSteps[step] === 1) continue;
-        this.#hasStep = true;
-        for (let i = 0, offset = graph.letter(step) * width; i < width; i++) {
-          const word = words[offset + i]!;
-          inSomeStep[i]! |= word;
-          inEveryStep[i]! &= word;
-        }
-      }
-    }
-  }
-
-  #judge(): 'fair' | 'unfair' | 'starving' {
-    if (!this.#hasStep) return 'unfair';
+  #judge({ hasStep, inSomeStep, inEveryStep }: ComponentSearch): 'fair' | 'unfair' | 'starving' {
+    if (!hasStep) return 'unfair';
     let isStarving = false;
     for (let i = 0; i < this.#conditions.length; i++) {
       const { kind, enabled, taken } = this.#conditions[i]!;
-      if (hasBit(this.#inSomeStep, taken)) continue;
-      if (hasBit(this.#inEveryStep, enabled)) return 'unfair';
-      if (kind === 'weak' || !hasBit(this.#inSomeStep, enabled)) continue;
+      if (hasBit(inSomeStep, taken)) continue;
+      if (hasBit(inEveryStep, enabled)) return 'unfair';
+      if (kind === 'weak' || !hasBit(inSomeStep, enabled)) continue;
+      if (!isStarving) this.#starved.fill(0);
       setBit(this.#starved, enabled, true);
       isStarving = true;
     }

@@ -13,20 +13,18 @@ export class LabelledGraph {
   readonly alphabet: Alphabet;
   readonly memory: TableMemory;
   readonly #firstSteps: ChunkedList;
-  readonly #targets: ChunkedList;
-  /** The letter, followed by one bit for `isMerged`. */
-  readonly #labels: ChunkedList;
+  /** For each step its target, and then its letter with one more bit for `isMerged`. */
+  readonly #steps: ChunkedList;
 
   constructor(alphabet: Alphabet, memory: TableMemory) {
     this.alphabet = alphabet;
     this.memory = memory;
     this.#firstSteps = new ChunkedList(memory);
-    this.#targets = new ChunkedList(memory);
-    this.#labels = new ChunkedList(memory);
+    this.#steps = new ChunkedList(memory);
   }
 
   get stepCount(): number {
-    return this.#targets.length;
+    return this.#steps.length >> 1;
   }
 
   /** Begins the steps of a state with its stuttering step. States must come in ascending order. */
@@ -39,7 +37,7 @@ export class LabelledGraph {
   startSteps(state: number): void {
     const firstSteps = this.#firstSteps;
     if (state < firstSteps.length) throw new Error(`state ${state} is started out of order`);
-    while (firstSteps.length <= state) firstSteps.push(this.#targets.length);
+    while (firstSteps.length <= state) firstSteps.push(this.stepCount);
     if (state >= this.stateCount) this.stateCount = state + 1;
   }
 
@@ -48,30 +46,31 @@ export class LabelledGraph {
    * state, which a VIEW merges with `to`. Repeating a step costs only memory.
    */
   addStep(to: number, letter: number, isMerged: boolean): void {
-    this.#targets.push(to);
-    this.#labels.push((letter << 1) | (isMerged ? 1 : 0));
+    this.#steps.push(to);
+    this.#steps.push((letter << 1) | (isMerged ? 1 : 0));
     if (to >= this.stateCount) this.stateCount = to + 1;
     if (isMerged) this.hasMergedSteps = true;
   }
 
   /** The steps of a state end before `firstStep(state + 1)`. */
   firstStep(state: number): number {
-    return state < this.#firstSteps.length ? this.#firstSteps.get(state) : this.#targets.length;
+    return state < this.#firstSteps.length ? this.#firstSteps.get(state) : this.stepCount;
   }
 
   target(step: number): number {
-    return this.#targets.get(step);
+    return this.#steps.get(step << 1);
   }
 
   letter(step: number): number {
-    return this.#labels.get(step) >> 1;
+    return this.#steps.get((step << 1) | 1) >> 1;
   }
 
   isMerged(step: number): boolean {
-    return (this.#labels.get(step) & 1) !== 0;
+    return (this.#steps.get((step << 1) | 1) & 1) !== 0;
   }
 
   release(): void {
-    for (const list of [this.#firstSteps, this.#targets, this.#labels]) list.release();
+    this.#firstSteps.release();
+    this.#steps.release();
   }
 }

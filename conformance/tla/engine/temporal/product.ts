@@ -102,7 +102,7 @@ export class Product {
       const choices = automaton.next(automatonState, letter);
       if (choices.length === 0) continue;
       const target = graph.target(step);
-      const isInside = component >= 0 && components.hasStep(component, step);
+      const isInside = component >= 0 && components.componentOf(target) === component;
       for (let i = 0; i < choices.length; i++) {
         const to = this.#nodeOf(target, choices[i]!, node);
         if (isInside) this.steps.addStep(to, letter, false);
