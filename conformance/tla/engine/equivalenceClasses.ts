@@ -1,7 +1,5 @@
-// Groups states into the equivalence classes that TLC uses: states with the same VIEW, or states
-// that a SYMMETRY permutation of model values maps to one another.
-//
-// Invariant: two states have the same key if and only if they are in the same class.
+// Reads the cfg's SYMMETRY, and finds the states that its permutations of model values map to one
+// another. These functions work on values; flat/classKeys.ts does the same for flat states.
 
 import { Int32List } from '../../base/collections/int32List.ts';
 import { EvaluationError, UnsupportedError } from './errors.ts';
@@ -11,7 +9,7 @@ import { Canonicalizer, type Permutation } from './search/symmetry.ts';
 import { ValueCodec } from './search/valueCodec.ts';
 import { asFunction } from './value/functions.ts';
 import { elements } from './value/sets.ts';
-import { Atom, Composite, show, type Value } from './value/value.ts';
+import { Atom, show, type Value } from './value/value.ts';
 
 /** TLC applies every permutation to every state, so a larger group is impractically slow. */
 const permutationsMax = 50_000;
@@ -62,41 +60,6 @@ function generateGroup(permutations: readonly Permutation[]): readonly Permutati
   return [...group.values()];
 }
 
-/**
- * Returns a function that appends ids to a list: the key of the class of the state that the program
- * has just found. Returns undefined if no VIEW or SYMMETRY is in effect. `encodeVariable` returns
- * the id of a variable's value in that state.
- */
-export function createClassKey(
-  program: Program,
-  codec: ValueCodec,
-  encodeVariable = (index: number): number => codec.encode(program.next[index]!),
-): ((key: Int32List) => void) | undefined {
-  const { next, behaviour, view, symmetry, variables } = program;
-  const { viewVariables } = behaviour;
-  // A view of all variables merges no states, so only the SYMMETRY remains.
-  const isViewComplete = viewVariables && new Set(viewVariables).size === variables.length;
-  if (view !== undefined && !(symmetry !== undefined && isViewComplete)) {
-    // TLC takes the view of the least image in its own order, which the engine does not reproduce.
-    if (symmetry !== undefined) throw new UnsupportedError('a VIEW and a SYMMETRY together');
-    if (viewVariables !== undefined)
-      return (key) => {
-        for (let i = 0; i < viewVariables.length; i++) key.push(encodeVariable(viewVariables[i]!));
-      };
-    return (key) => {
-      // Each class has a view of its own, so storing that as a value too would share nothing.
-      const value = view();
-      key.push(codec.encode(value instanceof Composite));
-      if (value instanceof Composite) codec.writeRecord(value, key);
-      else key.push(codec.encode(value));
-    };
-  }
-  const group = symmetryGroup(program);
-  if (group === undefined) return undefined;
-  const canonicalizer = new Canonicalizer(group, codec);
-  return (key) => canonicalizer.write(next, key);
-}
-
 /** Returns the SYMMETRY's group, with the identity first, or undefined if none is in effect. */
 export function symmetryGroup({
   symmetry,
@@ -113,16 +76,17 @@ export function symmetryGroup({
 
 /**
  * Returns a function that records the state that the program has just found, and reports whether it
- * is the first of its class. Returns undefined if no VIEW or SYMMETRY is in effect.
+ * is the first of its class. Returns undefined if no SYMMETRY is in effect.
  */
 export function createClassFilter(program: Program): (() => boolean) | undefined {
-  const writeKey = createClassKey(program, new ValueCodec(new RecordTable()));
-  if (writeKey === undefined) return undefined;
+  const group = symmetryGroup(program);
+  if (group === undefined) return undefined;
+  const canonicalizer = new Canonicalizer(group, new ValueCodec(new RecordTable()));
   const classes = new RecordTable();
   const key = new Int32List();
   return () => {
     key.length = 0;
-    writeKey(key);
+    canonicalizer.write(program.next, key);
     return classes.size === classes.add(key.items, 0, key.length);
   };
 }
@@ -132,13 +96,14 @@ export function createClassFilter(program: Program): (() => boolean) | undefined
  * Returns undefined if no SYMMETRY is in effect.
  */
 export function createCanonicalImage(program: Program): (() => Value[]) | undefined {
+  const group = symmetryGroup(program);
+  if (group === undefined) return undefined;
   const codec = new ValueCodec(new RecordTable());
-  const writeKey = createClassKey({ ...program, view: undefined }, codec);
-  if (writeKey === undefined) return undefined;
+  const canonicalizer = new Canonicalizer(group, codec);
   const key = new Int32List();
   return () => {
     key.length = 0;
-    writeKey(key);
+    canonicalizer.write(program.next, key);
     return program.variables.map((_, i) => codec.decode(key.items[i]!));
   };
 }

@@ -407,7 +407,9 @@ export function startProgram(compiledSpec: CompiledSpec, options: StartOptions):
     startMemoized() {
       // A copy of the program may have replaced functions, of which the memoized code knows nothing.
       const code = this === program ? options.memoizedCode?.() : undefined;
-      return code && { ...instantiateCode(code, { order: options.order }), sites: code.sites };
+      return (
+        code && { ...instantiateCode(code, { order: options.order }), siteCount: code.siteCount }
+      );
     },
   };
   return program;

@@ -1,7 +1,6 @@
 // Compiles the next-state relation of a memoized program. It is split at its disjunctions, IFs and
-// quantifiers into nested sites, up to the first conjunct that may assign a variable. The memo uses
-// the outermost sites that pay: a whole process of a PlusCal algorithm, say, or the handling of one
-// message.
+// quantifiers into nested sites, up to the first conjunct that may assign a variable. Each of them, such
+// as one label of a PlusCal process or the handling of one message, then has a small tree of its own.
 //
 // Invariants:
 // - The successors are found in the same order as by steps.ts alone.
@@ -72,8 +71,7 @@ export class MemoActions {
 
   #write(conjuncts: readonly Conjunct[], frame: Frame): void {
     const [first, ...rest] = conjuncts;
-    if (first === undefined || this.#sites.kinds.length > sitesMax)
-      return this.#search(conjuncts, frame);
+    if (first === undefined || this.#sites.count > sitesMax) return this.#search(conjuncts, frame);
     const scope = this.#scopeOf(first.context, frame);
     this.#nextActions.enter(first.term, scope, () => {
       const opened = this.#open(first, scope);
@@ -128,8 +126,9 @@ export class MemoActions {
     conjuncts: readonly Conjunct[],
     params: readonly string[],
   ): ReturnType<MemoSites['defineSite']> {
-    return this.#sites.defineSite('search', { args: params, params }, false, () => {
+    return this.#sites.defineSite('search', { args: params, params }, 'isOn(false)', () => {
       const frame: Frame = { params, scopes: new Map() };
+      this.#nextActions.resume();
       // Scopes are bound first, so that their JavaScript names are visible in all later blocks.
       for (const { context } of conjuncts) this.#scopeOf(context, frame);
       this.#write(conjuncts, frame);
@@ -154,7 +153,8 @@ export class MemoActions {
     let [loop, scope] = [term, this.#scopeOf(outer, frame)];
     const binder = this.#sites.filterableBinder(term, scope);
     if (binder !== undefined) {
-      const set = this.#sites.relevant(c.value(binder.domain, scope), frame.params, () => {
+      const left = this.#sites.searchEach(c.value(binder.domain, scope), site, frame.params);
+      const set = this.#sites.relevant(left, frame.params, () => {
         const probe = code.fresh('P');
         // A probe that finds a successor is abandoned, possibly with some variables assigned.
         code.defineFunction(probe, params, () =>

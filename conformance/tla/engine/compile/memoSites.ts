@@ -6,13 +6,12 @@
 // - A projection appears in generated code only as an operand of `memo`, or as a variable's value.
 // - A site is a top-level function, so it can depend only on its arguments and on what it reads.
 
-import type { SiteKind } from '../memo/searchMemo.ts';
-import { isSelection, isUpdate, operationIndex, type Selection } from '../memo/operations.ts';
+import { isSelection, operationIndex, type Selection } from '../memo/operations.ts';
 import type { Operator, Term } from '../term.ts';
 import { dependsOnNext } from './analysis.ts';
 import { isInfiniteDomain } from './bindings.ts';
-import { conditional, pairOf } from './builtins.ts';
 import type { Compiler } from './compiler.ts';
+import { MemoUpdates } from './memoUpdates.ts';
 import { withNames, type Scope, type ScopeEntry, type Substitution } from './scope.ts';
 import { runtimeFunctionOf } from './standard.ts';
 
@@ -28,11 +27,15 @@ const neutralValues: Readonly<Record<string, boolean>> = {
   $SubsetOf: false,
 };
 
-const builtinUpdates: Readonly<Record<string, string>> = {
-  '\\cup': 'union',
-  '\\union': 'union',
-  '\\': 'subtract',
-};
+/** A formula of these forms can be split into its operands. */
+const splittable = new Set(['\\land', '\\lor', '$SquareAct', '$AngleAct']);
+/** The selections whose last argument is the bag. */
+const bagQueries = new Set(['bagHas', 'copiesIn']);
+
+const isEmptyLiteral = (term: Term): boolean =>
+  term.kind === 'builtin' &&
+  term.args.length === 0 &&
+  (term.name === '$SetEnumerate' || term.name === '$Tuple');
 
 const abandonProbe = 'memo.abandonProbe';
 /** The scope of a probe has this name, because a probe needs no sites of its own. */
@@ -56,16 +59,21 @@ interface Captured {
 }
 
 export class MemoSites {
-  /** The kind of each site, by number. */
-  readonly kinds: SiteKind[] = [];
+  /** The number of sites. */
+  count = 0;
+  readonly #updates: MemoUpdates;
   readonly #c: Compiler;
   /** Maps each expression that `read` has returned to the operand that it reads. */
   readonly #operands = new Map<string, string>();
   readonly #quantifierBodies = new WeakSet<Term>();
+  /** Formulas that become sites if the tree around them grows too large. */
+  readonly #parts = new WeakSet<Term>();
+  readonly #splitOperators = new Set<string>();
   readonly #operatorSites = new Map<string, number>();
 
   constructor(c: Compiler) {
     this.#c = c;
+    this.#updates = new MemoUpdates(c, this);
   }
 
   read(operand: string): string {
@@ -75,7 +83,7 @@ export class MemoSites {
   }
 
   /** Returns an expression for a value or a projection, which does not read the projection. */
-  #unread(js: string): string {
+  unread(js: string): string {
     return this.#operands.get(js) ?? js;
   }
 
@@ -98,47 +106,65 @@ export class MemoSites {
     return actions.some(([id]) => used.has(id));
   }
 
-  /** Defines the function of a site, and returns an expression that calls it through the memo. */
+  /**
+   * Defines the function of a site, and returns an expression that calls it: through the memo if
+   * `condition`, a call of one of its methods, allows that.
+   */
   defineSite(
     method: 'test' | 'search',
     { args, params }: Pick<Captured, 'args' | 'params'>,
-    readsNextState: boolean,
+    condition: string,
     writeBody: () => void,
-  ): { readonly name: string; readonly call: string } {
+  ): { readonly number: number; readonly name: string; readonly call: string } {
     const name = this.#c.code.fresh('M');
-    const site = this.kinds.push('inner') - 1;
+    const number = this.count++;
     this.#c.code.defineFunction(name, params, writeBody);
-    if (this.kinds.slice(site + 1).includes('inner')) this.kinds[site] = 'outer';
     const list = args.join(', ');
-    const remembered = `memo.${method}(${site}, ${name}, [${list}])`;
-    const call = `(memo.isOn(${site}, ${readsNextState}) ? ${remembered} : ${name}(${list}))`;
-    return { name, call };
+    const remembered = `memo.${method}(${number}, ${name}, [${list}])`;
+    return { number, name, call: `(memo.${condition} ? ${remembered} : ${name}(${list}))` };
   }
 
-  /** Compiles a property, which is always a site. */
+  /** Compiles a property or an atom of a temporal formula, to which the search gives a tree. */
   property(term: Term, scope: Scope): string {
-    this.#quantifierBodies.add(term);
+    this.#markParts(term);
     return this.#c.truth(term, scope);
+  }
+
+  #markParts(term: Term): void {
+    if (term.kind === 'let' || term.kind === 'instance') this.#markParts(term.body);
+    else if (term.kind === 'builtin' && splittable.has(term.name))
+      for (const part of term.args) {
+        this.#parts.add(part);
+        this.#markParts(part);
+      }
+    else if (term.kind === 'call' && !this.#c.calls.isStandard(term.operator)) {
+      const { operator } = term;
+      if (this.#splitOperators.has(operator.id) || this.#c.analysis.isRecursive(operator)) return;
+      this.#splitOperators.add(operator.id);
+      this.#markParts(operator.body);
+    }
   }
 
   compile(term: Term, scope: Scope, compileTerm: CompileTerm): string {
     const c = this.#c;
     const level = c.level(term, scope);
     if (!level.readsState) return compileTerm(term, scope);
-    const captured = this.#isSite(term, scope) ? this.#capture(term, scope) : undefined;
+    const condition = this.#siteCondition(term, scope);
+    const captured = condition && this.#capture(term, scope);
     if (captured?.isComplete !== true) return this.#compileReads(term, scope, compileTerm);
     const readsNextState = dependsOnNext(level, scope) || this.mayPrime(term, scope);
-    return this.defineSite('test', captured, readsNextState, () =>
+    return this.defineSite('test', captured, `${condition}(${readsNextState})`, () =>
       c.code.add(`return ${this.#compileReads(term, captured.scope, compileTerm)};`),
     ).call;
   }
 
-  #isSite(term: Term, scope: Scope): boolean {
+  /** Returns the method of the memo that decides whether the term is a site, if it can be one. */
+  #siteCondition(term: Term, scope: Scope): 'isOn' | 'isSplit' | undefined {
     const { analysis } = this.#c;
-    if (!canLeaveScope(scope) || !analysis.isBoolean(term)) return false;
-    if (term.kind === 'binding') return true;
-    if (!this.#quantifierBodies.has(term)) return false;
-    return analysis.iterates(term) || this.mayPrime(term, scope);
+    if (!canLeaveScope(scope) || !analysis.isBoolean(term)) return undefined;
+    if (term.kind === 'binding') return 'isOn';
+    if (!this.#quantifierBodies.has(term)) return this.#parts.has(term) ? 'isSplit' : undefined;
+    return analysis.iterates(term) || this.mayPrime(term, scope) ? 'isOn' : 'isSplit';
   }
 
   #capture(term: Term, scope: Scope, except?: string): Captured {
@@ -189,18 +215,17 @@ export class MemoSites {
     if (term.kind === 'binding') return this.#compileBinding(term, scope, compileTerm);
     if (term.kind === 'builtin')
       return this.#compileBuiltin(term, scope) ?? compileTerm(term, scope);
-    const name = this.#runtimeFunctionOf(term) ?? '';
-    if (term.kind !== 'call' || !isSelection(name)) return compileTerm(term, scope);
-    const from = this.#c.value(term.args[0]!, scope);
-    return this.#select(from, name) ?? `${name}(${from})`;
-  }
-
-  #runtimeFunctionOf(term: Term): string | undefined {
-    return term.kind === 'call' ? runtimeFunctionOf(term.operator) : undefined;
+    const inlined = this.#updates.inlinedValue(term, scope);
+    if (inlined !== undefined || term.kind !== 'call') return inlined ?? compileTerm(term, scope);
+    const name = runtimeFunctionOf(term.operator) ?? '';
+    if (!isSelection(name)) return compileTerm(term, scope);
+    const args = term.args.map((each) => this.#c.value(each, scope));
+    const [from = '', operand] = bagQueries.has(name) ? args.toReversed() : args;
+    return this.select(from, name, operand) ?? `${name}(${args.join(', ')})`;
   }
 
   /** Returns undefined unless `from` reads a projection. */
-  #select(from: string, selection: Selection, operand = 'false'): string | undefined {
+  select(from: string, selection: Selection, operand = 'false'): string | undefined {
     const projection = this.#operands.get(from);
     if (projection === undefined) return undefined;
     return this.read(`memo.select(${projection}, ${operationIndex(selection)}, ${operand})`);
@@ -214,26 +239,32 @@ export class MemoSites {
       case '$RcdSelect': {
         const [fn = '', key = ''] = operands();
         return (
-          this.#select(fn, 'apply', key) ??
+          this.select(fn, 'apply', key) ??
           `${c.isAtomLiteral(key) ? 'field' : 'apply'}(${fn}, ${key})`
         );
       }
       case '=':
       case '/=': {
-        if (!this.mayPrime(term, scope) || c.hasTypedModelValues) return undefined;
+        if (c.hasTypedModelValues) return undefined;
+        if (isEmptyLiteral(term.args[1]!)) {
+          const [value = '', empty = ''] = operands();
+          const isEmpty = this.select(value, 'equals', empty) ?? `equal(${value}, ${empty})`;
+          return term.name === '=' ? isEmpty : `!${isEmpty}`;
+        }
+        if (!this.mayPrime(term, scope)) return undefined;
         const [left, right] = term.args.map((each) => this.nextValue(each, scope));
         return `${term.name === '=' ? '' : '!'}memo.areEqual(${left}, ${right})`;
       }
       case 'DOMAIN': {
         const [fn = ''] = operands();
-        return this.#select(fn, 'domainSet') ?? `domainSet(${fn})`;
+        return this.select(fn, 'domainSet') ?? `domainSet(${fn})`;
       }
       case '\\in':
       case '\\notin': {
         const [element = '', set = ''] = operands();
         const isIn =
           this.#typeCheck(term, scope, element, set) ??
-          this.#select(set, 'contains', element) ??
+          this.select(set, 'contains', element) ??
           `isIn(${element}, ${set})`;
         return term.name === '\\in' ? isIn : `!${isIn}`;
       }
@@ -256,7 +287,7 @@ export class MemoSites {
     const projection = this.#operands.get(value);
     if (projection === undefined || !this.#c.hasFixedValue(args[1]!, scope.substitution))
       return undefined;
-    const site = this.kinds.push('filter') - 1;
+    const site = this.count++;
     return `memo.hasType(${projection}, ${site}, ${set}, ${name === '\\subseteq'})`;
   }
 
@@ -266,6 +297,7 @@ export class MemoSites {
     const neutral = neutralValues[term.name];
     if (neutral === undefined) return compileTerm(term, scope);
     this.#quantifierBodies.add(body);
+    this.#markParts(body);
     const isNeutral = (inside: Scope): string => `${c.truth(body, inside)} === ${neutral}`;
     return compileTerm(...this.withoutIrrelevant(term, scope, isNeutral));
   }
@@ -318,12 +350,25 @@ export class MemoSites {
     return [{ ...term, binders }, withNames(scope, [[id, boundName(id)]])];
   }
 
+  /** Lets the memo try an action on each element, if `set` reads a projection. See `Memo.searchEach`. */
+  searchEach(
+    set: string,
+    { number, name }: { readonly number: number; readonly name: string },
+    args: readonly string[],
+  ): string {
+    const projection = this.#operands.get(set);
+    if (projection === undefined) return set;
+    const order = this.#c.isInTlcOrder ? ', tlcOrder' : '';
+    const call = `memo.searchEach(${projection}, ${number}, ${name}, [${args.join(', ')}]${order})`;
+    return this.read(call);
+  }
+
   /** Removes the irrelevant elements if `set` reads a projection. See `Memo.relevant`. */
   relevant(set: string, args: readonly string[], defineProbe: () => string): string {
     const projection = this.#operands.get(set);
     if (projection === undefined) return set;
     const probe = defineProbe();
-    const site = this.kinds.push('filter') - 1;
+    const site = this.count++;
     return this.read(`memo.relevant(${projection}, ${site}, ${probe}, [${args.join(', ')}])`);
   }
 
@@ -345,57 +390,14 @@ export class MemoSites {
       this.#substitutesAction(scope.substitution, operator.body)
     )
       return undefined;
-    const site = this.#operatorSites.get(name) ?? this.kinds.push('inner') - 1;
+    const site = this.#operatorSites.get(name) ?? this.count++;
     this.#operatorSites.set(name, site);
     return this.read(`memo.derive(${site}, ${scope.isNext}, ${name}, [${args.join(', ')}])`);
   }
 
-  /**
-   * Compiles the right side of `x' = e` to a value or a projection. `[pc EXCEPT ![p] = "b"]` and
-   * `msgs \cup {m}` become projections, so the step does not depend on the rest of the variable.
-   */
+  /** Compiles a term to a value or a projection. See memoUpdates.ts. */
   nextValue(term: Term, scope: Scope): string {
-    const c = this.#c;
-    if (term.kind === 'builtin' && c.level(term, scope).readsState) {
-      if (term.name === '$Except') return this.#compileExcept(term, scope);
-      if (term.name === '$IfThenElse') {
-        const [condition, yes, no] = term.args;
-        const arm = (each: Term | undefined) => (): string => this.nextValue(each!, scope);
-        return conditional(c, c.truth(condition!, scope), arm(yes), arm(no));
-      }
-    }
-    const update = c.level(term, scope).readsState ? this.#updateOf(term) : undefined;
-    if (update === undefined) return this.#unread(c.value(term, scope));
-    const base = this.nextValue(update.base, scope);
-    const operand = update.operand ? c.value(update.operand, scope) : 'false';
-    return `memo.update(${base}, [], ${update.operation}, ${operand})`;
-  }
-
-  #updateOf(term: Term): { operation: number; base: Term; operand: Term | undefined } | undefined {
-    const name =
-      term.kind === 'builtin' ? builtinUpdates[term.name] : this.#runtimeFunctionOf(term);
-    if (name === undefined || !isUpdate(name) || !('args' in term)) return undefined;
-    return { operation: operationIndex(name), base: term.args[0]!, operand: term.args[1] };
-  }
-
-  #compileExcept({ args: [base, ...pairs] }: Builtin, scope: Scope): string {
-    const c = this.#c;
-    let updated = c.code.toVariable(this.nextValue(base!, scope));
-    for (const [path, newValue] of pairs.map(pairOf)) {
-      const keys = (path as Builtin).args.map((each) => c.code.toVariable(c.value(each, scope)));
-      const at = keys.reduce((from, key) => this.#select(from, 'apply', key)!, this.read(updated));
-      const inside = { ...scope, at };
-      const update = this.#updateOf(newValue);
-      const [operation, operand] =
-        update?.base.kind === 'at'
-          ? [update.operation, update.operand]
-          : [operationIndex('replace'), newValue];
-      const js = operand ? c.value(operand, inside) : 'false';
-      updated = c.code.toVariable(
-        `memo.update(${updated}, [${keys.join(', ')}], ${operation}, ${js})`,
-      );
-    }
-    return updated;
+    return this.#updates.nextValue(term, scope);
   }
 }
 

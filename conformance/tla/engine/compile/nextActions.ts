@@ -12,6 +12,7 @@ export class NextActions {
   readonly #c: Compiler;
   #enclosing: NextAction | undefined;
   #isSplitting = true;
+  #current = 0;
 
   /** `root` is the operator that the cfg names as NEXT, if it names one. */
   constructor(c: Compiler, root: NextAction | undefined) {
@@ -38,11 +39,16 @@ export class NextActions {
   /** Like `enter`, for a term that is not split further. */
   asAction({ span }: Term, write: () => void): void {
     if (!this.#isSplitting) return write();
-    const action = this.#numberOf(this.#enclosing ?? { name: 'Action', span });
-    this.#c.code.add(`currentAction = ${action};`);
+    this.#current = this.#numberOf(this.#enclosing ?? { name: 'Action', span });
     this.#isSplitting = false;
+    this.resume();
     write();
     this.#isSplitting = true;
+  }
+
+  /** Within an action, sets `currentAction` again, for a function that is called later on its own. */
+  resume(): void {
+    if (!this.#isSplitting) this.#c.code.add(`currentAction = ${this.#current};`);
   }
 
   #splits(term: Term, scope: Scope): boolean {

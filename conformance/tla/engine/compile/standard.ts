@@ -176,6 +176,14 @@ export const isInfiniteSet = ({ name, module }: Operator): boolean =>
   `${module}.${unqualifiedName(name)}` in infiniteSetNames ||
   (module === 'Sequences' && unqualifiedName(name) === 'Seq');
 
+const loopFunctionOf = ({ name, params }: Operator): string | undefined =>
+  params[0]?.name.startsWith(replacementPrefix) ? loopFunctions[unqualifiedName(name)] : undefined;
+
+export const isCompiledFromDefinition = (operator: Operator): boolean =>
+  !isStandard(operator.name, operator.module) &&
+  !isJavaOnly(operator) &&
+  loopFunctionOf(operator) === undefined;
+
 /**
  * Compiles a call of a standard operator. Returns undefined if it must be compiled from its
  * definition.
@@ -196,9 +204,7 @@ export function compileStandardOperator(
   const runtimeFunction = runtimeFunctionOf(operator);
   if (runtimeFunction !== undefined)
     return `${runtimeFunction}(${compileOperands(c, args, scope)})`;
-  const loop = operator.params[0]?.name.startsWith(replacementPrefix)
-    ? loopFunctions[unqualified]
-    : undefined;
+  const loop = loopFunctionOf(operator);
   if (loop !== undefined) return `${loop}(${compileOperands(c, args, scope)}, tlcOrder)`;
   return module === 'TLC' ? specialOperators[unqualified]?.(c, args, scope) : undefined;
 }

@@ -560,7 +560,7 @@ export class SearchCompiler {
       const value = code.toVariable(memo.nextValue(term.args[1]!, scope));
       const countBefore = code.toVariable('memo.successorCount');
       this.#assign(variable, value, then);
-      code.add(`if (memo.successorCount === ${countBefore}) memo.discard(${value});`);
+      code.add(`if (memo.successorCount === ${countBefore}) memo.defined(${value});`);
     });
   }
 

@@ -36,9 +36,8 @@ const connectives: Readonly<Record<string, (...parts: string[]) => string>> = {
 function compileAtom(c: Compiler, term: Term, scope: Scope): string {
   const isEnabled = term.kind === 'builtin' && term.name === 'ENABLED';
   const isAction = !isEnabled && c.level(term, scope).mayPrime;
-  return c.code.toVariable(
-    `atoms.push({ isAction: ${isAction}, holds: ${c.thunk(() => c.truth(term, scope))} }) - 1`,
-  );
+  const holds = (): string => c.memo?.property(term, scope) ?? c.truth(term, scope);
+  return c.code.toVariable(`atoms.push({ isAction: ${isAction}, holds: ${c.thunk(holds)} }) - 1`);
 }
 
 /**

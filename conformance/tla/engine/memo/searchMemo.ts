@@ -1,247 +1,227 @@
-// Expands the states of a search through the memo. The memo only ever reports that an evaluation
-// has succeeded: one that fails is repeated with the plain program, which decides the outcome.
+// Lets a search find successors and evaluate properties through the memo. The memo only ever reports
+// that an evaluation has succeeded: the search repeats one that fails with the plain program, which
+// decides the outcome.
 //
 // Invariants:
-// - The successors, their order, the values of properties and all errors are the plain program's.
+// - The successors, their order and the values of properties are the plain program's.
 // - The memo is discarded and started again when it outgrows its limit.
 
+import type { Int32List } from '../../../base/collections/int32List.ts';
 import { LimitReached } from '../errors.ts';
-import type { CompiledCode, CompiledFunctions, Program, State } from '../program.ts';
-import type { ValueCodec } from '../search/valueCodec.ts';
+import type { FlatStep } from '../flat/flatStep.ts';
+import { Misfit } from '../flat/shape.ts';
+import type { CompiledCode, CompiledFunctions } from '../program.ts';
+import { missingRecord } from '../search/recordTable.ts';
 import type { Value } from '../value/value.ts';
-import { variableBit } from '../variableBit.ts';
-import { IdExchange } from './idExchange.ts';
+import type { TreePolicy } from './decisionTrees.ts';
 import { Memo } from './memo.ts';
-import { Payoff, type PayoffPolicy } from './payoff.ts';
-import { requireId } from './projection.ts';
-
-/** An outer site encloses other sites, which can do its work if it is switched off. */
-export type SiteKind = 'outer' | 'inner' | 'filter';
 
 export interface MemoizedCode extends CompiledCode {
-  readonly sites: readonly SiteKind[];
+  readonly siteCount: number;
 }
 
 export interface MemoizedFunctions {
   readonly functions: CompiledFunctions;
-  readonly sites: readonly SiteKind[];
+  readonly siteCount: number;
 }
 
+/** These rules affect only the speed, never a result. */
 export interface MemoPolicy {
-  /** This many states are expanded by the plain program, so that a short search pays nothing. */
+  /**
+   * The plain program finds this many states, so that a short search pays nothing for the memo.
+   * They are then the samples for the shapes of the variables.
+   */
   readonly warmUpStates: number;
+  /** A slot with this many values is wide. So is a set with this many samples. */
+  readonly wideMin: number;
   readonly bytesMax: number;
   /** The memo is given up after this many failed evaluations. */
   readonly failuresMax: number;
-  readonly sites: Readonly<Record<SiteKind, PayoffPolicy>>;
+  readonly trees: TreePolicy;
 }
 
 export const defaultMemoPolicy: MemoPolicy = {
-  warmUpStates: 500,
+  warmUpStates: 1_000,
+  wideMin: 32,
   bytesMax: 96 * 2 ** 20,
   failuresMax: 100,
-  sites: {
-    outer: { missesMax: 500, hitsPerMiss: 10, firstPause: 50_000 },
-    inner: { missesMax: 2_000, hitsPerMiss: 2, firstPause: 50_000 },
-    filter: { missesMax: 5_000, hitsPerMiss: 20, firstPause: 100_000 },
+  trees: {
+    missesPerReview: 1_000,
+    visitsToKeepWhole: 20,
+    visitsToKeepTree: 1.5,
+    firstPause: 20_000,
   },
 };
 
 export interface MemoStatistics {
   /** The states whose successors the memo has found. */
   states: number;
+  /** How often the spec's code has run for want of a path in a tree. */
+  misses: number;
   failures: number;
-  /** How often the memo has outgrown its limit. */
+  /** How often the memo has been discarded for its size, or because slots have become wide. */
   restarts: number;
+  /** How often the search has started again, because a variable did not fit its shape. */
+  misfits: number;
 }
+
+export const createMemoStatistics = (): MemoStatistics => ({
+  states: 0,
+  misses: 0,
+  failures: 0,
+  restarts: 0,
+  misfits: 0,
+});
 
 /** The kinds of properties that a search evaluates on successors. */
 export const memoizedKinds = ['invariants', 'steps', 'constraints', 'stepConstraints'] as const;
 
-export interface SearchAccess {
-  readonly codec: ValueCodec;
-  /** The search's ids of the state just found, followed by those of the current state. */
-  readonly stepIds: Int32Array;
-  readonly currentState: () => State;
-}
+/** The result of `test` if the plain program must decide. */
+export const undecided = -1;
 
-const statesPerSizeCheck = 64;
+type Atoms = readonly { readonly holds: () => boolean }[];
+
+const statesPerReview = 64;
+/** The trees keep only 32 bits of the step's clock, which must not repeat. */
+const ticksMax = 2 ** 31;
+/** Trees are rebuilt for newly wide slots only after this many misses, which double each time. */
+const firstMissesToRebuild = 2_000;
 
 export class SearchMemo {
-  readonly statistics: MemoStatistics = { states: 0, failures: 0, restarts: 0 };
-  /** The plain program, except that its properties and its VIEW use the memo's step if there is one. */
-  readonly program: Program;
-  /** True while `expand` reports a successor. Its values are then not in `program.next`. */
-  hasStep = false;
-  readonly #plain: Program;
-  readonly #search: SearchAccess;
+  readonly #step: FlatStep;
+  readonly #functions: CompiledFunctions;
+  readonly #siteCount: number;
   readonly #policy: MemoPolicy;
-  #functions: CompiledFunctions = {};
-  #payoffs: readonly Payoff[] = [];
-  /** Undefined during the warm-up, and after the memo has been given up. */
+  readonly #statistics: MemoStatistics;
+  readonly #predicates: (() => unknown)[] = [];
+  #atoms: Atoms | undefined;
+  #roots: number[] = [];
+  #nextRoot = 0;
+  /** Undefined until it is needed. A failure may be a stack overflow, so it discards the memo too. */
   #memo: Memo | undefined;
-  #exchange: IdExchange | undefined;
-  /** A failure may be a stack overflow, which can leave the memo's tables half updated. */
-  #hasFailed = false;
-  #stateCount = 0;
-  /** The ids of the sources of all successors of the current state. */
-  readonly #sourceIds: number[] = [];
-  #changedMask = 0;
+  #startedAt = 0;
+  #wideCount = 0;
+  #missesToRebuild = firstMissesToRebuild;
+  #countedMisses = 0;
 
-  constructor(plain: Program, search: SearchAccess, policy = defaultMemoPolicy) {
-    this.#plain = plain;
-    this.#search = search;
+  constructor(
+    step: FlatStep,
+    { functions, siteCount }: MemoizedFunctions,
+    policy: MemoPolicy,
+    statistics: MemoStatistics,
+  ) {
+    this.#step = step;
+    this.#functions = functions;
+    this.#siteCount = siteCount;
     this.#policy = policy;
-    const bindAll = (kind: (typeof memoizedKinds)[number]): Program['steps'] =>
-      plain[kind].map((each, i) => ({ ...each, holds: this.#bind(`${kind}${i}`, each.holds) }));
-    this.program = {
-      ...plain,
-      invariants: bindAll('invariants'),
-      steps: bindAll('steps'),
-      constraints: bindAll('constraints'),
-      stepConstraints: bindAll('stepConstraints'),
-      view: plain.view && this.#bind('view', plain.view),
+    this.#statistics = statistics;
+  }
+
+  /** Returns the number by which `test` evaluates a property. Call this before `findSuccessors`. */
+  addProperty(kind: (typeof memoizedKinds)[number], index: number): number {
+    return this.#predicates.push(this.#functions[`${kind}${index}`]!) - 1;
+  }
+
+  /** Like `addProperty`, for an atom of the temporal formulas. */
+  addAtom(index: number): number {
+    const holds = (): boolean => {
+      this.#atoms ??= (this.#functions['temporal']!() as { atoms: Atoms }).atoms;
+      return this.#atoms[index]!.holds();
     };
+    return this.#predicates.push(holds) - 1;
   }
 
-  /**
-   * Calls `onState` for each successor of the search's current state. Returns false, without any
-   * call, if the plain program must expand this state.
-   */
-  expand(onState: (action: number) => void): boolean {
-    this.#maintain();
-    const memo = this.#memo;
-    if (memo === undefined || !this.#findSuccessors(memo)) return false;
-    this.statistics.states++;
-    this.#functions['useNextState']!();
-    const { currentVariables, nextVariables, successors, nextClock } = memo;
-    const sourceIds = this.#sourceIds;
-    this.hasStep = true;
+  /** Returns `Successors.found` for the current state, or undefined if the plain program must expand it. */
+  findSuccessors(): Int32List | undefined {
+    const statistics = this.#statistics;
+    if (statistics.failures > this.#policy.failuresMax) return undefined;
+    if (statistics.states % statesPerReview === 0) this.#review();
+    const memo = (this.#memo ??= this.#start());
+    const { misses } = memo.projections.trees;
     try {
-      for (let i = 0, at = 0; i < memo.successorCount; i++) {
-        const { action, variables } = successors[i]!;
-        let changedMask = 0;
-        for (let j = 0; j < variables.length; j++) {
-          const variable = variables[j]!;
-          const id = sourceIds[at++]!;
-          if (id !== currentVariables[variable]!.id) changedMask |= variableBit(variable);
-          nextVariables[variable]!.assign(id);
-        }
-        this.#changedMask = changedMask;
-        nextClock.time++;
-        onState(action);
-        for (let j = 0; j < variables.length; j++)
-          nextVariables[variables[j]!]!.assign(currentVariables[variables[j]!]!.id);
-      }
-    } finally {
-      this.hasStep = false;
+      memo.successors.find(this.#nextRoot);
+    } catch (error) {
+      memo.hasNextState = false;
+      this.#countFailure(error);
+      return undefined;
     }
-    return true;
+    // Actions and their probes reset the compiled code's next state.
+    if (!memo.hasNextState || memo.projections.trees.misses !== misses)
+      this.#functions['useNextState']!();
+    statistics.states++;
+    return memo.successors.found;
   }
 
-  /** Returns a bit for each variable that the step changes. */
-  changedVariables(): number {
-    return this.#changedMask;
-  }
-
-  /** Writes the successor to the search's `stepIds`, and returns `changedVariables()`. */
-  encodeSuccessor(): number {
-    const { stepIds } = this.#search;
-    for (let i = 0, width = stepIds.length >> 1; i < width; i++)
-      stepIds[i] = this.encodeVariable(i);
-    return this.#changedMask;
-  }
-
-  /** Returns the search's id of a variable's value in the successor. */
-  encodeVariable(index: number): number {
-    const { stepIds } = this.#search;
-    return (this.#changedMask & variableBit(index)) === 0
-      ? stepIds[(stepIds.length >> 1) + index]!
-      : this.#exchange!.toSearch(this.#memo!.nextVariables[index]!.id);
-  }
-
-  /** Writes the successor to `program.next`. */
-  decodeSuccessor(): void {
-    const { nextVariables, numbering } = this.#memo!;
-    for (let i = 0; i < nextVariables.length; i++)
-      this.#plain.next[i] = numbering.valueOf(nextVariables[i]!.id);
-  }
-
-  #maintain(): void {
-    const { warmUpStates, bytesMax, failuresMax, sites } = this.#policy;
-    const count = this.#stateCount++;
-    if (count === warmUpStates) {
-      const started = this.#plain.startMemoized();
-      if (started === undefined) return;
-      this.#functions = started.functions;
-      this.#payoffs = started.sites.map((kind) => new Payoff(sites[kind]));
-      this.#startMemo();
-    } else if (this.statistics.failures > failuresMax) this.#giveUp();
-    else if (this.#hasFailed) this.#startMemo();
-    else if (count % statesPerSizeCheck === 0 && (this.#memo?.bytes ?? 0) > bytesMax) {
-      this.statistics.restarts++;
-      this.#startMemo();
-    }
-  }
-
-  #startMemo(): void {
-    this.#hasFailed = false;
-    this.#memo = new Memo(this.#payoffs, this.#plain.variables.length);
-    this.#exchange = new IdExchange(this.#search.codec, this.#memo.numbering);
-    this.#functions['useMemo']!(this.#memo);
-  }
-
-  #giveUp(): void {
-    this.#memo = this.#exchange = undefined;
-  }
-
-  /** Computes all successors before any is reported, so that the plain program can start afresh. */
-  #findSuccessors(memo: Memo): boolean {
-    const { currentVariables, nextVariables } = memo;
-    const { stepIds } = this.#search;
-    const sourceIds = this.#sourceIds;
-    memo.currentClock.time++;
-    memo.successorCount = 0;
+  /** After `findSuccessors`, evaluates a predicate on the present step: 0, 1 or `undecided`. */
+  test(predicate: number): number {
+    if (this.#memo === undefined) return undecided;
     try {
-      for (let i = 0, width = currentVariables.length; i < width; i++) {
-        const id = this.#exchange!.toMemo(stepIds[width + i]!);
-        currentVariables[i]!.assign(id);
-        nextVariables[i]!.assign(id);
-      }
-      this.#functions['step']!();
-      for (let i = 0, at = 0; i < memo.successorCount; i++) {
-        const { sources } = memo.successors[i]!;
-        for (let j = 0; j < sources.length; j++) {
-          const source = sources[j]!;
-          sourceIds[at++] = typeof source === 'number' ? source : requireId(source.currentId());
-        }
-      }
-      return true;
+      return this.#memo.projections.trees.resultOf(this.#roots[predicate]!);
     } catch (error) {
       this.#countFailure(error);
-      return false;
+      return undecided;
     }
+  }
+
+  /** After `findSuccessors`, evaluates the VIEW of the next state, unless the plain program must. */
+  view(): Value | undefined {
+    try {
+      return this.#memo && (this.#functions['view']!() as Value);
+    } catch (error) {
+      this.#countFailure(error);
+      return undefined;
+    }
+  }
+
+  #wideLeaves(): boolean[] {
+    const { layout } = this.#step;
+    return Array.from(
+      { length: layout.leafCount },
+      (_, slot) => layout.codeCount(slot) >= this.#policy.wideMin,
+    );
+  }
+
+  #review(): void {
+    const memo = this.#memo;
+    if (memo === undefined) return;
+    const { misses } = memo.projections.trees;
+    this.#statistics.misses += misses - this.#countedMisses;
+    const hasMissed = misses > this.#countedMisses;
+    this.#countedMisses = misses;
+    const hasNewWideLeaves =
+      hasMissed &&
+      misses > this.#missesToRebuild &&
+      this.#wideLeaves().filter(Boolean).length > this.#wideCount;
+    const isOld = this.#step.clock - this.#startedAt > ticksMax;
+    if (!hasNewWideLeaves && !isOld && memo.bytes <= this.#policy.bytesMax) return;
+    if (hasNewWideLeaves) this.#missesToRebuild *= 2;
+    this.#statistics.restarts++;
+    this.#memo = undefined;
+  }
+
+  #start(): Memo {
+    const functions = this.#functions;
+    const isWide = this.#wideLeaves();
+    const memo = new Memo(this.#step, {
+      siteCount: this.#siteCount,
+      trees: this.#policy.trees,
+      isWide,
+      unassign: functions['unassign']!,
+    });
+    const { trees } = memo.projections;
+    functions['useMemo']!(memo);
+    this.#wideCount = isWide.filter(Boolean).length;
+    this.#countedMisses = 0;
+    this.#startedAt = this.#step.clock;
+    this.#nextRoot = trees.addRoot(memo.successors.planner(functions['step']!));
+    this.#roots = this.#predicates.map((holds) => trees.addRoot(() => Number(holds())));
+    return memo;
   }
 
   #countFailure(error: unknown): void {
-    this.#hasFailed = true;
-    if (error instanceof LimitReached) throw error;
-    this.statistics.failures++;
-  }
-
-  /** Returns a function that evaluates a property or the VIEW on the present step. */
-  #bind<T extends Value>(name: string, evaluatePlain: () => T): () => T {
-    let evaluate: (() => T) | undefined;
-    return () => {
-      if (!this.hasStep) return evaluatePlain();
-      try {
-        if (!this.#hasFailed) return (evaluate ??= this.#functions[name] as () => T)();
-      } catch (error) {
-        this.#countFailure(error);
-      }
-      this.decodeSuccessor();
-      this.#plain.setStep(this.#search.currentState(), this.#plain.next);
-      return evaluatePlain();
-    };
+    if (error instanceof LimitReached || error instanceof Misfit || error === missingRecord)
+      throw error;
+    this.#memo = undefined;
+    this.#statistics.failures++;
   }
 }

@@ -1,76 +1,64 @@
-// Tests whether a value is in a constant set, as a type invariant does. For a set of functions,
-// records or sets it tests the value part by part, and remembers the results, so that a state costs
-// only as much as is new in it.
-//
-// Invariant: `has` returns what the set's own `has` returns.
+// Tests whether a place is in a constant set, as a type invariant does. A set of functions, records
+// or subsets gives each slot a set of its own, so each cell is tested once, and a state that has no
+// doubtful cell passes at no cost.
 
+import { EvaluationError, UnsupportedError } from '../errors.ts';
+import type { Location } from '../flat/layout.ts';
 import { partSetsOf } from '../value/sets.ts';
-import type { SetLike } from '../value/value.ts';
-import { IdCache } from './idCache.ts';
-import { noId } from './trie.ts';
-import {
-  falseId,
-  sequenceHeader,
-  setHeader,
-  trueId,
-  type ValueNumbering,
-} from './valueNumbering.ts';
+import type { SetLike, Value } from '../value/value.ts';
+import type { Place, Projections } from './projections.ts';
 
-export interface TypeCheck {
-  readonly set: SetLike;
-  readonly number: number;
-  /** The header of the values that can be tested part by part, or `noId`. */
-  readonly header: number;
-  /** For each part of a function, or one for all elements of a set. */
-  readonly parts: readonly TypeCheck[];
+/** Adds the set of each leaf's values and each set's keys. Returns false if there are no such sets. */
+function addRanges(place: Place, set: SetLike, ranges: Map<Location, SetLike>): boolean {
+  const { location, isDomain } = place;
+  if (location.kind === 'leaf') return Boolean(ranges.set(location, set));
+  const parts = partSetsOf(set);
+  if (parts === undefined) return false;
+  if (parts.domain === undefined)
+    return (location.kind === 'set' || isDomain) && Boolean(ranges.set(location, parts.ranges[0]!));
+  return (
+    location.domain?.same(parts.domain) === true &&
+    place.parts.every((part, i) => addRanges(part, parts.ranges[i]!, ranges))
+  );
 }
 
-export class TypeChecks {
-  readonly #ids: ValueNumbering;
-  readonly #checks = new Map<SetLike, TypeCheck>();
-  readonly #results = new IdCache();
-
-  constructor(ids: ValueNumbering) {
-    this.#ids = ids;
+function isSurelyIn(value: Value, set: SetLike): boolean {
+  try {
+    return set.has(value);
+  } catch (error) {
+    if (error instanceof EvaluationError || error instanceof UnsupportedError) return false;
+    throw error;
   }
+}
 
-  checkFor(set: SetLike): TypeCheck {
-    const known = this.#checks.get(set);
-    if (known !== undefined) return known;
-    const { domain, ranges = [] } = partSetsOf(set) ?? {};
-    let header = ranges.length === 0 ? noId : setHeader;
-    if (domain !== undefined)
-      header = domain.isSequence ? sequenceHeader : this.#ids.idOf(domain.set);
-    const parts = ranges.map((each) => this.checkFor(each));
-    const check = { set, number: this.#checks.size + 1, header, parts };
-    this.#checks.set(set, check);
-    return check;
-  }
-
-  has(check: TypeCheck, id: number): boolean {
-    // Most records have one type, and reading it from the record saves a miss in the CPU's cache.
-    if ((id & 1) === 0) {
-      const type = this.#ids.typeOf(id);
-      if (Math.abs(type) === check.number) return type > 0;
-      if (type === 0) {
-        const isMember = this.#test(check, id);
-        this.#ids.setType(id, isMember ? check.number : -check.number);
-        return isMember;
-      }
-    }
-    let result = this.#results.get(check.number, id);
-    if (result === noId)
-      result = this.#results.set(check.number, id, this.#test(check, id) ? trueId : falseId);
-    return result === trueId;
-  }
-
-  #test({ set, header, parts }: TypeCheck, id: number): boolean {
-    const ids = this.#ids;
-    if (ids.headerOf(id) !== header) return set.has(ids.valueOf(id));
-    const length = ids.lengthOf(id);
-    if (header !== setHeader && length !== parts.length) return false;
-    for (let i = 0; i < length; i++)
-      if (!this.has(parts[header === setHeader ? 0 : i]!, ids.partOf(id, i))) return false;
-    return true;
-  }
+/** Returns the function of a root without a tree, or undefined if the set cannot be divided. */
+export function createTypeCheck(
+  { step, layout }: Projections,
+  place: Place,
+  set: SetLike,
+): (() => number) | undefined {
+  const ranges = new Map<Location, SetLike>();
+  if (!addRanges(place, set, ranges)) return undefined;
+  const { location, time, isDomain } = place;
+  /** By slot. Such a cell may belong only to states beyond the constraints. */
+  const doubtfulCodes = new Map<number, Set<number>>();
+  let testedCells = 0;
+  const testCell = (cell: number): void => {
+    const slot = layout.slotOfCell(cell);
+    const range = ranges.get(layout.slotLocations[slot]!);
+    if (range === undefined) return;
+    const value = slot < layout.leafCount ? layout.valueOfCell(cell) : layout.slotKeys[slot]!;
+    if (isSurelyIn(value, range)) return;
+    doubtfulCodes.set(slot, (doubtfulCodes.get(slot) ?? new Set()).add(layout.codeOfCell(cell)));
+  };
+  return () => {
+    for (; testedCells < layout.cellCount; testedCells++) testCell(testedCells);
+    if (doubtfulCodes.size === 0) return 1;
+    for (const [slot, codes] of doubtfulCodes)
+      if (codes.has(step.codes[2 * slot + time]!))
+        return Number(
+          set.has(isDomain ? step.keysOf(location, time) : step.valueOf(location, time)),
+        );
+    return 1;
+  };
 }

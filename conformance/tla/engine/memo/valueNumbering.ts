@@ -1,5 +1,5 @@
-// The memo's values, hash-consed as records of integers. A search that hits in the memo works on
-// these alone: following the pointers of old objects would cost a cache miss each.
+// Numbers the arguments and results of the memo's sites, by hash-consing them as records of
+// integers. Unlike the values of states, these are forgotten together with the memo.
 //
 // An odd id encodes an integer, and a positive even id is twice the offset of a record. Negative
 // even numbers are never ids.
@@ -16,25 +16,23 @@ import { mix } from '../value/hash.ts';
 import { listedElements } from '../value/sets.ts';
 import { emptySet, Fcn, SetValue, tuple } from '../value/value.ts';
 import type { Atom, Composite, SetLike, Value } from '../value/value.ts';
-import { noId } from './trie.ts';
+
+export const noId = 0;
 
 /** The header of any other function is the id of its domain, which is positive. */
-export const scalarHeader = -2;
+const scalarHeader = -2;
 export const setHeader = -4;
-export const sequenceHeader = -6;
+const sequenceHeader = -6;
 
 /** The words of a record. Its object is an index into `#objects`, or 0 until one is needed. */
-const noteWord = 0;
-const objectWord = 1;
-const typeWord = 2;
-const headerWord = 3;
-const lengthWord = 4;
-const firstPartWord = 5;
+const objectWord = 0;
+const headerWord = 1;
+const lengthWord = 2;
+const firstPartWord = 3;
 
-export const noNote = -1;
-export const falseId = 2;
-export const trueId = falseId + 2 * firstPartWord;
-export const integerId = (integer: number): number => (integer << 1) | 1;
+const falseId = 2;
+const trueId = falseId + 2 * firstPartWord;
+const integerId = (integer: number): number => (integer << 1) | 1;
 
 export class ValueNumbering {
   /** The parts of the records under construction, innermost last. See `addRecord`. */
@@ -75,58 +73,17 @@ export class ValueNumbering {
     return index === 0 ? this.#assemble(id) : this.#objects[index]!;
   }
 
-  headerOf(id: number): number {
+  #headerOf(id: number): number {
     return (id & 1) === 1 ? scalarHeader : this.#records.items[(id >> 1) + headerWord]!;
   }
 
   /** The number of parts of a set or function. */
-  lengthOf(id: number): number {
+  #lengthOf(id: number): number {
     return this.#records.items[(id >> 1) + lengthWord]!;
   }
 
-  partOf(id: number, index: number): number {
+  #partOf(id: number, index: number): number {
     return this.#records.items[(id >> 1) + firstPartWord + index]!;
-  }
-
-  /** Returns the index of a part of a set or function, or -1. */
-  indexOfPart(id: number, part: number): number {
-    const records = this.#records.items;
-    const first = (id >> 1) + firstPartWord;
-    const length = records[(id >> 1) + lengthWord]!;
-    for (let i = 0; i < length; i++) if (records[first + i] === part) return i;
-    return -1;
-  }
-
-  /** Each record has room for one number of its user's, which is `noNote` at first. */
-  noteOf(id: number): number {
-    return this.#records.items[(id >> 1) + noteWord]!;
-  }
-
-  setNote(id: number, note: number): void {
-    this.#records.items[(id >> 1) + noteWord] = note;
-  }
-
-  /** Each record also has room for the outcome of one type check, which is 0 at first. */
-  typeOf(id: number): number {
-    return this.#records.items[(id >> 1) + typeWord]!;
-  }
-
-  setType(id: number, type: number): void {
-    this.#records.items[(id >> 1) + typeWord] = type;
-  }
-
-  /** Pushes the parts from index `from` on, and returns the stack's previous length. */
-  pushParts(id: number, from = 0): number {
-    const { stack } = this;
-    const start = stack.length;
-    const count = this.lengthOf(id) - from;
-    stack.reserve(count);
-    const records = this.#records.items;
-    const first = (id >> 1) + firstPartWord + from;
-    const { items } = stack;
-    for (let i = 0; i < count; i++) items[start + i] = records[first + i]!;
-    stack.length += count;
-    return start;
   }
 
   /** Pops the stack down to `start`, and returns the id of the value with those parts. */
@@ -169,7 +126,6 @@ export class ValueNumbering {
     const offset = this.#records.length;
     this.#records.reserve(firstPartWord + length - start);
     const records = this.#records.items;
-    records[offset + noteWord] = noNote;
     records[offset + headerWord] = header;
     records[offset + lengthWord] = length - start;
     for (let i = start, j = offset + firstPartWord; i < length; i++, j++) records[j] = items[i]!;
@@ -201,7 +157,7 @@ export class ValueNumbering {
 
   #retain(id: number, value: Value): void {
     this.#records.items[(id >> 1) + objectWord] = this.#objects.push(value) - 1;
-    this.#objectBytes += 160 + 8 * this.lengthOf(id);
+    this.#objectBytes += 160 + 8 * this.#lengthOf(id);
   }
 
   #objectId(value: Atom | Composite): number {
@@ -232,9 +188,9 @@ export class ValueNumbering {
   }
 
   #assemble(id: number): Composite {
-    const header = this.headerOf(id);
-    const parts = new Array<Value>(this.lengthOf(id));
-    for (let i = 0; i < parts.length; i++) parts[i] = this.valueOf(this.partOf(id, i));
+    const header = this.#headerOf(id);
+    const parts = new Array<Value>(this.#lengthOf(id));
+    for (let i = 0; i < parts.length; i++) parts[i] = this.valueOf(this.#partOf(id, i));
     let value: Composite;
     if (header === setHeader) value = parts.length === 0 ? emptySet : new SetValue(parts);
     else if (header === sequenceHeader) value = tuple(parts);

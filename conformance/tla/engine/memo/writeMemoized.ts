@@ -1,4 +1,4 @@
-// Compiles the search of Next, the properties of successors and the VIEW a second time, for the
+// Compiles the search of Next, the properties of successors, the VIEW and the temporal atoms a second time, for the
 // memo. Besides those, the code exports `useMemo` and `useNextState`, which make the generated
 // variables denote the memo's projections.
 
@@ -42,7 +42,6 @@ function write(
   const nextActions = new NextActions(c, reader.named(cfg.next ?? ''));
   nextActions.all.push(...plain.nextActions);
   code.defineFunction('step', [], () => {
-    code.add('memo.hasNextState = false; unassign();');
     const scope = writer.enterInstances(next, { ...rootScope, isSearching: true });
     new MemoActions(c, sites, nextActions, scope).writeSolutions(next.term);
   });
@@ -55,8 +54,9 @@ function write(
       }),
     ),
   );
-  const exported = ['useMemo', 'useNextState', 'step', 'view', ...properties];
-  return { ...writer.finish(exported), sites: sites.kinds };
+  const exported = ['useMemo', 'useNextState', 'unassign', 'step', 'view', ...properties];
+  if (plain.behaviour.hasTemporalCode) exported.push(writer.defineTemporal(behaviour));
+  return { ...writer.finish(exported), siteCount: sites.count };
 }
 
 /**

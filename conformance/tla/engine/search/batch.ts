@@ -1,9 +1,11 @@
 // The messages between the thread that owns a search (the coordinator) and its workers.
 
 import type { MessagePort } from 'node:worker_threads';
-import type { Tables } from './expander.ts';
+import type { Shape } from '../flat/shape.ts';
+import type { MemoPolicy } from '../memo/searchMemo.ts';
 import type { PortableProgram } from './portableProgram.ts';
 import type { TableSnapshot } from './recordTable.ts';
+import type { Tables } from './tables.ts';
 
 /** The indexes in `WorkerSetup.signals`. */
 export const signal = {
@@ -16,6 +18,10 @@ export const signal = {
 export interface WorkerSetup {
   readonly program: PortableProgram;
   readonly checkDeadlock: boolean;
+  readonly shapes: readonly Shape[];
+  /** Undefined if the search has no memo. */
+  readonly memoPolicy: MemoPolicy | undefined;
+  /** The limit on the worker's heap. */
   readonly memoryMb: number;
   readonly port: MessagePort;
   /** The only memory that two threads write. */
@@ -29,17 +35,17 @@ export interface Batch {
   readonly snapshots: Tables<TableSnapshot>;
 }
 
-/** The outcome of expanding the first states of a batch, none of which showed any error. */
+/** Marks a state that the worker has left to the coordinator. */
+export const skipped = -1;
+
+/** The outcome of expanding the first states of a batch. */
 export interface BatchResult {
-  /** The index of the first state that was not expanded. */
-  readonly end: number;
+  /** For each of these states: where its steps end, or `skipped`. */
+  readonly stepEnds: Int32Array;
+  /** See `ExpanderOptions.stepLog`. */
+  readonly steps: Int32Array;
   /** The records that the snapshots lack, in the order found, each preceded by its length. */
-  readonly records: Tables<Int32Array>;
-  /** Ids of this value record and later ones refer to `records.values`. */
-  readonly firstProvisionalIndex: number;
-  /** The parent and the action of each state in `records`. */
-  readonly origins: Int32Array;
-  /** The number of steps generated, by action. */
-  readonly generated: Float64Array;
+  readonly states: Int32Array;
+  readonly classes: Int32Array;
   readonly heapBytes: number;
 }

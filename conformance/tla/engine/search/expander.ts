@@ -1,33 +1,30 @@
 // Expands states: finds their successors, stores the new ones and checks the properties, in TLC's
 // order. Every thread of a search runs this code, each on its own view of the tables.
 //
-// The program stores each state that it finds in `program.next`. Its `steps` are the action
-// properties, and a property's `reads` has a bit for each variable that it may read.
+// The successors of a state come either from the memo, as writes to slots, or from the plain
+// program, as values in `program.next`. The program's `steps` are the action properties, and a
+// property's `reads` has a bit for each variable that it may read.
 
 import { Int32List } from '../../../base/collections/int32List.ts';
-import { createClassKey } from '../equivalenceClasses.ts';
-import { SearchMemo, type MemoPolicy } from '../memo/searchMemo.ts';
+import { FlatStep } from '../flat/flatStep.ts';
+import type { Layout } from '../flat/layout.ts';
+import {
+  SearchMemo,
+  undecided,
+  type memoizedKinds,
+  type MemoizedFunctions,
+  type MemoPolicy,
+  type MemoStatistics,
+} from '../memo/searchMemo.ts';
 import type { Program, State } from '../program.ts';
+import type { TemporalCheck } from '../temporal/temporalCheck.ts';
 import type { Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import { PropertyCache } from './propertyCache.ts';
-import type { RecordSet } from './recordTable.ts';
-import type { ValueCodec } from './valueCodec.ts';
-
-/** The tables of a search, or something for each of them. */
-export interface Tables<T = RecordSet> {
-  readonly values: T;
-  /** A state is the record of its variables' ids. In the order of their indexes, they are the queue. */
-  readonly states: T;
-  /** Under a VIEW or a SYMMETRY, the key of each state's equivalence class. Otherwise empty. */
-  readonly classes: T;
-}
-
-export const forEachTable = <T>(create: (name: keyof Tables) => T): Tables<T> => ({
-  values: create('values'),
-  states: create('states'),
-  classes: create('classes'),
-});
+import { StateStore } from './stateStore.ts';
+import { StepLabeller } from './stepLabeller.ts';
+import type { Permutation } from './symmetry.ts';
+import type { Tables } from './tables.ts';
 
 export interface Violation {
   readonly verdict: 'deadlock' | 'violated';
@@ -38,94 +35,100 @@ export interface Violation {
   readonly finalState?: State;
 }
 
+export interface MemoOptions {
+  readonly code: MemoizedFunctions;
+  readonly policy: MemoPolicy;
+  readonly statistics: MemoStatistics;
+}
+
 export interface ExpanderOptions {
   readonly checkDeadlock: boolean;
-  readonly memoPolicy?: MemoPolicy | undefined;
+  readonly group: readonly Permutation[] | undefined;
+  readonly memo: MemoOptions | undefined;
+  readonly temporalCheck?: TemporalCheck | undefined;
+  /** Receives twice the action of each step that is generated, plus 1 if its state is new. */
+  readonly stepLog?: Int32List;
   /** Called after a state was stored. An initial state has the parent and the action -1. */
   readonly onNewState: (parent: number, action: number) => void;
-  /** Called for each initial state and each step within the constraints. */
+  /** Called for each initial state and each step within the constraints. Excludes a memo. */
   readonly onStep?: ((previous: State | undefined, state: State) => void) | undefined;
-  /** Called for each step within the constraints, with its target's index and its values. */
-  readonly onEdge?: ((to: number, state: State) => void) | undefined;
   /** The expansion continues if this returns. */
   readonly onViolation: (violation: Violation) => void;
 }
 
-type Properties = Program['invariants'];
+interface Property {
+  readonly name: string;
+  readonly reads: number;
+  readonly holds: () => boolean;
+  /** Its number in the memo. */
+  readonly predicate: number;
+  readonly cache: PropertyCache | undefined;
+}
 
 const bitsPerMask = 31;
-const notEncoded = -1;
-
-function allHold(properties: Properties): boolean {
-  for (let i = 0; i < properties.length; i++) if (!properties[i]!.holds()) return false;
-  return true;
-}
 
 export class Expander {
   /** The number of steps generated, by action. */
   readonly generated: Float64Array;
   initialGenerated = 0;
-  readonly memo: SearchMemo;
-  /** The values of the current state, as far as `#decodedIds` equals its ids. */
-  readonly #current: Value[] = [];
-  readonly #decodedIds: Int32Array;
   readonly #program: Program;
   readonly #tables: Tables;
-  readonly #codec: ValueCodec;
   readonly #options: ExpanderOptions;
-  readonly #width: number;
-  readonly #writeClassKey: ((key: Int32List) => void) | undefined;
-  readonly #invariantCaches: readonly PropertyCache[];
-  readonly #actionPropertyCaches: readonly PropertyCache[];
-  readonly #words = new Int32List();
-  /** The ids of the state just found, followed by those of the current state. */
-  readonly #stepIds: Int32Array;
-  /** The result of `#encode` for the state just found, unless that is not to be stored. */
-  #encodedChanges = notEncoded;
+  readonly #step: FlatStep;
+  readonly #store: StateStore;
+  readonly #memo: SearchMemo | undefined;
+  readonly #labeller: StepLabeller | undefined;
+  readonly #invariants: readonly Property[];
+  readonly #actionProperties: readonly Property[];
+  readonly #constraints: readonly Property[];
+  readonly #actionConstraints: readonly Property[];
+  readonly #current: Value[] = [];
+  readonly #writes = new Int32List();
   #currentIndex = -1;
-  /** After `#store`, the index of the state just found, or of its stored equivalent. */
-  #successorIndex = -1;
   #hasSuccessor = false;
+  /** Whether the successors of the current state come from the memo. */
+  #isMemoized = false;
+  /** Whether the step has the successor. The plain program's are written only within the constraints. */
+  #isWritten = false;
+  /** A bit for each variable that the successor may change. */
+  #changedMask = 0;
   /**
    * A bit for each action property that was already evaluated on a step from the current state that
    * leaves its variables unchanged.
    */
   #checkedOnUnchangedMask = 0;
-  readonly #onSuccessor = (action: number): void => this.#visitSuccessor(action);
 
-  constructor(plain: Program, tables: Tables, codec: ValueCodec, options: ExpanderOptions) {
-    const width = plain.variables.length;
-    const stepIds = (this.#stepIds = new Int32Array(2 * width).fill(-1));
-    this.#decodedIds = new Int32Array(width).fill(-1);
-    const currentState = (): State => this.current;
-    this.memo = new SearchMemo(plain, { codec, stepIds, currentState }, options.memoPolicy);
-    const { program } = this.memo;
+  constructor(program: Program, tables: Tables, layout: Layout, options: ExpanderOptions) {
+    const step = new FlatStep(layout);
+    const memo =
+      options.memo &&
+      new SearchMemo(step, options.memo.code, options.memo.policy, options.memo.statistics);
+    const bind = (kind: (typeof memoizedKinds)[number]): Property[] =>
+      program[kind].map(({ name, reads, holds }, i) => ({
+        name,
+        reads,
+        holds,
+        predicate: memo?.addProperty(kind, i) ?? -1,
+        cache: PropertyCache.create(step, reads, kind === 'steps'),
+      }));
     this.generated = new Float64Array(program.nextActions.length);
     this.#program = program;
     this.#tables = tables;
-    this.#codec = codec;
     this.#options = options;
-    this.#width = width;
-    this.#writeClassKey = createClassKey(program, codec, (index) =>
-      this.memo.hasStep ? this.memo.encodeVariable(index) : codec.encode(program.next[index]!),
-    );
-    const createCaches = (properties: Properties, isActionProperty: boolean): PropertyCache[] =>
-      properties.map((each) => new PropertyCache(each, { width, isActionProperty, codec }));
-    this.#invariantCaches = createCaches(program.invariants, false);
-    this.#actionPropertyCaches = createCaches(program.steps, true);
+    this.#step = step;
+    this.#memo = memo;
+    this.#store = new StateStore(program, options.group, { step, tables, view: this.#view });
+    this.#invariants = bind('invariants');
+    this.#actionProperties = bind('steps');
+    this.#constraints = bind('constraints');
+    this.#actionConstraints = bind('stepConstraints');
+    this.#labeller =
+      options.temporalCheck && new StepLabeller(program, options.temporalCheck, step, memo);
   }
 
   /** The state that is being expanded. Empty while the initial states are found. */
   get current(): State {
-    const width = this.#width;
-    for (let i = 0; i < width; i++) {
-      // Neighbours in the queue are often siblings, which share most values.
-      const id = this.#stepIds[width + i]!;
-      if (id === this.#decodedIds[i]) continue;
-      this.#current[i] = this.#codec.decode(id);
-      this.#decodedIds[i] = id;
-    }
-    return this.#current;
+    return this.#currentIndex < 0 ? [] : this.#step.readState(0, this.#current);
   }
 
   findInitialStates(): void {
@@ -133,9 +136,13 @@ export class Expander {
     const properties = [...invariants, ...initialProperties];
     this.#program.init(() => {
       this.initialGenerated++;
-      if (allHold(constraints)) {
+      if (constraints.every(({ holds }) => holds())) {
         this.#options.onStep?.(undefined, next);
-        if (!this.#store(-1)) return;
+        this.#writeSuccessor();
+        this.#store.add();
+        this.#step.undo();
+        if (!this.#store.isNew) return;
+        this.#options.onNewState(-1, -1);
       }
       const violated = properties.find(({ holds }) => !holds());
       if (violated !== undefined) this.#reportViolated(violated.name);
@@ -143,125 +150,123 @@ export class Expander {
   }
 
   expand(index: number): void {
-    this.#load(index);
+    this.#step.load(this.#tables.states, index);
+    this.#currentIndex = index;
     this.#hasSuccessor = false;
     this.#checkedOnUnchangedMask = 0;
-    // `onStep` needs the values of every step, which the memo avoids building.
-    if (this.#options.onStep !== undefined || !this.memo.expand(this.#onSuccessor))
-      this.#program.step(this.current, this.#onSuccessor);
+    const found = this.#memo?.findSuccessors();
+    this.#isMemoized = this.#isWritten = found !== undefined;
+    if (found === undefined) this.#program.step(this.current, this.#visitValues);
+    else this.#visitWrites(found);
     if (this.#options.checkDeadlock && !this.#hasSuccessor)
       this.#options.onViolation({ verdict: 'deadlock', lastStoredIndex: index });
+    this.#labeller?.finishState(index, this.#isMemoized);
   }
 
-  #load(index: number): void {
-    const words = this.#words;
-    const stepIds = this.#stepIds;
-    const width = this.#width;
-    words.length = 0;
-    this.#tables.states.read(index, words);
-    for (let i = 0; i < width; i++) stepIds[width + i] = words.items[i]!;
-    this.#currentIndex = index;
-  }
-
-  #visitSuccessor(action: number): void {
-    const { stepConstraints, steps, next } = this.#program;
-    this.generated[action]!++;
-    this.#hasSuccessor = true;
-    this.#encodedChanges = notEncoded;
-    let isKnown = false;
-    if (this.#satisfiesConstraints() && allHold(stepConstraints)) {
-      this.#options.onStep?.(this.#current, next);
-      isKnown = !this.#store(action);
-      if (this.#options.onEdge !== undefined) {
-        if (this.memo.hasStep) this.memo.decodeSuccessor();
-        this.#options.onEdge(this.#successorIndex, [...next]);
-      }
+  #visitWrites({ items, length }: Int32List): void {
+    const step = this.#step;
+    for (let at = 0; at < length;) {
+      const end = at + 2 + items[at + 1]!;
+      step.apply(items, at + 2, end);
+      this.#changedMask = step.changedMask;
+      this.#visit(items[at]!);
+      step.undo();
+      at = end;
     }
-    if (isKnown && steps.length === 0) return;
-    const changedMask = this.#changedVariables();
-    if (isKnown || this.#checkInvariants(changedMask)) this.#checkActionProperties(changedMask);
   }
 
-  /** Skips the constraints that read only unchanged variables, because the current state satisfies them. */
-  #satisfiesConstraints(): boolean {
-    const { constraints } = this.#program;
-    if (constraints.length === 0) return true;
-    const changedMask = this.#changedVariables() | volatileBit;
-    for (let i = 0; i < constraints.length; i++)
-      if ((constraints[i]!.reads & changedMask) !== 0 && !constraints[i]!.holds()) return false;
-    return true;
-  }
-
-  /** Stores the state just found unless it, or an equivalent one, is known. Returns whether it did. */
-  #store(action: number): boolean {
-    this.#successorIndex = this.#currentIndex;
-    if (this.memo.hasStep && this.memo.changedVariables() === 0) return false;
-    if (this.#writeClassKey !== undefined) {
-      const key = this.#words;
-      key.length = 0;
-      if (this.memo.hasStep && this.#program.view === undefined) this.memo.decodeSuccessor();
-      this.#writeClassKey(key);
-      const { classes } = this.#tables;
-      if (classes.size !== (this.#successorIndex = classes.add(key.items, 0, key.length)))
-        return false;
-    }
-    this.#encodedChanges = this.#encode();
-    if (this.#encodedChanges === 0 && this.#currentIndex >= 0) return false;
-    const { states } = this.#tables;
-    if (states.size !== (this.#successorIndex = states.add(this.#stepIds, 0, this.#width)))
-      return false;
-    this.#options.onNewState(this.#currentIndex, action);
-    return true;
-  }
-
-  /** Writes the ids of the state just found, and returns a bit for each variable that has changed. */
-  #encode(): number {
-    if (this.memo.hasStep) return this.memo.encodeSuccessor();
-    const { next } = this.#program;
-    const current = this.#current;
-    const stepIds = this.#stepIds;
-    const width = this.#width;
-    let changedMask = 0;
-    for (let i = 0; i < width; i++) {
-      const value = next[i]!;
-      const currentId = stepIds[width + i]!;
-      // Testing the type first lets V8 compare two pointers instead of calling a function.
-      const isSame = typeof value === 'object' && value === current[i];
-      const id = isSame ? currentId : this.#codec.encode(value);
-      stepIds[i] = id;
-      if (id !== currentId) changedMask |= variableBit(i);
-    }
-    return changedMask;
-  }
-
-  /** Returns a bit for each variable that the step may have changed. */
-  #changedVariables(): number {
-    if (this.#encodedChanges !== notEncoded) return this.#encodedChanges;
-    if (this.memo.hasStep) return this.memo.changedVariables();
+  readonly #visitValues = (action: number): void => {
     const { next } = this.#program;
     let changedMask = 0;
     for (let i = 0; i < next.length; i++)
       if (next[i] !== this.#current[i]) changedMask |= variableBit(i);
-    return changedMask;
+    this.#changedMask = changedMask;
+    this.#isWritten = false;
+    this.#visit(action);
+    this.#step.undo();
+  };
+
+  #visit(action: number): void {
+    this.generated[action]!++;
+    this.#hasSuccessor = true;
+    const isWithinConstraints = this.#satisfiesConstraints();
+    const isNew = isWithinConstraints && this.#storeSuccessor(action);
+    this.#options.stepLog?.push(2 * action + (isNew ? 1 : 0));
+    if ((isNew || !isWithinConstraints) && !this.#checkInvariants()) return;
+    if (this.#actionProperties.length > 0) this.#checkActionProperties();
   }
 
-  #holds(cache: PropertyCache): boolean {
-    return this.#encodedChanges === notEncoded || this.memo.hasStep
-      ? cache.evaluate()
-      : cache.holds(this.#stepIds);
+  /** Skips the constraints that read only unchanged variables, because the current state satisfies them. */
+  #satisfiesConstraints(): boolean {
+    const constraints = this.#constraints;
+    const actionConstraints = this.#actionConstraints;
+    const changedMask = this.#changedMask | volatileBit;
+    for (let i = 0; i < constraints.length; i++)
+      if ((constraints[i]!.reads & changedMask) !== 0 && !this.#holds(constraints[i]!))
+        return false;
+    for (let i = 0; i < actionConstraints.length; i++)
+      if (!this.#holds(actionConstraints[i]!)) return false;
+    return true;
+  }
+
+  /** Stores the successor unless it, or an equivalent state, is known. Returns whether it did. */
+  #storeSuccessor(action: number): boolean {
+    const store = this.#store;
+    if (!this.#isMemoized) {
+      this.#options.onStep?.(this.#current, this.#program.next);
+      this.#writeSuccessor();
+    }
+    if (this.#step.changedCount === 0) return false;
+    const index = store.add();
+    const { isNew } = store;
+    this.#labeller?.addStep(index, !isNew && !store.isStoredAt(index));
+    if (isNew) this.#options.onNewState(this.#currentIndex, action);
+    return isNew;
+  }
+
+  #writeSuccessor(): void {
+    const { next } = this.#program;
+    const step = this.#step;
+    const writes = this.#writes;
+    writes.length = 0;
+    for (let i = 0; i < next.length; i++)
+      if (next[i] !== this.#current[i]) step.layout.appendWrites(i, next[i]!, writes);
+    step.apply(writes.items, 0, writes.length);
+    this.#changedMask = step.changedMask;
+    this.#isWritten = true;
+  }
+
+  #holds({ holds, predicate, cache }: Property): boolean {
+    if (!this.#isMemoized) return cache && this.#isWritten ? cache.holds(holds) : holds();
+    const outcome = this.#memo!.test(predicate);
+    if (outcome !== undecided) return outcome === 1;
+    this.#presentToProgram();
+    return holds();
+  }
+
+  readonly #view = (): Value => {
+    if (!this.#isMemoized) return this.#program.view!();
+    const value = this.#memo!.view();
+    if (value !== undefined) return value;
+    this.#presentToProgram();
+    return this.#program.view!();
+  };
+
+  /** Gives the plain program the step that the memo has found. */
+  #presentToProgram(): void {
+    this.#program.setStep(this.current, this.#step.readState(1, this.#program.next));
   }
 
   /**
    * Like TLC, stops at the first invariant that is false. Skips those that read only unchanged
    * variables, because the current state satisfies them.
    */
-  #checkInvariants(changedMask: number): boolean {
-    const { invariants } = this.#program;
+  #checkInvariants(): boolean {
+    const invariants = this.#invariants;
     for (let i = 0; i < invariants.length; i++) {
-      const { reads, name } = invariants[i]!;
-      if ((reads & changedMask) === 0) continue;
-      if (this.#holds(this.#invariantCaches[i]!)) continue;
-      this.#reportViolated(name);
+      const invariant = invariants[i]!;
+      if ((invariant.reads & this.#changedMask) === 0 || this.#holds(invariant)) continue;
+      this.#reportViolated(invariant.name);
       return false;
     }
     return true;
@@ -271,26 +276,24 @@ export class Expander {
    * All steps from one state that leave a property's variables unchanged give the same result, so
    * only the first of them is evaluated.
    */
-  #checkActionProperties(changedMask: number): void {
-    const { steps } = this.#program;
-    for (let i = 0; i < steps.length; i++) {
-      const { reads, name } = steps[i]!;
-      if ((reads & changedMask) === 0 && i < bitsPerMask) {
+  #checkActionProperties(): void {
+    const properties = this.#actionProperties;
+    for (let i = 0; i < properties.length; i++) {
+      const property = properties[i]!;
+      if ((property.reads & this.#changedMask) === 0 && i < bitsPerMask) {
         if ((this.#checkedOnUnchangedMask & (1 << i)) !== 0) continue;
         this.#checkedOnUnchangedMask |= 1 << i;
       }
-      if (this.#holds(this.#actionPropertyCaches[i]!)) continue;
-      return this.#reportViolated(name);
+      if (!this.#holds(property)) return this.#reportViolated(property.name);
     }
   }
 
   #reportViolated(property: string): void {
-    if (this.memo.hasStep) this.memo.decodeSuccessor();
     this.#options.onViolation({
       verdict: 'violated',
       property,
       lastStoredIndex: this.#currentIndex,
-      finalState: [...this.#program.next],
+      finalState: this.#isMemoized ? this.#step.readState(1, []) : [...this.#program.next],
     });
   }
 }

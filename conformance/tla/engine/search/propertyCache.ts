@@ -1,58 +1,58 @@
+import type { FlatStep } from '../flat/flatStep.ts';
 import { variableBit } from '../variableBit.ts';
 import { RecordTable } from './recordTable.ts';
-import type { ValueCodec } from './valueCodec.ts';
 
 /** A cache may always miss this often. Beyond that, it is dropped unless each miss brings a hit. */
 const missesMin = 2_000;
 const entriesMax = 200_000;
 
 /**
- * Remembers the combinations of variable values on which a property has held. Most properties read
- * few variables, which have few combinations, so checking a refinement would otherwise repeat the
- * same evaluation for thousands of steps.
+ * For a search without a memo, remembers the combinations of variable values on which a property has
+ * held. Most properties read few variables, which have few combinations, so checking a refinement
+ * would otherwise repeat the same evaluation for thousands of steps.
  */
 export class PropertyCache {
-  readonly evaluate: () => boolean;
-  readonly #codec: ValueCodec;
-  /** The positions in a step of the ids that the property reads. */
+  readonly #codes: Int32Array;
+  /** The indexes of the codes that the property reads. */
   readonly #positions: readonly number[];
   readonly #key: Int32Array;
   /** Undefined once caching has proved not worthwhile. */
-  #table: RecordTable | undefined;
+  #table: RecordTable | undefined = new RecordTable();
   #missesLeft = missesMin;
 
-  constructor(
-    { reads, holds }: { readonly reads: number; readonly holds: () => boolean },
-    options: { width: number; isActionProperty: boolean; codec: ValueCodec },
-  ) {
-    const { width } = options;
-    const read = Array.from({ length: width }, (_, i) => i).filter(
-      (i) => (reads & variableBit(i)) !== 0,
-    );
-    this.evaluate = holds;
-    this.#codec = options.codec;
-    this.#positions = options.isActionProperty ? [...read, ...read.map((i) => width + i)] : read;
-    this.#key = new Int32Array(this.#positions.length);
-    if (read.length < width) this.#table = new RecordTable();
+  private constructor(codes: Int32Array, positions: readonly number[]) {
+    this.#codes = codes;
+    this.#positions = positions;
+    this.#key = new Int32Array(positions.length);
   }
 
-  /**
-   * Whether the property holds on the step that the program has just found. `stepIds` has the ids
-   * of the next state, followed by those of the current one.
-   */
-  holds(stepIds: Int32Array): boolean {
+  /** Returns undefined unless the property reads only some variables, and each is one slot. */
+  static create(
+    { layout, codes }: FlatStep,
+    reads: number,
+    isActionProperty: boolean,
+  ): PropertyCache | undefined {
+    const read = layout.variables.filter(({ variable }) => (reads & variableBit(variable)) !== 0);
+    if (read.length === layout.variables.length || read.some(({ kind }) => kind !== 'leaf'))
+      return undefined;
+    const times = isActionProperty ? [0, 1] : [1];
+    return new PropertyCache(
+      codes,
+      read.flatMap(({ slot }) => times.map((time) => 2 * slot + time)),
+    );
+  }
+
+  /** Whether the property holds on the present step. */
+  holds(evaluate: () => boolean): boolean {
     const table = this.#table;
-    if (table === undefined) return this.evaluate();
+    if (table === undefined) return evaluate();
     const key = this.#key;
-    for (let i = 0; i < key.length; i++) {
-      key[i] = stepIds[this.#positions[i]!]!;
-      if (!this.#codec.isPermanent(key[i]!)) return this.evaluate();
-    }
+    for (let i = 0; i < key.length; i++) key[i] = this.#codes[this.#positions[i]!]!;
     if (table.find(key, 0, key.length) >= 0) {
       this.#missesLeft++;
       return true;
     }
-    if (!this.evaluate()) return false;
+    if (!evaluate()) return false;
     if (--this.#missesLeft < 0) this.#table = undefined;
     else if (table.size < entriesMax) table.add(key, 0, key.length);
     return true;

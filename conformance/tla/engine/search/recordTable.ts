@@ -1,5 +1,5 @@
 // An append-only hash set of records, numbered in the order of their insertion. A record is a list
-// of non-negative integers (words), stored with seven bits to a byte outside V8's heap.
+// of 32-bit integers (words), stored outside V8's heap.
 //
 // Invariants:
 // - Records are compared in full, so a hash collision cannot merge two of them.
@@ -26,7 +26,7 @@ export interface TableSnapshot {
   readonly size: number;
   readonly slots: Int32Array | undefined;
   readonly addresses: Int32Array | undefined;
-  readonly newSegments: readonly Uint8Array[];
+  readonly newSegments: readonly Int32Array[];
 }
 
 /** What one reader has received of a table so far. */
@@ -37,12 +37,11 @@ export interface ReaderPosition {
 }
 
 /** An address has 32 bits: the number of a segment, followed by this many for the offset in it. */
-const offsetBits = 22;
-const segmentBytesMin = 1 << 12;
-const segmentBytesMax = 1 << offsetBits;
+const offsetBits = 20;
+const segmentWordsMin = 1 << 10;
+const segmentWordsMax = 1 << offsetBits;
 const segmentsMax = 1 << (32 - offsetBits);
 const recordsMax = 1 << 28;
-const wordBytesMax = 5;
 const loadFactorMax = 0.7;
 
 function hashWords(words: Int32Array, start: number, end: number): number {
@@ -55,15 +54,6 @@ function hashWords(words: Int32Array, start: number, end: number): number {
   return hash ^ (hash >>> 16);
 }
 
-/** Returns the offset after the word. */
-function writeWord(bytes: Uint8Array, offset: number, word: number): number {
-  let at = offset;
-  let rest = word;
-  for (; rest > 0x7f; rest >>>= 7) bytes[at++] = rest | 0x80;
-  bytes[at] = rest;
-  return at + 1;
-}
-
 export class RecordTable implements RecordSet {
   size = 0;
   readonly #memory: TableMemory;
@@ -71,8 +61,8 @@ export class RecordTable implements RecordSet {
   #slots: Int32Array;
   #addresses: Int32Array;
   /** Segments are never copied, so growth does not need the records' memory twice. */
-  readonly #segments: Uint8Array[] = [];
-  /** The first free byte of the last segment. */
+  readonly #segments: Int32Array[] = [];
+  /** The first free word of the last segment. */
   #freeOffset = 0;
   #offsetMax = 0;
 
@@ -99,19 +89,12 @@ export class RecordTable implements RecordSet {
 
   read(index: number, target: Int32List): void {
     const address = this.#addresses[index]!;
-    const bytes = this.#segments[address >>> offsetBits]!;
-    let at = address & (segmentBytesMax - 1);
-    let length = 0;
-    for (let shift = 0, byte = 0x80; byte > 0x7f; shift += 7)
-      length |= ((byte = bytes[at++]!) & 0x7f) << shift;
+    const segment = this.#segments[address >>> offsetBits]!;
+    const at = (address & (segmentWordsMax - 1)) + 1;
+    const length = segment[at - 1]!;
     target.reserve(length);
     const { items, length: start } = target;
-    for (let i = 0; i < length; i++) {
-      let byte = bytes[at++]!;
-      let word = byte & 0x7f;
-      for (let shift = 7; byte > 0x7f; shift += 7) word |= ((byte = bytes[at++]!) & 0x7f) << shift;
-      items[start + i] = word;
-    }
+    for (let i = 0; i < length; i++) items[start + i] = segment[at + i]!;
     target.length = start + length;
   }
 
@@ -160,24 +143,23 @@ export class RecordTable implements RecordSet {
 
   #equals(index: number, words: Int32Array, start: number, end: number): boolean {
     const address = this.#addresses[index]!;
-    const bytes = this.#segments[address >>> offsetBits]!;
-    let at = address & (segmentBytesMax - 1);
+    const segment = this.#segments[address >>> offsetBits]!;
+    let at = address & (segmentWordsMax - 1);
     // The length is stored before the words.
-    for (let i = start, rest = end - start; ; rest = words[i++]!) {
-      for (; rest > 0x7f; rest >>>= 7) if (bytes[at++] !== ((rest & 0x7f) | 0x80)) return false;
-      if (bytes[at++] !== rest) return false;
-      if (i === end) return true;
-    }
+    if (segment[at++] !== end - start) return false;
+    for (let i = start; i < end; i++) if (segment[at++] !== words[i]) return false;
+    return true;
   }
 
   #append(words: Int32Array, start: number, end: number): void {
     if (this.size === this.#addresses.length) this.#growAddresses();
-    const bytesMax = (end - start + 1) * wordBytesMax;
-    if (this.#freeOffset + bytesMax > this.#offsetMax) this.#addSegment(bytesMax);
-    const bytes = this.#segments[this.#segments.length - 1]!;
-    this.#addresses[this.size] = ((this.#segments.length - 1) << offsetBits) | this.#freeOffset;
-    let at = writeWord(bytes, this.#freeOffset, end - start);
-    for (let i = start; i < end; i++) at = writeWord(bytes, at, words[i]!);
+    const length = end - start + 1;
+    if (this.#freeOffset + length > this.#offsetMax) this.#addSegment(length);
+    const segment = this.#segments[this.#segments.length - 1]!;
+    let at = this.#freeOffset;
+    this.#addresses[this.size] = ((this.#segments.length - 1) << offsetBits) | at;
+    segment[at++] = end - start;
+    for (let i = start; i < end; i++) segment[at++] = words[i]!;
     this.#freeOffset = at;
   }
 
@@ -187,12 +169,12 @@ export class RecordTable implements RecordSet {
       throw new LimitReached('the search needs more memory than its tables can address');
     const length = Math.max(
       lengthMin,
-      segmentBytesMin,
-      Math.min(this.#offsetMax * 2, segmentBytesMax),
+      segmentWordsMin,
+      Math.min(this.#offsetMax * 2, segmentWordsMax),
     );
-    this.#segments.push(this.#memory.bytes(length));
+    this.#segments.push(this.#memory.integers(length));
     this.#freeOffset = 0;
-    this.#offsetMax = Math.min(length, segmentBytesMax);
+    this.#offsetMax = Math.min(length, segmentWordsMax);
   }
 
   #growAddresses(): void {
@@ -214,6 +196,18 @@ export class RecordTable implements RecordSet {
     }
     this.#slots = slots;
     this.#memory.release(old);
+  }
+}
+
+/** Thrown by a `RecordView`. It is frequent, and needs no stack trace of its own. */
+export const missingRecord = new Error('only the owner of a table can add a record');
+
+/** A snapshot of another thread's table. Adding a record that it lacks throws `missingRecord`. */
+export class RecordView extends RecordTable {
+  override add(words: Int32Array, start: number, end: number): number {
+    const index = this.find(words, start, end);
+    if (index < 0) throw missingRecord;
+    return index;
   }
 }
 

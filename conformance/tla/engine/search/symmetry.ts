@@ -2,8 +2,8 @@
 // images, that is the one whose variables have the lexicographically smallest hashes. The hash of an
 // image can be computed without building it, so usually only one image is built.
 //
-// Invariant: the choice depends on the values alone, and not on their ids, which differ between
-// threads until they are permanent.
+// Invariant: the choice depends on the values alone, and not on their ids, which depend on
+// the order of the search.
 
 import type { Int32List } from '../../../base/collections/int32List.ts';
 import type { State } from '../program.ts';
@@ -90,7 +90,7 @@ export class Canonicalizer {
       const permutation = candidates[i]!;
       const hash = isComposite(value)
         ? this.#compositeHash(value, id, permutation)
-        : this.#imageHash(value, permutation);
+        : this.imageHash(value, permutation);
       if (i === 0 || hash < smallest) {
         smallest = hash;
         kept = 0;
@@ -111,13 +111,13 @@ export class Canonicalizer {
   }
 
   /** Returns a hash of the value's image. It need not be the one that `hashOf` would compute. */
-  #imageHash(value: Value, permutation: number): number {
+  imageHash(value: Value, permutation: number): number {
     return isComposite(value)
       ? this.#compositeHash(value, this.#codec.find(value), permutation)
       : hashOf(this.image(value, permutation));
   }
 
-  /** `id` is the value's permanent id, or -1. */
+  /** `id` is the value's id, or -1. */
   #compositeHash(value: Composite, id: number, permutation: number): number {
     const cached = id < 0 ? undefined : this.#hashes.get(id, permutation);
     if (cached !== undefined) return cached;
@@ -126,12 +126,12 @@ export class Canonicalizer {
     if (value.form === 1) {
       const items = elements(value);
       for (let i = 0; i < items.length; i++)
-        hash = (hash + mix(1, this.#imageHash(items[i]!, permutation))) | 0;
+        hash = (hash + mix(1, this.imageHash(items[i]!, permutation))) | 0;
     } else {
       const { domain, values } = asFunction(value);
       for (let i = 0; i < values.length; i++) {
-        const keyHash = this.#imageHash(domain.keys[i]!, permutation);
-        hash = (hash + mix(keyHash, this.#imageHash(values[i]!, permutation))) | 0;
+        const keyHash = this.imageHash(domain.keys[i]!, permutation);
+        hash = (hash + mix(keyHash, this.imageHash(values[i]!, permutation))) | 0;
       }
     }
     if (id >= 0) this.#hashes.set(id, permutation, hash);
@@ -149,8 +149,7 @@ export class Canonicalizer {
     const cachedId = this.#imageIds.get(id, permutation);
     if (cachedId !== undefined) return cachedId === id ? value : codec.decode(cachedId);
     const image = this.#buildImage(value, permutation);
-    const imageId = codec.encode(image);
-    if (codec.isPermanent(imageId)) this.#imageIds.set(id, permutation, imageId);
+    this.#imageIds.set(id, permutation, codec.encode(image));
     return image;
   }
 

@@ -4,7 +4,6 @@
 // Invariants:
 // - Two values have the same id if and only if they are equal.
 // - An odd id holds a boolean or a small integer itself. An even id is twice the index of a record.
-// - Every word of a record is an id, so records can be renumbered without being understood.
 
 import { Int32List } from '../../../base/collections/int32List.ts';
 import { asFunction } from '../value/functions.ts';
@@ -47,21 +46,16 @@ function inlineValue(id: number): number | boolean {
   return (zigzag >> 1) ^ -(zigzag & 1);
 }
 
-export const isRecordId = (id: number): boolean => (id & 1) === 0;
-export const idOfRecord = (index: number): number => index << 1;
+const isRecordId = (id: number): boolean => (id & 1) === 0;
+const idOfRecord = (index: number): number => index << 1;
 export const recordIndexOf = (id: number): number => id >> 1;
 
 export class ValueCodec {
   readonly #records: RecordSet;
   /** The words of the records that are being built or read, innermost last. */
   readonly #stack = new Int32List();
-  /** The `owner` of a value whose cached `id` is permanent. */
-  readonly #permanent = {};
-  /** The `owner` of a value whose cached `id` is valid until the next `startProvisionalIds`. */
-  #provisional = {};
-  #firstProvisionalId = 0x7fffffff;
-  /** The number of calls of `startProvisionalIds`. */
-  epoch = 0;
+  /** The `owner` of a value whose cached `id` is valid. It must not retain this codec. */
+  readonly #owner = {};
   /**
    * A direct-mapped cache of decoded values. It admits a value only when that is decoded again, so
    * that one which occurs in a single state dies young, at no cost to the garbage collector.
@@ -74,69 +68,27 @@ export class ValueCodec {
     this.#records = records;
   }
 
-  /** Forgets all provisional ids. Those of the records that are added from now on are provisional. */
-  startProvisionalIds(): void {
-    this.epoch++;
-    this.#provisional = {};
-    this.#firstProvisionalId = idOfRecord(this.#records.size);
+  /** Drops the words of the records that an exception has left unfinished. */
+  dropUnfinished(): void {
     this.#stack.length = 0;
   }
 
-  /** Only a permanent id may be decoded or cached. */
-  isPermanent(id: number): boolean {
-    return id < this.#firstProvisionalId || !isRecordId(id);
-  }
-
   encode(value: Value): number {
-    if (typeof value === 'object') return this.#hasId(value) ? value.id : this.#encodeObject(value);
+    if (typeof value === 'object')
+      return value.owner === this.#owner ? value.id : this.#encodeObject(value);
     if (typeof value === 'boolean') return value ? trueId : falseId;
     return Math.abs(value) < smallIntegerMax ? smallIntegerId(value) : this.#encodeLarge(value);
   }
 
-  /**
-   * Returns the id of the value whose parts have the ids `words[start..end)`. A function that is not
-   * a sequence has the id of its domain as its `shape`.
-   */
-  encodeParts(
-    shape: 'set' | 'sequence' | number,
-    words: Int32Array,
-    start: number,
-    end: number,
-  ): number {
-    const stack = this.#stack;
-    const base = stack.length;
-    stack.push(typeof shape === 'number' ? shape : shape === 'set' ? setTag : sequenceTag);
-    for (let i = start; i < end; i++) stack.push(words[i]!);
-    return this.#popRecord(base);
-  }
-
-  /**
-   * The inverse of `encodeParts`: appends the ids of a value's parts to `target`, and returns its
-   * shape. Returns undefined, and appends nothing, unless the value is a set or function.
-   */
-  decodeParts(id: number, target: Int32List): 'set' | 'sequence' | number | undefined {
-    if (!isRecordId(id)) return undefined;
-    const stack = this.#stack;
-    const start = stack.length;
-    this.#records.read(recordIndexOf(id), stack);
-    const { items, length } = stack;
-    stack.length = start;
-    const tag = items[start]!;
-    if (!isRecordId(tag) && tag !== setTag && tag !== sequenceTag) return undefined;
-    for (let i = start + 1; i < length; i++) target.push(items[i]!);
-    return isRecordId(tag) ? tag : tag === setTag ? 'set' : 'sequence';
-  }
-
-  /** Returns the value's permanent id, or -1. Stores the value's parts, but not the value. */
+  /** Returns the value's id, or -1. Stores the value's parts, but not the value. */
   find(value: Composite): number {
-    if (value.owner === this.#permanent) return value.id;
+    if (value.owner === this.#owner) return value.id;
     const stack = this.#stack;
     const start = stack.length;
     this.writeRecord(value, stack);
     const index = this.#records.find(stack.items, start, stack.length);
     stack.length = start;
-    if (index < 0) return noId;
-    return this.isPermanent(this.#cacheId(value, idOfRecord(index))) ? value.id : noId;
+    return index < 0 ? noId : this.#cacheId(value, idOfRecord(index));
   }
 
   /** Appends the value's record to `target`. Stores the value's parts, but not the value. */
@@ -166,12 +118,8 @@ export class ValueCodec {
     return this.#cachedIds[slot] === id ? this.#cachedValues[slot]! : this.#decodeRecord(id, slot);
   }
 
-  #hasId({ owner }: Atom | Composite): boolean {
-    return owner === this.#permanent || owner === this.#provisional;
-  }
-
   #cacheId(value: Atom | Composite, id: number): number {
-    value.owner = id < this.#firstProvisionalId ? this.#permanent : this.#provisional;
+    value.owner = this.#owner;
     return (value.id = id);
   }
 

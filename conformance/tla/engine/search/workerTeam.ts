@@ -6,10 +6,10 @@
 
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { resolveWorkerPath } from '../../../base/installation/bundle.ts';
-import { signal, type Batch, type BatchResult, type WorkerSetup } from './batch.ts';
-import { forEachTable, type Tables } from './expander.ts';
+import { signal, skipped, type Batch, type BatchResult, type WorkerSetup } from './batch.ts';
 import type { PortableProgram } from './portableProgram.ts';
 import type { RecordTable } from './recordTable.ts';
+import { forEachTable, type Tables } from './tables.ts';
 
 /** A shorter search would end before a new thread has loaded and optimized its code. */
 const startAfterMs = 250;
@@ -99,9 +99,7 @@ export interface TeamOptions {
   /** The number of workers, which excludes the coordinator. */
   readonly size: number;
   readonly program: () => PortableProgram;
-  readonly checkDeadlock: boolean;
-  /** The limit on each worker's heap. */
-  readonly memoryMb: number;
+  readonly setup: Omit<WorkerSetup, 'program' | 'port' | 'signals'>;
   /** See `ExploreOptions`. */
   readonly fixedBatchSize: number | undefined;
 }
@@ -165,7 +163,7 @@ export class WorkerTeam {
     const { start, worker } = this.#batches.shift()!;
     if (this.#options.fixedBatchSize === undefined) worker.recall(start);
     const result = yield* worker.receive();
-    if (result !== undefined) worker.expandedCount += result.end - start;
+    for (const end of result?.stepEnds ?? []) if (end !== skipped) worker.expandedCount++;
     return result;
   }
 
@@ -185,9 +183,9 @@ export class WorkerTeam {
 
   #startWorkers(): void {
     if (this.#workers.length > 0 || this.#startFailure !== undefined) return;
-    const { size, program, checkDeadlock, memoryMb } = this.#options;
+    const { size, program } = this.#options;
     try {
-      const setup = { program: program(), checkDeadlock, memoryMb };
+      const setup = { ...this.#options.setup, program: program() };
       while (this.#workers.length < size) this.#workers.push(new WorkerHandle(setup));
     } catch (error) {
       this.#startFailure = `could not start (${(error as Error).message})`;

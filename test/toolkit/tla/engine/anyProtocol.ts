@@ -1,20 +1,24 @@
 // Generates random protocols in the styles that the memo treats specially: program counters, sets
-// of messages, channels, nested records, derived state and refinement. All protocols of a module
+// and bags of messages, channels, nested records, derived state and refinement. All protocols of a module
 // share its variables, and `fuel` bounds the depth of their searches.
 import { anyGenerator, type ExpressionGenerator, type Grammar } from './anyModule.ts';
 
 export const protocolConstants = 'CONSTANTS Procs = {p1, p2} None = None';
 
 const prelude = String.raw`
-EXTENDS Integers, Sequences, FiniteSets, TLC
+EXTENDS Integers, Sequences, FiniteSets, TLC, Bags
 CONSTANTS Procs, None
-VARIABLES pc, msgs, chan, node, x, fuel, which
-vars == <<pc, msgs, chan, node, x, fuel, which>>
+VARIABLES pc, msgs, bag, chan, node, x, fuel, which
+vars == <<pc, msgs, bag, chan, node, x, fuel, which>>
 Leader == CHOOSE p \in Procs : TRUE
 Other(p) == CHOOSE q \in Procs : q # p
 Msg(kind, p, n) == [type |-> kind, from |-> p, val |-> n % 3]
 Messages == [type : {"a", "b"}, from : Procs, val : 0..1]
 Send(m) == msgs' = msgs \cup {m}
+With(m, b) == IF m \in DOMAIN b THEN [b EXCEPT ![m] = @ + 1] ELSE b @@ (m :> 1)
+Without(m, b) == IF m \notin DOMAIN b THEN b
+                 ELSE IF b[m] <= 1 THEN [k \in DOMAIN b \ {m} |-> b[k]] ELSE [b EXCEPT ![m] = b[m] - 1]
+LastOr(s, default) == IF s = <<>> THEN default ELSE s[Len(s)]
 Assign(target, e) == target' = e
 Apply(F(_), e) == F(e)
 Senders == {m.from : m \in {m \in msgs : m.type = "a"}}
@@ -26,6 +30,7 @@ RECURSIVE Sum(_)
 Sum(S) == IF S = {} THEN x ELSE LET p == CHOOSE p \in S : TRUE IN pc[p] + Sum(S \ {p})
 Start == /\ pc \in [Procs -> 0..1] /\ x \in 0..1 /\ fuel = 3
          /\ msgs \in {{}, {Msg("a", Leader, 0), Msg("b", Leader, 1), Msg("a", Other(Leader), 1)}}
+         /\ bag = SetToBag(msgs)
          /\ chan = [p \in Procs |-> IF p = Leader THEN <<1>> ELSE <<>>]
          /\ node = [p \in Procs |-> [n |-> 0, seen |-> {}]]
 Tick == fuel > 0 /\ fuel' = fuel - 1 /\ UNCHANGED which
@@ -38,7 +43,7 @@ const leaves: Grammar['leaves'] = {
   msg: ['Msg("a", «proc», «int»)', 'Msg("b", «proc», 1)'],
   'set int': ['0..1', 'node[«proc»].seen', 'Votes(«proc»)', 'DOMAIN chan[«proc»]'],
   'set proc': ['Procs', 'Procs', 'Senders', 'DOMAIN pc'],
-  'set msg': ['msgs'],
+  'set msg': ['msgs', 'msgs', 'DOMAIN bag', 'BagToSet(bag)'],
   'step pc': [
     'UNCHANGED pc',
     "pc' = [pc EXCEPT ![«proc»] = «int» % 3]",
@@ -49,6 +54,14 @@ const leaves: Grammar['leaves'] = {
     'Send(«msg»)',
     "msgs' = msgs \\ {«msg»}",
     "msgs' = (msgs \\ {«msg»}) \\cup {«msg», «msg»}",
+  ],
+  'step bag': [
+    'UNCHANGED bag',
+    "bag' = With(«msg», bag)",
+    "bag' = Without(«msg», With(«msg», bag))",
+    "bag' = («msg» :> 2) @@ bag",
+    "bag' = (SetToBag({«msg»}) (+) bag) (-) SetToBag({«msg», «msg»})",
+    "bag' = IF «bool» THEN EmptyBag ELSE SetToBag(msgs)",
   ],
   'step chan': [
     'UNCHANGED chan',
@@ -61,6 +74,7 @@ const leaves: Grammar['leaves'] = {
     'UNCHANGED node',
     "node' = [node EXCEPT ![«proc»].n = pc'[«proc»] % 2, ![«proc»].seen = @ \\cup {«int» % 2}]",
     "node' = [node EXCEPT ![«proc»] = node[«proc»]]",
+    "\\E $ \\in Procs : node' = [node EXCEPT ![$].seen = {1}, ![«proc»].seen = {«int» % 2} \\cup node[$].seen]",
     "node' = IF «bool» THEN [node EXCEPT ![«proc»].seen = 0..(«int» % 2)] ELSE node",
   ],
   'step x': [
@@ -77,9 +91,10 @@ const leaves: Grammar['leaves'] = {
     "Votes(Leader)' = Votes(«proc»)",
     "pc' # [pc EXCEPT ![«proc»] = @ + 1]",
     "msgs' = msgs \\cup {«msg»}",
+    "bag' = With(«msg», bag)",
     '\\A $ \\in msgs\' : $.type = "a" => $ \\in msgs',
   ],
-  action: ['«step pc» /\\ «step msgs» /\\ «step chan» /\\ «step node» /\\ «step x»'],
+  action: ['«step pc» /\\ «step msgs» /\\ «step bag» /\\ «step chan» /\\ «step node» /\\ «step x»'],
 };
 
 const forms: Grammar['forms'] = {
@@ -87,6 +102,8 @@ const forms: Grammar['forms'] = {
   int: [
     'Cardinality(«set U»)',
     'Sum(«set proc»)',
+    'CopiesIn(«msg», bag) + BagCardinality(bag)',
+    'LastOr(chan[«proc»], «int»)',
     'Doubled[«proc»]',
     'Cardinality(Quorums)',
     'LET F$($) == «int/int» IN F$(«int») + Apply(F$, 1)',
@@ -104,6 +121,8 @@ const forms: Grammar['forms'] = {
     '«U» \\in «set U»',
     '«set proc» \\in Subsets',
     'msgs \\subseteq Messages',
+    'DOMAIN bag \\subseteq Messages',
+    'BagIn(«msg», bag) \\/ msgs = {} \\/ bag = <<>>',
     'node \\in [Procs -> [n : 0..1, seen : SUBSET {0}]]',
     'chan \\in [Procs -> Seq({1}) \\cup {<<0>>}]',
     "ENABLED (x' = «int» /\\ x' > «int»)",
@@ -117,6 +136,7 @@ const forms: Grammar['forms'] = {
     '«action» \\/ «action»',
     '\\E $ \\in «set U» : «action/U»',
     '\\E $ \\in msgs : $.type = "a" /\\ «action/msg»',
+    '\\E $ \\in DOMAIN bag : bag[$] = 1 /\\ «action/msg»',
     '(\\E $ \\in msgs : $.from = «proc» /\\ «bool/msg») /\\ «action»',
     '«action» /\\ «change»',
   ],

@@ -31,20 +31,18 @@ const seeds = Array.from(
 );
 const { writeModule } = createSpecFolder();
 
-function policyWith(missesMax: number, bytesMax: number): MemoPolicy {
-  const site = { missesMax, hitsPerMiss: 1, firstPause: 2 };
-  return {
-    warmUpStates: 0,
-    bytesMax,
-    failuresMax: Infinity,
-    sites: { outer: site, inner: site, filter: site },
-  };
-}
-
 const off: MemoPolicy = { ...defaultMemoPolicy, warmUpStates: Infinity };
-const alwaysOn = policyWith(Infinity, Infinity);
-/** Sites are switched off and on all the time, and the memo often starts again. */
-const unsteady = policyWith(2, 0);
+/** The shapes are guessed from one state and a few walks, so some searches start again. */
+const alwaysOn: MemoPolicy = { ...defaultMemoPolicy, warmUpStates: 0, failuresMax: Infinity };
+/** Every set and map is divided, and every leaf is wide. */
+const divided: MemoPolicy = { ...alwaysOn, wideMin: 0 };
+/** Trees are split and paused all the time, and the memo often starts again. */
+const unsteady: MemoPolicy = {
+  ...alwaysOn,
+  wideMin: 3,
+  bytesMax: 0,
+  trees: { missesPerReview: 2, visitsToKeepWhole: 9, visitsToKeepTree: 2, firstPause: 2 },
+};
 
 const formatState = (state: State) => state.map(show).join(', ');
 
@@ -58,6 +56,7 @@ function search(program: Program, memoPolicy: MemoPolicy) {
       ...result
     } = explore(program, {
       checkDeadlock: false,
+      checksTemporal: true,
       memoPolicy,
       onMemo: (each) => (statistics = each),
       onComplete: (reached) => {
@@ -82,7 +81,7 @@ async function loadModule(name: string, text: string) {
   const module = await writeModule(name, text);
   const syntax = readExport(await exportXml({ module }));
   const programOf = async (cfgText: string) =>
-    (await readProgram({ module, cfgText }, syntax)).program;
+    (await readProgram({ module, cfgText, withTemporal: true }, syntax)).program;
   return { module, programOf };
 }
 
@@ -91,6 +90,27 @@ const cfgEndings = [
   'INVARIANT Inv§ CONSTRAINT Within§',
   'PROPERTY Prop§ VIEW View§',
 ];
+
+/** The hidden variable is the same for all nodes, so TLC's classes do not depend on its order. */
+const courierSpec = String.raw`
+EXTENDS Integers, TLC, Bags
+CONSTANT Nodes
+VARIABLES post, heard, parity
+vars == <<post, heard, parity>>
+Init == post = EmptyBag /\ heard = [n \in Nodes |-> {}] /\ parity = 0
+Send(n, to) == /\ n # to /\ BagCardinality(post) < 2 /\ parity' = 1 - parity /\ UNCHANGED heard
+               /\ post' = post (+) SetToBag({[from |-> n, to |-> to]})
+Receive(n) == \E m \in DOMAIN post :
+  /\ m.to = n /\ post' = post (-) SetToBag({m})
+  /\ heard' = [heard EXCEPT ![n] = heard[n] \cup {m.from}] /\ UNCHANGED parity
+Next == \E n \in Nodes : Receive(n) \/ \E to \in Nodes : Send(n, to)
+Spec == Init /\ [][Next]_vars /\ \A n \in Nodes : SF_vars(Receive(n))
+Typed == heard \in [Nodes -> SUBSET Nodes] /\ DOMAIN post \subseteq [from : Nodes, to : Nodes]
+Alike == Permutations(Nodes)
+Seen == <<post, heard>>
+Drained == \A n \in Nodes : (\E m \in DOMAIN post : m.to = n) ~> heard[n] # {}
+Quiet == []<>(post = EmptyBag)
+`;
 
 describe.skipIf(!hasJava)('the memo', () => {
   it.each(seeds)('changes no result of a search, with BISIM_SEED=%i', async (seed) => {
@@ -110,7 +130,7 @@ describe.skipIf(!hasJava)('the memo', () => {
         const program = await programOf(cfgText);
         const { outcome } = search(program, off);
         verdicts.add(outcome.verdict);
-        for (const policy of [alwaysOn, unsteady]) {
+        for (const policy of [alwaysOn, divided, unsteady]) {
           const memoized = search(program, policy);
           expect(memoized.outcome, `${cfgText}\n${protocol}`).toEqual(outcome);
           restarts += memoized.restarts;
@@ -221,21 +241,67 @@ Next == \E i \in 1..2 : b' = (b + i) % 4 /\ \E j \in 1..2 : a' = (a + j) % 5 /\ 
       });
   });
 
-  it('handles a set with more elements than its bit masks hold', async () => {
+  it('starts again when a set has more elements than there are bits', async () => {
     const { programOf } = await loadModule(
       'Window',
       String.raw`
 EXTENDS Integers
 VARIABLES n, msgs
 Init == n = 0 /\ msgs = {}
-Next == \/ n < 2500 /\ n' = n + 1 /\ msgs' = (msgs \ {<<n - 5>>}) \cup {<<n>>}
+Next == \/ n < 4500 /\ n' = n + 1 /\ msgs' = (msgs \ {<<n - 5>>}) \cup {<<n>>}
         \/ \E m \in msgs : m[1] % 3 = 0 /\ UNCHANGED <<n, msgs>>
-Inv == \A m \in msgs : m[1] # 2499 \/ n < 0
+Inv == \A m \in msgs : m[1] # 4499 \/ n < 0
 `,
     );
     const program = await programOf('INIT Init NEXT Next INVARIANT Inv');
     const { outcome } = search(program, off);
-    expect(outcome).toMatchObject({ verdict: 'violated', distinct: 2_501 });
-    expect(search(program, alwaysOn)).toMatchObject({ outcome, failures: 0 });
+    expect(outcome).toMatchObject({ verdict: 'violated', distinct: 4_501 });
+    expect(search(program, alwaysOn)).toMatchObject({ outcome, failures: 0, misfits: 1 });
+  });
+
+  it('starts again when a variable changes its shape late', async () => {
+    const { programOf } = await loadModule(
+      'Shifting',
+      String.raw`
+EXTENDS Integers, TLC
+VARIABLES n, v
+Init == n = 0 /\ v = [a |-> 0, b |-> {<<0>>}]
+Count == n < 400 /\ n' = n + 1
+Turn == v' = [v EXCEPT !.a = (@ + 1) % 3, !.b = {<<n % 50>>}]
+NewField == Count /\ IF n = 300 THEN v' = v @@ [c |-> 1] ELSE Turn
+NoRecord == Count /\ IF n < 300 THEN Turn ELSE v' = n
+OtherElements == Count /\ IF n < 300 THEN Turn ELSE v' = [v EXCEPT !.b = {"text"}]
+NoSet == Count /\ IF n < 300 THEN Turn ELSE v' = [v EXCEPT !.b = <<n>>]
+`,
+    );
+    for (const next of ['NewField', 'NoRecord', 'OtherElements', 'NoSet']) {
+      const program = await programOf(`INIT Init NEXT ${next}`);
+      const { outcome } = search(program, off);
+      expect(outcome).toMatchObject({ verdict: 'ok', distinct: 401 });
+      expect(search(program, divided), next).toMatchObject({ outcome, failures: 0, misfits: 1 });
+    }
+  });
+
+  it('changes no result under a VIEW, a SYMMETRY or fairness', async () => {
+    const { module, programOf } = await loadModule('Courier', courierSpec);
+    for (const [sections, verdict] of [
+      ['SYMMETRY Alike', 'ok'],
+      ['VIEW Seen', 'ok'],
+      ['VIEW Seen SYMMETRY Alike', 'ok'],
+      ['PROPERTY Drained', 'ok'],
+      ['PROPERTY Drained VIEW Seen', 'ok'],
+      ['PROPERTY Quiet', 'violated'],
+    ]) {
+      const cfg = `SPECIFICATION Spec CONSTANT Nodes = {a, b, c} INVARIANT Typed ${sections}`;
+      const program = await programOf(cfg);
+      const { outcome } = search(program, off);
+      expect(outcome.verdict, cfg).toBe(verdict);
+      for (const policy of [alwaysOn, divided, unsteady])
+        expect(search(program, policy), cfg).toMatchObject({ outcome, failures: 0 });
+      if (!sections!.includes('SYMMETRY')) continue;
+      const limits = { timeoutMs: 150_000, memoryMb: 1_024, tiny: true };
+      const { distinct, generated } = await runTlc({ module, cfg, ...limits });
+      expect(outcome, cfg).toMatchObject({ distinct, generated });
+    }
   });
 });

@@ -2,8 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LimitReached } from '../../../../conformance/tla/engine/errors.ts';
 import {
+  missingRecord,
   RecordOverlay,
   RecordTable,
+  RecordView,
   type RecordSet,
 } from '../../../../conformance/tla/engine/search/recordTable.ts';
 import { TableMemory } from '../../../../conformance/tla/engine/search/tableMemory.ts';
@@ -31,7 +33,7 @@ function read(table: RecordSet, index: number): number[] {
   return [...words.toArray()];
 }
 
-const anyWord = fc.oneof(fc.constantFrom(0, 1, 127, 128, 16_384, 2 ** 31 - 1), fc.nat());
+const anyWord = fc.oneof(fc.constantFrom(0, 1, -1, -(2 ** 31), 2 ** 31 - 1), fc.integer());
 const anyRecord = fc.array(anyWord, { maxLength: 4 });
 
 describe(`a record table, with BISIM_SEED=${seed}`, () => {
@@ -51,7 +53,7 @@ describe(`a record table, with BISIM_SEED=${seed}`, () => {
 
   it('stores a record that is longer than a segment', () => {
     const table = new RecordTable();
-    const long = Array.from({ length: 1_000_000 }, (_, i) => 2 ** 30 + i);
+    const long = Array.from({ length: 1_100_000 }, (_, i) => 2 ** 30 + i);
     expect([[1], long, [2], long, [2]].map((each) => add(table, each))).toEqual([0, 1, 2, 1, 2]);
     expect(read(table, 1).every((word, i) => word === long[i])).toBe(true);
   });
@@ -99,21 +101,14 @@ describe('the value codec', () => {
       expect(ids.map((id) => show(codec.decode(id)))).toEqual(values.map(show));
   });
 
-  it('forgets a provisional id, which the table may have given to another value', () => {
+  it('finds the ids of another thread, but cannot add a value', () => {
     const table = new RecordTable();
-    const overlay = new RecordOverlay();
-    const position = { slotsLength: 0, addressesLength: 0, segmentCount: 0 };
-    const codec = new ValueCodec(overlay);
-    const rebase = (): void => {
-      overlay.rebase(table.snapshot(position));
-      codec.startProvisionalIds();
-    };
-    const value = tuple([1]);
-    rebase();
-    expect(codec.isPermanent(codec.encode(value))).toBe(false);
-    const ids = [tuple([2]), tuple([1])].map((each) => new ValueCodec(table).encode(each));
-    rebase();
-    expect(codec.encode(value)).toBe(ids[1]);
+    const view = new RecordView();
+    const id = new ValueCodec(table).encode(tuple([1]));
+    view.load(table.snapshot({ slotsLength: 0, addressesLength: 0, segmentCount: 0 }));
+    const codec = new ValueCodec(view);
+    expect(codec.encode(tuple([1]))).toBe(id);
+    expect(() => codec.encode(tuple([2]))).toThrow(missingRecord);
   });
 
   it('gives a value one id, however it was built', () => {

@@ -25,7 +25,7 @@ import { eachOfTier } from '../../../eachOfTier.ts';
 const { writeModule } = createSpecFolder();
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
-/** New messages, sets and strings appear on every level, so workers need provisional ids. */
+/** New messages, sets and strings appear on every level, so workers must skip some states. */
 const mailSpec = String.raw`EXTENDS Integers, Sequences, FiniteSets, TLC
 CONSTANTS Nodes, Seed, Rounds
 VARIABLES clock, mail, last
@@ -69,6 +69,8 @@ const limits: Limits = {
 const search = (program: Program, options: Partial<ExploreOptions & Limits>) =>
   exploreYielding(program, { ...limits, checkDeadlock: false, ...options });
 const inThreads = { workers: 3, fixedBatchSize: 7 };
+/** The search starts other threads after its warm-up. */
+const withoutWarmUp = { ...defaultMemoPolicy, warmUpStates: 0 };
 /** The model then has far more states than any test visits. */
 const endlessRounds = 1_000;
 
@@ -173,7 +175,11 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
       lastHead = head;
       if (!hasJumped) Atomics.wait(pause, 0, 0, head < 1_000 ? 10 : 40);
     };
-    const threaded = await outcomeOf(program, { workers: 2, onProgress });
+    const threaded = await outcomeOf(program, {
+      workers: 2,
+      onProgress,
+      memoPolicy: withoutWarmUp,
+    });
     expect(threaded.outcome).toEqual(outcome);
     expect(threaded.workers).toMatchObject({ count: 2 });
   });
@@ -185,7 +191,11 @@ describe.skipIf(!hasJava)(`a search with several threads, with BISIM_SEED=${seed
     const onProgress = (distinct: number): void => {
       if (distinct > outcome.distinct / 2) void threads[0]?.terminate();
     };
-    const threaded = await outcomeOf(program, { ...inThreads, onProgress });
+    const threaded = await outcomeOf(program, {
+      ...inThreads,
+      onProgress,
+      memoPolicy: withoutWarmUp,
+    });
     expect(threaded.outcome).toEqual(outcome);
     expect(threaded.workers.note).toMatch(/a worker thread ended/);
   });
