@@ -55,21 +55,20 @@ const keyBitsMax = 4_096;
 const bitsPerCode = 32;
 const cellWidth = 3;
 
-/** Whether some part shows that the values differ, without comparing different types. */
-function areDistinguishable(a: Value, b: Value): boolean {
-  if (isModel(a) || isModel(b)) return a !== b;
-  if (!(a instanceof Composite && b instanceof Composite))
-    return a !== b && kindOf(a) === kindOf(b);
+/** Whether comparing the values meets no parts of different types, in whatever order it goes. */
+function areComparable(a: Value, b: Value): boolean {
+  if (a === b || isModel(a) || isModel(b)) return true;
+  if (!(a instanceof Composite && b instanceof Composite)) return kindOf(a) === kindOf(b);
   if (a.form !== b.form) return false;
-  const differ = (left: readonly Value[], right: readonly Value[]): boolean =>
-    left.length !== right.length || left.some((each, i) => areDistinguishable(each, right[i]!));
-  if (a.form === 1) return differ(elements(a), elements(b));
+  const inPairs = (left: readonly Value[], right: readonly Value[]): boolean =>
+    left.length !== right.length || left.every((each, i) => areComparable(each, right[i]!));
+  if (a.form === 1) return inPairs(elements(a), elements(b));
   const [f, g] = [asFunction(a), asFunction(b)];
-  if (f.domain.same(g.domain)) return differ(f.values, g.values);
+  if (f.domain.same(g.domain)) return inPairs(f.values, g.values);
   const isTuple = ({ isSequence, size }: Domain): boolean => isSequence && size > 0;
   if (isTuple(f.domain) ? isRecord(g.domain) : isTuple(g.domain) && isRecord(f.domain))
     return false;
-  return differ(f.domain.keys, g.domain.keys);
+  return inPairs(f.domain.keys, g.domain.keys);
 }
 
 export class Layout {
@@ -214,8 +213,10 @@ export class Layout {
    * of a location's number and 0: that removes all its keys which no later write names.
    */
   appendWrites(variable: number, value: Value, writes: Int32List): void {
-    if (!this.#appendWrites(this.variables[variable]!, value, writes))
-      throw new Misfit(variable, value);
+    if (this.#appendWrites(this.variables[variable]!, value, writes)) return;
+    // A value that no state can hold, such as Nat, must fail here, and not as a sample.
+    this.codec.encode(value);
+    throw new Misfit(variable, value);
   }
 
   #appendWrites(location: Location, value: Value, writes: Int32List): boolean {
@@ -284,7 +285,7 @@ export class Layout {
     const found = keys.find(key);
     if (found >= 0) return found;
     if (this.#keySlots[location.variable]! >= slotsMax) return -1;
-    if (!keys.slots.every((other) => areDistinguishable(key, this.slotKeys[other]!))) return -1;
+    if (!keys.slots.every((other) => areComparable(key, this.slotKeys[other]!))) return -1;
     this.#keySlots[location.variable]!++;
     const slot = this.#addSlot(location, key);
     keys.insert(slot);

@@ -86,23 +86,28 @@ export class Memo {
   }
 
   read(operand: Operand): Value {
+    this.#requireNoProbe();
     return this.projections.read(operand);
   }
 
   select(from: Operand, operation: number, operand: Value): Operand {
+    this.#requireNoProbe();
     return this.projections.select(from, operation, operand);
   }
 
   update(base: Operand, path: readonly Value[], operation: number, operand: Operand): Operand {
+    this.#requireNoProbe();
     return this.#updater.update(base, path, operation, operand);
   }
 
   areEqual(left: Operand, right: Operand): boolean {
+    this.#requireNoProbe();
     return this.#updater.areEqual(left, right);
   }
 
   /** Evaluates an operand of which some part may never be read, and returns it. */
   defined(operand: Operand): Operand {
+    this.#requireNoProbe();
     this.#updater.requireDefined(operand);
     return operand;
   }
@@ -162,7 +167,7 @@ export class Memo {
   }
 
   addSuccessor(action: number, nextValues: readonly Operand[]): void {
-    if (this.projections.isProbing) this.abandonProbe();
+    this.#requireNoProbe();
     this.successors.addSuccessor(action, nextValues);
   }
 
@@ -279,6 +284,14 @@ export class Memo {
       this.projections.isProbing = false;
       this.suspensions--;
     }
+  }
+
+  /**
+   * A probe's outcome is kept for all states, so it may use no variable. Reading no slot is not
+   * enough: within an action, `x'` may hold a plain value.
+   */
+  #requireNoProbe(): void {
+    if (this.projections.isProbing) throw probeAbandoned;
   }
 
   abandonProbe(): never {

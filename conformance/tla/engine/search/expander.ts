@@ -109,7 +109,10 @@ export class Expander {
         reads,
         holds,
         predicate: memo?.addProperty(kind, i) ?? -1,
-        cache: PropertyCache.create(step, reads, kind === 'steps'),
+        cache:
+          kind === 'invariants' || kind === 'steps'
+            ? PropertyCache.create(step, reads, kind === 'steps')
+            : undefined,
       }));
     this.generated = new Float64Array(program.nextActions.length);
     this.#program = program;

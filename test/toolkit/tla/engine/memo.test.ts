@@ -196,6 +196,40 @@ OutsideDomain == n < 5 /\ n' = n + 1 /\ v' = [v EXCEPT ![3] = 1 \div 0]
     });
   });
 
+  it("filters a set afresh for each value of x', and checks what the constraints exclude", async () => {
+    const { programOf } = await loadModule(
+      'Filtering',
+      String.raw`
+EXTENDS Integers
+VARIABLES n, x, s
+Init == n = 0 /\ x = <<1, 1>> /\ s = {[v |-> 2, w |-> 1]}
+Late == IF n < 200 THEN 1 ELSE 2
+Count(isBad) == n \in 0..300 /\ n' = (IF isBad THEN -1 ELSE n + 1) /\ UNCHANGED s
+Assigned == x' = <<Late, 1>> /\ Count(\E m \in s : m.v = x'[1])
+Updated == x' = [x EXCEPT ![1] = Late] /\ Count({m \in s : m.v = x'[1]} # {})
+Compared == x' = [x EXCEPT ![1] = Late] /\ Count(\E m \in s : x' = [x EXCEPT ![1] = m.v])
+Enabled == UNCHANGED x /\ Count(ENABLED (x' = Late /\ {m \in s : m.v = x'} # {}))
+Mistyped == UNCHANGED x /\ Count(n > 200 /\ [v |-> 3, w |-> "u"] \in s)
+Unbounded == (UNCHANGED x /\ Count(FALSE)) \/ (n = 200 /\ x' = Nat /\ Count(TRUE))
+Good == n >= 0
+`,
+    );
+    for (const [cfg, verdict] of [
+      ['Assigned INVARIANT Good', 'violated'],
+      ['Updated INVARIANT Good', 'violated'],
+      ['Compared INVARIANT Good', 'violated'],
+      ['Enabled INVARIANT Good', 'violated'],
+      ['Mistyped', 'error'],
+      ['Unbounded CONSTRAINT Good', 'ok'],
+    ]) {
+      const program = await programOf(`INIT Init NEXT ${cfg}`);
+      const { outcome } = search(program, off);
+      expect(outcome.verdict, cfg).toBe(verdict);
+      for (const policy of [alwaysOn, divided])
+        expect(search(program, policy).outcome, cfg).toEqual(outcome);
+    }
+  });
+
   it('sees the state and the actions that replace the constants of an INSTANCE', async () => {
     await writeModule(
       'Inner',
