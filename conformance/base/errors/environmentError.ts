@@ -2,6 +2,7 @@
 // full disk. The command line exits with code 3.
 //
 // Invariant: every such error has a code that callers can switch on, and tells the user what to do.
+import { shareClass } from './sharedClass.ts';
 
 export type EnvironmentErrorCode =
   | 'no-java'
@@ -14,6 +15,7 @@ export type EnvironmentErrorCode =
   /** No longer thrown; retained so that callers that switch on it still compile. */
   | 'no-named-pipe'
   | 'disk'
+  | 'database'
   | 'tlc-start';
 
 export class EnvironmentError extends Error {
@@ -28,3 +30,5 @@ export class EnvironmentError extends Error {
     this.next = next;
   }
 }
+
+shareClass(EnvironmentError, 'EnvironmentError');

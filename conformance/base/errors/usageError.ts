@@ -1,4 +1,5 @@
 import { exceptionMessage, type Diagnostic } from './diagnostic.ts';
+import { shareClass } from './sharedClass.ts';
 
 /**
  * An error in the user's input, such as an invalid config or manifest, a spec that does not parse,
@@ -16,6 +17,8 @@ export class UsageError extends Error {
     this.next = next;
   }
 }
+
+shareClass(UsageError, 'UsageError');
 
 /** An error at a place in a spec or a cfg. */
 export function diagnosedError(code: string, diagnostic: Diagnostic & { fix: string }): UsageError {

@@ -6,6 +6,8 @@ export interface StoreCall {
   readonly args: readonly unknown[];
   /** Holds the caller's stack, if the controller asks for call sites. */
   readonly site: { stack?: string };
+  /** Store calls with the same connection get their replies in order. */
+  readonly connection?: object | undefined;
   /** Absent until the method has returned or thrown. */
   result?: { readonly value: unknown } | { readonly error: unknown };
 }
@@ -21,6 +23,8 @@ export interface Controller {
   hold(pause: Pause): Promise<void>;
   /** Reports a store call that has begun without a pause. A lazy one will not pause at all. */
   noteUnpaused(storeCall: StoreCall, isLazy: boolean): void;
+  /** Reports that a store call waits for the connections on which `holders` were made. */
+  noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void;
   /** The call whose code is running now. It owns the timers that this code sets. */
   runningCall(): unknown;
   /** Reports that the running code has asked to advance time. */

@@ -5,6 +5,8 @@
  *
  * - The store has called back into the subject, as for the body of a transaction.
  * - The store is silent while suspended code may hold a lock. The call then counts as blocked.
+ *
+ * An adapter asks its store what is blocked, so neither exception applies to its work.
  */
 import { currentEnvironment, type Environment } from './globals.ts';
 import { realTimers } from './realTimers.ts';
@@ -26,6 +28,7 @@ const blockedAfterTicks = 10;
 export class ExternalCalls {
   /** The unanswered calls, each with the number of its callbacks that have not finished. */
   private readonly calls = new Set<{ callbacks: number }>();
+  private adapterCalls = 0;
   private silentTicks = 0;
   private endTick: (() => void) | undefined;
   private isClosed = false;
@@ -34,7 +37,9 @@ export class ExternalCalls {
 
   /** Whether the runtime must wait for a store. */
   get isAwaiting(): boolean {
-    if (this.calls.size === 0 || this.isClosed) return false;
+    if (this.isClosed) return false;
+    if (this.adapterCalls > 0) return true;
+    if (this.calls.size === 0) return false;
     const inStore = [...this.calls].filter(({ callbacks }) => callbacks === 0).length;
     if (inStore === 0) return false;
     const mayBeLocked = inStore < this.calls.size || this.host.hasSuspendedCode();
@@ -52,6 +57,18 @@ export class ExternalCalls {
       return await currentEnvironment.run(undefined, async () => await method(...wrapped));
     } finally {
       this.calls.delete(call);
+      this.onActivity();
+    }
+  }
+
+  /** Runs the work of an adapter with the real clock. */
+  async callAdapter<T>(work: () => Promise<T>): Promise<T> {
+    this.adapterCalls += 1;
+    this.onActivity();
+    try {
+      return await currentEnvironment.run(undefined, work);
+    } finally {
+      this.adapterCalls -= 1;
       this.onActivity();
     }
   }

@@ -15,12 +15,15 @@ import { promisify } from 'node:util';
 export interface Environment {
   readonly now: number;
   readonly uptimeMs: number;
-  setTimer(callback: () => void, ms: number, repeats: boolean): unknown;
+  /** `origin` is the callback that the code gave, if `callback` only wraps it. */
+  setTimer(callback: () => void, ms: number, repeats: boolean, origin?: Callable): unknown;
   clearTimer(handle: unknown): void;
   setImmediate(callback: () => void): unknown;
   clearImmediate(handle: unknown): void;
   /** Returns a number in [0, 1). */
   random(): number;
+  /** The results of `randomUUID`. */
+  readonly generatedIds: Set<string>;
 }
 
 export const currentEnvironment = new AsyncLocalStorage<Environment | undefined>();
@@ -114,7 +117,7 @@ function startTimer(repeats: boolean): Replacement {
     // The original throws the appropriate error.
     if (typeof callback !== 'function') return original(callback);
     const fire = (): unknown => (callback as Callable).apply(handle, args);
-    const handle = environment.setTimer(fire, Number(ms), repeats) as object;
+    const handle = environment.setTimer(fire, Number(ms), repeats, callback as Callable) as object;
     timerOwners.set(handle, environment);
     return handle;
   };
@@ -244,8 +247,10 @@ function fillWithRandomBytes<T extends ArrayBufferView>(environment: Environment
 }
 
 function uuid(environment: Environment): string {
-  return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (kind) => {
+  const id = 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (kind) => {
     const digit = Math.floor(environment.random() * 16);
     return (kind === 'x' ? digit : 8 + (digit % 4)).toString(16);
   });
+  environment.generatedIds.add(id);
+  return id;
 }

@@ -17,7 +17,6 @@ type Method = (...args: unknown[]) => unknown;
 
 /** What the wrapper needs from the runtime. */
 export interface InterleaveHost {
-  readonly wantsCallSites: boolean;
   /** Absent where schedules are never searched. No handle is wrapped there. */
   readonly storeUse: StoreUse | undefined;
   /**
@@ -25,6 +24,7 @@ export interface InterleaveHost {
    * shared by all instances, and so must not be tied to the runtime of one.
    */
   readonly isServingActions: boolean;
+  captureSite(callee: Method): StoreCall['site'];
   pause(pause: Pause): Promise<void>;
   /** Runs the store's own method. */
   callStore(method: Method, args: unknown[], isExternal: boolean): Promise<unknown>;
@@ -45,13 +45,15 @@ export function interleave<T extends object>(
   store: T,
   options: InterleaveOptions = {},
 ): T {
-  const { methods, external = false, handles = true, ...others } = options;
-  for (const name of Object.keys(others)) host.storeUse?.unknownOptions.add(name);
   const target = unwrapped(store);
+  const isRedis = typeof Reflect.get(target, 'sendCommand') === 'function';
+  const { methods, external = false, handles = true, ordered = isRedis, ...others } = options;
+  for (const name of Object.keys(others)) host.storeUse?.unknownOptions.add(name);
   const missing = methods?.find((name) => typeof Reflect.get(target, name) !== 'function');
   if (missing !== undefined)
     throw new TypeError(`interleave: \`methods\` names ${missing}, which the store does not have`);
-  const wrapper = new StoreWrapper(host, external, handles ? host.storeUse : undefined);
+  const storeUse = handles ? host.storeUse : undefined;
+  const wrapper = new StoreWrapper(host, external, storeUse, ordered ? target : undefined);
   const proxy = new Proxy(target, {
     get: (_target, key) => {
       const member: unknown = Reflect.get(target, key);
@@ -62,6 +64,8 @@ export function interleave<T extends object>(
           : member;
       // Private fields work only if `this` is the store itself.
       const method = member.bind(target) as Method;
+      if (isRedis && methods === undefined && synchronousRedisMethod.test(key))
+        return wrapper.eager({ name: key }, method);
       return methods?.includes(key) === false
         ? unlisted(host, key, method)
         : wrapper.paused({ name: key }, method);
@@ -73,6 +77,8 @@ export function interleave<T extends object>(
 }
 
 let wrappedStoreCount = 0;
+
+const synchronousRedisMethod = /^(multi|pipeline|defineCommand|on|once|off|\w*[sS]canStream)$/;
 
 /** Reports an asynchronous method that `methods` omits, unless it hands out a wrapped client. */
 function unlisted(host: InterleaveHost, name: string, method: Method): Method {
@@ -101,14 +107,15 @@ class StoreWrapper {
     private readonly isExternal: boolean,
     /** Absent if handles are not wrapped. */
     private readonly storeUse: StoreUse | undefined,
+    private readonly connection: object | undefined,
   ) {}
 
   paused(source: HandleSource, method: Method): Method {
-    const { host } = this;
+    const { host, connection } = this;
     const interleaved = async (...args: unknown[]): Promise<unknown> => {
-      const storeCall: StoreCall = { method: source.name, args, site: {} };
+      const site = host.captureSite(interleaved);
+      const storeCall: StoreCall = { method: source.name, args, site, connection };
       this.storeUse?.noteStoreCall(source.parent);
-      if (host.wantsCallSites) Error.captureStackTrace(storeCall.site, interleaved);
       await host.pause({ kind: 'before', storeCall });
       try {
         const value = await host.callStore(method, args.map(unwrapped), this.isExternal);
@@ -166,13 +173,13 @@ class StoreWrapper {
     return isAsync ? call : new Proxy(member, { apply: (_f, _this, args) => call(...args) });
   }
 
-  private eager(source: HandleSource, method: Method): Method {
-    const { host, isExternal } = this;
+  eager(source: HandleSource, method: Method): Method {
+    const { host, isExternal, connection } = this;
     return (...args) => {
       const run = (): unknown => method(...args.map(unwrapped));
       const value = isExternal ? host.runOutside(run) : run();
       if (!isThenable(value)) return this.handle(value, source);
-      const storeCall: StoreCall = { method: source.name, args, site: {} };
+      const storeCall: StoreCall = { method: source.name, args, site: {}, connection };
       this.storeUse?.noteStoreCall(source.parent);
       // A query builder has more than `then`, and must not be started before the code awaits it.
       const isLazy = Object.getPrototypeOf(value) !== Promise.prototype;

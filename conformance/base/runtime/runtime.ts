@@ -43,6 +43,11 @@ export interface InterleaveOptions {
    * wrapped too. Set it to false if their calls must not be interleaved. Default: true.
    */
   readonly handles?: boolean;
+  /**
+   * Set this if the store is one connection, whose replies arrive in the order of its requests.
+   * Default: true for a Redis client, and otherwise false.
+   */
+  readonly ordered?: boolean;
 }
 
 /** Makes a network deliver packets by itself, in a seeded order. */

@@ -1,4 +1,6 @@
-/** What the instances of one replay did with `interleave`, and which handles it leaves unwrapped. */
+/** What the instances of one replay did with their stores, and which handles it leaves unwrapped. */
+import { DroppedTimers } from './droppedTimers.ts';
+import type { StoreGapId } from './storeHost.ts';
 
 /** Where code obtained a handle: from the method or property `name` of `parent`, or of the store. */
 export interface HandleSource {
@@ -17,6 +19,9 @@ export class StoreUse {
   readonly unknownOptions: Set<string> = new Set();
   /** The names of the sources whose objects reach the code as they are. */
   readonly unwrappedSources: Set<string> = new Set();
+  /** What the adapters of stores could not produce. */
+  readonly gaps: Map<StoreGapId, string> = new Map();
+  readonly droppedTimers: DroppedTimers = new DroppedTimers();
   readonly #wrappedSources = new Set<string>();
   readonly #sourcesOfStoreCalls = new Set<string>();
 

@@ -7,6 +7,7 @@ import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
 import type { Controller, Pause, StoreCall } from './controller.ts';
+import type { PendingTimer } from './droppedTimers.ts';
 import { ExternalCalls } from './externalCalls.ts';
 import { currentEnvironment, type Environment, installGlobals } from './globals.ts';
 import { interleave, type InterleaveHost } from './interleave.ts';
@@ -14,6 +15,8 @@ import { MemoryNetwork } from './memoryNetwork.ts';
 import { PollingDetector } from './polling.ts';
 import { nextTurn, realTimers } from './realTimers.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
+import { sharedStores, storeHostKey } from './storeHost.ts';
+import type { AttachedStore, SharedStore, StoreDump, StoreGapId, StoreHost } from './storeHost.ts';
 import type { StoreUse } from './storeUse.ts';
 import { VirtualClock } from './virtualClock.ts';
 
@@ -27,8 +30,10 @@ const defaultNow = Date.UTC(2030, 0, 1);
  * Code that polls with setImmediate never becomes idle, so it counts as idle after this many turns.
  */
 const busyTurnsMax = 1_000;
+/** A query builder puts many frames between the code and its store. */
+const siteFramesMax = 60;
 
-export class SubjectRuntime implements Environment, InterleaveHost {
+export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** The interface that the binding receives. */
   readonly api: Runtime;
   readonly autoAdvance: boolean;
@@ -37,6 +42,13 @@ export class SubjectRuntime implements Environment, InterleaveHost {
   controller: Controller | undefined;
   /** Whether the binding has wrapped a store. */
   hasStore = false;
+  /** Whether a store may now decide the order of events, so that the run may not repeat. */
+  hasStoreRace = false;
+  readonly generatedIds: Set<string> = new Set();
+  private readonly attachedStores: AttachedStore[] = [];
+  private openingStores = 0;
+  /** Without a controller: the latest pause on each connection that keeps its order. */
+  private readonly lastPauses = new Map<object, Promise<void>>();
   private readonly schedulerSeed: number;
   private scheduler: FastCheck.Scheduler | undefined;
   /** The pending callbacks of setImmediate by handle, oldest first. */
@@ -86,6 +98,8 @@ export class SubjectRuntime implements Environment, InterleaveHost {
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
     };
+    Object.defineProperty(this.api, storeHostKey, { value: this });
+    for (const timer of storeUse?.droppedTimers.takeCarried() ?? []) this.adoptTimer(timer);
   }
 
   get now(): number {
@@ -98,8 +112,12 @@ export class SubjectRuntime implements Environment, InterleaveHost {
     return this.clock.uptimeMs;
   }
 
-  get wantsCallSites(): boolean {
-    return this.controller?.wantsCallSites === true;
+  get nowMs(): number {
+    return this.clock.now;
+  }
+
+  get isOpeningStore(): boolean {
+    return this.openingStores > 0;
   }
 
   get isServingActions(): boolean {
@@ -159,7 +177,9 @@ export class SubjectRuntime implements Environment, InterleaveHost {
    * for.
    */
   close(): void {
+    if (!this.closed) this.storeUse?.droppedTimers.noteDropped(this.clock.pending);
     this.closed = true;
+    for (const store of this.attachedStores.splice(0)) store.stop();
     this.externalCalls.close();
     this.immediates.clear();
     this.clock.reset();
@@ -169,9 +189,8 @@ export class SubjectRuntime implements Environment, InterleaveHost {
     return (this.source.below(2 ** 26) * 2 ** 27 + this.source.below(2 ** 27)) / 2 ** 53;
   }
 
-  setTimer(callback: () => void, ms: number, repeats: boolean): unknown {
-    if (this.pendingCalls.size > 0) this.wake();
-    return this.clock.set(callback, ms, repeats, this.controller?.runningCall());
+  setTimer(callback: () => void, ms: number, repeats: boolean, origin = callback): unknown {
+    return this.setTimerFrom(Function.prototype.toString.call(origin), callback, ms, repeats);
   }
 
   clearTimer(handle: unknown): void {
@@ -205,9 +224,7 @@ export class SubjectRuntime implements Environment, InterleaveHost {
     if (isTimed && this.polling.countStoreCall(pause.storeCall))
       this.clock.skipTo(this.clock.now + 1);
     this.wake();
-    const paused =
-      this.controller?.hold(pause) ??
-      (this.scheduler ??= createScheduler(this.schedulerSeed)).schedule(Promise.resolve());
+    const paused = this.controller?.hold(pause) ?? this.pauseAtRandom(pause);
     this.openPauses += 1;
     const onEnded = (): void => void (this.openPauses -= 1);
     paused.then(onEnded, onEnded);
@@ -233,6 +250,96 @@ export class SubjectRuntime implements Environment, InterleaveHost {
 
   noteUnpaused(storeCall: StoreCall, isLazy: boolean): void {
     this.controller?.noteUnpaused(storeCall, isLazy);
+  }
+
+  captureSite(callee: (...args: never[]) => unknown): StoreCall['site'] {
+    const site = {};
+    if (this.controller?.wantsCallSites !== true) return site;
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = siteFramesMax;
+    Error.captureStackTrace(site, callee);
+    Error.stackTraceLimit = stackTraceLimit;
+    return site;
+  }
+
+  async open<T>(store: SharedStore, work: () => Promise<T>): Promise<T> {
+    sharedStores.add(store);
+    this.openingStores += 1;
+    return this.awaitStore(work).finally(() => (this.openingStores -= 1));
+  }
+
+  attach(store: AttachedStore): void {
+    this.hasStore = true;
+    if (this.closed) store.stop();
+    else this.attachedStores.push(store);
+  }
+
+  awaitStore<T>(work: () => Promise<T>): Promise<T> {
+    return this.externalCalls.callAdapter(work);
+  }
+
+  noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void {
+    this.controller?.noteBlocked(storeCall, holders);
+  }
+
+  noteRace(): void {
+    this.hasStoreRace = true;
+  }
+
+  noteGap(id: StoreGapId, text: string): void {
+    this.storeUse?.gaps.set(id, text);
+  }
+
+  fail(error: unknown): void {
+    this.failure ??= { error };
+    for (const reject of this.pendingCalls) reject(error);
+    this.pendingCalls.clear();
+  }
+
+  /** Tells the stores that the process of the code has died. */
+  crash(): void {
+    for (const store of this.attachedStores) store.crash();
+  }
+
+  /** The contents of each store that has an adapter. */
+  dumpStores(): Promise<StoreDump[]> {
+    return Promise.all(this.attachedStores.map((store) => store.dump()));
+  }
+
+  /** Whether `text` is a UUID that the code or one of its stores drew in this instance. */
+  isGeneratedId(text: string): boolean {
+    return this.generatedIds.has(text) || this.attachedStores.some((s) => s.isGeneratedId(text));
+  }
+
+  private pauseAtRandom(pause: Pause): Promise<void> {
+    const schedule = (): Promise<void> => {
+      this.wake();
+      return (this.scheduler ??= createScheduler(this.schedulerSeed)).schedule(Promise.resolve());
+    };
+    const connection = 'storeCall' in pause ? pause.storeCall.connection : undefined;
+    if (connection === undefined) return schedule();
+    const paused = this.lastPauses.get(connection)?.then(schedule) ?? schedule();
+    this.lastPauses.set(connection, paused);
+    return paused;
+  }
+
+  private setTimerFrom(
+    source: string,
+    callback: () => void,
+    ms: number,
+    repeats: boolean,
+  ): unknown {
+    if (this.pendingCalls.size > 0) this.wake();
+    this.storeUse?.droppedTimers.noteSet(source);
+    return this.clock.set(callback, ms, repeats, this.controller?.runningCall(), source);
+  }
+
+  /** Fires the timer of a module that an earlier instance dropped, and keeps an interval going. */
+  private adoptTimer({ source, callback, delayMs, repeats }: PendingTimer): void {
+    this.runGuarded(() => {
+      if (repeats) this.setTimerFrom(source, callback, delayMs, true);
+      callback();
+    });
   }
 
   private advance(ms: number): Promise<void> {
@@ -276,9 +383,7 @@ export class SubjectRuntime implements Environment, InterleaveHost {
     try {
       currentEnvironment.run(this, callback);
     } catch (error) {
-      this.failure ??= { error };
-      for (const reject of this.pendingCalls) reject(error);
-      this.pendingCalls.clear();
+      this.fail(error);
     }
   }
 

@@ -5,11 +5,12 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import FakeTimers from '@sinonjs/fake-timers';
+import type { PendingTimer } from './droppedTimers.ts';
 
 type Clock = ReturnType<typeof FakeTimers.createClock>;
 type Handle = ReturnType<Clock['setTimeout']> & { refresh(): Handle };
 /** Called by fake-timers when a timer expires. */
-type Expiry = (() => void) & { readonly owner: unknown; readonly delayMs: number };
+type Expiry = (() => void) & PendingTimer & { readonly owner: unknown };
 
 export interface NextTimer {
   readonly dueMs: number;
@@ -57,12 +58,16 @@ export class VirtualClock {
     return (this.clock.timerHeap?.peek()?.func as Expiry | undefined)?.delayMs ?? 0;
   }
 
+  get pending(): PendingTimer[] {
+    return Array.from(this.clock.timers?.values() ?? [], ({ func }) => func as Expiry);
+  }
+
   /** Node fires all the timers that are due together before it runs any immediate. */
   get isFiringBatch(): boolean {
     return (this.next?.dueMs ?? Infinity) <= this.batchMs;
   }
 
-  set(callback: () => void, ms: number, repeats: boolean, owner?: unknown): Handle {
+  set(callback: () => void, ms: number, repeats: boolean, owner?: unknown, source = ''): Handle {
     // Like a real timer, a virtual timer inherits the AsyncLocalStorage values of its creator.
     const scope = new AsyncResource('VirtualTimer');
     const delayMs = ms >= 1 && ms <= delayMsMax ? Math.trunc(ms) : 1;
@@ -76,7 +81,7 @@ export class VirtualClock {
         scope.runInAsyncScope(callback);
       };
     };
-    const expiry = Object.assign(expire, { owner, delayMs });
+    const expiry = Object.assign(expire, { owner, delayMs, callback, repeats, source });
     const handle = this.clock[repeats ? 'setInterval' : 'setTimeout'](expiry, delayMs) as Handle;
     const id = Number(handle);
     const isShort = !repeats && !(ms >= 1);

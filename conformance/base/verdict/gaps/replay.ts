@@ -106,6 +106,18 @@ export const replayGaps = {
     meaning: 'The code passed only when some objects from its store were not wrapped.',
     next: 'If no such object leads to the store, pass `handles: false` to `runtime.interleave`.',
   },
+  'module-timer': {
+    meaning: 'The code passed only when a timer of one instance fired at the start of the next.',
+    next: 'Keep that state in the instance instead of its module, or reset it in `start`.',
+  },
+  'single-connection': {
+    meaning: 'PGlite ran one transaction at a time, so no anomaly between two of them could occur.',
+    next: 'Give `scratchDatabase` the `url` of a PostgreSQL server.',
+  },
+  'unscheduled-waiters': {
+    meaning: 'Two statements waited for locks at once. The rest of such a schedule was not varied.',
+    next: 'Accept this gap: the server decides which waiter goes first. Two calls are not affected.',
+  },
   'unawaited-store-call': {
     meaning: 'An action returned before one of its store calls, which was never made to fail.',
     next: 'Await the store call, or make the background work an action of the spec.',

@@ -36,7 +36,8 @@ export class RunEnded extends Error {
 }
 
 interface PendingCall {
-  readonly startTick: number;
+  startTick: number;
+  readonly isExempt: (() => boolean) | undefined;
   readonly during: BindingPhase;
   readonly reject: (reason: Error) => void;
 }
@@ -55,13 +56,14 @@ export class CallTimeLimit {
 
   /**
    * Applies the time limit to a call's result. A result that is not a promise is returned as is.
+   * The limit begins anew whenever `isExempt` holds.
    */
-  enforce<T>(during: BindingPhase, result: Awaitable<T>): Awaitable<T> {
+  enforce<T>(during: BindingPhase, result: Awaitable<T>, isExempt?: () => boolean): Awaitable<T> {
     if (!isPromise(result)) return result;
     if ((this.hasEnded || this.signal?.aborted === true) && during !== 'stop')
       return rejectAsEnded(result);
     return new Promise<T>((resolve, reject) => {
-      const entry: PendingCall = { startTick: this.tick, during, reject };
+      const entry: PendingCall = { startTick: this.tick, isExempt, during, reject };
       this.pending.add(entry);
       if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
       this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerTimeLimit));
@@ -99,6 +101,7 @@ export class CallTimeLimit {
   private onTick(): void {
     this.tick += 1;
     for (const entry of this.pending) {
+      if (entry.isExempt?.() === true) entry.startTick = this.tick;
       if (this.tick - entry.startTick <= ticksPerTimeLimit) continue;
       this.pending.delete(entry);
       entry.reject(new NoAnswer(entry.during, this.ms));

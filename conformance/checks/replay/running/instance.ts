@@ -9,7 +9,7 @@
  */
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { ActionArguments, CodeView, ModelState } from '../../../project/binding/binding.ts';
-import { isRunning } from '../../../project/binding/loadBinding.ts';
+import { isRunning, type AnyRunningBinding } from '../../../project/binding/loadBinding.ts';
 import { outcomeOf } from '../../../project/binding/outcome.ts';
 import type {
   RunningAction,
@@ -20,7 +20,9 @@ import type { EdgeLabel } from '../../../tla/graph/graph.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
 import type { Runtime } from '../../../base/runtime/runtime.ts';
+import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
+import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
@@ -104,7 +106,8 @@ export class InstanceFactory<S> {
         runtime === undefined
           ? binding.start(constants, initial, noRuntime)
           : runtime.run(() => binding.start(constants, initial, runtime.api));
-      return new Instance(this, await limit.enforce('start', startResult), runtime);
+      const isOpeningStore = (): boolean => runtime?.isOpeningStore === true;
+      return new Instance(this, await limit.enforce('start', startResult, isOpeningStore), runtime);
     } catch (error) {
       runtime?.close();
       const isAbandoned = error instanceof NoAnswer || error instanceof RunEnded;
@@ -302,12 +305,25 @@ const toStepResult = (result: unknown): boolean | string => outcomeOf(result) ??
 function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Error {
   if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof BindingCallError)
     return error;
-  return new BindingCallError(phase, error, choice);
+  return isDatabaseError(error) ? error : new BindingCallError(phase, error, choice);
 }
+
+/** An adapter has found fault with its options or its server, which says nothing about the code. */
+const isDatabaseError = (error: unknown): error is Error =>
+  (error instanceof UsageError || error instanceof EnvironmentError) && error.code === 'database';
 
 /** Closes the binding, and returns what went wrong, if anything. */
 async function tryClose(binding: CodeBinding): Promise<string | undefined> {
-  if (!isRunning(binding) || binding.close === undefined) return undefined;
+  if (!isRunning(binding)) return undefined;
+  const problem = await tryOwnClose(binding);
+  return closeSharedStores().then(
+    () => problem,
+    (error: unknown) => problem ?? errorOf(error).message,
+  );
+}
+
+async function tryOwnClose(binding: AnyRunningBinding): Promise<string | undefined> {
+  if (binding.close === undefined) return undefined;
   const limit = new CallTimeLimit(binding.stepMs);
   try {
     await limit.enforce('stop', binding.close());

@@ -1,41 +1,78 @@
 /**
- * Keeps the wrappers of `interleave` from failing correct code. A wrapper is not identical to its
- * object, has no private fields and cannot be cloned. Whether an object leads to the store or is
- * only data shows when the code uses it, and by then it is wrapped.
+ * Keeps two habits of the runtime from failing correct code:
+ *
+ * - A wrapper of `interleave` is not identical to its object, has no private fields and cannot be
+ *   cloned. Whether an object leads to the store or is only data shows when the code uses it, and by
+ *   then it is wrapped.
+ * - The end of an instance drops its timers, on which the state of a module may depend.
  */
 import type { StoreUse } from '../../../base/runtime/storeUse.ts';
+import { shorten } from '../../../base/text/shorten.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import type { ShardResult } from '../shards/shard.ts';
 
 /** A repetition gets further, and may meet objects of another source. */
 const repetitionsMax = 4;
+const callbackLengthMax = 60;
 
-/**
- * Repeats a failed run without the wrappers that have paused nothing. They are blamed only if the
- * run passes without them and then fails with them again, since a real failure may be intermittent.
- */
-export async function runWithoutIdleWrappers(
+/** Removes a possible cause of a failure that lies in the runtime. */
+interface Remedy {
+  takeSuspects(): string[];
+  apply(suspects: readonly string[]): void;
+  undo(suspects: readonly string[]): void;
+}
+
+type Run = () => Promise<ShardResult>;
+
+/** Repeats a failed run without the wrappers that have paused nothing. */
+export function runWithoutIdleWrappers(
   storeUse: StoreUse,
   signal: AbortSignal,
-  run: () => Promise<ShardResult>,
+  run: Run,
 ): Promise<ShardResult> {
+  return runWithRemedy(signal, run, {
+    takeSuspects: () => storeUse.takeIdleSources(),
+    apply: (sources) => storeUse.unwrap(sources),
+    undo: (sources) => storeUse.wrapAgain(sources),
+  });
+}
+
+/** Repeats a failed run, and lets the timers of modules outlive the instances that set them. */
+export function runWithModuleTimers(
+  { droppedTimers }: StoreUse,
+  signal: AbortSignal,
+  run: Run,
+): Promise<ShardResult> {
+  const { carriedSources } = droppedTimers;
+  return runWithRemedy(signal, run, {
+    takeSuspects: () => droppedTimers.takeSuspects(),
+    apply: (sources) => sources.forEach((source) => carriedSources.add(source)),
+    undo: (sources) => sources.forEach((source) => carriedSources.delete(source)),
+  });
+}
+
+/**
+ * The suspects are blamed only if the run passes with the remedy and then fails without it again,
+ * since a real failure may be intermittent.
+ */
+async function runWithRemedy(signal: AbortSignal, run: Run, remedy: Remedy): Promise<ShardResult> {
   let result = await run();
   // The violation stands if a repetition throws, for example because the code cannot start again.
   const repeat = (): Promise<ShardResult | undefined> => run().catch(() => undefined);
   for (let count = 0; count < repetitionsMax && result.verdict === 'violation'; count += 1) {
-    const idle = storeUse.takeIdleSources();
-    if (idle.length === 0) break;
-    storeUse.unwrap(idle);
+    const suspects = remedy.takeSuspects();
+    if (suspects.length === 0) break;
+    remedy.apply(suspects);
     const repeated = await repeat();
     if (repeated?.verdict === 'violation') {
       result = repeated;
       continue;
     }
     // A failure that stands must also recur when it is shrunk.
-    storeUse.wrapAgain(idle);
+    remedy.undo(suspects);
     if (repeated?.verdict !== 'ok' || signal.aborted || endsBefore(repeated, result)) break;
     if ((await repeat())?.verdict !== 'violation') break;
-    storeUse.unwrap(idle);
+    remedy.apply(suspects);
     return repeated;
   }
   return result;
@@ -50,10 +87,19 @@ function endsBefore(run: ShardResult, failed: ShardResult): boolean {
   return ranOutOfTime && stepsOf(run) < stepsOf(failed);
 }
 
-export function storeUseGaps({ unknownOptions, unwrappedSources }: StoreUse): Gap[] {
+export function storeUseGaps(storeUse: StoreUse): Gap[] {
+  const { unknownOptions, unwrappedSources, droppedTimers, gaps } = storeUse;
   return [
+    ...[...gaps].map(([id, text]) => gap(id, text)),
+    ...[...droppedTimers.carriedSources].map((source) => {
+      const callback = shorten(source.replaceAll(/\s+/g, ' '), callbackLengthMax);
+      return gap(
+        'module-timer',
+        `a timer outlived its instance, and fired when the next one started: ${callback}`,
+      );
+    }),
     ...[...unknownOptions].map((name) => {
-      const text = `interleave has no option \`${name}\`, only methods, external and handles`;
+      const text = `interleave has no option \`${name}\`, only methods, external, handles and ordered`;
       return gap('unknown-setting', text, { name });
     }),
     ...[...unwrappedSources].map((name) => {

@@ -92,10 +92,14 @@ export interface HeldPause {
   /** The number of store calls that the call has made up to here. */
   readonly ordinal: number;
   /** The call and its result as text, made before the store or the code can change them. */
-  readonly details: { readonly text: string; result?: string };
+  readonly details: { readonly text: string; result?: string; waitsFor?: string };
+  /** Orders the pauses of all calls by the time at which they began. */
+  readonly sequence: number;
   /** Lets the code continue, or with an error makes its store call fail. */
   readonly resume: (error?: Error) => void;
 }
+
+type PauseDescription = Omit<HeldPause, 'pause' | 'resume' | 'sequence'>;
 
 /** Marks the code of `observe` and `choices`, whose store calls are not scheduled. */
 const unscheduled = Symbol('unscheduled');
@@ -115,7 +119,9 @@ export class CallControl implements Controller {
   advancing: ScheduledCall | undefined;
   private onProgress: (() => void) | undefined;
   timeLimitMs = -Infinity;
-  private readonly storeCalls = new Map<StoreCall, Omit<HeldPause, 'pause' | 'resume'>>();
+  private readonly storeCalls = new Map<StoreCall, PauseDescription>();
+  private readonly callers = new Map<StoreCall, ScheduledCall>();
+  private pauses = 0;
 
   /**
    * `wantsCallSites` also makes it record arguments. `onReturn` is called as each call returns,
@@ -184,7 +190,7 @@ export class CallControl implements Controller {
         if (error === undefined) resolve();
         else reject(error);
       };
-      const held = { pause, resume, ...this.describe(call, pause) };
+      const held = { pause, resume, sequence: (this.pauses += 1), ...this.describe(call, pause) };
       call.held.push(held);
       call.hasPaused = true;
       this.reportProgress();
@@ -197,7 +203,15 @@ export class CallControl implements Controller {
     if (isLazy) return void (call.unpausedMethod = storeCall.method);
     const pause = { kind: 'before', storeCall } as const;
     call.runningStoreCalls += 1;
-    this.onUnpaused(call, { pause, resume: () => undefined, ...this.describe(call, pause) });
+    const description = this.describe(call, pause);
+    this.onUnpaused(call, { pause, resume: () => undefined, sequence: 0, ...description });
+  }
+
+  noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void {
+    const details = this.storeCalls.get(storeCall)?.details;
+    if (details === undefined) return;
+    const names = holders.map((holder) => this.callers.get(holder)?.name ?? 'another connection');
+    details.waitsFor ??= [...new Set(names)].join(' and ');
   }
 
   /** Resolves to true when a call returns or pauses, or to false after `ms` of real time. */
@@ -222,7 +236,7 @@ export class CallControl implements Controller {
     this.onProgress?.();
   }
 
-  private describe(call: ScheduledCall, pause: Pause): Omit<HeldPause, 'pause' | 'resume'> {
+  private describe(call: ScheduledCall, pause: Pause): PauseDescription {
     if (!('storeCall' in pause)) {
       const text = pause.kind === 'message' ? `message ${pause.route}` : 'pause';
       return { place: `${text}#${call.count(text)}`, statement: '', ordinal: 0, details: { text } };
@@ -253,6 +267,7 @@ export class CallControl implements Controller {
       },
     };
     this.storeCalls.set(storeCall, description);
+    this.callers.set(storeCall, call);
     return description;
   }
 }
@@ -273,7 +288,14 @@ function formatStoreResult(result: NonNullable<StoreCall['result']>): string {
 
 function formatValue(value: unknown): string {
   // The results of SQL drivers and the commands of the AWS SDK have much else besides their data.
-  const { rows, input, constructor } = Object(value) as Record<string, unknown>;
+  const { rows, command, rowCount, input, constructor } = Object(value) as Record<string, unknown>;
+  if (
+    Array.isArray(rows) &&
+    rows.length === 0 &&
+    typeof command === 'string' &&
+    command !== 'SELECT'
+  )
+    return typeof rowCount === 'number' ? `${command} ${rowCount}` : command;
   if (Array.isArray(rows)) return `rows ${formatValue(rows)}`;
   if (typeof constructor === 'function' && constructor.name.endsWith('Command'))
     return `${constructor.name} ${formatValue(input)}`;

@@ -124,7 +124,7 @@ export class CallRunner<S> {
         return move.held.resume(new InjectedFault('the store call failed (injected by Bisim)'));
       case 'crash':
         for (const each of this.open) each.fault = 'crash';
-        return;
+        return this.runtime!.crash();
       case 'sleep':
         call.count('sleep');
         this.control.timeLimitMs = move.limitMs;

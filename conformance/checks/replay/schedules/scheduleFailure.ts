@@ -209,7 +209,7 @@ class FailureDescriber<S> {
       // A reply is shown only if the call waited for it while another ran.
       const isPromptReply = type === 'resume' && held!.pause.kind === 'after' && call === running;
       if (type !== 'return' && call !== running) [step, running] = [step + 1, call];
-      if (isPromptReply) continue;
+      if (isPromptReply && held!.details.waitsFor === undefined) continue;
       const crashed = type === 'crash' ? calls.filter(({ fault }) => fault === 'crash') : [call];
       for (const each of crashed)
         events.push({ step, lane: calls.indexOf(each), ...describeEvent(event) });
@@ -236,6 +236,12 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
     };
   const { method, site } = pause.storeCall;
   const source = sourceOf(site.stack);
+  const { waitsFor, ...statement } = details;
+  if (waitsFor !== undefined && type === 'resume') {
+    return pause.kind === 'before'
+      ? { kind: 'store', text: `${details.text} waits for ${waitsFor}`, ...source }
+      : { kind: 'store', ...statement, text: `its ${method} ends`, ...source };
+  }
   if (pause.kind === 'after') {
     return type === 'fail'
       ? { kind: 'fault', text: `the reply to ${method} is lost, and it throws`, ...source }
@@ -243,7 +249,7 @@ function describeEvent({ call, type, held, text }: RunEvent): EventDetails {
   }
   if (type === 'fail')
     return { kind: 'fault', text: details.text, result: 'throws, without effect', ...source };
-  return { kind: 'store', ...details, ...source };
+  return { kind: 'store', ...statement, ...source };
 }
 
 function resultText({ result, fault }: ScheduledCall, withMessage = false): string {

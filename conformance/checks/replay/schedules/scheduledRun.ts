@@ -156,7 +156,8 @@ export class ScheduledRun<S> {
     const checkpoint = isCheckpoint ? checkpointOf(nodes(), script && callCount) : undefined;
     const state = { runtime, episode, open, current, phase, preemptions, faults };
     const point = context.lister.point({ ...state, mayBegin, nextLabel, checkpoint });
-    const step = this.scheduler.pick(point);
+    // A search cannot branch from a point that the same picks may not reach again.
+    const step = runtime?.hasStoreRace === true ? point.fallback : this.scheduler.pick(point);
     this.preemptions += step?.cost.preemptions ?? 0;
     this.faults += step?.cost.faults ?? 0;
     episode.hasPreemption ||= this.preemptions > preemptions;

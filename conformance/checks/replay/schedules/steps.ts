@@ -176,12 +176,15 @@ export class StepLister<S> {
     }
     const mayBeBlocked =
       call.isRunning &&
+      // Other calls may wait behind a reply on their connection.
+      !call.held.some((held) => held.pause.kind === 'after' && connectionOf(held) !== undefined) &&
       (call.equalRepeats > blockedAfterEqualRepeats || call.repeats > blockedAfterRepeats);
     const { episode } = state;
     // A fault may have left a lock behind.
     if (mayBeBlocked && (episode.hasFault || episode.isContested(call)) && !episode.owesProgress())
       return [];
-    return call.held.map((held) => {
+    const resumable = call.held.filter((held) => !isQueued(held, call, state.open));
+    return resumable.map((held) => {
       const kind = `${action} ${held.place} ${held.statement}`;
       const move = { type: 'resume', call, held } as const;
       return step(`${call.name}: ${held.place}`, actorOf(call), kind, move);
@@ -332,6 +335,24 @@ function freeSwitch<S>({ open, checkpoint }: RunState<S>): Switch {
 function afterSwitch(next: ScheduleStep, { place, preemptions, rank }: Switch): ScheduleStep {
   const cost = { ...next.cost, preemptions };
   return { ...next, kind: `${place} > ${next.kind}`, cost, rank: next.rank + rank };
+}
+
+const connectionOf = ({ pause }: HeldPause): object | undefined =>
+  'storeCall' in pause ? pause.storeCall.connection : undefined;
+
+/**
+ * On one connection, all replies arrive in order, and so do the requests of one call. Those of
+ * different calls may overtake each other, which stands for a call that is slow to make its request.
+ */
+function isQueued(held: HeldPause, call: ScheduledCall, open: readonly ScheduledCall[]): boolean {
+  const connection = connectionOf(held);
+  if (connection === undefined) return false;
+  const { kind } = held.pause;
+  const isAhead = (other: HeldPause): boolean =>
+    other.sequence < held.sequence &&
+    other.pause.kind === kind &&
+    connectionOf(other) === connection;
+  return (kind === 'after' ? open : [call]).some((each) => each.held.some(isAhead));
 }
 
 /** Before its first store call or after its last, a stall differs little from a sequential run. */

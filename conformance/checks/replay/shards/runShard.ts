@@ -25,7 +25,11 @@ import type { RunnerOptions } from '../runner.ts';
 import { runAsOrigin, currentOrigin, withOriginTracking, type Origin } from '../running/origins.ts';
 import { Session } from '../running/session.ts';
 import { StartTimes } from '../running/startTimes.ts';
-import { runWithoutIdleWrappers, storeUseGaps } from '../running/storeWrappers.ts';
+import {
+  runWithModuleTimers,
+  runWithoutIdleWrappers,
+  storeUseGaps,
+} from '../running/storeWrappers.ts';
 import {
   countPlannedPaths,
   runStrategies,
@@ -197,11 +201,14 @@ export async function runShard(
       options: { ...context.options, signal: stopSignal, conduct },
     });
   const offeredBefore = part?.offered?.slice() ?? [];
-  const compared = await runWithoutIdleWrappers(storeUse, signal, () => {
+  const repeat = (): Promise<ShardResult> => {
     // A repetition must try the disabled actions again.
     part?.offered?.set(offeredBefore);
     return run(signal);
-  });
+  };
+  const compared = await runWithoutIdleWrappers(storeUse, signal, () =>
+    runWithModuleTimers(storeUse, signal, repeat),
+  );
   const found = withGoals(compared, context);
   const result = {
     ...found,

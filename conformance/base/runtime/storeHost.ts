@@ -1,0 +1,70 @@
+/**
+ * The interface between a runtime and the adapter of a database. Unlike a store that `interleave`
+ * wraps, an adapter knows when its statements are blocked, and what a fault or a crash does to them.
+ *
+ * An adapter may belong to another copy of the package than the runtime, which the command loads
+ * from its bundle. It therefore reaches the runtime only through a `StoreHost`.
+ */
+import type { Pause, StoreCall } from './controller.ts';
+
+/** The property of a `Runtime` that holds its `StoreHost`. */
+export const storeHostKey: symbol = Symbol.for('bisim.storeHost');
+
+export type Row = Readonly<Record<string, unknown>>;
+
+export interface StoreDump {
+  /** The rows by table. Equal for runs that differ only in the ids that they happened to draw. */
+  readonly state: Readonly<Record<string, readonly Row[]>>;
+  /** Finer than `state`: it also has the order of the rows, on which later calls may depend. */
+  readonly key: string;
+}
+
+/** The part of a store that belongs to one instance of the code. */
+export interface AttachedStore {
+  dump(): Promise<StoreDump>;
+  isGeneratedId(text: string): boolean;
+  /** The process of the code has died. Its open calls never continue, but new ones may begin. */
+  crash(): void;
+  /** The instance has ended. */
+  stop(): void;
+}
+
+/** The part of a store that outlives its instances. It opens again if it is used after `close`. */
+export interface SharedStore {
+  close(): Promise<void>;
+}
+
+export type StoreGapId = 'single-connection' | 'unscheduled-waiters';
+
+export interface StoreHost {
+  /** The virtual time. */
+  readonly nowMs: number;
+  /** Whether an action has begun and the instance has not stopped. */
+  readonly isServingActions: boolean;
+  /** The results of `randomUUID` in this instance. */
+  readonly generatedIds: ReadonlySet<string>;
+  /** Like `awaitStore`, and `stepMs` does not limit it. The end of the run closes `store`. */
+  open<T>(store: SharedStore, work: () => Promise<T>): Promise<T>;
+  attach(store: AttachedStore): void;
+  /** Runs `work` with the real clock. Nothing else happens until it ends, however long it takes. */
+  awaitStore<T>(work: () => Promise<T>): Promise<T>;
+  /** Records the stack below `callee`, if the run will be displayed. */
+  captureSite(callee: (...args: never[]) => unknown): StoreCall['site'];
+  pause(pause: Pause): Promise<void>;
+  /** `holders` are the latest store calls on the connections for which it waits. */
+  noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void;
+  /** From now on the store may decide the order of events, so the run may not repeat. */
+  noteRace(): void;
+  noteGap(id: StoreGapId, text: string): void;
+  /** Ends the run with an error that is not the fault of the code. */
+  fail(error: Error): void;
+}
+
+/** The stores that this thread has opened. */
+export const sharedStores: Set<SharedStore> = new Set();
+
+export async function closeSharedStores(): Promise<void> {
+  const stores = [...sharedStores];
+  sharedStores.clear();
+  await Promise.all(stores.map((store) => store.close()));
+}
