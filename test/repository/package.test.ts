@@ -172,6 +172,12 @@ describe('the packed package', () => {
         productionProject,
       ).out.trim(),
     ).toBe('true,true,true,true');
+    // The adapter loads `pg`, which is not installed here, only when it is used.
+    const postgresScript =
+      "import('bisim/postgres').then((entry) => console.log(Object.keys(entry)))";
+    expect(run(process.execPath, ['-e', postgresScript], productionProject).out).toContain(
+      'scratchDatabase',
+    );
     const availabilityScript =
       "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
     expect(run(process.execPath, ['-e', availabilityScript], productionProject).out).toContain(

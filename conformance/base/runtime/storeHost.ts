@@ -13,6 +13,8 @@ export const storeHostKey: symbol = Symbol.for('bisim.storeHost');
 export type Row = Readonly<Record<string, unknown>>;
 
 export interface StoreDump {
+  /** The committed rows by table, as JSON values. */
+  readonly rows: Readonly<Record<string, readonly Row[]>>;
   /** The rows by table. Equal for runs that differ only in the ids that they happened to draw. */
   readonly state: Readonly<Record<string, readonly Row[]>>;
   /** Finer than `state`: it also has the order of the rows, on which later calls may depend. */
@@ -23,8 +25,11 @@ export interface StoreDump {
 export interface AttachedStore {
   dump(): Promise<StoreDump>;
   isGeneratedId(text: string): boolean;
-  /** The process of the code has died. Its open calls never continue, but new ones may begin. */
-  crash(): void;
+  /**
+   * The process of the code has died, but new calls may begin. The open ones continue only after the
+   * run, to clean up, and should then get `fault` from the store.
+   */
+  crash(fault: Error): void;
   /** The instance has ended. */
   stop(): void;
 }

@@ -6,7 +6,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
-import type { Controller, Pause, StoreCall } from './controller.ts';
+import { InjectedFault, type Controller, type Pause, type StoreCall } from './controller.ts';
 import type { PendingTimer } from './droppedTimers.ts';
 import { ExternalCalls } from './externalCalls.ts';
 import { currentEnvironment, type Environment, installGlobals } from './globals.ts';
@@ -298,7 +298,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   /** Tells the stores that the process of the code has died. */
   crash(): void {
-    for (const store of this.attachedStores) store.crash();
+    for (const store of this.attachedStores)
+      store.crash(new InjectedFault('the process crashed (injected by Bisim)'));
   }
 
   /** The contents of each store that has an adapter. */

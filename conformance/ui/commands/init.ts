@@ -6,6 +6,7 @@ import { argument, choice, libraryFlags, text, toggle } from './options.ts';
 const flags = {
   pluscal: toggle('Write the spec as a PlusCal algorithm and bind the code to its labels', false),
   async: toggle('Write asynchronous code with a store, and show how to find a race in it', false),
+  postgres: toggle('With --async: write a service on PostgreSQL, instead of the lease', false),
   fuzz: toggle('Write a small replicated protocol for bisim fuzz, instead of the lock', false),
   language: choice(
     ['go', 'python', 'rust', 'java'],
@@ -33,7 +34,7 @@ export const initCommand = defineCommand({
     const { init } = await import('./init/init.ts');
     const { packageVersion } = await import('../../base/installation/packageVersion.ts');
     return async (given, { cwd, signal }, folder = '.') => {
-      const { pluscal, async, fuzz, language, from, config, library, community } = given;
+      const { pluscal, async, postgres, fuzz, language, from, config, library, community } = given;
       const exclusive = {
         from: from !== undefined,
         ...(fuzz ? { fuzz } : { language }),
@@ -46,6 +47,8 @@ export const initCommand = defineCommand({
         const message = `${first} cannot be combined with ${others.join(' or ')}`;
         throw new UsageError('init-flags', message, 'Keep only one of these flags.');
       }
+      if (postgres && !async)
+        throw new UsageError('init-flags', '--postgres needs --async', 'Add --async.');
       if (from !== undefined) {
         const { initFrom } = await import('./init/initFrom.ts');
         const source = { spec: from, cfg: config, libraries: library, community };
@@ -59,7 +62,7 @@ export const initCommand = defineCommand({
         return initFuzz({ folder, cwd }, language);
       }
       if (language === undefined) {
-        const kind = pluscal ? 'pluscal' : async ? 'async' : 'pure';
+        const kind = pluscal ? 'pluscal' : postgres ? 'postgres' : async ? 'async' : 'pure';
         return init({ folder, cwd, version: packageVersion(), kind });
       }
       const { initAdapter } = await import('./init/initAdapter.ts');

@@ -23,7 +23,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['io', 'limits'],
     ['cache'],
     ['installation'],
-    ['userCode'],
+    ['postgres', 'userCode'],
   ],
   'conformance/tla/': [
     ['value', 'modules'],

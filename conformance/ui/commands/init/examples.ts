@@ -11,6 +11,8 @@ export interface ProjectExample {
   readonly notes: readonly string[];
   /** The subcommands to run after the tests. */
   readonly bisimCommands: readonly string[];
+  /** The packages that it needs besides the tools, with their ranges. */
+  readonly packages?: Readonly<Record<string, string>>;
 }
 
 /** An example that needs no package.json. */
@@ -75,6 +77,26 @@ export const projectExamples = {
       'The fix is the conditional write: it fails if the row has changed since it was read.',
     ],
     bisimCommands: ['replay test/leaseBinding.ts', 'verify'],
+  },
+  postgres: {
+    files: filesOf('seats/typescript', [
+      'specs/Seat.tla',
+      'specs/Seat.cfg',
+      'specs/models.json',
+      'specs/mutants.json',
+      'src/seats.ts',
+      'test/seatsBinding.ts',
+      'test/seats.test.ts',
+      'bisim.config.ts',
+    ]),
+    packages: { '@electric-sql/pglite': '^0.6.0', '@types/pg': '^8.11.0', pg: '^8.11.0' },
+    notes: [
+      'Set POSTGRES_URL to a server on which you may create databases, as in postgres://user:password@localhost/postgres.',
+      'To see a race, replace IS NULL FOR UPDATE with IS NULL in src/seats.ts.',
+      'The tests then fail with a schedule in which two clients find the seat free, and both book it.',
+      'Without POSTGRES_URL they run on PGlite, which cannot produce that race.',
+    ],
+    bisimCommands: ['replay test/seatsBinding.ts', 'verify'],
   },
 } satisfies Record<string, ProjectExample>;
 

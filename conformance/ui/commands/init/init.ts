@@ -57,6 +57,7 @@ interface ProjectContent {
   readonly notes: readonly string[];
   /** The subcommands to run after the tests. */
   readonly bisimCommands: readonly string[];
+  readonly packages?: Readonly<Record<string, string>>;
 }
 
 export function init({ kind = 'pure', ...options }: InitOptions): Outcome {
@@ -68,7 +69,7 @@ export function writeProject(
   { folder: target, cwd, version }: Omit<InitOptions, 'kind'>,
   content: ProjectContent,
 ): Outcome {
-  const { laterFiles = [], isAddition = false } = content;
+  const { laterFiles = [], isAddition = false, packages = {} } = content;
   const folder = resolve(cwd, target);
   requireFolder(folder);
   const manifestPath = join(folder, 'package.json');
@@ -90,7 +91,7 @@ export function writeProject(
     equivalents.some((path) => exists(join(folder, path))),
   );
   const files = {
-    ...(isNewProject && { 'package.json': newManifest(folder, toolkitSpecifier) }),
+    ...(isNewProject && { 'package.json': newManifest(folder, toolkitSpecifier, packages) }),
     ...example,
     ...readTemplates(toolConfigFiles.filter((each) => !alreadyConfigured.includes(each))),
   };
@@ -100,7 +101,7 @@ export function writeProject(
     ...cdCommands(folder, cwd),
     ...(isNewProject
       ? [`${manager.name} install`]
-      : setupCommands(manifestPath, toolkitSpecifier, manager)),
+      : setupCommands(manifestPath, toolkitSpecifier, manager, packages)),
     `${manager.name} test`,
     ...content.bisimCommands.map((each) => `${manager.exec} bisim ${each}`),
   ];

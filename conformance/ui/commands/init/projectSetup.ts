@@ -59,7 +59,7 @@ function manifestTemplate(): { name: string; devDependencies: StringMap & { type
  * Returns the text of a new package.json. The dependency specifier for bisim always names a file,
  * because in a registry the name could belong to another package.
  */
-export function newManifest(folder: string, bisimSpecifier: string): string {
+export function newManifest(folder: string, bisimSpecifier: string, packages: StringMap): string {
   const name = basename(folder)
     .toLowerCase()
     .replace(/[^a-z0-9-]+/g, '-')
@@ -68,7 +68,7 @@ export function newManifest(folder: string, bisimSpecifier: string): string {
   const manifest = {
     ...template,
     name: name === '' ? template.name : name,
-    devDependencies: { ...template.devDependencies, bisim: bisimSpecifier },
+    devDependencies: { ...template.devDependencies, ...packages, bisim: bisimSpecifier },
   };
   return `${JSON.stringify(manifest, null, 2)}\n`;
 }
@@ -92,11 +92,16 @@ export function setupCommands(
   manifestPath: string,
   bisimSpecifier: string,
   manager: PackageManager,
+  examplePackages: StringMap,
 ): string[] {
   const { scripts = {}, ...packages } = readManifest(manifestPath);
   const installed = { ...packages.dependencies, ...packages.devDependencies };
   const typescriptRange = manifestTemplate().devDependencies.typescript;
-  const wanted = { vitest: 'vitest', typescript: `typescript@${typescriptRange}` };
+  const wanted = {
+    vitest: 'vitest',
+    typescript: `typescript@${typescriptRange}`,
+    ...Object.fromEntries(Object.keys(examplePackages).map((name) => [name, name])),
+  };
   const missingPackages = Object.entries(wanted)
     .filter(([name]) => !Object.hasOwn(installed, name))
     .map(([, range]) => range);

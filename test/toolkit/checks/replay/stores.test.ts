@@ -1,7 +1,7 @@
 /** Runs the recipes of docs/bisim/stores.md on their real stores, under the deterministic runtime. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { boundModel } from '../../../../conformance/project/config/bindingFiles.ts';
@@ -10,16 +10,12 @@ import {
   type ReplayBindingOptions,
 } from '../../../../conformance/checks/replay/replayBinding.ts';
 import type { ReplayReport } from '../../../../conformance/report/schemas/replayReport.ts';
-import { Random } from '../../../../conformance/base/runtime/random.ts';
-import { SubjectRuntime } from '../../../../conformance/base/runtime/subjectRuntime.ts';
 import { dynamodb } from '../../examples/stores/dynamodb/binding.ts';
 import * as dynamodbBugs from '../../examples/stores/dynamodb/bugs.ts';
-import { postgres } from '../../examples/stores/postgres/binding.ts';
 import * as postgresBugs from '../../examples/stores/postgres/bugs.ts';
-import { pooled } from '../../examples/stores/postgres/poolBinding.ts';
-import * as pooledSeats from '../../examples/stores/postgres/pooledSeats.ts';
 import { sqlite } from '../../examples/stores/sqlite/binding.ts';
 import * as sqliteBugs from '../../examples/stores/sqlite/bugs.ts';
+import { hasPostgres, needsPostgres, startPostgres } from '../../../../bench/postgres/server.ts';
 import { hasJava } from '../../tlcPresent.ts';
 
 const folder = join(import.meta.dirname, '../../examples/stores');
@@ -91,51 +87,22 @@ function describeRecipe<Db, S extends { db: Db }>(
 
 const sql = { read: 'SELECT 1 FROM seat', ticket: 'INSERT INTO tickets' };
 
+const server = hasPostgres ? await startPostgres() : undefined;
+vi.stubEnv('POSTGRES_URL', server?.url);
+const { postgres } = await import('../../examples/stores/postgres/binding.ts');
+
 afterAll(async () => {
-  for (const binding of [postgres, sqlite, dynamodb]) await binding.close!();
+  for (const binding of [sqlite, dynamodb]) await binding.close!();
+  await server?.stop();
 });
 
-describeRecipe('PostgreSQL', postgres, postgresBugs, sql);
-describeRecipe('PostgreSQL with a pool', pooled, pooledSeats, sql);
+describe.skipIf(!hasPostgres)(needsPostgres, () =>
+  describeRecipe('PostgreSQL', postgres, postgresBugs, sql),
+);
 describeRecipe('SQLite', sqlite, sqliteBugs, sql);
 describeRecipe('DynamoDB', dynamodb, dynamodbBugs, {
   read: 'GetItemCommand',
   ticket: 'PutItemCommand',
-});
-
-describe('the pool', () => {
-  it.skipIf(!hasJava)('is needed: correct code fails if clients just share PGlite', async () => {
-    const report = await replay({
-      ...pooled,
-      async start(constants, initial, runtime) {
-        const subject = await pooled.start(constants, initial, runtime);
-        const { query } = runtime.interleave({
-          async query(text: string, values?: unknown[]) {
-            const { rows, affectedRows = 0 } = await subject.direct.query(text, values);
-            return { rows, rowCount: affectedRows };
-          },
-        });
-        return { ...subject, db: { query, connect: async () => ({ query, release() {} }) } };
-      },
-      stop: ({ direct }) => direct.exec('ROLLBACK'),
-    });
-    expect(report.verdict).toBe('violation');
-  });
-
-  it('keeps a transaction open at a savepoint, and rolls it back on release', async () => {
-    const runtime = new SubjectRuntime(new Random(1));
-    await runtime.run(async () => {
-      const { db: pool } = await pooled.start({}, {}, runtime.api);
-      const client = await pool.connect();
-      const insert = "INSERT INTO tickets VALUES ('ann')";
-      for (const text of ['BEGIN', 'SAVEPOINT s', insert, 'ROLLBACK TO SAVEPOINT s', insert])
-        await client.query(text);
-      client.release();
-      expect((await pool.query('SELECT * FROM tickets')).rowCount).toBe(0);
-      await expect(pool.query('BEGIN')).rejects.toThrow('pool.connect()');
-    });
-    runtime.close();
-  });
 });
 
 describe.skipIf(!hasJava)('an external store', () => {

@@ -46,6 +46,11 @@ const variants: Readonly<Record<string, Variant>> = {
   },
   pluscal: { flags: ['--pluscal'], existing, templates: [...npmProject, ...lock, 'lock/pluscal'] },
   async: { flags: ['--async'], existing, templates: [...npmProject, 'lease/typescript'] },
+  postgres: {
+    flags: ['--async', '--postgres'],
+    existing,
+    templates: [...npmProject, 'seats/typescript'],
+  },
   'a cluster in typescript': { flags: ['--fuzz'], templates: ['cluster/typescript'] },
   ...Object.fromEntries(
     ['go', 'python', 'rust', 'java'].flatMap((language) => {
@@ -127,7 +132,7 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
     expect([...modelsAreComplete(files), ...mutantsApply(files)]).toEqual([]);
     const config = files.get('bisim.config.ts')!;
     expect(/exec: '(.+?)'/.exec(config)?.[1]).toBe(/--exec "(.+)"/.exec(next.join('\n'))?.[1]);
-    const [gapSettings] = /^ +\/\/[^]*gaps: .*/m.exec(configText([], []))!;
+    const [gapSettings] = /^ +\/\/[^]*gaps: .*accept: \{/m.exec(configText([], []))!;
     expect(config).toContain(gapSettings);
   });
 });
@@ -143,6 +148,13 @@ describe.skipIf(!hasJava)('an example in TypeScript', () => {
     expect(exitCode, stdout + stderr).toBe(0);
     return stdout;
   }
+
+  it.runIf(isLong)('verifies on PGlite, with the packages that init names', async () => {
+    expect((await runInit(variants['postgres']!)).next[0]).toMatch(
+      /install .*pglite @types\/pg pg/,
+    );
+    await runInExample('postgres', ['verify']);
+  });
 
   it('conforms to its PlusCal algorithm', async () => {
     const report = await runInExample('pluscal', ['replay', 'test/lockBinding.ts', '--json']);

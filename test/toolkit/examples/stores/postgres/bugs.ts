@@ -1,22 +1,22 @@
-import type { PGlite } from '@electric-sql/pglite';
+import type { Pool } from 'pg';
+import { transaction } from './seats.ts';
 
-/** Checks that the seat is free, and then takes it without checking again. */
-export async function racyBook(db: PGlite, client: string): Promise<boolean> {
-  const free = await db.query('SELECT 1 FROM seat WHERE holder IS NULL');
-  if (free.rows.length === 0) return false;
-  await db.transaction(async (tx) => {
-    await tx.query('UPDATE seat SET holder = $1', [client]);
-    await tx.query('INSERT INTO tickets VALUES ($1)', [client]);
+/** Reads the seat without locking it. */
+export const racyBook = (pool: Pool, client: string): Promise<boolean> =>
+  transaction(pool, async (db) => {
+    const free = await db.query('SELECT 1 FROM seat WHERE holder IS NULL');
+    if (free.rowCount === 0) return false;
+    await db.query('UPDATE seat SET holder = $1', [client]);
+    await db.query('INSERT INTO tickets (client) VALUES ($1)', [client]);
+    return true;
   });
-  return true;
-}
 
 /** Writes the ticket outside the transaction. */
-export async function tornBook(db: PGlite, client: string): Promise<boolean> {
-  const seat = await db.transaction((tx) =>
-    tx.query('UPDATE seat SET holder = $1 WHERE holder IS NULL', [client]),
+export async function tornBook(pool: Pool, client: string): Promise<boolean> {
+  const seat = await transaction(pool, (db) =>
+    db.query('UPDATE seat SET holder = $1 WHERE holder IS NULL', [client]),
   );
-  if (seat.affectedRows === 0) return false;
-  await db.query('INSERT INTO tickets VALUES ($1)', [client]);
+  if (seat.rowCount === 0) return false;
+  await pool.query('INSERT INTO tickets (client) VALUES ($1)', [client]);
   return true;
 }

@@ -1,0 +1,193 @@
+/** One scratch database, and its use by one instance of the code at a time. */
+import type pg from 'pg';
+import type { StoreCall } from '../runtime/controller.ts';
+import type { AttachedStore, StoreDump, StoreHost } from '../runtime/storeHost.ts';
+import { canonicalDump } from './canonicalDump.ts';
+import { textQuery, textRows, type Query } from './connection.ts';
+import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
+import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
+import { openPglite } from './pglite.ts';
+import { ScheduledPool, type PoolTarget } from './pool.ts';
+import { openServer } from './server.ts';
+import type { ServerUrl } from './serverUrl.ts';
+import type { Backend, Session, Sessions } from './sessions.ts';
+import { Tables, type Seed, type SequenceValues } from './tables.ts';
+import { drawOf, virtualFunctionsSql } from './virtualFunctions.ts';
+
+export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'> {
+  readonly url: ServerUrl | undefined;
+  readonly ignore: readonly string[];
+  readonly getSeed: (own: Seed) => Seed;
+}
+
+export class Database {
+  /** Resolves when the latest instance has left. */
+  #isFree: Promise<void> = Promise.resolve();
+
+  private constructor(
+    private readonly backend: Backend,
+    private readonly tables: Tables,
+    private readonly ignore: readonly string[],
+  ) {}
+
+  static async open(
+    { url, schema, ignore, getSeed }: DatabaseSettings,
+    nowMs: number,
+  ): Promise<Database> {
+    const backend = await (url === undefined ? openPglite() : openServer(url));
+    try {
+      await backend.monitor.query(virtualFunctionsSql);
+      await migrate(backend, schema, nowMs);
+      const tables = await Tables.open(backend.monitor.query, getSeed);
+      checkIgnored(tables, ignore);
+      return new Database(backend, tables, ignore);
+    } catch (error) {
+      await backend.close().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Resets the rows for a new instance. `onStop` is called when another one may have them. */
+  async lend(host: StoreHost, onStop: () => void): Promise<Loan> {
+    await this.#isFree;
+    await this.tables.reset(this.backend.monitor.query);
+    const sessions = this.backend.createSessions(host);
+    return new Loan(host, sessions, this.tables, this.ignore, () => {
+      this.#isFree = sessions.stop();
+      // The next instance reports it, if there is one.
+      this.#isFree.catch(() => undefined);
+      onStop();
+    });
+  }
+
+  close(): Promise<void> {
+    return this.backend.close();
+  }
+}
+
+/** The database as one instance has it. */
+export class Loan implements AttachedStore, PoolTarget {
+  readonly #pools: ScheduledPool[] = [];
+  #baseline: Promise<SequenceValues>;
+  #hasStartWritten = false;
+  /** The sessions for reading the tables. A read is blocked while the code locks a whole table. */
+  readonly #idleReaders: Session[] = [];
+
+  constructor(
+    readonly host: StoreHost,
+    private readonly sessions: Sessions,
+    private readonly tables: Tables,
+    private readonly ignore: readonly string[],
+    readonly stop: () => void,
+  ) {
+    this.#baseline = Promise.resolve(tables.seed.sequenceValues);
+  }
+
+  createPool(options: PoolOptions): ScratchPool {
+    const pool = new ScheduledPool(this, options);
+    this.#pools.push(pool);
+    return pool as unknown as ScratchPool;
+  }
+
+  execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown> {
+    if (this.host.isServingActions) this.#fixBaseline();
+    else this.#hasStartWritten ||= !/^\s*select\b/i.test(config.text);
+    return this.sessions.execute(session, config, storeCall);
+  }
+
+  end(session: Session): Promise<void> {
+    return this.sessions.end(session);
+  }
+
+  async dump(): Promise<StoreDump> {
+    this.#fixBaseline();
+    const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
+    const { generatedIds } = this.host;
+    return canonicalDump(contents, { baseline, generatedIds, ignore: this.ignore });
+  }
+
+  isGeneratedId(text: string): boolean {
+    return drawOf(text) !== undefined;
+  }
+
+  crash(fault: Error): void {
+    for (const pool of this.#pools) pool.crash(fault);
+    void this.sessions.rollBackAll();
+  }
+
+  /** Rows that `start` inserted keep their ids, like those of the schema, since actions may name them. */
+  #fixBaseline(): void {
+    if (!this.#hasStartWritten) return;
+    this.#hasStartWritten = false;
+    this.#baseline = this.tables.read(this.#query).then(({ sequenceValues }) => sequenceValues);
+    this.#baseline.catch(() => undefined);
+  }
+
+  readonly #query: Query = async (sql) => {
+    const reader = this.#idleReaders.pop() ?? {};
+    try {
+      return textRows(await this.sessions.execute(reader, textQuery(sql)));
+    } catch (error) {
+      throw toAdapterError(error);
+    } finally {
+      this.#idleReaders.push(reader);
+    }
+  };
+}
+
+/** Runs the schema on a pool like that of the code, but in real time and without pauses. */
+async function migrate(
+  backend: Backend,
+  schema: DatabaseSettings['schema'],
+  nowMs: number,
+): Promise<void> {
+  const ignore = (): void => undefined;
+  const host: StoreHost = {
+    nowMs,
+    isServingActions: false,
+    generatedIds: new Set(),
+    attach: ignore,
+    noteBlocked: ignore,
+    noteRace: ignore,
+    noteGap: ignore,
+    fail: ignore,
+    open: (_store, work) => work(),
+    awaitStore: (work) => work(),
+    captureSite: () => ({}),
+    pause: () => Promise.resolve(),
+  };
+  const sessions = backend.createSessions(host);
+  const target: PoolTarget = {
+    host,
+    execute: (session, config, storeCall) => sessions.execute(session, config, storeCall),
+    end: (session) => sessions.end(session),
+    dump: () => Promise.reject(new Error('the tables cannot be dumped before the schema has run')),
+  };
+  const pool = new ScheduledPool(target, {}) as unknown as ScratchPool;
+  try {
+    const result = await (typeof schema === 'string' ? pool.query(schema) : schema(pool));
+    // Kysely's migrator returns its error.
+    const { error } = Object(result) as { error?: unknown };
+    if (error instanceof Error) throw error;
+  } catch (error) {
+    if (isAdapterError(error)) throw error;
+    throw usageError(
+      `the \`schema\` of scratchDatabase failed: ${messageOf(error)}`,
+      'Correct it. It runs in an empty database, and a function must use the pool that it is given.',
+    );
+  }
+  await sessions.stop();
+}
+
+function checkIgnored({ catalog }: Tables, ignore: readonly string[]): void {
+  const names = catalog.tables.flatMap(({ name, columns }) => [
+    name,
+    ...columns.map((column) => `${name}.${column.name}`),
+  ]);
+  const unknown = ignore.find((name) => !names.includes(name));
+  if (unknown === undefined) return;
+  throw usageError(
+    `\`ignore\` of scratchDatabase names ${unknown}, which the schema does not have`,
+    `Write \`table\` or \`table.column\`. The tables are ${catalog.tables.map(({ name }) => name).join(', ')}.`,
+  );
+}

@@ -1,0 +1,44 @@
+/** The errors that end a run without a verdict. None has a `cause`, which could hold a password. */
+import { EnvironmentError } from '../errors/environmentError.ts';
+import { UsageError } from '../errors/usageError.ts';
+
+export const usageError = (message: string, next: string): UsageError =>
+  new UsageError('database', message, next);
+
+export const environmentError = (message: string, next: string): EnvironmentError =>
+  new EnvironmentError('database', message, next);
+
+export const isAdapterError = (error: unknown): error is UsageError | EnvironmentError =>
+  error instanceof UsageError || error instanceof EnvironmentError;
+
+/** A failed connection to a name with several addresses has a code, but no message. */
+export function messageOf(error: unknown): string {
+  const { message = '', code = String(error) } = Object(error) as NodeJS.ErrnoException;
+  return message === '' ? code : message;
+}
+
+/** The error for a statement of the adapter itself that failed. */
+export function toAdapterError(error: unknown): Error {
+  if (isAdapterError(error)) return error;
+  return environmentError(
+    `the scratch database failed: ${messageOf(error)}`,
+    'Check that the server is running, and that the code drops no table and ends no session.',
+  );
+}
+
+/** Imports an optional peer. */
+export async function importPeer<T>(
+  name: string,
+  load: () => Promise<T>,
+  next: string,
+): Promise<T> {
+  try {
+    return await load();
+  } catch (error) {
+    if (!String((error as NodeJS.ErrnoException).code).endsWith('MODULE_NOT_FOUND')) throw error;
+    throw environmentError(
+      `bisim/postgres needs the package ${name}, which is not installed`,
+      next,
+    );
+  }
+}

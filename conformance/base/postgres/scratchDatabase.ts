@@ -1,0 +1,102 @@
+import type { Runtime } from '../runtime/runtime.ts';
+import { storeHostKey, type SharedStore, type StoreHost } from '../runtime/storeHost.ts';
+import type { Database, DatabaseSettings, Loan } from './database.ts';
+import { importPeer, toAdapterError, usageError } from './errors.ts';
+import type {
+  PoolOptions,
+  ScratchDatabase,
+  ScratchDatabaseOptions,
+  ScratchPool,
+} from './options.ts';
+import { ServerUrl } from './serverUrl.ts';
+import type { Seed } from './tables.ts';
+
+/**
+ * Declares a database for the instances of a deterministic binding. Nothing connects until `start`
+ * asks for a pool.
+ */
+export function scratchDatabase(options: ScratchDatabaseOptions): ScratchDatabase {
+  const databases = new Databases(toSettings(options));
+  return { pool: (runtime, poolOptions = {}) => databases.pool(runtime, poolOptions) };
+}
+
+function toSettings(options: ScratchDatabaseOptions): DatabaseSettings {
+  const { url, schema, ignore = [], ...others } = Object(options) as ScratchDatabaseOptions;
+  const [unknown] = typeof options === 'object' ? Object.keys(others) : [];
+  // A misspelt `url` would otherwise select PGlite.
+  if (unknown !== undefined)
+    throw usageError(`scratchDatabase has no option \`${unknown}\``, 'Use url, schema and ignore.');
+  if (typeof schema !== 'string' && typeof schema !== 'function')
+    throw usageError(
+      'scratchDatabase needs a `schema`',
+      'Give SQL, or a function that migrates a pool.',
+    );
+  if (!Array.isArray(ignore))
+    throw usageError('`ignore` of scratchDatabase is not a list', "Write it as ['table.column'].");
+  let seed: Seed | undefined;
+  const server = url === undefined || url === '' ? undefined : new ServerUrl(url);
+  return { url: server, schema, ignore, getSeed: (own) => (seed ??= own) };
+}
+
+/** Instances that exist at the same time get a database each. */
+class Databases implements SharedStore {
+  readonly #settings: DatabaseSettings;
+  readonly #loans = new WeakMap<StoreHost, Promise<Loan>>();
+  readonly #idle: Database[] = [];
+  /** The requests that have no loan yet. */
+  readonly #starting = new Set<Promise<unknown>>();
+
+  constructor(settings: DatabaseSettings) {
+    this.#settings = settings;
+  }
+
+  async pool(runtime: Runtime, options: PoolOptions): Promise<ScratchPool> {
+    const host = Reflect.get(Object(runtime) as object, storeHostKey) as StoreHost | undefined;
+    if (host === undefined) {
+      throw usageError(
+        'a scratch database needs the runtime of a deterministic binding',
+        'Set `deterministic: true` in the binding, and pass `pool` the runtime that `start` receives.',
+      );
+    }
+    let loan = this.#loans.get(host);
+    if (loan === undefined) {
+      const started = (loan = host.open(this, () => this.#lend(host)));
+      const forget = (): void => void this.#starting.delete(started);
+      this.#loans.set(host, started);
+      this.#starting.add(started);
+      started.then(forget, forget);
+    }
+    return (await loan).createPool(options);
+  }
+
+  /** A database that another run of this thread is using stays until that run ends. */
+  async close(): Promise<void> {
+    // The connections do not keep the process alive.
+    const keepAlive = setInterval(() => undefined, 1_000);
+    try {
+      await Promise.allSettled(this.#starting);
+      await Promise.all(this.#idle.splice(0).map((database) => database.close()));
+    } finally {
+      clearInterval(keepAlive);
+    }
+  }
+
+  async #lend(host: StoreHost): Promise<Loan> {
+    let database: Database | undefined;
+    try {
+      const taken = (database = this.#idle.pop() ?? (await this.#open(host.nowMs)));
+      const loan = await taken.lend(host, () => this.#idle.push(taken));
+      host.attach(loan);
+      return loan;
+    } catch (error) {
+      await database?.close().catch(() => undefined);
+      throw toAdapterError(error);
+    }
+  }
+
+  async #open(nowMs: number): Promise<Database> {
+    await importPeer('pg', () => import('pg'), 'Run: npm install --save-dev pg');
+    const { Database } = await import('./database.ts');
+    return Database.open(this.#settings, nowMs);
+  }
+}

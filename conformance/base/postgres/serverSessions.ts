@@ -1,0 +1,179 @@
+/**
+ * Runs each session on a connection of its own. As in PostgreSQL's isolation tester, a statement is
+ * blocked if the server says that it waits for another of these sessions: for a lock of any kind, or
+ * for a safe snapshot. Timers decide only when to ask, and never the answer.
+ */
+import pg from 'pg';
+import { realTimers } from '../runtime/realTimers.ts';
+import type { StoreHost } from '../runtime/storeHost.ts';
+import type { Connection } from './connection.ts';
+import { Sessions, type Session, type Statement } from './sessions.ts';
+
+export interface Connections {
+  readonly monitor: Connection;
+  take(): Promise<Connection>;
+  giveBack(connection: Connection): void;
+}
+
+/** For each running statement, the sessions for which it waits. */
+type WaitGraph = ReadonlyMap<Statement, readonly Session[]>;
+
+const probeDelayMsMin = 2;
+const probeDelayMsMax = 32;
+const queryCanceled = '57014';
+
+export class ServerSessions extends Sessions {
+  #onReply: (() => void) | undefined;
+  #brokenBy: { readonly error: unknown } | undefined;
+  #isSettling = false;
+  readonly #connections: Connections;
+
+  constructor(host: StoreHost, connections: Connections) {
+    super(host);
+    this.#connections = connections;
+  }
+
+  protected async settle(): Promise<void> {
+    this.#isSettling = true;
+    try {
+      for (const statement of this.running) if (!statement.isSent) await this.#send(statement);
+      await this.#awaitEndOrBlock();
+      if (this.#brokenBy !== undefined) throw this.#brokenBy.error;
+    } finally {
+      this.#isSettling = false;
+    }
+  }
+
+  protected async rollBack(session: Session): Promise<void> {
+    await this.#interrupt(session);
+    await session.connection?.rollBack();
+  }
+
+  protected async disconnect(session: Session): Promise<void> {
+    const { connection } = session;
+    if (connection === undefined) return;
+    await this.#interrupt(session);
+    session.connection = undefined;
+    this.active.delete(session);
+    if (session.lastCall !== undefined) await connection.reset();
+    this.#connections.giveBack(connection);
+  }
+
+  async #send(statement: Statement): Promise<void> {
+    const { session, config } = statement;
+    session.connection ??= await this.#connections.take();
+    this.active.add(session);
+    statement.isSent = true;
+    void session.connection
+      .run(config, this.host.nowMs)
+      .catch((error: unknown) => (this.#brokenBy = { error }))
+      .then((outcome) => {
+        statement.outcome = outcome;
+        this.#onReply?.();
+        // A wait can also end by itself, as at a `lock_timeout`.
+        if (!this.#isSettling && !this.isStopped) void this.thenSettle(() => undefined);
+      });
+  }
+
+  async #awaitEndOrBlock(): Promise<void> {
+    const mayBlock = [...this.active].some(({ connection }) => connection!.isInTransaction);
+    let delayMs = mayBlock && this.active.size > 1 ? probeDelayMsMin : probeDelayMsMax / 2;
+    for (let hasProbed = false; !this.isStopped;) {
+      const { running } = this;
+      if (running.length === 0) return;
+      if (hasProbed || running.some(({ wasBlocked }) => !wasBlocked)) {
+        if (await this.#awaitReply(delayMs)) continue;
+        delayMs = Math.min(2 * delayMs, probeDelayMsMax);
+      }
+      const waits = await this.#probe(running);
+      hasProbed = true;
+      if (running.some((each) => each.outcome || waits.get(each)!.length === 0)) continue;
+      for (const [statement, holders] of waits) this.noteBlocked(statement, holders);
+      const victim = running.find((statement) => isOnCycle(statement, waits));
+      if (victim === undefined) return running.length > 1 ? this.#noteRace() : undefined;
+      if (running.length === 2 || (await this.#waitOnlyForRows(running))) await this.#abort(victim);
+    }
+  }
+
+  async #probe(running: readonly Statement[]): Promise<WaitGraph> {
+    const columns = running.map(({ session }) => {
+      const { pid } = session.connection!;
+      return `array_to_json(pg_blocking_pids(${pid}) || pg_safe_snapshot_blocking_pids(${pid}))`;
+    });
+    const [row] = await this.#connections.monitor.query(`SELECT ${columns.join()}`);
+    return new Map(
+      running.map((statement, i) => {
+        const pids = JSON.parse(row![i]!) as number[];
+        return [statement, [...this.active].filter((each) => pids.includes(each.connection!.pid))];
+      }),
+    );
+  }
+
+  /**
+   * The server may break a longer cycle without a victim, by reordering the queue for a table or an
+   * advisory lock. Such a cycle is left to it.
+   */
+  async #waitOnlyForRows(running: readonly Statement[]): Promise<boolean> {
+    const pids = running.map(({ session }) => session.connection!.pid).join();
+    const others = await this.#connections.monitor.query(
+      `SELECT FROM pg_locks WHERE pid IN (${pids}) AND NOT granted AND locktype NOT IN ('transactionid', 'tuple')`,
+    );
+    return others.length === 0;
+  }
+
+  /**
+   * Ends a deadlock as the server would after `deadlock_timeout`: the longest waiter fails. Lowering
+   * that timeout instead would need a superuser, and would leave the victim to chance.
+   */
+  async #abort(victim: Statement): Promise<void> {
+    await this.#cancel(victim);
+    const { error } = victim.outcome as { error?: pg.DatabaseError };
+    if (error?.code !== queryCanceled) return;
+    const deadlock = new pg.DatabaseError('deadlock detected', error.length, 'error');
+    victim.outcome = { error: Object.assign(deadlock, { severity: 'ERROR', code: '40P01' }) };
+  }
+
+  async #interrupt(session: Session): Promise<void> {
+    const statement = this.running.find((each) => each.session === session);
+    if (statement === undefined) return;
+    await this.#cancel(statement);
+    statement.outcome = { error: new Error('Connection terminated') };
+  }
+
+  /** The server ignores a request that arrives before the statement. */
+  async #cancel(statement: Statement): Promise<void> {
+    const { pid } = statement.session.connection!;
+    while (statement.outcome === undefined) {
+      await this.#connections.monitor.query(`SELECT pg_cancel_backend(${pid})`);
+      if (statement.outcome === undefined) await this.#awaitReply(probeDelayMsMax);
+    }
+  }
+
+  /** One COMMIT can wake both waiters, which then race on the server. */
+  #noteRace(): void {
+    this.host.noteRace();
+    this.host.noteGap(
+      'unscheduled-waiters',
+      'once two statements waited for locks together, the rest of a schedule was not varied',
+    );
+  }
+
+  #awaitReply(ms: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = realTimers.setTimeout(resolve, ms, false);
+      this.#onReply = () => {
+        realTimers.clearTimeout(timer);
+        resolve(true);
+      };
+    });
+  }
+}
+
+function isOnCycle(start: Statement, waits: WaitGraph): boolean {
+  const reached = new Set(waits.get(start));
+  for (const session of reached) {
+    for (const [statement, holders] of waits)
+      if (statement.session === session) for (const holder of holders) reached.add(holder);
+  }
+  return reached.has(start.session);
+}

@@ -1,0 +1,235 @@
+/** Searches the schedules of code on a real server: anomalies, waits, deadlocks and faults. */
+import type { Pool, PoolClient } from 'pg';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
+import { isLong } from '../../../../tier.ts';
+import { hasPostgres, needsPostgres } from '../../../../../bench/postgres/server.ts';
+import {
+  cellsSchema,
+  inInstance,
+  search,
+  transaction,
+  useServer,
+  type Actions,
+} from './fixtures.ts';
+
+const server = useServer(afterAll);
+let database: ScratchDatabase;
+beforeAll(() => {
+  if (hasPostgres) database = scratchDatabase({ url: server().url, schema: cellsSchema });
+});
+
+type Client = Pool | PoolClient;
+const valueOf = async (db: Client, sql: string): Promise<number> =>
+  Number((await db.query<[unknown]>({ text: sql, rowMode: 'array' })).rows[0]![0]);
+const read = (db: Client, name: string, lock = ''): Promise<number> =>
+  valueOf(db, `SELECT n FROM cells WHERE name = '${name}' ${lock}`);
+const write = async (db: Client, name: string, n: number): Promise<boolean> =>
+  (await db.query('UPDATE cells SET n = $2 WHERE name = $1', [name, n])).rowCount === 1;
+const readsTwice = (level: string, sql: string): Actions[string] => [
+  () => ({}),
+  (pool) =>
+    transaction(pool, level, async (db) => (await valueOf(db, sql)) === (await valueOf(db, sql))),
+];
+const setsOnce = (level: string, lock = ''): Actions[string] => [
+  ({ x }) => x === 0 && { x: 1 },
+  (pool) =>
+    transaction(pool, level, async (db) => (await read(db, 'x', lock)) === 0 && write(db, 'x', 1)),
+];
+const eventsOf = ({ failures }: Awaited<ReturnType<typeof search>>) =>
+  failures[0]!.failure.schedule!.events;
+
+const levels = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'];
+
+/** The table "Transaction Isolation Levels" of PostgreSQL's manual, and the lost update. */
+const anomalies: [name: string, preventedFrom: number, (level: string) => Actions][] = [
+  [
+    'dirty read',
+    0,
+    (level) => ({
+      Abort: [
+        () => ({}),
+        (pool) =>
+          transaction(pool, level, (db) => write(db, 'x', 1).then(() => db.query('ROLLBACK'))),
+      ],
+      Read: [
+        () => ({}),
+        (pool) => transaction(pool, level, async (db) => (await read(db, 'x')) === 0),
+      ],
+    }),
+  ],
+  [
+    'nonrepeatable read',
+    2,
+    (level) => ({
+      Write: [() => ({ x: 1 }), (pool) => write(pool, 'x', 1)],
+      Read: readsTwice(level, "SELECT n FROM cells WHERE name = 'x'"),
+    }),
+  ],
+  [
+    'phantom read',
+    2,
+    (level) => ({
+      Insert: [
+        () => ({ z: 1 }),
+        (pool) => pool.query("INSERT INTO cells VALUES ('z', 1) ON CONFLICT DO NOTHING"),
+      ],
+      Read: readsTwice(level, 'SELECT count(*) FROM cells WHERE n > 0'),
+    }),
+  ],
+  ['lost update', 2, (level) => ({ Set: setsOnce(level) })],
+  [
+    'serialization anomaly (write skew)',
+    3,
+    (level) => {
+      const setIfNone = (name: string): Actions[string] => [
+        ({ x, y }) => x + y === 0 && { [name]: 1 },
+        (pool) =>
+          transaction(
+            pool,
+            level,
+            async (db) =>
+              (await valueOf(db, 'SELECT sum(n) FROM cells')) === 0 && write(db, name, 1),
+          ),
+      ];
+      return { X: setIfNone('x'), Y: setIfNone('y') };
+    },
+  ],
+];
+
+describe.skipIf(!hasPostgres)(`isolation levels ${needsPostgres}`, () => {
+  for (const [name, preventedFrom, actionsAt] of anomalies) {
+    for (const [i, level] of levels.entries()) {
+      const occurs = i < preventedFrom;
+      const isAtBorder = i === preventedFrom || i === preventedFrom - 1;
+      it.runIf(isAtBorder || isLong)(`${level} ${occurs ? 'has' : 'has no'} ${name}`, async () => {
+        const { verdict, schedules } = await search(
+          database,
+          actionsAt(level),
+          isLong ? 5_000 : 150,
+        );
+        expect(verdict).toBe(occurs ? 'violation' : 'ok');
+        if (isLong && !occurs)
+          expect(schedules!.completed).toContainEqual({ calls: 2, preemptions: 1, faults: 0 });
+      });
+    }
+  }
+});
+
+describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
+  const setBoth = (names: string[], retried: string[]): Actions[string] => [
+    () => ({ x: 1, y: 1 }),
+    (pool) =>
+      transaction(
+        pool,
+        'READ COMMITTED',
+        async (db) => (await write(db, names[0]!, 1)) && write(db, names[1]!, 1),
+        retried,
+      ),
+  ];
+  const crossed = (retried: string[]): Actions => ({
+    Up: setBoth(['x', 'y'], retried),
+    Down: setBoth(['y', 'x'], retried),
+  });
+
+  it('show for whom each call of a deadlock waits, and fail the longer waiter', async () => {
+    const result = await search(database, crossed([]), 300);
+    const { lanes } = result.failures[0]!.failure.schedule!;
+    const waits = eventsOf(result).filter(({ text }) => text.includes(' waits for '));
+    expect(waits).toHaveLength(2);
+    for (const { lane, text } of waits) expect(text).toMatch(`waits for ${lanes[1 - lane]!.label}`);
+    expect(waits.map(({ lane }) => lanes[lane]!.result)).toEqual(['threw', 'taken']);
+    expect(result.failures[0]!.failure.error!.message).toBe('deadlock detected');
+  });
+
+  it('pass code that retries after a deadlock', async () => {
+    expect((await search(database, crossed(['40P01']), isLong ? 5_000 : 200)).verdict).toBe('ok');
+  });
+
+  it('leave the order to the server only once two statements wait together', () =>
+    inInstance(database, async (pool, runtime, subject) => {
+      await (await pool.connect()).query('BEGIN; UPDATE cells SET n = 1');
+      for (const waiters of [1, 2]) {
+        void write(pool, 'x', 2);
+        await runtime.advance(1);
+        expect([subject.hasStoreRace, subject.storeUse!.gaps.size]).toEqual([
+          waiters > 1,
+          waiters - 1,
+        ]);
+      }
+    }));
+
+  it('keep FOR UPDATE correct, also when connections are lost and calls crash', async () => {
+    const actions = { Set: setsOnce('READ COMMITTED', 'FOR UPDATE') };
+    const { verdict, schedules, gaps } = await search(database, actions, 300, {
+      strict: true,
+      faults: 1,
+    });
+    expect(verdict).toBe('ok');
+    expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
+    expect(gaps!.map(({ id }) => id)).not.toContain('unchecked-final-state');
+  });
+
+  it('show a write outside the transaction by a fault', async () => {
+    const torn: Actions = {
+      Both: [
+        () => ({ x: 1, y: 1 }),
+        async (pool) => (await write(pool, 'x', 1)) && write(pool, 'y', 1),
+      ],
+    };
+    const result = await search(database, torn, 100, { faults: 1 });
+    expect(eventsOf(result).filter(({ kind }) => ['fault', 'crash'].includes(kind))).toHaveLength(
+      1,
+    );
+  });
+
+  it.each([
+    [
+      'an advisory lock',
+      'SELECT pg_advisory_lock(1)',
+      'SELECT pg_advisory_lock(1)',
+      'SELECT pg_advisory_unlock(1)',
+    ],
+    ['a table', 'BEGIN; LOCK cells', 'TABLE cells', 'COMMIT'],
+    [
+      'a safe snapshot',
+      'BEGIN ISOLATION LEVEL SERIALIZABLE; UPDATE cells SET n = 1',
+      'BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE; TABLE cells',
+      'COMMIT',
+    ],
+  ])('let virtual time pass while a statement waits for %s', async (_, hold, wait, release) => {
+    const waitedMs = await inInstance(database, async (pool) => {
+      const [holder, waiter, startMs] = [await pool.connect(), await pool.connect(), Date.now()];
+      await holder.query(hold);
+      setTimeout(() => void holder.query(release), 3_600_000);
+      await waiter.query(wait);
+      return Date.now() - startMs;
+    });
+    expect(waitedMs).toBe(3_600_000);
+  });
+
+  it('are released by a crash, which rolls back and frees the pool', async () => {
+    const after = await inInstance(database, async (_, runtime, subject) => {
+      const pool = await database.pool(runtime, { max: 1 });
+      const client = await pool.connect();
+      await client.query('SELECT pg_advisory_lock(1); BEGIN; UPDATE cells SET n = 7');
+      subject.crash();
+      await expect(client.query('COMMIT')).rejects.toMatchObject({ name: 'InjectedFault' });
+      const locks = await valueOf(
+        pool,
+        "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'",
+      );
+      return { locks, x: await read(pool, 'x', 'FOR UPDATE NOWAIT') };
+    });
+    expect(after).toEqual({ locks: 0, x: 0 });
+  });
+
+  it('do not outlive their instance, and neither does a statement that waits for one', async () => {
+    await inInstance(database, async (pool) => {
+      await (await pool.connect()).query('BEGIN; UPDATE cells SET n = 1');
+      void write(pool, 'x', 2);
+      await new Promise((done) => setTimeout(done, 1));
+    });
+    expect(await inInstance(database, (pool) => read(pool, 'x', 'FOR UPDATE NOWAIT'))).toBe(0);
+  });
+});
