@@ -13,7 +13,10 @@ import type { InstanceResolver, Operator, Term } from './term.ts';
 
 type Instance = Extract<Term, { kind: 'instance' }>;
 
-/** These range over the variables of their own module, which only a renaming preserves. */
+/**
+ * These range over the variables of their own module, which only a renaming preserves. Under any
+ * other substitution they stay as they are, for the compiler.
+ */
 const enablingOperators: ReadonlySet<string> = new Set(['ENABLED', '\\cdot', '$WF', '$SF']);
 
 /** Shared by all resolvers, so that their terms can be compiled together. */
@@ -83,11 +86,9 @@ class Substituter {
   }
 
   #applyToBuiltin(term: Extract<Term, { kind: 'builtin' }>): Term {
-    const body = { ...term, args: this.#applyToAll(term.args) };
-    if (this.isRenaming || !enablingOperators.has(term.name)) return body;
-    // The compiler refuses these operators when it finds them under such substitutions.
-    const { substitutions } = this;
-    return { kind: 'instance', substitutions, body, isResolved: true, span: term.span };
+    if (this.isRenaming || !enablingOperators.has(term.name))
+      return { ...term, args: this.#applyToAll(term.args) };
+    return { kind: 'instance', substitutions: this.substitutions, body: term, span: term.span };
   }
 
   #applyToInstance(term: Instance): Term {

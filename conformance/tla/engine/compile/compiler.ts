@@ -53,6 +53,7 @@ export class Compiler {
   readonly #constants = new Map<string, string>();
   readonly #termIds = new WeakMap<Term, number>();
   #termCount = 0;
+  #addedVariableCount = 0;
 
   constructor(declared: Declared) {
     this.declared = declared;
@@ -265,8 +266,9 @@ export class Compiler {
 
   /** Returns the scope of an INSTANCE's body, in which its substitutions apply. */
   enterInstance(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
-    if (term.isResolved && term.substitutions.size === 0) return { ...scope, isInstantiated: true };
-    if (!term.isResolved) this.#rejectHiddenSubstitution(term, scope.substitution);
+    if (term.isResolved) return { ...scope, isInstantiated: true };
+    if (scope.substitution !== undefined && this.#isIrrelevantTo(term)) return scope;
+    this.#rejectHiddenSubstitution(term, scope.substitution);
     const terms = [...term.substitutions.values()];
     const dependencies = terms.map((each) => this.analysis.dependencies(each));
     const isLocal =
@@ -290,6 +292,12 @@ export class Compiler {
       isLocal,
     };
     return { ...scope, substitution };
+  }
+
+  /** resolveInstance.ts also wraps an ENABLED in the INSTANCEs around that of its own module. */
+  #isIrrelevantTo({ substitutions, body }: Extract<Term, { kind: 'instance' }>): boolean {
+    if (body.kind !== 'builtin') return false;
+    return ![...this.analysis.reachableDeclarations(body)].some((id) => substitutions.has(id));
   }
 
   /** A scope has only the innermost substitution, but a nested module may need an outer one too. */
@@ -328,12 +336,24 @@ export class Compiler {
   }
 
   #compileVariable(term: Extract<Term, { id: string }>, scope: Scope): string {
+    const own = scope.isNext ? scope.substitution?.nextIndexes?.get(term.id) : undefined;
+    if (own !== undefined) {
+      const description = this.literal(string(`${term.name}' before ENABLED has given it a value`));
+      return this.read(`(n${own} ?? throwUnsupported(${description}))`);
+    }
     const replacement = scope.substitution?.terms.get(term.id);
     if (replacement !== undefined)
       return this.value(replacement, { ...scope.substitution!.scope, isNext: scope.isNext });
     const index = this.declared.variables.get(term.id);
     if (index === undefined) throw new UnsupportedError(`the variable ${term.name}`);
     return this.read(scope.isNext ? `(n${index} ?? throwUnassigned(${index}))` : `s${index}`);
+  }
+
+  /** Declares a further variable of the next state, and returns its index. See `nextIndexes`. */
+  addNextVariable(): number {
+    const index = this.declared.variables.size + this.#addedVariableCount++;
+    this.code.addTopLevel(`var n${index};`);
+    return index;
   }
 
   /** Returns an expression for the value of a generated variable, which the memo must see. */

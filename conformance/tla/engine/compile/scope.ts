@@ -56,6 +56,11 @@ export interface Substitution {
   readonly isConstant: boolean;
   /** A substituted expression uses names that are bound around the INSTANCE. */
   readonly isLocal: boolean;
+  /**
+   * Set within an ENABLED of the instantiated module, which chooses next values for that module's
+   * own variables. Maps their ids to the indexes of generated variables beyond those of the state.
+   */
+  readonly nextIndexes?: ReadonlyMap<string, number>;
 }
 
 export interface Scope {

@@ -11,7 +11,6 @@
 
 import { UnsupportedError } from '../errors.ts';
 import type { Operator, Term } from '../term.ts';
-import { string } from '../value/value.ts';
 import {
   domainOf,
   forEachBinding,
@@ -26,14 +25,7 @@ import { levelOf, dependsOnNext } from './analysis.ts';
 import { countWays, mayHoldInSeveralWays, repeatForEachWay } from './multiplicity.ts';
 import type { NextActions } from './nextActions.ts';
 import type { Branch, Guards, Probes } from './probes.ts';
-import {
-  withoutLocals,
-  withinEnabled,
-  withNames,
-  type ScopeEntry,
-  type Scope,
-  type Substitution,
-} from './scope.ts';
+import { withoutLocals, withNames, type ScopeEntry, type Scope } from './scope.ts';
 import { rejectPlaceholder } from './standard.ts';
 
 type Continuation = () => void;
@@ -41,95 +33,8 @@ type Continuation = () => void;
 /** Returns the scope for the body of an operator that the search enters. */
 const operatorScope = (scope: Scope): Scope => ({ ...withoutLocals(scope), isSearching: true });
 
-/**
- * Returns the id of the root module's variable that a term resolves to through substitutions, if
- * any.
- */
-function rootVariable(term: Term, substitution: Substitution | undefined): string | undefined {
-  if (term.kind !== 'variable') return undefined;
-  const replacement = substitution?.terms.get(term.id);
-  return replacement === undefined
-    ? term.id
-    : rootVariable(replacement, substitution!.scope.substitution);
-}
-
-/**
- * Whether an INSTANCE only renames variables. ENABLED ranges over the variables of its own module,
- * so any other substitution could change its meaning.
- */
-function isRenaming(c: Compiler, { terms, scope }: Substitution): boolean {
-  const targets = [...terms]
-    .filter(([id]) => c.isVariable(id))
-    .map(([, replacement]) => rootVariable(replacement, scope.substitution));
-  return !targets.includes(undefined) && new Set(targets).size === targets.length;
-}
-
-/** Compiles `ENABLED action`: whether the action has any step from the scope's state. */
-export function compileEnabled(c: Compiler, action: Term, scope: Scope): string {
-  if (scope.substitution !== undefined && !isRenaming(c, scope.substitution)) {
-    // This fails at run time, not now, because a program that only checks given steps never
-    // evaluates the cfg's invariants.
-    const { module, line } = action.span;
-    const description = `ENABLED under an INSTANCE that does more than rename variables (${module}.tla:${line})`;
-    return `throwUnsupported(${c.literal(string(description))})`;
-  }
-  const { code } = c;
-  const [isEnabled, saved] = [code.fresh('q'), code.fresh('h')];
-  code.add(`let ${isEnabled} = false;`);
-  code.add(`const ${saved} = saveState(${scope.isNext});`);
-  if (c.memo) code.add('memo.suspensions++;');
-  code.block('try', () =>
-    new SearchCompiler(c, `${isEnabled} = true;`).writeSolutions(action, withinEnabled(scope)),
-  );
-  code.add(`finally { restoreState(${saved}); ${c.memo ? 'memo.suspensions--; ' : ''}}`);
-  return isEnabled;
-}
-
-const nextValues = (c: Compiler): string =>
+export const nextValues = (c: Compiler): string =>
   `[${[...c.declared.variables.values()].map((i) => `n${i}`).join(', ')}]`;
-
-/**
- * Returns a variable that holds the array of next states, possibly partial, that `A \cdot B`
- * allows.
- */
-export function compileComposition(
-  c: Compiler,
-  [first, second]: readonly Term[],
-  scope: Scope,
-): string {
-  if (
-    !c.hasHost ||
-    scope.isNext ||
-    (scope.substitution !== undefined && !isRenaming(c, scope.substitution))
-  )
-    throw new UnsupportedError('\\cdot', first!.span);
-  const { code, declared } = c;
-  const [intermediateStates, finalStates, saved] = [
-    code.toVariable('[]'),
-    code.toVariable('[]'),
-    code.toVariable('saveState(false)'),
-  ];
-  const knownNext = code.toVariable(`${saved}.slice(${declared.variables.size})`);
-  // As in TLC, A need not mention a variable whose next value is already known.
-  const intermediateValues = [...declared.variables.values()].map(
-    (i) => `n${i} ?? (${knownNext}[${i}] === undefined ? throwUnassigned(${i}) : s${i})`,
-  );
-  code.block('try', () => {
-    new SearchCompiler(
-      c,
-      `${intermediateStates}.push([${intermediateValues.join(', ')}]);`,
-    ).writeSolutions(first!, withinEnabled(scope));
-    code.block(`for (const middle of ${intermediateStates})`, () => {
-      code.add(`restoreState([...middle, ...${knownNext}]);`);
-      new SearchCompiler(c, `${finalStates}.push(${nextValues(c)});`).writeCompletions(
-        second!,
-        withinEnabled({ ...scope, isNext: true }),
-      );
-    });
-  });
-  code.add(`finally { restoreState(${saved}); }`);
-  return finalStates;
-}
 
 export class SearchCompiler {
   /** Set for the search of Next, which reports the action of each step. */
@@ -205,6 +110,8 @@ export class SearchCompiler {
     if (term.kind === 'parameter') return this.#assignedVariableOf(scope.names.get(term.id), scope);
     if (!scope.isNext) return undefined;
     if (term.kind === 'variable') {
+      const own = scope.substitution?.nextIndexes?.get(term.id);
+      if (own !== undefined) return own;
       const replacement = scope.substitution?.terms.get(term.id);
       if (replacement !== undefined)
         return this.#assignedVariable(replacement, { ...scope.substitution!.scope, isNext: true });
@@ -407,7 +314,7 @@ export class SearchCompiler {
     const { code } = this.#c;
     const next = nextValues(this.#c);
     const saved = code.toVariable(next);
-    code.block(`for (${next} of ${compileComposition(this.#c, actions, scope)})`, () =>
+    code.block(`for (${next} of ${this.#c.compileComposition(actions, scope)})`, () =>
       this.#withUnassigned(new Set(), then),
     );
     code.add(`${next} = ${saved};`);
@@ -596,7 +503,11 @@ export class SearchCompiler {
       return this.#searchUnchanged(term.body, this.#c.enterInstance(term, scope), then);
     const variable = this.#assignedVariable(term, { ...scope, isNext: true });
     if (variable === undefined) return this.#writeTest(unchangedTerm(term, term), scope, then);
-    this.#c.code.block('', () => this.#assign(variable, `s${variable}`, then));
+    const c = this.#c;
+    const isOfState = variable < c.declared.variables.size;
+    c.code.block('', () =>
+      this.#assign(variable, isOfState ? `s${variable}` : c.value(term, scope), then),
+    );
   }
 
   #searchAllUnchanged([first, ...others]: readonly Term[], scope: Scope, then: Continuation): void {

@@ -95,10 +95,10 @@ describe.skipIf(!hasJava)('an action of an instantiated module', () => {
     await expect(load('NEXT NestedModuleWithParameter')).rejects.toThrow('a nested module');
   });
 
-  it('is tested for ENABLED only if the INSTANCE merely renames variables', async () => {
+  it('is ENABLED by values of its own variables, whatever replaces them', async () => {
     const verdictOf = async (invariant: string) =>
       explore(await load(`NEXT Stay\nINVARIANT ${invariant}`), { checkDeadlock: false }).verdict;
     expect(await verdictOf('Renamed')).toBe('ok');
-    await expect(verdictOf('NotRenamed')).rejects.toThrow('does more than rename');
+    expect(await verdictOf('NotRenamed')).toBe('ok');
   });
 });
