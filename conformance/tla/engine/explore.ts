@@ -170,6 +170,7 @@ const reachedStates = (search: Search): ReachedStates => ({
     return search.pass.size;
   },
   read: (index, target) => void search.pass.reader.read(index, target),
+  createProjectionFilter: (variables) => search.pass.reader.createProjectionFilter(variables),
 });
 
 /**

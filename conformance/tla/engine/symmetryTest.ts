@@ -35,6 +35,13 @@ export interface Asymmetry {
 /** Facts about a state that its images must share, each with the formula that it comes from. */
 type Signature = Map<string, Formula>;
 
+/** What a state does, before its successors are given keys. */
+interface Conduct {
+  readonly state: State;
+  readonly facts: Signature;
+  readonly steps: readonly { readonly successor: State; readonly facts: Signature }[];
+}
+
 type Properties = Program['invariants'];
 
 const initialStatesMax = 100_000;
@@ -68,15 +75,13 @@ export class SymmetryTest {
 
   /** Compares a state with its images under the given permutations. */
   compare(state: State, permutations: readonly number[]): Asymmetry | undefined {
-    const expected = this.#signature(state);
+    const expected = this.#conductOf(state);
     const tested = new Set([this.#stateKey(state)]);
     for (const permutation of permutations) {
       const image = this.#image(state, permutation);
       this.work++;
       if (tested.size === tested.add(this.#stateKey(image)).size) continue;
-      let formula = firstDifference(this.#signature(image), expected);
-      if (formula && this.#program.view)
-        formula = firstDifference(this.#signature(image, true), this.#signature(state, true));
+      const formula = this.#findDifference(this.#conductOf(image), expected, permutation);
       if (formula) return { formula, state, permutation: this.group[permutation]! };
     }
     return undefined;
@@ -135,38 +140,64 @@ export class SymmetryTest {
     return { size: states.length, read: (i, target) => void Object.assign(target, states[i]) };
   }
 
-  /** Classes of views are coarser than those of states, but take longer to compute. */
-  #signature(state: State, byView = false): Signature {
+  /** Each comparison accepts all that the one before it does, and takes longer. */
+  #findDifference(actual: Conduct, expected: Conduct, permutation: number): Formula | undefined {
+    const isImage = !firstDifference(
+      signatureOf(actual, (successor) => this.#stateKey(successor)),
+      signatureOf(expected, (successor) => this.#stateKey(this.#image(successor, permutation))),
+    );
+    if (isImage) return undefined;
+    const byClass = (conduct: Conduct): Signature =>
+      signatureOf(conduct, (successor) => this.#classKey(successor));
+    const formula = firstDifference(byClass(actual), byClass(expected));
+    if (formula === undefined || this.#program.view === undefined) return formula;
+    const byView = (conduct: Conduct): Signature => {
+      try {
+        return signatureOf(conduct, (successor) => this.#viewKey(conduct.state, successor));
+      } catch (error) {
+        return this.#failure(error);
+      }
+    };
+    return firstDifference(byView(actual), byView(expected));
+  }
+
+  #conductOf(state: State): Conduct {
     const program = this.#program;
-    const { invariants, constraints, stepConstraints, steps, nextActions, next } = program;
-    const signature: Signature = new Map();
-    const addFalse = (fact: string, properties: Properties): boolean => {
+    const { invariants, constraints, stepConstraints, nextActions, next } = program;
+    const addFalse = (facts: Signature, fact: string, properties: Properties): boolean => {
       const formula = properties.find((each) => !isTrue(each));
-      if (formula) signature.set(fact, formula);
+      if (formula) facts.set(fact, formula);
       return formula !== undefined;
     };
+    const stateFacts: Signature = new Map();
     program.setStep(state, state);
-    addFalse('violates', invariants);
-    addFalse('excluded', constraints);
+    addFalse(stateFacts, 'violates', invariants);
+    addFalse(stateFacts, 'excluded', constraints);
     const bounds = [...constraints, ...stepConstraints];
+    const steps: Conduct['steps'][number][] = [];
     try {
       program.step(state, (action) => {
         this.work++;
-        const key = byView ? this.#viewKey(state, [...next]) : this.#classKey(next);
-        if (!signature.has(key)) signature.set(key, nextActions[action]!);
+        // A lazy value must be evaluated before the program moves on.
+        const successor = next.map((value) => this.#codec.decode(this.#codec.encode(value)));
+        const facts: Signature = new Map([['exists', nextActions[action]!]]);
         // A successor beyond a constraint is not stored, but its invariants are checked.
-        if (addFalse(`${key} excluded`, bounds)) addFalse(`${key} violates`, invariants);
-        else signature.set(`${key} stored`, stepConstraints[0] ?? nextActions[action]!);
-        addFalse(`${key} bad step`, steps);
+        if (addFalse(facts, 'excluded', bounds)) addFalse(facts, 'violates', invariants);
+        else facts.set('stored', stepConstraints[0] ?? nextActions[action]!);
+        addFalse(facts, 'bad step', program.steps);
+        steps.push({ successor, facts });
       });
     } catch (error) {
-      if (!isEvaluationFailure(error)) throw error;
-      // The successors before the error depend on the order of evaluation.
-      return new Map([
-        ['error', { name: 'the next-state relation', span: program.behaviour.next! }],
-      ]);
+      return { state, facts: this.#failure(error), steps: [] };
     }
-    return signature;
+    return { state, facts: stateFacts, steps };
+  }
+
+  /** The successors before an error depend on the order of evaluation, so they are left out. */
+  #failure(error: unknown): Signature {
+    if (!isEvaluationFailure(error)) throw error;
+    const span = this.#program.behaviour.next!;
+    return new Map([['error', { name: 'the next-state relation', span }]]);
   }
 
   /** Equal for two successors if and only if an image of one has the same view as one of the other. */
@@ -180,7 +211,6 @@ export class SymmetryTest {
       least = Math.min(least, this.#codec.encode(program.view!()));
     }
     this.work += this.group.length;
-    program.setStep(current, successor);
     return String(least);
   }
 
@@ -208,6 +238,16 @@ function isTrue({ holds }: Properties[number]): boolean {
     if (isEvaluationFailure(error)) return false;
     throw error;
   }
+}
+
+function signatureOf({ facts, steps }: Conduct, keyOf: (successor: State) => string): Signature {
+  const signature = new Map(facts);
+  for (const step of steps) {
+    const key = keyOf(step.successor);
+    for (const [fact, formula] of step.facts)
+      if (!signature.has(`${key} ${fact}`)) signature.set(`${key} ${fact}`, formula);
+  }
+  return signature;
 }
 
 const firstDifference = (a: Signature, b: Signature): Formula | undefined =>

@@ -52,26 +52,34 @@ interface CompiledPremise extends Premise {
   /** Each is undefined if the premise has no occurrence of that kind. */
   readonly holdsInState: Predicate | undefined;
   readonly holdsOnStep: Predicate | undefined;
+  /** A bit mask of the variables that the witnesses may read. */
+  readonly variables: number;
 }
 
 /** Steps are not stored. If there are more than this, premises about steps are not reported. */
 const stepsMax = 200_000;
+/** Of so many steps, only a sample is scanned for the states that a constraint excludes. */
+const sampledStepsMax = 10_000;
+/** This many states, from all levels, come before the scan of all states. */
+const sampledStatesMax = 500;
 /** Calls multiply the occurrences of a premise. A formula with more than this is skipped. */
 const occurrencesMax = 1_000;
 
 export async function falsePremises(
   model: ModelTerms,
-  states: ReachedStates,
+  { states, stepCount }: { readonly states: ReachedStates; readonly stepCount: number },
   loadProgram: () => Promise<Program>,
   run: <T>(work: Generator<void, T>) => Promise<T>,
 ): Promise<Lint[]> {
   const premises = premisesOf(model).flatMap((premise) => compile(model, premise));
   const pending = new Set(premises);
+  const isLarge = stepCount > stepsMax;
+  for (const premise of premises) if (isLarge && premise.holdsOnStep) pending.delete(premise);
   await run(scanStates(pending, states));
   // The properties are also checked on the successors that a constraint excludes.
   const hasBound = model.cfg.constraints.length + model.cfg.actionConstraints.length > 0;
   if ([...pending].some(({ holdsOnStep }) => holdsOnStep !== undefined || hasBound))
-    await run(scanSteps(pending, states, await loadProgram()));
+    await run(scanSteps(pending, states, await loadProgram(), isLarge ? sampledStepsMax : Infinity));
   const neverHeld = new Set([...pending].map(({ occurrences }) => spanKey(occurrences[0]!.span)));
   const isReached = ({ outer }: Occurrence): boolean =>
     !outer.some((span) => neverHeld.has(spanKey(span)));
@@ -234,7 +242,11 @@ function compile(model: ModelTerms, premise: Premise): CompiledPremise[] {
     };
   };
   try {
-    return [{ ...premise, holdsInState: predicate(false), holdsOnStep: predicate(true) }];
+    const variables = premise.occurrences.reduce(
+      (bits, { witness }) => bits | model.analysis.dependencies(witness).variables,
+      0,
+    );
+    return [{ ...premise, variables, holdsInState: predicate(false), holdsOnStep: predicate(true) }];
   } catch (error) {
     if (error instanceof UnsupportedError) return [];
     throw error;
@@ -243,18 +255,30 @@ function compile(model: ModelTerms, premise: Premise): CompiledPremise[] {
 
 /** Removes the premises that hold in a state. */
 function* scanStates(pending: Set<CompiledPremise>, states: ReachedStates): Generator<void> {
-  const predicates = new Set([...pending].filter(({ holdsInState }) => holdsInState));
   const state: Value[] = [];
-  for (const index of spreadIndexes(states.size)) {
-    if (predicates.size === 0) return;
+  const holdsIn = ({ holdsInState }: CompiledPremise, index: number): boolean => {
     states.read(index, state);
-    for (const premise of predicates)
-      if (premise.holdsInState!(state, state)) {
-        predicates.delete(premise);
-        pending.delete(premise);
-      }
-    if (index % 64 === 0) yield;
+    return holdsInState!(state, state);
+  };
+  for (const premise of pending) {
+    if (premise.holdsInState === undefined) continue;
+    const isNew = states.createProjectionFilter?.(premise.variables) ?? (() => true);
+    let count = 0;
+    for (const index of sampleAndAll(states.size)) {
+      if (isNew(index) && holdsIn(premise, index) && pending.delete(premise)) break;
+      if (++count % 64 === 0) yield;
+    }
   }
+}
+
+/** Neighbours in the order of the search differ little, so they are the fastest to read. */
+function* sampleAndAll(count: number): Generator<number> {
+  let left = count > sampledStatesMax ? sampledStatesMax : 0;
+  for (const index of spreadIndexes(count)) {
+    if (left-- === 0) break;
+    yield index;
+  }
+  for (let index = 0; index < count; index++) yield index;
 }
 
 /** Removes the premises that hold on a step, or in the state that it leads to. */
@@ -262,16 +286,13 @@ function* scanSteps(
   pending: Set<CompiledPremise>,
   states: ReachedStates,
   program: Program,
+  stepLimit: number,
 ): Generator<void> {
   const state: Value[] = [];
   const { next } = program;
   let stepCount = 0;
   for (const index of spreadIndexes(states.size)) {
-    if (stepCount > stepsMax) {
-      for (const premise of pending) if (premise.holdsOnStep) pending.delete(premise);
-      return;
-    }
-    if (pending.size === 0) return;
+    if (pending.size === 0 || stepCount > stepLimit) return;
     states.read(index, state);
     program.step(state, () => {
       stepCount++;

@@ -59,6 +59,11 @@ export interface ReachedStates {
   readonly size: number;
   /** States are numbered in the order in which they were found. */
   read(index: number, target: Value[]): void;
+  /**
+   * Returns a test of whether a state is the first that it is given with its values of these
+   * variables, a bit mask. The test may also pass a later one. It is much faster than `read`.
+   */
+  createProjectionFilter?(variables: number): (index: number) => boolean;
 }
 
 export interface ExploreOptions {

@@ -3,9 +3,12 @@
 import { Int32List } from '../../../base/collections/int32List.ts';
 import { FlatStep } from '../flat/flatStep.ts';
 import type { Layout } from '../flat/layout.ts';
+import { packBits, recordLengthMax, unpackBits } from '../flat/packBits.ts';
 import type { Value } from '../value/value.ts';
 import type { FoundStates } from '../variableProfile.ts';
 import { RecordTable, type RecordSet } from './recordTable.ts';
+
+const projectionsMax = 100_000;
 
 export class StateReader {
   readonly #step: FlatStep;
@@ -19,6 +22,26 @@ export class StateReader {
   read(index: number, target: Value[] = []): Value[] {
     this.#step.load(this.#states, index);
     return this.#step.readState(0, target);
+  }
+
+  /** See `ReachedStates`. The layout must not grow while the filter is in use. */
+  createProjectionFilter(variables: number): (index: number) => boolean {
+    const { bitCount, wordCount, bitSlots, slotVariableBits } = this.#step.layout;
+    const mask = new Int32Array(wordCount);
+    for (let position = 0; position < bitCount; position++)
+      if ((slotVariableBits[bitSlots[position]!]! & variables) !== 0)
+        mask[position >> 5]! |= 1 << position;
+    const words = new Int32Array(wordCount);
+    const record = new Int32List(recordLengthMax(wordCount));
+    const seen = new RecordTable();
+    return (index) => {
+      record.length = 0;
+      this.#states.read(index, record);
+      unpackBits(record.items, record.length, words, wordCount);
+      for (let i = 0; i < wordCount; i++) words[i]! &= mask[i]!;
+      if (seen.size === projectionsMax) seen.clear();
+      return seen.size === seen.add(record.items, 0, packBits(words, wordCount, record.items));
+    };
   }
 
   /** Numbers the values of variables outside the search's tables, which may be full. */

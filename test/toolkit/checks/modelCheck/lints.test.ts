@@ -118,6 +118,24 @@ describe.skipIf(!hasJava)('a bullet', () => {
   });
 });
 
+it.skipIf(!hasJava)('a premise that holds in one of many states is not reported', async () => {
+  const check = spec(
+    'Grid',
+    String.raw`EXTENDS Naturals
+VARIABLES at, lap
+Init == at = [i \in 1..2 |-> 0] /\ lap = 0
+Next == \/ \E i \in 1..2 : at' = [at EXCEPT ![i] = (@ + 1) % 40] /\ UNCHANGED lap
+        \/ lap' = (lap + 1) % 50 /\ UNCHANGED at
+Rare == \A k \in {17} : at[1] = k /\ at[2] = 23 /\ lap = 31 => k > 0
+Partial == at = <<39, 38>> => lap < 50
+Never == at[1] = 40 => lap = 0
+Step == [][lap' = 50 => lap = 0]_lap`,
+  );
+  const result = await check('INIT Init NEXT Next INVARIANTS Rare Partial Never PROPERTY Step');
+  expect(result).toMatchObject({ verdict: 'ok', distinct: 80_000 });
+  expect(marked(result, /this premise/)).toEqual(['at[1] = 40']);
+});
+
 describe.skipIf(!hasJava)('in a model of jobs', () => {
   const check = spec(
     'Jobs',
