@@ -165,7 +165,12 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   // A VIEW hides states in which a premise may hold.
   if (tlc.verdict === 'ok' && visited?.isComplete && model.cfg.view === undefined)
     lints.push(() =>
-      falsePremises(model, { states: visited.states, stepCount: tlc.generated - tlc.initialGenerated }, program, (work) => runWithinLimits(context, work)),
+      falsePremises(
+        model,
+        { states: visited.states, stepCount: tlc.generated - tlc.initialGenerated },
+        program,
+        (work) => runWithinLimits(context, work),
+      ),
     );
   if (tlc.verdict === 'ok' || tlc.kind === 'liveness')
     lints.push(() => impossibleActions(model, new SpecTexts(files), tlc));

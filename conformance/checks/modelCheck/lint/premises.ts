@@ -79,7 +79,9 @@ export async function falsePremises(
   // The properties are also checked on the successors that a constraint excludes.
   const hasBound = model.cfg.constraints.length + model.cfg.actionConstraints.length > 0;
   if ([...pending].some(({ holdsOnStep }) => holdsOnStep !== undefined || hasBound))
-    await run(scanSteps(pending, states, await loadProgram(), isLarge ? sampledStepsMax : Infinity));
+    await run(
+      scanSteps(pending, states, await loadProgram(), isLarge ? sampledStepsMax : Infinity),
+    );
   const neverHeld = new Set([...pending].map(({ occurrences }) => spanKey(occurrences[0]!.span)));
   const isReached = ({ outer }: Occurrence): boolean =>
     !outer.some((span) => neverHeld.has(spanKey(span)));
@@ -246,7 +248,9 @@ function compile(model: ModelTerms, premise: Premise): CompiledPremise[] {
       (bits, { witness }) => bits | model.analysis.dependencies(witness).variables,
       0,
     );
-    return [{ ...premise, variables, holdsInState: predicate(false), holdsOnStep: predicate(true) }];
+    return [
+      { ...premise, variables, holdsInState: predicate(false), holdsOnStep: predicate(true) },
+    ];
   } catch (error) {
     if (error instanceof UnsupportedError) return [];
     throw error;

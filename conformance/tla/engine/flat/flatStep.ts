@@ -17,8 +17,9 @@ export class FlatStep {
   readonly layout: Layout;
   /** The code of a slot at a time has the index `2 * slot + time`. */
   readonly codes: Int32Array;
-  /** The vector of the next state. */
+  /** The vectors of the next state and of the current one. */
   readonly words: Int32Array;
+  readonly currentWords: Int32Array;
   /** The first `changedCount` are the slots in which the two states differ. */
   readonly changedSlots: Int32Array;
   changedCount = 0;
@@ -37,14 +38,13 @@ export class FlatStep {
   readonly #values: Value[];
   readonly #valuesAt: Float64Array;
   readonly #record = new Int32List(16);
-  readonly #loaded: Int32Array;
 
   constructor(layout: Layout) {
     const { locations, slotCapacity, wordCapacity, variables } = layout;
     this.layout = layout;
     this.codes = new Int32Array(2 * slotCapacity);
     this.words = new Int32Array(wordCapacity);
-    this.#loaded = new Int32Array(wordCapacity);
+    this.currentWords = new Int32Array(wordCapacity);
     this.changedSlots = new Int32Array(slotCapacity);
     this.#changedAt = new Float64Array(variables.length).fill(1);
     const none = new Int32List(1);
@@ -62,7 +62,7 @@ export class FlatStep {
     const { wordCount, bitSlots, bitValues, slotVariables, leafCount } = this.layout;
     const { codes, words } = this;
     const record = this.#record;
-    const loaded = this.#loaded;
+    const loaded = this.currentWords;
     record.length = 0;
     states.read(index, record);
     unpackBits(record.items, record.length, loaded, wordCount);

@@ -40,11 +40,10 @@ export class StateStore {
 
   /** Stores the next state unless it, or an equivalent one, is known. Returns the index of that. */
   add(): number {
-    const { states, classes } = this.#tables;
+    const { states } = this.#tables;
     const { size } = states;
     if (this.#keys !== undefined || this.#view !== undefined) {
-      const length = this.#writeKey();
-      const index = classes.add(this.#record.items, 0, length);
+      const index = this.#keys ? this.#addClass(this.#keys) : this.#addView(this.#view!());
       this.isNew = false;
       if (index < size) return index;
     }
@@ -63,16 +62,23 @@ export class StateStore {
     return packBits(words, this.#step.layout.wordCount, this.#record.items);
   }
 
-  #writeKey(): number {
-    if (this.#keys !== undefined) return this.#pack(this.#keys.keyOf(this.#step));
+  #addClass(keys: ClassKeys): number {
+    const { classes } = this.#tables;
+    const { items } = this.#record;
+    const length = this.#pack(keys.candidateOf(this.#step));
+    if (!keys.hasTies) return classes.add(items, 0, length);
+    const known = classes.find(items, 0, length);
+    return known >= 0 ? known : classes.add(items, 0, this.#pack(keys.breakTies(this.#step)));
+  }
+
+  #addView(value: Value): number {
     const { codec } = this.#step.layout;
     const record = this.#record;
-    const value = this.#view!();
     // Each class has a view of its own, so storing that as a value too would share nothing.
     record.length = 0;
     record.push(codec.encode(value instanceof Composite));
     if (value instanceof Composite) codec.writeRecord(value, record);
     else record.push(codec.encode(value));
-    return record.length;
+    return this.#tables.classes.add(record.items, 0, record.length);
   }
 }

@@ -84,7 +84,12 @@ describe.skipIf(!hasJava)('under a refinement mapping', { timeout: 180_000 }, ()
   });
 
   // The mapping keeps `mark` at 0, so only the refined spec can change it.
-  const violations = [['Eager', 'Marks'], ['Lazy', 'Weak'], ['Lazy', 'Strong'], ['Lazy', 'Nested']];
+  const violations = [
+    ['Eager', 'Marks'],
+    ['Lazy', 'Weak'],
+    ['Lazy', 'Strong'],
+    ['Lazy', 'Nested'],
+  ];
   it.each(violations)('%s violates %s', async (spec, property) => {
     const result = await check(`${spec} PROPERTY ${property}`, 'engine');
     expect(result).toMatchObject({ verdict: 'violation', kind: 'liveness', property });

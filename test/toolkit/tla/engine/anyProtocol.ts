@@ -83,6 +83,7 @@ const leaves: Grammar['leaves'] = {
     'Assign(x, «int» % 2)',
     "x' = pc[«proc»]",
     "x' = x + 1 /\\ «change»",
+    "x' = «int» % 2 /\\ Cardinality({$ \\in msgs : $.val = x'}) <= «int»",
   ],
   change: [
     'UNCHANGED pc',

@@ -11,6 +11,8 @@ import {
   type MemoStatistics,
 } from '../../../../conformance/tla/engine/memo/searchMemo.ts';
 import type { Program, State } from '../../../../conformance/tla/engine/program.ts';
+import { RecordTable } from '../../../../conformance/tla/engine/search/recordTable.ts';
+import { ValueCodec } from '../../../../conformance/tla/engine/search/valueCodec.ts';
 import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
 import { show, type Value } from '../../../../conformance/tla/engine/value/value.ts';
 import { exportXml, readExport } from '../../../../conformance/tla/spec/loadSpec.ts';
@@ -44,7 +46,10 @@ const unsteady: MemoPolicy = {
   trees: { missesPerReview: 2, visitsToKeepWhole: 9, visitsToKeepTree: 2, firstPause: 2 },
 };
 
-const formatState = (state: State) => state.map(show).join(', ');
+const codec = new ValueCodec(new RecordTable());
+/** The last state of a trace need not be stored, and may then hold a lazy set. */
+const formatState = (state: State) =>
+  state.map((value) => show(codec.decode(codec.encode(value)))).join(', ');
 
 function search(program: Program, memoPolicy: MemoPolicy) {
   const states: string[] = [];
