@@ -30,6 +30,8 @@ export class FirstSeenOrder implements TlcOrder {
   readonly #ranks: Map<string, number>;
   readonly #isExtensible: boolean;
   readonly #isDomainFirst: boolean;
+  /** Maps the sorted keys of a domain to their indexes in it. */
+  readonly #indexesByKeys = new WeakMap<readonly Value[], readonly number[]>();
 
   constructor({ words, isDomainFirst, isExtensible = false }: OrderRules) {
     this.#isExtensible = isExtensible;
@@ -83,11 +85,23 @@ export class FirstSeenOrder implements TlcOrder {
     if (a.values.length !== b.values.length || (a.domain.isSequence && b.domain.isSequence))
       return this.#compareLists(a.values, b.values);
     const left = a.domain.set.ordered(this);
+    if (a.domain === b.domain) return this.#compareValues(a, b, left);
     const right = b.domain.set.ordered(this);
     let comparison = this.#isDomainFirst ? this.#compareLists(left, right) : 0;
     for (let i = 0; comparison === 0 && i < left.length; i++)
       comparison =
         this.compare(left[i]!, right[i]!) || this.compare(a.apply(left[i]!), b.apply(right[i]!));
+    return comparison;
+  }
+
+  /** Compares two functions of one domain. The records of a large set nearly always have that. */
+  #compareValues({ domain, values }: Fcn, other: Fcn, keys: readonly Value[]): number {
+    let indexes = this.#indexesByKeys.get(keys);
+    if (indexes === undefined)
+      this.#indexesByKeys.set(keys, (indexes = keys.map((key) => domain.at(key))));
+    let comparison = 0;
+    for (let i = 0; comparison === 0 && i < indexes.length; i++)
+      comparison = this.compare(values[indexes[i]!]!, other.values[indexes[i]!]!);
     return comparison;
   }
 }
