@@ -98,7 +98,8 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
     };
-    Object.defineProperty(this.api, storeHostKey, { value: this });
+    // It is enumerable, so that a copy of the interface has it too.
+    Reflect.set(this.api, storeHostKey, this);
     for (const timer of storeUse?.droppedTimers.takeCarried() ?? []) this.adoptTimer(timer);
   }
 

@@ -157,6 +157,14 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
         },
       );
 
+    it('keeps nothing after two shards that pass at once', async () => {
+      const runs = ['1/2', '2/2'].map((shard) =>
+        replay(server().url, '--steps', '60', '--shard', shard),
+      );
+      for (const { exitCode, all } of await Promise.all(runs)) expect(exitCode, all).toBe(0);
+      await expectNoLeftovers();
+    });
+
     it('keeps nothing after Ctrl-C', async () => {
       const run = replay(server().url, '--steps', '100000000');
       const isInUse =
