@@ -28,7 +28,7 @@ jobs:
           distribution: temurin
           java-version: 21
       # `.ci/run` can install these only as root, and would otherwise skip the tests that need them.
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus postgresql
       - run: .ci/run
       - if: always()
         uses: actions/upload-artifact@v4

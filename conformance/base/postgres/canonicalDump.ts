@@ -39,38 +39,10 @@ const parseRows = (json: string): Row[] =>
   ) as Row[];
 
 export function canonicalDump(contents: Contents, options: DumpOptions): StoreDump {
-  const { ignore } = options;
-  const entries = contents.catalog.tables.flatMap(({ name }, i) => {
-    const withoutIgnored = (row: Row): Row =>
-      Object.fromEntries(
-        Object.entries(row).filter(([column]) => !ignore.includes(`${name}.${column}`)),
-      );
-    return ignore.includes(name)
-      ? []
-      : [[name, parseRows(contents.rows[i]!).map(withoutIgnored)] as const];
-  });
-  const rows = Object.fromEntries(entries);
-  let renamed: Omit<StoreDump, 'rows'> | undefined;
-  return {
-    rows,
-    get state() {
-      return (renamed ??= renameIds(rows, contents, options)).state;
-    },
-    get key() {
-      return (renamed ??= renameIds(rows, contents, options)).key;
-    },
-  };
-}
-
-function renameIds(
-  rowsByTable: StoreDump['rows'],
-  contents: Contents,
-  options: DumpOptions,
-): Omit<StoreDump, 'rows'> {
   const marker = new IdMarker(contents, options);
-  const marked = contents.catalog.tables.flatMap((table) => {
-    const rows = rowsByTable[table.name]?.slice();
-    if (rows === undefined) return [];
+  const marked = contents.catalog.tables.flatMap((table, i) => {
+    if (options.ignore.includes(table.name)) return [];
+    const rows = parseRows(contents.rows[i]!);
     const serial = table.columns.find(({ sequence }) => sequence !== null)?.name;
     if (serial !== undefined) rows.sort((a, b) => Number(a[serial]) - Number(b[serial]));
     return {
@@ -99,8 +71,10 @@ class IdMarker {
   }
 
   markRow(table: Relation, row: Row): Row {
+    const { ignore } = this.options;
+    const kept = Object.entries(row).filter(([name]) => !ignore.includes(`${table.name}.${name}`));
     return Object.fromEntries(
-      Object.entries(row).map(([name, value]) => {
+      kept.map(([name, value]) => {
         const column = table.columns.find((each) => each.name === name);
         return [name, this.markValue(value, this.sequenceOf(column) ?? this.sequenceNamedBy(name))];
       }),

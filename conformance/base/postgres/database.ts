@@ -12,7 +12,7 @@ import { openServer } from './server.ts';
 import type { ServerUrl } from './serverUrl.ts';
 import type { Backend, Session, Sessions } from './sessions.ts';
 import { Tables, type Seed, type SequenceValues } from './tables.ts';
-import { drawOf, virtualFunctionsSql } from './virtualFunctions.ts';
+import { virtualFunctionsSql } from './virtualFunctions.ts';
 
 export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'> {
   readonly url: ServerUrl | undefined;
@@ -104,10 +104,6 @@ export class Loan implements AttachedStore, PoolTarget {
     const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
     const { generatedIds } = this.host;
     return canonicalDump(contents, { baseline, generatedIds, ignore: this.ignore });
-  }
-
-  isGeneratedId(text: string): boolean {
-    return drawOf(text) !== undefined;
   }
 
   crash(fault: Error): void {

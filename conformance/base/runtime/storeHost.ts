@@ -13,9 +13,7 @@ export const storeHostKey: symbol = Symbol.for('bisim.storeHost');
 export type Row = Readonly<Record<string, unknown>>;
 
 export interface StoreDump {
-  /** The committed rows by table, as JSON values. */
-  readonly rows: Readonly<Record<string, readonly Row[]>>;
-  /** The rows by table. Equal for runs that differ only in the ids that they happened to draw. */
+  /** The committed rows by table. Equal for runs that differ only in the ids that they happened to draw. */
   readonly state: Readonly<Record<string, readonly Row[]>>;
   /** Finer than `state`: it also has the order of the rows, on which later calls may depend. */
   readonly key: string;
@@ -24,7 +22,6 @@ export interface StoreDump {
 /** The part of a store that belongs to one instance of the code. */
 export interface AttachedStore {
   dump(): Promise<StoreDump>;
-  isGeneratedId(text: string): boolean;
   /**
    * The process of the code has died, but new calls may begin. The open ones continue only after the
    * run, to clean up, and should then get `fault` from the store.

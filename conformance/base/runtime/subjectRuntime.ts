@@ -308,11 +308,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     return Promise.all(this.attachedStores.map((store) => store.dump()));
   }
 
-  /** Whether `text` is a UUID that the code or one of its stores drew in this instance. */
-  isGeneratedId(text: string): boolean {
-    return this.generatedIds.has(text) || this.attachedStores.some((s) => s.isGeneratedId(text));
-  }
-
   private pauseAtRandom(pause: Pause): Promise<void> {
     const schedule = (): Promise<void> => {
       this.wake();

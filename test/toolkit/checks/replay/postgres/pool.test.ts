@@ -199,8 +199,7 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
             await pool.query('BEGIN; INSERT INTO orders DEFAULT VALUES; ROLLBACK');
           else await order(pool, buyer, `${item} ${randomUUID()}`);
         }
-        const { state, key } = (await subject.dumpStores())[0]!;
-        return { state, key };
+        return (await subject.dumpStores())[0]!;
       });
     const [ann, bob]: [string, string][] = [
       ['ann', 'tea'],
