@@ -37,7 +37,12 @@ export type { ClusterSource, FuzzClusterOptions } from './checks/fuzz/fuzzCluste
 export { fuzzReportSchema } from './report/schemas/fuzzReport.ts';
 export type { FuzzReport } from './report/schemas/fuzzReport.ts';
 export type { InterleaveOptions } from './base/runtime/runtime.ts';
-export type { OverlapOptions, RunningBinding } from './project/binding/runningBinding.ts';
+export type {
+  ErrorPattern,
+  OverlapOptions,
+  RunningBinding,
+} from './project/binding/runningBinding.ts';
+export type { ArgumentValues, SpecFreeBinding } from './project/binding/specFreeBinding.ts';
 export type {
   Network,
   NetworkFaults,

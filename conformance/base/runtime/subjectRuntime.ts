@@ -303,6 +303,10 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       store.crash(new InjectedFault('the process crashed (injected by Bisim)'));
   }
 
+  get hasAdapter(): boolean {
+    return this.attachedStores.length > 0;
+  }
+
   /** The contents of each store that has an adapter. */
   dumpStores(): Promise<StoreDump[]> {
     return Promise.all(this.attachedStores.map((store) => store.dump()));

@@ -18,6 +18,7 @@ import {
   type AnyRunningBinding,
   isRunning,
 } from '../../project/binding/loadBinding.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import type { ModelFacts } from '../modelCheck/modelGraph.ts';
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
 import type { EdgeLabel, StateGraph } from '../../tla/graph/graph.ts';
@@ -250,7 +251,7 @@ interface Capabilities {
 export function capabilitiesOf(binding: CodeBinding): Capabilities {
   if (!isRunning(binding)) return { hasImmutableStates: true, decodes: Boolean(binding.decode) };
   const { refines, overlap, deterministic, subjects: instancesMax = 1 } = binding;
-  const [overlaps, isSeeded] = [overlap !== false, Boolean(deterministic)];
+  const [overlaps, isSeeded] = [overlap !== false, Boolean(deterministic) || !hasSpec(binding)];
   return { hasImmutableStates: false, refines: refines === true, overlaps, isSeeded, instancesMax };
 }
 

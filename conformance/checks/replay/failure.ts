@@ -90,6 +90,8 @@ export interface FailureReport {
   readonly overlap?: OverlapReport;
   /** The schedule, if the failure was found by searching schedules. */
   readonly schedule?: ScheduleReport;
+  /** The model was the code's own sequential runs. */
+  readonly isSelfCompared?: boolean;
   /** The guards of the action that are false in that state. */
   readonly falseGuards?: readonly string[];
   /** The same path in terms of the graph, for shrinking and rerunning it. */

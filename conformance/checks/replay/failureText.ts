@@ -13,6 +13,8 @@ const columnMax = 44;
 
 const overlapHint =
   'if these calls never overlap in production, or a check in the binding has raced, set `overlap.caller` or `overlap.except` in the binding';
+const contentionHint =
+  'if callers must expect this when calls overlap, list it in `overlap.errors` or `overlap.refusals` in the binding';
 const faultHint =
   'if the store never fails in the middle of a call, set `overlap: { faults: 0 }` in the binding';
 
@@ -115,6 +117,8 @@ function failingStepLines(failure: FailureReport): string[] {
 function overlapLines(failure: FailureReport): string[] {
   const { overlap, schedule, path = [], differences, comparedWith = 'its state' } = failure;
   const { calls, orders = [] } = overlap!;
+  const heading = failure.isSelfCompared === true ? 'in sequential runs:' : 'the model allows:';
+  const mayBeDeclared = failure.kind === 'threw' || failure.summary.endsWith('in a sequential run');
   const sequential = path.slice(0, schedule!.events[0]!.step - 1);
   const hasFault = schedule!.events.some(({ kind }) => kind === 'fault' || kind === 'crash');
   return [
@@ -123,7 +127,8 @@ function overlapLines(failure: FailureReport): string[] {
     ...scheduleLines(afterInitialState(schedule!)),
     '       <- code and model diverge',
     ...differenceTable(differences, comparedWith).map((line) => `       ${line}`),
-    ...(orders.length === 0 ? [] : ['the model allows:', ...orders.map((order) => `  ${order}`)]),
+    ...(orders.length === 0 ? [] : [heading, ...orders.map((order) => `  ${order}`)]),
+    ...(calls.length > 1 && mayBeDeclared ? [contentionHint] : []),
     ...(calls.length > 1 ? [overlapHint] : []),
     ...(hasFault ? [faultHint] : []),
   ];

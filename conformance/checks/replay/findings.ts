@@ -17,6 +17,9 @@ import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
 
+/** What reports name as the model of a binding without a spec. */
+export const specFreeSubject = 'its own sequential runs';
+
 export interface FindingsRequest {
   readonly subject: string;
   /** The cfg's constants and constraints. */
@@ -185,7 +188,7 @@ function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] 
 const shardReason = 'requested with --shard';
 
 function actionGaps(
-  { binding, guided }: Comparison,
+  { binding, guided, gaps }: Comparison,
   { settings, shard }: FindingsRequest,
   actions: readonly ActionCount[],
 ): Gap[] {
@@ -195,6 +198,7 @@ function actionGaps(
   return actions.flatMap(({ action: name, taken, edges }) => {
     if (edges === 0) return gap('unchecked-action', neverEnabledMessage(name), { name });
     if (taken === 0) {
+      if (gaps.some((each) => each.id === 'untaken-action' && each.name === name)) return [];
       const text = guided
         ? `no guided walk took ${name}`
         : `${name}: never taken by the code${refines ? ', which `refines` permits' : ''}`;
@@ -255,6 +259,8 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
 /** A search that lacks control of the code, or that runs out of time, has other gaps. */
 function isSearchUnfinished({ schedules, gaps }: Comparison): boolean {
   if (schedules?.hasPauses !== true || schedules.notExhaustive !== undefined) return false;
+  // Without a spec, the short races take the place of the first bound, and have a gap of their own.
+  if (gaps.some(({ id }) => id === 'no-spec')) return false;
   return schedules.completed.length === 0 && !gaps.some(({ id }) => id === 'replay-time-budget');
 }
 

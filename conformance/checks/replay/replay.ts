@@ -12,6 +12,7 @@ import { boundsOf } from '../modelCheck/modelFindings.ts';
 import type { ModelFacts } from '../modelCheck/modelGraph.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
@@ -21,7 +22,7 @@ import { type ActionCoverage, EdgeCoverage, sumByAction } from './coverage.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import { emptyFailure } from './failureText.ts';
 import { withFalseGuards } from './falseGuards.ts';
-import { bindingFactsOf, replayFindings } from './findings.ts';
+import { bindingFactsOf, replayFindings, specFreeSubject } from './findings.ts';
 import { unreachedGoalsReason } from './goals.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
 import { timeoutAfterBudget } from './guided/walkLimits.ts';
@@ -161,7 +162,8 @@ export function mergeResults(
     reached: compared.reachedGoals?.includes(name) === true,
   }));
   const comparison = { ...compared, ...(goals && { goals }) };
-  const subject = spec?.files.name ?? 'the model';
+  const lacksSpec = request.binding !== undefined && !hasSpec(request.binding);
+  const subject = spec?.files.name ?? (lacksSpec ? specFreeSubject : 'the model');
   const bounds = spec === undefined ? '' : boundsOf(readCfg(spec.files.cfg));
   const findings = replayFindings(comparison, { subject, bounds, settings, shard, defersGoals });
   const { gaps: _, ...run } = { ...comparison, findings };
@@ -204,6 +206,7 @@ function mergeComparisons(
   // If only one `part` of the replay was run, the caller merges the parts and applies the checks
   // below later. A history check detects an empty run itself.
   if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
+  if (total.gaps.some(({ id }) => id === 'nothing-checked')) return run;
   const emptyReason = emptyRunReason(run, settings, shard);
   if (emptyReason !== undefined) {
     const failures = [{ failure: emptyFailure(emptyReason) }];

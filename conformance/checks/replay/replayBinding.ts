@@ -11,10 +11,11 @@ import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
 import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import {
   type BindingSource,
+  type BoundCode,
   type BoundModel,
   isBoundModel,
   isUnchanged,
-  openBinding,
+  openAnyBinding,
 } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
@@ -32,6 +33,7 @@ import type { ExitCode } from '../../base/verdict/exitCodes.ts';
 import { gap, type Findings } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
+import { replayWithoutSpec } from './replayWithoutSpec.ts';
 import { relativeToCwd, buildReplayReport } from './replayReport.ts';
 import { capabilitiesOf, rejectSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../modelCheck/modelGraph.ts';
@@ -164,7 +166,7 @@ const cacheFormat = 'replay-4';
  * not an error, so a test must pass the result to `assertOk`.
  */
 export async function replayBinding<S>(
-  source: BindingSource<S> | BoundModel,
+  source: BindingSource<S> | BoundModel | BoundCode,
   options: ReplayBindingOptions = {},
 ): Promise<ReplayOutcome> {
   acceptMainContextInstances();
@@ -173,14 +175,15 @@ export async function replayBinding<S>(
   rejectInvalidOptions('replayBinding', options);
   const { config: cfg, timeoutMs } = options;
   const from = resolve(options.from ?? '.');
-  const bound = await openBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
+  const bound = await openAnyBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
   return replayBoundModel(bound, { ...options, from, ...(bound.isInMemory && { here: true }) });
 }
 
 async function replayBoundModel(
-  bound: BoundModel,
+  bound: BoundModel | BoundCode,
   options: ReplayBindingOptions,
 ): Promise<ReplayOutcome> {
+  if (bound.files === undefined) return replayWithoutSpec(bound, options);
   const temporaryFolder =
     options.cache === false ? mkdtempSync(join(tmpdir(), 'bisim-replay-')) : undefined;
   try {

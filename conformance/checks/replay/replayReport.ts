@@ -11,7 +11,7 @@ import { randomUUID } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
-import type { BoundModel } from '../../project/config/bindingFiles.ts';
+import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import { formatColumns, formatInteger, formatSeconds } from '../../report/text/columns.ts';
 import { conclusionText } from '../../report/text/conclusionText.ts';
 import { guidedLines } from '../../report/text/guidedText.ts';
@@ -25,7 +25,7 @@ import type { Conclusion } from '../../base/verdict/conclude.ts';
 import { groupByCause, type Cause } from './causes.ts';
 import { unnamedAction } from './coverage.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
-import { warningsOf } from './findings.ts';
+import { specFreeSubject, warningsOf } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
 import { type ReplayRun, replayVerdict } from './replay.ts';
 import {
@@ -37,7 +37,7 @@ import {
 
 interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'seconds'> {
   /** The binding and the model's files. */
-  readonly bound: BoundModel;
+  readonly bound: BoundModel | BoundCode;
   readonly settings: ReplaySettings;
   /** The verdict on the model and the replay together, under the project's policy. */
   readonly conclusion: Conclusion;
@@ -65,7 +65,8 @@ export function buildReplayReport(run: ReplayRun, options: ReportOptions): Repla
     strict,
     binding: bound.binding.name,
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
-    model: bound.files.name,
+    model: bound.files?.name ?? specFreeSubject,
+    ...(bound.files === undefined && { specFree: true }),
     // Released reports spell this mode differently.
     mode: settings.mode === 'simulate' ? 'simulation' : settings.mode,
     seed: settings.seed,
@@ -112,6 +113,7 @@ function toReportedFailure(
     node: _node,
     step: _step,
     alike: _alike,
+    isSelfCompared: _isSelfCompared,
     error: _error,
     ...reportedFields
   } = failure;
@@ -139,7 +141,7 @@ function toReportedFailure(
 /**
  * The start of the command that reproduces a failure. An adapter is an external program under test.
  */
-function baseCommandWords({ binding, path, files }: BoundModel): string[] {
+function baseCommandWords({ binding, path, files }: BoundModel | BoundCode): string[] {
   const adapter = adapterOf(binding);
   const execFlags = adapter === undefined ? [] : ['--exec', adapter.command];
   return [
@@ -147,8 +149,7 @@ function baseCommandWords({ binding, path, files }: BoundModel): string[] {
     'replay',
     relativeToCwd(path),
     ...execFlags,
-    '--config',
-    relativeToCwd(files.cfg),
+    ...(files === undefined ? [] : ['--config', relativeToCwd(files.cfg)]),
   ];
 }
 
@@ -343,7 +344,9 @@ function actionLines(report: ReplayReport): string[] {
         : '',
   ]);
   return [
-    `${hasTraces(report) ? 'steps' : 'edges'} by action`,
+    report.specFree === true
+      ? 'sequential calls that returned'
+      : `${hasTraces(report) ? 'steps' : 'edges'} by action`,
     ...formatColumns(rows, { rightAligned: [1, 2] }),
     '',
   ];
@@ -379,7 +382,8 @@ function summaryLine(report: ReplayReport): string {
     report.source === 'recording' ? 'on the recorded graph' : '',
     cached ? 'cached' : `${formatSeconds(report.seconds)} s`,
   ];
-  const successText = mode === 'guided' ? 'no mismatch found (not exhaustive)' : 'conforms';
+  const passText = report.specFree === true ? 'no race found' : 'conforms';
+  const successText = mode === 'guided' ? 'no mismatch found (not exhaustive)' : passText;
   const verdictText =
     verdict === 'ok' ? successText : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
   return `${verdictText}: ${binding} on ${model}: ${[coverageText, ...remarks.filter((part) => part !== '')].join(', ')}`;

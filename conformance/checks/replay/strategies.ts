@@ -17,6 +17,7 @@ import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Goals } from '../../tla/transitions/goals.ts';
 import { gap } from '../../base/verdict/findings.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
 import { auditBinding } from './audit/auditBinding.ts';
 import { type EdgeCoverage, sumByAction, unnamedAction } from './coverage.ts';
 import { capabilitiesOf, driverFor, rejectSimulationIfRefining } from './driver.ts';
@@ -33,6 +34,7 @@ import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
 import { serializeFailureTrace } from './savedFailure.ts';
 import { overlapOffGap } from './schedules/scheduleGaps.ts';
 import { searchSchedules } from './schedules/searchSchedules.ts';
+import { withoutSpec } from './sequential/specFreeModel.ts';
 import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
 import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
 import { runAdaptiveTours, toursOf } from './tours.ts';
@@ -327,6 +329,7 @@ function resultOf({ verdict, reason, paths, steps, diverged, ...run }: GraphRun)
  */
 export async function runStrategies(context: ReplayContext): Promise<ShardResult> {
   const { binding, options, settings, coverage } = context;
+  if (!hasSpec(binding)) return searchSchedules(withoutSpec(context));
   if (settings.mode === 'simulate') rejectSimulationIfRefining(binding);
   if (settings.histories !== undefined) return checkHistories(context);
   const hasPhases = !capabilitiesOf(binding).hasImmutableStates && context.graph.nodeCount > 0;

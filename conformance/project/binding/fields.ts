@@ -64,6 +64,9 @@ const nestedFields = {
     'caller',
     'faults',
     'timers',
+    'errors',
+    'refusals',
+    'results',
   ]),
   deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
 };
@@ -78,9 +81,10 @@ export interface UnknownSetting {
  * helpers in extra fields.
  */
 export function unknownSettings(binding: { readonly name: string }): UnknownSetting[] {
-  const isRunning = 'observe' in binding && 'start' in binding;
+  const isSpecFree = Reflect.get(binding, 'spec') === undefined;
+  const isRunning = 'start' in binding && (isSpecFree || 'observe' in binding);
   const [validFields, otherKindFields] = isRunning
-    ? [runningFields, pureFields]
+    ? [isSpecFree ? [...runningFields, 'args'] : runningFields, pureFields]
     : [pureFields, runningFields];
   const owner = `binding ${binding.name}`;
   const outer = unknownFields(owner, binding, validFields, (field) =>

@@ -8,6 +8,7 @@ import type { Binding } from './binding.ts';
 import { checkSubjects } from './fields.ts';
 import { isRecordedSpec, type RecordedSpec } from './recordedSpec.ts';
 import type { RunningBinding } from './runningBinding.ts';
+import { hasSpec } from './specFreeBinding.ts';
 
 export type AnyBinding = Binding<unknown>;
 export type AnyRunningBinding = RunningBinding<unknown>;
@@ -23,14 +24,16 @@ export function isPure(value: unknown): value is AnyBinding {
   );
 }
 
+/** A binding without a spec counts too, although its `spec` and maybe its `observe` are absent. */
 export function isRunning(value: unknown): value is AnyRunningBinding {
   if (typeof value !== 'object' || value === null) return false;
   const { spec, start, actions, observe } = value as Record<string, unknown>;
   return (
-    typeof spec === 'string' &&
     typeof start === 'function' &&
     typeof actions === 'object' &&
-    typeof observe === 'function'
+    (spec === undefined
+      ? typeof Reflect.get(value, 'name') === 'string'
+      : typeof spec === 'string' && typeof observe === 'function')
   );
 }
 
@@ -56,9 +59,9 @@ export async function loadExportedBinding(
     timeoutMs,
     ...(cacheFolder !== undefined && { cacheFolder }),
   });
-  const exportedBindings = Object.values(module).filter(
-    (value) => isPure(value) || isRunning(value),
-  );
+  const candidates = Object.values(module).filter((value) => isPure(value) || isRunning(value));
+  // A module may also export the common part from which it builds a binding with a spec.
+  const exportedBindings = candidates.some(hasSpec) ? candidates.filter(hasSpec) : candidates;
   const [binding] = exportedBindings;
   if (binding !== undefined && exportedBindings.every((other) => other === binding)) {
     if (isRunning(binding)) checkSubjects(binding);

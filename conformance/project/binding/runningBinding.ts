@@ -15,6 +15,7 @@ import type {
   Narrowable,
   SpecSetting,
 } from './binding.ts';
+import type { SpecFreeBinding } from './specFreeBinding.ts';
 
 type Awaitable<T> = T | Promise<T>;
 
@@ -31,6 +32,13 @@ export type RunningAction<S> = Narrowable<
 export type RunningChoices<S> = Narrowable<
   (subject: S, args: ActionArguments, constants: Constants) => Awaitable<Iterable<unknown>>
 >;
+
+/** An error's code, name or message, a pattern of its message, its class, or a test of it. */
+export type ErrorPattern =
+  | string
+  | RegExp
+  | (abstract new (...args: never[]) => unknown)
+  | Narrowable<(error: Error) => boolean>;
 
 /** Settings for the `overlap` field of a running binding. */
 export interface OverlapOptions {
@@ -63,6 +71,21 @@ export interface OverlapOptions {
    * timers do only background work that must leave the observed state as it is. Default: false.
    */
   readonly timers?: boolean;
+  /**
+   * The errors that callers must expect when calls overlap, such as `'40001'`. Any other error that
+   * another call causes is a failure. With a spec and without this list, only those of PostgreSQL are.
+   */
+  readonly errors?: readonly ErrorPattern[];
+  /**
+   * The results with which a call gives up under contention and has no effect, such as `'busy'`, or
+   * tests of them. With a spec, an action returns `false` for that.
+   */
+  readonly refusals?: readonly (string | number | boolean | null | object)[];
+  /**
+   * With a spec: also compares the values that calls return with those of the code's sequential
+   * runs. Default: true if the code uses a database adapter.
+   */
+  readonly results?: boolean;
 }
 
 /**
@@ -126,8 +149,10 @@ export interface RunningBinding<S> extends Pick<Binding<never>, SpecSetting | 'i
 
 /** Defines a running binding. Returns its argument unchanged and exists for type checking. */
 export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S>;
+/** Defines a running binding without a spec, whose model is the code's own sequential runs. */
+export function defineRunningBinding<S>(binding: SpecFreeBinding<S>): SpecFreeBinding<S>;
 /** Defines a binding with types from `bisim types`, so that a missing action is a compile error. */
 export function defineRunningBinding<S, B extends RunningBinding<S>>(binding: B): RunningBinding<S>;
-export function defineRunningBinding<S>(binding: RunningBinding<S>): RunningBinding<S> {
+export function defineRunningBinding(binding: object): object {
   return binding;
 }

@@ -17,6 +17,7 @@ import {
 } from '../binding/loadBinding.ts';
 import type { Binding } from '../binding/binding.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
+import { hasSpec, needsSpec, type SpecFreeBinding } from '../binding/specFreeBinding.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
 import { codeClosure, hashClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
@@ -31,7 +32,8 @@ type CodeBinding = AnyBinding | AnyRunningBinding;
  * A binding, or the path or URL of the file that exports it. The code of a file runs in a worker
  * thread, as it does for the commands. A value runs in the caller's thread, and is never cached.
  */
-export type BindingSource<S = unknown> = string | URL | Binding<S> | RunningBinding<S>;
+export type BindingSource<S = unknown> =
+  string | URL | Binding<S> | RunningBinding<S> | SpecFreeBinding<S>;
 
 /** A loaded binding and its files. By default, `B` is a binding that runs code. */
 export interface BoundModel<B = CodeBinding> {
@@ -46,6 +48,11 @@ export interface BoundModel<B = CodeBinding> {
   readonly hash: string;
 }
 
+/** A loaded binding that has no spec, and so no files of a model. */
+export interface BoundCode extends Pick<BoundModel, 'binding' | 'path' | 'isInMemory'> {
+  readonly files: undefined;
+}
+
 interface BindingRequest {
   readonly path: string;
   /** A cfg to use instead of the binding's own `model`. */
@@ -56,12 +63,21 @@ interface BindingRequest {
   readonly timeout?: number | undefined;
 }
 
-export async function bindingFiles({
+export async function bindingFiles(request: BindingRequest): Promise<BoundModel> {
+  return requireSpec(await loadBindingFile(request));
+}
+
+function requireSpec(bound: BoundModel | BoundCode): BoundModel {
+  if (bound.files === undefined) throw needsSpec(bound.binding.name, 'this command');
+  return bound;
+}
+
+async function loadBindingFile({
   path: bindingPath,
   cfg,
   from,
   timeout,
-}: BindingRequest): Promise<BoundModel> {
+}: BindingRequest): Promise<BoundModel | BoundCode> {
   const path = requireFile(
     resolve(from, bindingPath),
     'binding',
@@ -69,11 +85,12 @@ export async function bindingFiles({
   );
   // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
+  if (!hasSpec(binding)) return { binding, path, files: undefined };
   return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), from });
 }
 
-export function isBoundModel(source: unknown): source is BoundModel {
-  return typeof source === 'object' && source !== null && 'closure' in source && 'files' in source;
+export function isBoundModel(source: unknown): source is BoundModel | BoundCode {
+  return typeof source === 'object' && source !== null && 'binding' in source && 'files' in source;
 }
 
 /** Opens what a caller of the library has passed: the path or URL of a binding's file, or its value. */
@@ -81,8 +98,16 @@ export async function openBinding(
   source: unknown,
   request: Omit<BindingRequest, 'path'>,
 ): Promise<BoundModel> {
-  if (source instanceof URL) return bindingFiles({ ...request, path: fileURLToPath(source) });
-  if (typeof source === 'string') return bindingFiles({ ...request, path: source });
+  return requireSpec(await openAnyBinding(source, request));
+}
+
+/** Like `openBinding`, but also accepts a binding without a spec. */
+export async function openAnyBinding(
+  source: unknown,
+  request: Omit<BindingRequest, 'path'>,
+): Promise<BoundModel | BoundCode> {
+  if (source instanceof URL) return loadBindingFile({ ...request, path: fileURLToPath(source) });
+  if (typeof source === 'string') return loadBindingFile({ ...request, path: source });
   if (isRunning(source)) checkSubjects(source);
   else if (!isPure(source))
     throw new UsageError(
@@ -90,8 +115,9 @@ export async function openBinding(
       'the first argument is neither a binding nor a path',
       'Pass the result of defineBinding or defineRunningBinding, or the file that exports it.',
     );
-  const files = await modelFiles(source, request, projectRoot(request.from));
   const path = resolve(request.from, 'BINDING');
+  if (!hasSpec(source)) return { binding: source, path, isInMemory: true, files: undefined };
+  const files = await modelFiles(source, request, projectRoot(request.from));
   const opaque = 'the binding was given as a value';
   return {
     binding: source,
@@ -141,6 +167,7 @@ export function modelFiles(
   request: Omit<BindingRequest, 'path'>,
   root: string,
 ): Promise<SpecFiles> {
+  if (!hasSpec(binding)) throw needsSpec(String(Reflect.get(binding, 'name')), 'this check');
   const cfg = resolveCfgPath(binding, request, root);
   const spec = resolve(root, binding.spec);
   const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));

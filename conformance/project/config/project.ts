@@ -10,6 +10,7 @@ import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { includesModule, moduleFile, specClosure } from '../../tla/modules/specClosure.ts';
+import { hasSpec, needsSpec } from '../binding/specFreeBinding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
@@ -239,6 +240,7 @@ async function readBinding(
     throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
   }
   const binding = await loadAnyBinding(path, cache, timeoutMs);
+  if (!hasSpec(binding)) throw needsSpec(binding.name, 'a binding in the config');
   const { spec } = binding;
   const closure = closureOf(binding, path);
   const absoluteSpec = isAbsolute(spec) ? spec : resolve(root, spec);

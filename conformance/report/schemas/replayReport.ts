@@ -115,6 +115,8 @@ export const replayReportSchema = z.object({
   /** The kind of code under test: pure functions, or a stateful (running) instance. */
   subject: z.enum(['pure', 'running']),
   model: z.string(),
+  /** The binding has no spec, so the model is the code's own sequential runs. */
+  specFree: z.boolean().optional(),
   mode: z.enum(['edges', 'tours', 'simulation', 'walk', 'overlap', 'trace', 'guided']),
   seed: count,
   /** For example, `2/4` is the second of four shards. */

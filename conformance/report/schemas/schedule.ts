@@ -52,6 +52,10 @@ export const scheduleCoverageSchema = z.object({
   /** The numbers of schedules from the systematic search and from PCT. */
   systematic: count,
   sampled: count,
+  /** The first stage: kinds of pairs and of faults, tried at each step, from states up to `depth` calls away. */
+  shortRaces: z
+    .object({ pairs: count, faults: count, states: count, depth: count, isComplete: z.boolean() })
+    .optional(),
   /** Whether the code has pauses. Without them, calls can be interrupted only as they begin. */
   hasPauses: z.boolean(),
   /** Pairs of actions, as `A || B`, that were never open at once. */

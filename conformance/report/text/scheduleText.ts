@@ -59,7 +59,15 @@ function scheduleSummary(coverage: ScheduleCoverage): string {
     completed.length > 0
       ? `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`
       : `not exhaustive: ${notExhaustive ?? 'the budget ended before the first bound was completed; raise --steps'}`;
-  return `${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
+  return `${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)${shortRacesText(coverage)}`;
+}
+
+function shortRacesText({ shortRaces }: ScheduleCoverage): string {
+  if (shortRaces === undefined) return '';
+  const { pairs, faults, states, depth, isComplete } = shortRaces;
+  const kinds = `${counted(pairs, 'kind')} of pair and ${formatInteger(faults)} of fault`;
+  const starts = `${counted(states, 'state')} within ${counted(depth, 'call')} of the start`;
+  return `; short races: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
 }
 
 export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>
@@ -85,6 +93,7 @@ export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage):
     ...a,
     ...b,
     completed: a.completed.filter((bound) => b.completed.some((other) => isWithin(bound, other))),
+    ...(a.shortRaces?.isComplete === false && { shortRaces: a.shortRaces }),
     states: Math.max(a.states, b.states),
     systematic: a.systematic + b.systematic,
     sampled: a.sampled + b.sampled,

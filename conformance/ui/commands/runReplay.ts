@@ -3,7 +3,11 @@
  * under test is attached by a binding or, with --exec, by an adapter process. A failure's `repeat`
  * is the command that reproduces it.
  */
-import { bindingFiles, type BoundModel } from '../../project/config/bindingFiles.ts';
+import {
+  openAnyBinding,
+  type BoundCode,
+  type BoundModel,
+} from '../../project/config/bindingFiles.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
@@ -34,7 +38,7 @@ export async function runReplay(
   if (exec === undefined) {
     rejectSpecAsBinding(path);
     return replayBoundModel(
-      await bindingFiles({ ...fileOptions, path, timeout: flags.timeout }),
+      await openAnyBinding(path, { ...fileOptions, timeout: flags.timeout }),
       flags,
       context,
     );
@@ -56,7 +60,7 @@ function rejectSpecAsBinding(path: string): void {
 }
 
 async function replayBoundModel(
-  boundModel: BoundModel,
+  boundModel: BoundModel | BoundCode,
   flags: ReplayFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
@@ -88,7 +92,11 @@ async function replayBoundModel(
           });
     const codeOrigin =
       flags.exec === undefined ? { binding: boundModel.path } : { exec: flags.exec };
-    const origin = { ...originOf(boundModel.files), ...codeOrigin, seed: report.seed };
+    const origin = boundModel.files && {
+      ...originOf(boundModel.files),
+      ...codeOrigin,
+      seed: report.seed,
+    };
     return {
       exitCode: replayed.exitCode,
       report,
@@ -127,7 +135,7 @@ function toReportCases(report: ReplayReport, path: string): ReportCase[] {
   return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
 }
 
-function buildPage(report: ReplayReport, origin: FailureOrigin): ReportPage {
+function buildPage(report: ReplayReport, origin: FailureOrigin | undefined): ReportPage {
   const { binding, model, mode, verdict, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
@@ -135,9 +143,11 @@ function buildPage(report: ReplayReport, origin: FailureOrigin): ReportPage {
     facts: [
       ['model', model],
       ['mode', mode],
-      report.guided === undefined
-        ? ['edges taken', `${replayed} of ${edges}`]
-        : ['coverage', guidedSummary(report.guided)],
+      report.specFree === true
+        ? ['spec', 'none']
+        : report.guided === undefined
+          ? ['edges taken', `${replayed} of ${edges}`]
+          : ['coverage', guidedSummary(report.guided)],
       ['paths', String(paths)],
       ['steps', String(steps)],
       ['seed', String(seed)],

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { loadExportedBinding } from '../../project/binding/loadBinding.ts';
 import { codeTest, testFileName, testPaths } from '../explore/code/regressionTest.ts';
-import type { BoundModel } from '../../project/config/bindingFiles.ts';
+import type { BoundCode, BoundModel } from '../../project/config/bindingFiles.ts';
 import { groupByCause } from '../../checks/replay/causes.ts';
 import type { ReplayOutcome } from '../../checks/replay/replayBinding.ts';
 import type { ReplayReport } from '../../report/schemas/replayReport.ts';
@@ -15,7 +15,7 @@ import { writeNewFile } from '../../base/io/writeNewFile.ts';
 interface SaveTestOptions {
   readonly file: string;
   readonly cwd: string;
-  readonly bound: BoundModel;
+  readonly bound: BoundModel | BoundCode;
   readonly exec: string | undefined;
 }
 

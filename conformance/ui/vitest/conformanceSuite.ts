@@ -19,6 +19,7 @@ import { capabilitiesOf, type CodeBinding } from '../../checks/replay/driver.ts'
 import { prepareGoals } from '../../checks/replay/goals.ts';
 import type { GuidedBudget } from '../../checks/replay/guided/walkLimits.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
+import { hasSpec, type SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findStaleFiles, findGeneratedFilesOfSpec } from '../../checks/types/staleTypes.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -33,6 +34,7 @@ import {
   registerReplayTests,
   testTimeout,
 } from './replayTests.ts';
+import { registerSpecFreeTest } from './specFreeSuite.ts';
 import { testFile } from './testFile.ts';
 import { checkTraceFile, traceFilesOf, type TraceCheck } from './replayTrace.ts';
 
@@ -97,12 +99,13 @@ const defaultTimeoutMs = 120_000;
  * file or inside `describe`.
  */
 export function conformanceSuite<S>(
-  typedBinding: Binding<S> | RunningBinding<S>,
+  typedBinding: Binding<S> | RunningBinding<S> | SpecFreeBinding<S>,
   options: SuiteOptions = {},
 ): void {
   const binding = typedBinding as CodeBinding;
   const from = options.from ?? testFile();
-  describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
+  const claim = hasSpec(binding) ? `conforms to ${binding.spec}` : 'has no race';
+  describe(`${binding.name} ${claim}`, { concurrent: false }, async () => {
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
     const { model: cfg, traces = [], seed = 1, checker } = options;
     const policy = options.gaps ?? (await gapPolicyOf(from));
@@ -111,6 +114,10 @@ export function conformanceSuite<S>(
       ...unknownOptionGaps('conformanceSuite', options, optionNames),
       ...reportUncheckedHistories(binding, options),
     ];
+    if (!hasSpec(binding)) {
+      registerTraceTests(traces, { ...traceOptions, files: undefined });
+      return registerSpecFreeTest(binding, options, { policy, timeoutMs: timeout, gaps });
+    }
     const suite = { binding, options, policy, timeoutMs: timeout };
     if (options.mode === 'guided') {
       const location = { path: from, from: dirname(from), ...(cfg !== undefined && { cfg }) };

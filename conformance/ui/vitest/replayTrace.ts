@@ -4,7 +4,9 @@ import { dirname, join, resolve } from 'node:path';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
-import { type BoundModel, boundModel } from '../../project/config/bindingFiles.ts';
+import { hasSpec, needsSpec, type SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
+import { specFreeReplay } from '../../checks/replay/replayWithoutSpec.ts';
+import { boundModel } from '../../project/config/bindingFiles.ts';
 import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
 import { fileTraces } from '../../checks/replay/modelTraces.ts';
 import type { ReplayRun } from '../../checks/replay/replay.ts';
@@ -54,7 +56,7 @@ const timeoutMs = 120_000;
  * test file. If a schedule passes, other interleavings of its calls are tried too.
  */
 export function replayTrace<S>(
-  code: Binding<S> | RunningBinding<S> | ExecProgram,
+  code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram,
   trace: object | string,
   options: ReplayTraceOptions = {},
 ): Promise<void> {
@@ -62,14 +64,17 @@ export function replayTrace<S>(
 }
 
 async function runTrace<S>(
-  code: Binding<S> | RunningBinding<S> | ExecProgram,
+  code: Binding<S> | RunningBinding<S> | SpecFreeBinding<S> | ExecProgram,
   trace: object | string,
   { model, libraries = [], seed = 1 }: ReplayTraceOptions,
 ): Promise<void> {
   const path = testFile();
   const from = dirname(path);
   const location = { from, ...(model !== undefined && { cfg: model }) };
-  const replay = async ({ binding, files }: BoundModel): Promise<void> => {
+  const replay = async ({
+    binding,
+    files,
+  }: Pick<TraceCheck, 'binding' | 'files'>): Promise<void> => {
     const check = { binding, files, from: path, seed, timeoutMs, policy: await gapPolicyOf(path) };
     const { dropped: droppedCount } = await checkTraceFile(trace, check);
     if (droppedCount > 0)
@@ -82,7 +87,9 @@ async function runTrace<S>(
     const { signal } = new AbortController();
     return withAdapter({ command: code.exec, cwd, files, signal }, replay);
   }
-  const loadedModel = await boundModel(code as AnyBinding | AnyRunningBinding, {
+  const binding = code as AnyBinding | AnyRunningBinding;
+  if (!hasSpec(binding)) return runThenClose(binding, () => replay({ binding, files: undefined }));
+  const loadedModel = await boundModel(binding, {
     ...location,
     path,
   });
@@ -97,7 +104,8 @@ async function runTrace<S>(
 
 export interface TraceCheck {
   readonly binding: AnyBinding | AnyRunningBinding;
-  readonly files: SpecFiles;
+  /** Undefined if the binding has no spec. */
+  readonly files: SpecFiles | undefined;
   /** The test file. */
   readonly from: string;
   /** Seeds the runtime of a deterministic binding. Default: 1. */
@@ -142,6 +150,10 @@ export async function checkTraceFile(
   const loadOptions = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
   const load = async (): ReturnType<typeof scheduleReplay> => {
     const schedule = scheduleOf(trace, loadOptions.from);
+    if (files === undefined) {
+      if (schedule === undefined) throw needsSpec(check.binding.name, 'a trace');
+      return specFreeReplay(check.binding, {}, [schedule]);
+    }
     if (schedule !== undefined) {
       requireOverlaps(check.binding);
       return scheduleReplay(files, schedule, loadOptions);

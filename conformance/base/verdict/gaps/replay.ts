@@ -138,6 +138,26 @@ export const replayGaps = {
     meaning: 'A call reported success without its effect, or a refusal with it, and was excused.',
     next: 'Return true or false from the action, and let the errors of the store reach it.',
   },
+  'completed-by-retry': {
+    meaning: 'A fault left a call half done, and only its retry completed it.',
+    next: 'Make sure that every caller retries after an error or a crash.',
+  },
+  'no-spec': {
+    meaning: 'A binding has no spec, so the code was compared only with its own sequential runs.',
+    next: 'Add a spec, to check that each call is also right when it runs alone.',
+  },
+  'generated-values': {
+    meaning: 'Ids, random values, timestamps or the order of rows differed from a sequential run.',
+    next: 'If such a value matters, return or observe what it refers to instead.',
+  },
+  'unobserved-store': {
+    meaning: 'A binding without a spec wraps a store, but has no `observe` that reads it.',
+    next: 'Return effects such as sent messages or charges from `observe`. A cache needs only an action that reads through it.',
+  },
+  'short-races-unfinished': {
+    meaning: 'The budget of a binding without a spec ended before every kind of pair had run.',
+    next: 'Raise --steps, or list fewer actions and arguments.',
+  },
   'excused-failure': {
     meaning:
       'A walk failed while Bisim watched the calls to the code, which may itself be the cause.',

@@ -30,6 +30,7 @@ import { type BindingPhase, namedArguments, getOwn, BindingCallError } from '../
 import type { CodeBinding, DriverOptions } from '../driver.ts';
 import { errorOf } from '../failure.ts';
 import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
+import type { Data } from '../sequential/snapshot.ts';
 import { endings, noteEnding } from './conduct.ts';
 
 /** An action with its arguments. */
@@ -49,6 +50,9 @@ export interface OpenCall {
   immediate: boolean;
   /** The action returned `undefined`. */
   isVoid?: boolean;
+  /** What the action returned, and a copy of it as it was then, if results are compared. */
+  value?: unknown;
+  snapshot?: Data;
 }
 
 /** Identifies a choice across instances: by its value, or by position if it is not a TLA+ value. */
@@ -165,9 +169,10 @@ export class Instance<S> {
     readonly runtime: SubjectRuntime | undefined,
   ) {}
 
+  /** A binding without a spec need not have `observe`. */
   observe(): Awaitable<CodeView> {
     const observe = (): Awaitable<CodeView> =>
-      this.invoke('observe', () => this.factory.binding.observe(this.subject));
+      this.invoke('observe', () => this.factory.binding.observe?.(this.subject));
     const { runtime } = this;
     // Let background work finish first, and attribute any error or timeout to the last action.
     return runtime === undefined ? observe() : this.settle().then(observe);
@@ -228,7 +233,7 @@ export class Instance<S> {
       onEnded();
     };
     const answer = (value: unknown): void => {
-      open.isVoid = value === undefined;
+      [open.value, open.isVoid] = [value, value === undefined];
       end({ answer: toStepResult(value) });
     };
     const fail = (error: unknown): void => end({ error: toCallError('action', error, choice) });

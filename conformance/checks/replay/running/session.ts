@@ -5,6 +5,7 @@
  * between code and model.
  */
 import { checkView, type CodeView } from '../../../project/binding/binding.ts';
+import { hasSpec } from '../../../project/binding/specFreeBinding.ts';
 import { type EdgeLabel, edgeSource, stateOf } from '../../../tla/graph/graph.ts';
 import type { HistoryEvent } from '../../../project/binding/operation.ts';
 import { BindingCallError } from '../actionInvoker.ts';
@@ -134,7 +135,9 @@ export class Session<S> implements Execution {
 
   async checkInitial(): Promise<void> {
     const { driver } = this;
-    const observed = this.instance.observe();
+    const observed = hasSpec(driver.binding)
+      ? this.instance.observe()
+      : this.instance.settle().then(() => ({}));
     const view = isPromise(observed) ? await observed : observed;
     checkView(driver.binding, driver.graph.variables, view);
     this.row.set(this.read(view));

@@ -9,6 +9,7 @@ import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { RejectionError } from '../compare.ts';
 import { isPromise, NoAnswer, RunEnded } from '../running/callTimeLimit.ts';
 import type { Session } from '../running/session.ts';
+import { snapshot } from '../sequential/snapshot.ts';
 import { CallControl, ScheduledCall, type HeldPause } from './callControl.ts';
 import type { Episode } from './episode.ts';
 import type { SchedulePolicy } from './policy.ts';
@@ -53,7 +54,10 @@ export class CallRunner<S> {
     this.runtime = session.instance.runtime;
     this.control = new CallControl(
       isDetailed,
-      (call) => this.events.push({ call, type: 'return' }),
+      (call) => {
+        this.events.push({ call, type: 'return' });
+        this.copyResult(call);
+      },
       (call, held) => this.events.push({ call, type: 'resume', held }),
     );
     if (this.runtime !== undefined) this.runtime.controller = this.control;
@@ -92,7 +96,14 @@ export class CallRunner<S> {
     this.phase = 'begun';
     const bound = session.driver.call(label);
     this.control.begin(call, (onEnded) => session.instance.begin(bound, choice, onEnded));
+    this.copyResult(call);
     return call;
+  }
+
+  /** The code may return an object that later calls change. */
+  private copyResult({ open }: ScheduledCall): void {
+    if (open?.result !== undefined && this.policy.comparesResults(this.runtime))
+      open.snapshot = snapshot(open.value);
   }
 
   /** Records a delay. The caller awaits it, because an async function would add microtasks. */

@@ -37,6 +37,17 @@ export class Episode<S> {
     return this.calls.length === 1 && !this.hasFault;
   }
 
+  /** The calls that their callers would repeat, because a fault kept them from reporting success. */
+  get incomplete(): ScheduledCall[] {
+    if (!this.calls.some(({ fault }) => fault !== undefined)) return [];
+    return this.calls.filter(
+      (call) =>
+        call.fault === 'crash' ||
+        (call.result !== undefined && 'error' in call.result) ||
+        (call.fault !== undefined && (!call.isTaken || this.policy.isExpected(call))),
+    );
+  }
+
   /** The orders that explain the results so far. */
   linearize(): Linearization {
     const obligations = this.calls.map((call) => this.obligationOf(call));
@@ -139,7 +150,8 @@ export class Episode<S> {
   private mayThrow(call: ScheduledCall): boolean {
     if (this.hasFault) return true;
     const rivals = this.rivalsOf(call);
-    if (this.policy.strict || rivals.length === 0) return false;
+    if (rivals.length > 0 && this.policy.isExpected(call)) return true;
+    if (this.policy.strict || rivals.length === 0 || this.policy.mustDeclare(call)) return false;
     const hasWinner = this.driver.binding.refines === true || rivals.some(mayHaveWon);
     return hasWinner && (call.hasStoreError || call.sawAdvance || this.isContested(call));
   }
@@ -150,6 +162,7 @@ export class Episode<S> {
     const unknown = this.unknownEffect(call);
     if (result === undefined || 'error' in result || fault === 'crash') return unknown;
     const { answer } = result;
+    if (!policy.hasSpec) return unknown;
     // Code that catches a failure of its store can only be held to an explicit claim of success.
     if (fault !== undefined && (answer === false || open!.isVoid === true)) return unknown;
     const isQuery = open!.isVoid !== true && policy.isReadOnly(call.label);

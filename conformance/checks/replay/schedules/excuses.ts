@@ -15,7 +15,22 @@ export class Excuses {
   }
 
   add(action: string, call: ScheduledCall): void {
-    const added = gapOf(action, call);
+    this.#count(action, gapOf(action, call));
+  }
+
+  /** The call ended with an error or a result that the binding declares. */
+  addExpected(action: string, call: ScheduledCall): void {
+    const isError = 'error' in call.result!;
+    const accepted = `listed in \`overlap.${isError ? 'errors' : 'refusals'}\``;
+    this.#count(action, { ...(isError ? gapOf(action, call) : refusalGap(action)), accepted });
+  }
+
+  addRetry(name: string): void {
+    const text = `a fault left ${name} half done, until a retry completed it`;
+    this.#count(name, gap('completed-by-retry', text, { name }));
+  }
+
+  #count(action: string, added: Gap): void {
     const similar = this.#gaps.filter(({ id, name }) => id === added.id && name === action);
     const known =
       similar.find(({ text }) => text === added.text) ?? similar[messagesPerActionMax - 1];
@@ -23,6 +38,9 @@ export class Excuses {
     else this.#gaps[this.#gaps.indexOf(known)] = { ...known, count: known.count + 1 };
   }
 }
+
+const refusalGap = (name: string): Gap =>
+  gap('excused-refusal', `${name} was refused because of another call`, { name });
 
 function gapOf(name: string, { result, fault }: ScheduledCall): Gap {
   if ('error' in result!) {
@@ -37,6 +55,6 @@ function gapOf(name: string, { result, fault }: ScheduledCall): Gap {
     });
   }
   return isRefusal
-    ? gap('excused-refusal', `${name} was refused because of another call`, { name })
+    ? refusalGap(name)
     : gap('excused-result', `${name} reported success, but another call had disabled it`, { name });
 }

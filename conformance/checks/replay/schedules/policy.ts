@@ -9,7 +9,11 @@
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { OverlapOptions } from '../../../project/binding/runningBinding.ts';
 import { ModelValue, type TlaValue } from '../../../tla/value/value.ts';
+import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
+import { hasSpec } from '../../../project/binding/specFreeBinding.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
+import type { ScheduledCall } from './callControl.ts';
+import { isDatabaseConflict, isExpected, thrownBy } from './expectedOutcomes.ts';
 
 /** Words that mark an action as passing time. Two overlapping sleeps last only as long as one. */
 const timeWord = /^(tick|wait|sleep|time|elaps|expir|advanc|clock|delay)/;
@@ -48,6 +52,9 @@ const faultsLimit = 3;
 export class SchedulePolicy<S> {
   /** Every result comes from the code itself, and must match the model. */
   readonly strict: boolean;
+  /** Otherwise the graph allows every call, and only the code's sequential runs judge them. */
+  readonly hasSpec: boolean;
+  private readonly options: OverlapOptions;
   readonly faultsMax: number;
   /** The binding has asked for faults, so its own bookkeeping is assumed to survive them. */
   readonly expectsFaults: boolean;
@@ -86,7 +93,7 @@ export class SchedulePolicy<S> {
     this.checkOptions(options);
     const isExcludedByName = (action: string): boolean =>
       hasWord(action, lifecycleWord) || (deterministic === false && hasWord(action, timeWord));
-    this.strict = strict;
+    [this.strict, this.options, this.hasSpec] = [strict, options, hasSpec(driver.binding)];
     this.faultsMax = faults ?? 1;
     this.expectsFaults = faults !== undefined;
     this.firesTimers = timers;
@@ -98,6 +105,25 @@ export class SchedulePolicy<S> {
         : [];
     this.excluded = new Set(except ?? this.excludedByName);
     this.labels = this.groupOutcomes();
+  }
+
+  /** Whether the values that calls return are compared with those of sequential runs. */
+  comparesResults(runtime: SubjectRuntime | undefined): boolean {
+    const { binding, graph } = this.driver;
+    if (!this.hasSpec || runtime === undefined) return !this.hasSpec;
+    // A sequential run is known by its calls alone.
+    const isDetermined = graph.initial.length === 1 && binding.choices === undefined;
+    return isDetermined && (this.options.results ?? runtime.hasAdapter);
+  }
+
+  /** Whether the binding lists the error or the result of a call as one that callers must expect. */
+  isExpected(call: ScheduledCall): boolean {
+    return isExpected(this.options, call);
+  }
+
+  /** Whether no rival excuses the error of a call, unless it is expected. */
+  mustDeclare(call: ScheduledCall): boolean {
+    return this.options.errors !== undefined || isDatabaseConflict(thrownBy(call));
   }
 
   actionOf(label: number): string {
@@ -258,7 +284,12 @@ export class SchedulePolicy<S> {
     return [...this.outcomesByLabel].flatMap(([label, [first]]) => (label === first ? label : []));
   }
 
-  private checkOptions({ except = [], faults = 0 }: OverlapOptions): void {
+  private checkOptions({
+    except = [],
+    faults = 0,
+    errors = [],
+    refusals = [],
+  }: OverlapOptions): void {
     const { binding, options } = this.driver;
     const check = (field: string, used: readonly string[], noun: string, all: string[]): void => {
       const unknown = used.find((name) => !all.includes(name));
@@ -273,6 +304,15 @@ export class SchedulePolicy<S> {
     check('except', except, 'an action', Object.keys(parameterNames));
     const parameters = Object.values(parameterNames).flat();
     check('caller', this.callerParameters ?? [], 'a parameter of an action', parameters);
+    const isPattern = (each: unknown): boolean =>
+      typeof each === 'string' || typeof each === 'function' || each instanceof RegExp;
+    if (!Array.isArray(errors) || !errors.every(isPattern) || !Array.isArray(refusals)) {
+      throw new BindingError(
+        'parameters',
+        `overlap.errors or overlap.refusals of binding ${binding.name} is not a valid list`,
+        "write errors: ['40001', /busy/, ConflictError] or refusals: [false, 'busy']",
+      );
+    }
     if (Number.isInteger(faults) && faults >= 0 && faults <= faultsLimit) return;
     throw new BindingError(
       'parameters',

@@ -1,27 +1,51 @@
 /** Describes a failed run: the path to the failing episode, what went wrong, and the schedule. */
-import { relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { OverlapReport } from '../../../report/schemas/replayReport.ts';
 import type { SavedSchedule, ScheduleReport } from '../../../report/schemas/schedule.ts';
 import { edgesOf, forbiddenStep, missingEdge, reportOf, type Rejection } from '../compare.ts';
 import { callText } from '../coverage.ts';
 import type { Failure, FailureReport } from '../failure.ts';
-import { withText } from '../failureText.ts';
+import { withHint, withText } from '../failureText.ts';
+import { replyText } from '../sequential/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';
 import type { RunEvent } from './callRunner.ts';
 import type { Episode } from './episode.ts';
 import { pathOf } from './linearize.ts';
-import type { Mismatch, ScheduledRun, SearchContext } from './scheduledRun.ts';
+import type { Mismatch, ScheduledRun, SearchContext, SequentialMismatch } from './scheduledRun.ts';
+import { sourceOf } from './sourceLine.ts';
 
 const ordersMax = 6;
 
 export function scheduleFailure<S>(
   context: SearchContext<S>,
   run: ScheduledRun<S>,
-  mismatch: Mismatch,
+  mismatch: Mismatch | SequentialMismatch,
   saved: SavedSchedule,
+  path: Partial<FailureReport> = {},
 ): Failure {
-  return new FailureDescriber(context, run).describe(mismatch, saved);
+  const describer = new FailureDescriber(context, run);
+  if ('report' in mismatch) return describer.describeRun(mismatch.report, saved, path);
+  if ('rejection' in mismatch && !context.policy.hasSpec) {
+    const { kind, summary, error } = mismatch.rejection;
+    return describer.describeRun(
+      { kind, summary, differences: [], ...(error && { error }) },
+      saved,
+      path,
+    );
+  }
+  const failure = describer.describe(mismatch, saved);
+  return run.hasRetriedInVain
+    ? withHint(failure, 'a retry of the call does not repair this')
+    : failure;
+}
+
+const isDisturbed = <S>({ calls, hasPreemption }: Episode<S>): boolean =>
+  calls.length > 1 || hasPreemption || calls[0]?.fault !== undefined;
+
+/** The first episode with an overlap or a fault, or else the last with a call. */
+export function firstDisturbed<S>({ episodes, episode }: ScheduledRun<S>): Episode<S> {
+  return (
+    episodes.find(isDisturbed) ?? episodes.findLast(({ calls }) => calls.length > 0) ?? episode
+  );
 }
 
 class FailureDescriber<S> {
@@ -63,6 +87,38 @@ class FailureDescriber<S> {
       ...(overlap && { overlap: this.overlapReport(overlap, !isPlain) }),
       schedule: { ...saved, ...this.lanesFrom(first) },
     });
+  }
+
+  /** Describes a failure that is not tied to one episode of the model. */
+  describeRun(
+    report: FailureReport,
+    saved: SavedSchedule,
+    states: Partial<FailureReport>,
+  ): Failure {
+    const { locator } = this.context.driver;
+    const first = firstDisturbed(this.run);
+    if (first.calls.length === 0) return withText(report);
+    const causes = this.run.episodes.filter(isDisturbed).map((each) => this.eventOf(each));
+    const path = pathOf(first.starts[0]!);
+    const { failing: _, enabled: __, ...place } = locator.describeNode(first.starts[0]!.node, path);
+    const { orders } = report.overlap ?? {};
+    return withText({
+      ...locator.label(first.calls[0]!.label),
+      ...place,
+      ...states,
+      ...report,
+      step: path.length + 1,
+      summary: [...causes, report.summary].join(', and '),
+      overlap: { ...this.overlapReport(first, false), ...(orders && { orders }) },
+      schedule: { ...saved, ...this.lanesFrom(first) },
+      isSelfCompared: true,
+    });
+  }
+
+  /** What a call returned, if its value counts. */
+  private replyOf(call: ScheduledCall): string | undefined {
+    const reply = this.run.transcript?.replyOf(call);
+    return reply && replyText(reply);
   }
 
   /** A single undisturbed call fails in the same words as in a tour. */
@@ -160,7 +216,7 @@ class FailureDescriber<S> {
         return {
           label: lister.textOf(call.label),
           ...(call.choice !== undefined && { choice: driver.locator.choice(call.choice) }),
-          result: resultText(call),
+          result: this.replyOf(call) ?? resultText(call),
           ...(after.length > 0 && { after }),
         };
       }),
@@ -211,10 +267,21 @@ class FailureDescriber<S> {
       if (type !== 'return' && call !== running) [step, running] = [step + 1, call];
       if (isPromptReply && held!.details.waitsFor === undefined) continue;
       const crashed = type === 'crash' ? calls.filter(({ fault }) => fault === 'crash') : [call];
+      const isRetry = this.run.transcript?.segments.some(({ retries }) => retries.includes(call));
+      const text =
+        type === 'return' ? this.replyOf(call) : type === 'begin' && isRetry && 'is retried';
       for (const each of crashed)
-        events.push({ step, lane: calls.indexOf(each), ...describeEvent(event) });
+        events.push({
+          step,
+          lane: calls.indexOf(each),
+          ...describeEvent(event),
+          ...(text && { text }),
+        });
     }
-    const lanes = calls.map((call) => ({ label: this.laneLabel(call), result: resultText(call) }));
+    const lanes = calls.map((call) => ({
+      label: this.laneLabel(call),
+      result: this.replyOf(call) ?? resultText(call),
+    }));
     return { lanes, events };
   }
 }
@@ -258,13 +325,4 @@ function resultText({ result, fault }: ScheduledCall, withMessage = false): stri
     return withMessage ? `threw: ${(result.error as Error).message.split('\n')[0]!}` : 'threw';
   if (typeof result.answer === 'string') return `taken as ${result.answer}`;
   return result.answer ? 'taken' : 'refused';
-}
-
-function sourceOf(stack = ''): { source?: string } {
-  // Node's own frames, such as that of `callbackify`, only forward the call.
-  const [, location, line] =
-    /^\s+at (?!(?:.*\()?node:)(?:.*\()?(.+):(\d+):\d+\)?$/m.exec(stack) ?? [];
-  if (location === undefined) return {};
-  const file = location.startsWith('file:') ? fileURLToPath(location) : location;
-  return { source: `${relative(process.cwd(), file)}:${line!}` };
 }

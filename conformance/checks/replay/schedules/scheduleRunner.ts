@@ -10,10 +10,14 @@ import { runAsOrigin, setUncaughtErrorDescriber } from '../running/origins.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import type { Session } from '../running/session.ts';
 import { Shrinker, withNotReproducedHint } from '../shrink.ts';
+import { RunEnded } from '../running/callTimeLimit.ts';
+import { SequentialModel } from '../sequential/sequentialModel.ts';
+import type { Transcript } from '../sequential/transcript.ts';
 import { Excuses } from './excuses.ts';
 import { SchedulePolicy } from './policy.ts';
 import { ScheduledRun, type RunOptions, type SearchContext } from './scheduledRun.ts';
-import { scheduleFailure } from './scheduleFailure.ts';
+import type { Mismatch, SequentialMismatch } from './scheduledRun.ts';
+import { firstDisturbed, scheduleFailure } from './scheduleFailure.ts';
 import { StepLister } from './steps.ts';
 
 export interface RunResult<S> {
@@ -29,6 +33,13 @@ export interface ShrunkFailure<S> extends RunResult<S> {
   readonly foundSteps?: number;
 }
 
+/** A run of the sequential model has failed by itself, which ends the search. */
+export class SequentialFailure<S> extends Error {
+  constructor(readonly result: RunResult<S>) {
+    super(result.failure!.summary);
+  }
+}
+
 const shrinkRunsMax = 400;
 /** The limit on the interleavings that are tried for each call that shrinking leaves out. */
 const interleavingsMax = 20;
@@ -42,11 +53,13 @@ export const stepCountOf = ({ schedule, path = [] }: Failure): number =>
   schedule?.events.at(-1)?.step ?? path.length;
 
 /** Otherwise a call has blocked, thrown or crashed, and the instance may well fail to stop. */
-const isOrderly = <S>({ episode }: ScheduledRun<S>): boolean =>
-  episode.calls.every(({ result }) => result && 'answer' in result);
+const isOrderly = <S>({ episode, transcript }: ScheduledRun<S>): boolean =>
+  episode.calls.every(({ result }) => result && 'answer' in result) &&
+  transcript?.calls.some(({ fault }) => fault !== undefined) !== true;
 
 export class ScheduleRunner<S> {
   readonly context: SearchContext<S>;
+  readonly sequential: SequentialModel<S>;
   runs = 0;
   /** The runs in which calls overlapped, or a pause was reordered or a fault injected. */
   disturbedRuns = 0;
@@ -66,7 +79,25 @@ export class ScheduleRunner<S> {
   constructor(readonly driver: RunningDriver<S>) {
     const policy = new SchedulePolicy(driver);
     const lister = new StepLister(driver, policy);
-    this.context = { driver, policy, lister, overlapped: new Set(), excuses: new Excuses() };
+    const isReader = (label: number): boolean =>
+      policy.traitsOf(label).usesStore &&
+      policy.isReadOnly(label) &&
+      policy.mayOverlap(label) &&
+      !policy.passesTime(label) &&
+      driver.call(label).choices === undefined;
+    this.context = {
+      driver,
+      policy,
+      lister,
+      overlapped: new Set(),
+      excuses: new Excuses(),
+      readers: () => (policy.hasSpec ? policy.labels.filter(isReader) : this.sequential.readers),
+      checkpoints: new Set(),
+      hasPlainStore: false,
+    };
+    this.sequential = new SequentialModel(this.context, (...request) =>
+      this.runSequence(...request),
+    );
     this.startChoices = Array.from(driver.graph.initial, (node) => {
       const state = Object.entries(driver.locator.state(node));
       const id = `start with ${state.map(([name, value]) => `${name} = ${value}`).join(', ')}`;
@@ -84,6 +115,8 @@ export class ScheduleRunner<S> {
     const result = await this.runOnce(scheduler, seed, options);
     const { run, failure, schedule } = result;
     const { policy } = this.context;
+    if (run?.transcript !== undefined && (failure === undefined || !policy.hasSpec))
+      return this.judgeSequentially(result, run, options);
     const faulty = run?.episode.calls.find(({ fault }) => fault !== undefined);
     if (failure?.kind !== 'forbidden' || faulty === undefined || policy.expectsFaults)
       return result;
@@ -97,6 +130,64 @@ export class ScheduleRunner<S> {
       await this.runOnce(new ReplayScheduler(decisions), seed, { watchedAction });
     if (policy.memoryColumns.size === known) return result;
     return this.runOnce(new ReplayScheduler(schedule.decisions), seed, options);
+  }
+
+  /** Whether the sequential runs still teach the policy how each action behaves. */
+  isCalibrating = false;
+
+  private async runSequence(
+    labels: readonly number[],
+    seed: number,
+    observedAfter: ReadonlySet<number>,
+  ): Promise<Transcript> {
+    const script = labels.map((label) => this.context.lister.textOf(label));
+    const inOrder: Scheduler = { pick: (point) => point.fallback ?? point.alternatives()[0] };
+    const options = { script, observedAfter, learnsTraits: this.isCalibrating };
+    const result = await this.runOnce(inOrder, seed, options);
+    this.runs -= 1;
+    if (result.failure !== undefined) throw new SequentialFailure(result);
+    if (result.run?.transcript?.segments.length !== labels.length)
+      throw new RunEnded('the sequential run has ended early');
+    return result.run.transcript;
+  }
+
+  private async judgeSequentially(
+    result: RunResult<S>,
+    run: ScheduledRun<S>,
+    { isDetailed }: RunOptions,
+  ): Promise<RunResult<S>> {
+    const { context, sequential, driver } = this;
+    const { schedule, failure } = result;
+    const { policy } = context;
+    const transcript = run.transcript!;
+    const isJudged =
+      failure === undefined && !run.isSequential && (run.faults === 0 || !policy.hasSpec);
+    let mismatch: Mismatch | SequentialMismatch | undefined = run.mismatch;
+    try {
+      const report = isJudged ? await sequential.judge(transcript, schedule.seed) : undefined;
+      // A crashed call may hold a lock for which its retry is told to wait.
+      const isLockedOut = transcript.segments.some(({ retries }) =>
+        retries.some((call) => policy.isExpected(call)),
+      );
+      if (report === 'bound' || (report && isLockedOut))
+        this.countUnchecked(isLockedOut ? 'blocked' : 'bound');
+      else if (report !== undefined) mismatch = { report };
+      if (mismatch === undefined) return result;
+      const before = run.episodes.slice(0, run.episodes.indexOf(firstDisturbed(run)));
+      const labels = before.map(({ calls }) => calls[0]!.label);
+      const hasPath = !policy.hasSpec && isDetailed === true;
+      const path = hasPath ? await sequential.describePath(labels, schedule.seed) : {};
+      return { ...result, failure: scheduleFailure(context, run, mismatch, schedule, path) };
+    } catch (error) {
+      if (error instanceof SequentialFailure) return (error as SequentialFailure<S>).result;
+      if (!(error instanceof RunEnded)) throw error;
+      if (!driver.isStopped) this.countUnchecked('bound');
+      return result;
+    }
+  }
+
+  private countUnchecked(reason: string): void {
+    this.unchecked.set(reason, (this.unchecked.get(reason) ?? 0) + 1);
   }
 
   private async runOnce(
@@ -127,8 +218,7 @@ export class ScheduleRunner<S> {
     this.hasPauses ||= run?.events.some(({ held }) => held !== undefined) === true;
     if (run?.mismatch !== undefined)
       return { schedule, run, failure: scheduleFailure(context, run, run.mismatch, schedule) };
-    if (run?.unchecked !== undefined)
-      this.unchecked.set(run.unchecked, (this.unchecked.get(run.unchecked) ?? 0) + 1);
+    if (run?.unchecked !== undefined) this.countUnchecked(run.unchecked);
     const { failure } = executed;
     if (failure === undefined) return { schedule, run, failure };
     if (run !== undefined && !isOrderly(run)) {
@@ -202,7 +292,7 @@ export class ScheduleRunner<S> {
     const { lister } = this.context;
     const labels = run!.episodes.flatMap(({ calls }) => calls.map((c) => lister.textOf(c.label)));
     const earlierCalls = labels.length - run!.episode.calls.length;
-    if (run!.episode.calls.length < 3) return;
+    if (run!.episode.calls.length < 3 || run!.transcript !== undefined) return;
     for (let dropped = earlierCalls; dropped < labels.length; dropped += 1) {
       const options = { patienceMs, script: labels.toSpliced(dropped, 1) };
       const search = new SystematicSearch({ bounds: [{ ...noCost, preemptions: 1 }] });
@@ -220,7 +310,7 @@ export class ScheduleRunner<S> {
     const { driver, lister } = this.context;
     const beginnings = schedule.decisions.flatMap(({ insteadOf }, i) => (insteadOf ? [] : [i]));
     const episodes = run!.episodes.filter(({ calls }) => calls.length > 0);
-    for (let back = 1; back < episodes.length; back += 1) {
+    for (let back = 1; back < episodes.length && this.context.policy.hasSpec; back += 1) {
       const { edges } = pathTree(driver.graph).pathTo(episodes.at(-back)!.starts[0]!.node);
       const path = Array.from(edges, (edge) => ({
         take: lister.textOf(driver.graph.edgeLabel[edge]!),

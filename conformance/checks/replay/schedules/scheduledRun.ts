@@ -5,18 +5,21 @@
 import { nextTurn, realTimers } from '../../../base/runtime/realTimers.ts';
 import { InjectedFault } from '../../../base/runtime/controller.ts';
 import { noCost, type Choice, type Scheduler } from '../../../base/runtime/scheduler.ts';
-import type { Rejection } from '../compare.ts';
+import { edgesOf, type Rejection } from '../compare.ts';
+import type { FailureReport } from '../failure.ts';
 import { defaultStepMs, isPromise, RunEnded } from '../running/callTimeLimit.ts';
 import { choiceKey } from '../running/instance.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import { rejectionOf, type Session } from '../running/session.ts';
+import { snapshot, sorted, type Data } from '../sequential/snapshot.ts';
+import { Transcript, type StoredState } from '../sequential/transcript.ts';
 import type { ScheduledCall } from './callControl.ts';
 import { CallRunner, type RunEvent } from './callRunner.ts';
 import { Episode } from './episode.ts';
 import type { Excuses } from './excuses.ts';
 import type { Position } from './linearize.ts';
 import { pairName, type SchedulePolicy } from './policy.ts';
-import { backoffMsOf, checkpointOf, type Move, type StepLister } from './steps.ts';
+import { backoffMsOf, checkpointOf, type Move, type RunState, type StepLister } from './steps.ts';
 
 /** What all runs of a search share. */
 export interface SearchContext<S> {
@@ -26,6 +29,12 @@ export interface SearchContext<S> {
   /** The pairs of actions that have been open at once. */
   readonly overlapped: Set<string>;
   readonly excuses: Excuses;
+  /** The calls that only read. They are made again after a race. */
+  readers(): readonly number[];
+  /** Without a spec: the sequences of calls after which the systematic search starts afresh. */
+  readonly checkpoints: Set<string>;
+  /** The binding has wrapped a store that has no adapter. */
+  hasPlainStore: boolean;
 }
 
 export interface RunOptions {
@@ -37,12 +46,16 @@ export interface RunOptions {
   readonly watchedAction?: string;
   /** Only these labels may begin, in this order. */
   readonly script?: readonly string[] | undefined;
+  /** Makes it a run of the sequential model, which reads the state after these numbers of calls. */
+  readonly observedAfter?: ReadonlySet<number>;
   /** How long to wait in real time for a call that must return. Default: the binding's `stepMs`. */
   readonly patienceMs?: number | undefined;
 }
 
 /** Why an episode failed: an exception or a hang, or else a final state that no order explains. */
 export type Mismatch = { readonly rejection: Rejection } | { readonly row: Int32Array | undefined };
+/** The whole run matches none of the code's sequential runs. */
+export type SequentialMismatch = { readonly report: FailureReport };
 
 /** `observe` may wait only for the latest call, so a mismatch is checked again after these delays. */
 const lateEffectsMs = [25, 200];
@@ -50,6 +63,7 @@ const lateEffectsMs = [25, 200];
 const movesMax = 50_000;
 /** Shrinking a livelock repeats it hundreds of times. Only its last, detailed run needs certainty. */
 const shrinkMovesMax = 500;
+const readsAfterRaceMax = 8;
 
 export class ScheduledRun<S> {
   /** The episodes so far. The last one is in progress, or has failed. */
@@ -58,6 +72,10 @@ export class ScheduledRun<S> {
   /** Set if the state after the last episode could not be compared with the model. */
   unchecked: 'blocked' | 'time' | 'bound' | undefined;
   callCount = 0;
+  /** Present if the run is compared with the code's sequential runs. */
+  readonly transcript: Transcript | undefined;
+  /** A retry did not complete what a fault had left half done. */
+  hasRetriedInVain = false;
   /** No calls have overlapped, and there has been no preemption or fault. */
   isSequential = true;
   /** The state before the last episode. */
@@ -81,6 +99,7 @@ export class ScheduledRun<S> {
     this.rowBefore = session.row;
     this.watchedRow = session.row.slice();
     this.runner = new CallRunner(session, context.policy, patienceMs, isDetailed === true);
+    if (context.policy.comparesResults(this.runner.runtime)) this.transcript = new Transcript();
     this.startEpisode(session.nodes.map((node) => ({ node })));
   }
 
@@ -95,7 +114,9 @@ export class ScheduledRun<S> {
   async run(): Promise<void> {
     const { runner } = this;
     try {
-      await this.makeMoves();
+      if (this.options.observedAfter?.has(0) === true)
+        this.transcript!.initial = await this.readState();
+      if ((await this.makeMoves()) && !this.isSequential) await this.readAgain();
     } catch (error) {
       this.mismatch = { rejection: rejectionOf(error) };
     } finally {
@@ -104,8 +125,11 @@ export class ScheduledRun<S> {
     if (this.options.learnsTraits === true) this.context.policy.usesRealIo ||= runner.hasSeenRealIo;
   }
 
-  /** Any `await` between two beginnings would let the callbacks of the first call run. */
-  private async makeMoves(): Promise<void> {
+  /**
+   * Returns whether further calls may follow. Any `await` between two beginnings would let the
+   * callbacks of the first call run.
+   */
+  private async makeMoves(): Promise<boolean> {
     const { runner } = this;
     for (let move = this.pickMove(); move !== undefined; move = this.pickMove()) {
       if (move.type === 'delay') {
@@ -122,9 +146,116 @@ export class ScheduledRun<S> {
       await ('call' in move ? runner.perform(move) : runner.settle());
       if (!this.context.policy.hasInterleaved) this.noteInterleaving();
       if (this.options.watchedAction !== undefined) await this.watchMemory();
-      if (runner.open.length === 0 && !(await this.judge())) return;
+      if (runner.open.length === 0 && !(await this.judge())) return false;
     }
-    if (this.episode.calls.length > 0) await this.judge();
+    return this.episode.calls.length === 0 || this.judge();
+  }
+
+  /** Makes one call outside the schedule, and runs it as far as it gets. */
+  private async callAlone(label: number, choice?: unknown): Promise<ScheduledCall> {
+    const { runner } = this;
+    const { lister } = this.context;
+    const call = runner.begin(label, lister.textOf(label), choice);
+    await runner.settle();
+    for (let step; (step = lister.point(this.runState()).fallback) && 'call' in step.move;)
+      await runner.perform(step.move);
+    return call;
+  }
+
+  /** The stores may be right after a race, and yet a cache in front of them stale. */
+  private async readAgain(): Promise<void> {
+    const { driver, policy, lister } = this.context;
+    const raced = this.episodes.findLast(({ isPlain, calls }) => !isPlain && calls.length > 0);
+    const labels = [...new Set(raced?.calls.map(({ label }) => label))].sort((a, b) => a - b);
+    const isRelated = (reader: number): number =>
+      Number(labels.some((label) => lister.sharedArguments(label, reader).every((at) => at >= 0)));
+    const readers = this.context.readers();
+    const isOnlyWitness = readers.length === policy.labels.length && !policy.hasSpec;
+    const reads = readers
+      .toSorted((a, b) => isRelated(b) - isRelated(a))
+      .slice(0, isOnlyWitness ? Infinity : readsAfterRaceMax);
+    // A call that writes may also have filled a cache, which only it reads.
+    const usesCache = (label: number): boolean =>
+      this.events.some((event) => event.call.label === label && isOutsideSql(event));
+    const repeats = policy.hasSpec ? [] : labels.filter((l) => !reads.includes(l) && usesCache(l));
+    for (const label of [...reads, ...repeats]) {
+      const isEnabled = ({ node }: Position): boolean =>
+        policy.outcomesOf(label).some((each) => edgesOf(driver, [node], each).length > 0);
+      const { starts } = this.episode;
+      if (!starts.every(isEnabled)) continue;
+      await this.callAlone(label);
+      if (!(await this.judge(label === repeats.at(-1)))) return;
+    }
+  }
+
+  private async readState(): Promise<StoredState> {
+    const { session, runner, context } = this;
+    const dumps = context.policy.hasSpec ? [] : await runner.runtime!.dumpStores();
+    const view = await runner.ask(async () => ({
+      data: snapshot(await session.instance.observe()),
+    }));
+    if (view === undefined) this.unchecked = 'blocked';
+    const { data: observed = null } = view ?? {};
+    const isRecord = typeof observed === 'object' && !Array.isArray(observed);
+    const data: Record<string, Data> = isRecord ? { ...(observed as object) } : { observed };
+    for (const { state } of dumps) {
+      for (const [table, rows] of Object.entries(state)) {
+        let name = table;
+        while (Object.hasOwn(data, name)) name += '_table';
+        data[name] = sorted(rows.map((row) => snapshot(row)));
+      }
+    }
+    return { data, run: this.transcript!, rowOrder: dumps.map(({ key }) => key).join() };
+  }
+
+  /** Adds the current episode to the transcript, after retrying the calls that a fault cut short. */
+  private async record(wantsState: boolean): Promise<boolean> {
+    const { episode, transcript } = this;
+    const { calls, incomplete } = episode;
+    if (calls.some(({ isRunning }) => isRunning)) return this.giveUp('blocked');
+    const isDisturbed = calls.length > 1 || episode.hasPreemption || calls[0]!.fault !== undefined;
+    const isAsked = this.options.observedAfter?.has(transcript!.segments.length + 1) === true;
+    let state = isDisturbed || isAsked || wantsState ? await this.readState() : undefined;
+    const [stateBeforeRetries, retries] = [state, [] as ScheduledCall[]];
+    if (!this.context.policy.hasSpec) {
+      const ends = episode.linearize().ends;
+      if (episode.isPlain) this.recordPlainCall(calls[0]!, ends);
+      this.context.hasPlainStore ||= this.events.some(isOutsideSql);
+      this.startEpisode(ends);
+    }
+    for (const { label } of incomplete) {
+      retries.push(await this.callAlone(label));
+      if (retries.at(-1)!.isRunning) return this.giveUp('blocked');
+      this.startEpisode(this.episode.linearize().ends);
+    }
+    if (retries.length > 0) state = await this.readState();
+    transcript!.add({ calls, incomplete, retries, stateBeforeRetries, state }, this.events);
+    return this.unchecked === undefined;
+  }
+
+  /**
+   * Repeats the calls that a fault left half done, and returns whether the state is then legal.
+   * Otherwise the retries leave no record, since the failure is that of the first attempt.
+   */
+  private async isCompletedByRetry(): Promise<boolean> {
+    const { episode, runner, context } = this;
+    const { calls, incomplete } = episode;
+    const [callCount, eventCount] = [calls.length, this.events.length];
+    if (incomplete.length === 0 || this.options.watchedAction !== undefined) return false;
+    for (const { label, choice } of incomplete) {
+      const retry = await this.callAlone(label, choice).catch((error: unknown) => {
+        if (error instanceof RunEnded) throw error;
+      });
+      if (retry?.isRunning !== false) break;
+    }
+    const haveEnded = calls.every(({ isRunning }) => !isRunning);
+    if (haveEnded && (await this.observeEnd(episode.linearize().ends)).matching.length > 0) {
+      context.excuses.addRetry(context.policy.actionOf(incomplete[0]!.label));
+      return true;
+    }
+    await runner.release([...calls]);
+    [calls.length, runner.events.length, this.hasRetriedInVain] = [callCount, eventCount, true];
+    return false;
   }
 
   private noteInterleaving(): void {
@@ -143,7 +274,7 @@ export class ScheduledRun<S> {
     return this.runner.runtime !== undefined || !this.episode.calls.some((call) => call.isBlocked);
   }
 
-  private pickMove(): Move | undefined {
+  private runState(): RunState<S> {
     const { context, runner, episode, preemptions, faults, mayBegin, callCount } = this;
     const { runtime, open, current, phase } = runner;
     if (context.driver.isStopped) throw new RunEnded('the run has ended');
@@ -152,10 +283,21 @@ export class ScheduledRun<S> {
     if (runner.moves > (isShrinkingHang ? shrinkMovesMax : movesMax)) throw runner.hangError();
     const nextLabel = script && (script[callCount] ?? null);
     const nodes = (): number[] => episode.starts.map(({ node }) => node);
-    const isCheckpoint = episode.calls.length === 0 && this.isSequential;
-    const checkpoint = isCheckpoint ? checkpointOf(nodes(), script && callCount) : undefined;
+    const nameOfState = (): string => {
+      if (context.policy.hasSpec || script) return checkpointOf(nodes(), script && callCount);
+      // The search has been at the start, and so goes no further from any other sequence.
+      const path = this.transcript!.calls.map(({ label }) => label).join();
+      return context.checkpoints.has(path) ? path : '';
+    };
+    const checkpoint = episode.calls.length === 0 && this.isSequential ? nameOfState() : undefined;
     const state = { runtime, episode, open, current, phase, preemptions, faults };
-    const point = context.lister.point({ ...state, mayBegin, nextLabel, checkpoint });
+    return { ...state, mayBegin, nextLabel, checkpoint };
+  }
+
+  private pickMove(): Move | undefined {
+    const state = this.runState();
+    const { runtime, episode, preemptions } = state;
+    const point = this.context.lister.point(state);
     // A search cannot branch from a point that the same picks may not reach again.
     const step = runtime?.hasStoreRace === true ? point.fallback : this.scheduler.pick(point);
     this.preemptions += step?.cost.preemptions ?? 0;
@@ -221,8 +363,9 @@ export class ScheduledRun<S> {
   }
 
   /** Judges the current episode. Returns whether the run can continue. */
-  private async judge(): Promise<boolean> {
+  private async judge(wantsState = false): Promise<boolean> {
     const { episode, context } = this;
+    if (!context.policy.hasSpec) return this.record(wantsState);
     const { calls } = episode;
     const thrower = episode.unexcusedException();
     if (thrower !== undefined) throw (thrower.result as { error: unknown }).error;
@@ -236,7 +379,9 @@ export class ScheduledRun<S> {
       if (crossesBound) return this.giveUp('bound');
       if (this.hasOverslept() && calls.some((call) => episode.isContested(call)))
         return this.giveUp('time');
-      if (row === undefined || !this.isLateEffect(row)) this.mismatch = { row };
+      if (row !== undefined && (this.isLateEffect(row) || (await this.isCompletedByRetry())))
+        return false;
+      this.mismatch = { row };
       return false;
     }
     if (episode.isPlain) this.recordPlainCall(calls[0]!, matching);
@@ -247,6 +392,8 @@ export class ScheduledRun<S> {
       (context.policy.expectsFaults || calls.every(({ result }) => result && 'answer' in result)) &&
       (episode.isPlain || !this.hasOverslept());
     if (!isClean || !this.mayBegin) return false;
+    if (this.transcript !== undefined && !episode.hasFault && !(await this.record(false)))
+      return false;
     this.lateResults = this.runner.runtime === undefined && calls.length > 1 ? ends : [];
     this.rowBefore.set(row!);
     this.startEpisode(matching);
@@ -255,7 +402,8 @@ export class ScheduledRun<S> {
 
   private recordExcuses(calls: readonly ScheduledCall[]): void {
     const { excuses, policy } = this.context;
-    for (const call of calls) excuses.add(policy.actionOf(call.label), call);
+    for (const call of calls)
+      excuses[policy.isExpected(call) ? 'addExpected' : 'add'](policy.actionOf(call.label), call);
   }
 
   private giveUp(reason: NonNullable<typeof this.unchecked>): false {
@@ -358,5 +506,8 @@ export class ScheduledRun<S> {
     this.runner.startEpisode(episode);
   }
 }
+
+const isOutsideSql = ({ held }: RunEvent): boolean =>
+  held?.pause.kind === 'before' && held.pause.storeCall.method !== 'query';
 
 type Picked = { readonly choice: unknown; readonly available: readonly unknown[] } | undefined;

@@ -1,10 +1,11 @@
 /**
  * The replay strategy that searches the schedules of concurrent calls, with the spec as their
- * sequential model. It stops at the first failure, and has three stages:
+ * sequential model. It stops at the first failure, and has four stages:
  *
  * 1. Sequential runs show how each action behaves alone, which the policy needs.
- * 2. The systematic search tries each kind of race, and then completes as high a bound as it can.
- * 3. PCT samples longer schedules with the rest of the budget.
+ * 2. The short races run: each kind of pair, with one preemption at each step, and each kind of fault.
+ * 3. The systematic search tries longer races, and then completes as high a bound as it can.
+ * 4. PCT samples longer schedules with the rest of the budget.
  */
 import { performance } from 'node:perf_hooks';
 import type { AnyRunningBinding } from '../../../project/binding/loadBinding.ts';
@@ -21,6 +22,10 @@ import { RunningDriver } from '../running/runningDriver.ts';
 import type { ShardFailure, ShardResult } from '../shards/shard.ts';
 import type { ReplayContext } from '../strategies.ts';
 import { timeBudgetMs } from '../timeBudget.ts';
+import { RunEnded } from '../running/callTimeLimit.ts';
+import { SequentialStates } from '../sequential/sequentialStates.ts';
+import { specFreeResult, vacuityGap } from '../sequential/specFreeResult.ts';
+import { graphStates } from './graphStates.ts';
 import { pairName } from './policy.ts';
 import { serializeSchedule } from './savedSchedule.ts';
 import type { RunOptions } from './scheduledRun.ts';
@@ -31,11 +36,21 @@ import {
   socketGap,
   uncontrolledGaps,
 } from './scheduleGaps.ts';
-import { ScheduleRunner, stepCountOf, type RunResult } from './scheduleRunner.ts';
+import {
+  ScheduleRunner,
+  SequentialFailure,
+  stepCountOf,
+  type RunResult,
+} from './scheduleRunner.ts';
+import { RaceScheduler, ShortRaces, type RaceModel } from './shortRaces.ts';
 
 /** The fractions of the budget at which the two orders of the systematic search end. */
 const noveltyShare = 0.55;
 const boundShare = 0.8;
+/** With a spec, the short races get this fraction of the budget in addition to it. */
+const shortRacesShare = 0.4;
+/** A call that polls has a step for each attempt. */
+const racePositionsMax = 64;
 const calibration = { runs: 8, callsPerRun: 20, budgetShare: 0.2 };
 const sampledCalls = [6, 12, 24];
 const callsMax = 5;
@@ -49,7 +64,12 @@ export async function searchSchedules(context: ReplayContext): Promise<ShardResu
   const { graph, binding, options } = context;
   const driver = new RunningDriver(graph, binding as AnyRunningBinding, options);
   try {
-    return await new Search(new ScheduleRunner(driver), context).run();
+    const runner = new ScheduleRunner(driver);
+    const result = await new Search(runner, context).run();
+    const { policy } = runner.context;
+    return policy.hasSpec
+      ? result
+      : await specFreeResult(runner.context, runner.sequential, result);
   } finally {
     driver.release();
   }
@@ -62,6 +82,9 @@ class Search<S> {
   private found: RunResult<S> | undefined;
   private calibrationRuns = 0;
   private sampledRuns = 0;
+  private shortRaces: ScheduleCoverage['shortRaces'];
+  /** The calls that the budget does not count. */
+  private freeCalls = 0;
 
   constructor(
     private readonly runner: ScheduleRunner<S>,
@@ -82,6 +105,8 @@ class Search<S> {
       return this.result();
     const avoidsSockets = overlap === undefined && mode !== 'overlap';
     await (avoidsSockets ? runner.watchingSockets(() => this.calibrate()) : this.calibrate());
+    if (!policy.hasSpec && (this.found || vacuityGap(runner.context, runner.sequential)))
+      return this.result();
     if (runner.hasSeenSocket && !runner.hasPauses)
       return { verdict: 'ok', paths: 0, steps: 0, failures: [], gaps: [socketGap], skipped: true };
     if (schedules !== undefined) {
@@ -90,6 +115,7 @@ class Search<S> {
       for (const schedule of schedules) await this.checkSaved(schedule);
       return this.result();
     }
+    if (policy.usesStore) await this.runSequentialModel(() => this.searchShortRaces());
     const systematic = await this.searchSystematically();
     await this.sample();
     return this.result(systematic);
@@ -103,7 +129,8 @@ class Search<S> {
   ): Promise<RunResult<S> | undefined> {
     const { runner } = this;
     const isOver = this.found !== undefined || runner.driver.isStopped || this.isOutOfTime;
-    const scheduler = isOver || runner.calls >= this.budget * share ? undefined : next();
+    const isSpent = runner.calls - this.freeCalls >= this.budget * share;
+    const scheduler = isOver || isSpent ? undefined : next();
     if (scheduler === undefined) return undefined;
     const result = await runner.run(scheduler, seed, options);
     if (result.failure !== undefined) this.found = result;
@@ -118,8 +145,51 @@ class Search<S> {
     return performance.now() >= this.deadline;
   }
 
+  /** Runs work that consults the code's sequential runs, which may fail or be stopped. */
+  private async runSequentialModel(work: () => Promise<void>): Promise<void> {
+    await work().catch((error: unknown) => {
+      if (error instanceof SequentialFailure) this.found = (error as SequentialFailure<S>).result;
+      else if (!(error instanceof RunEnded)) throw error;
+    });
+  }
+
+  private async searchShortRaces(): Promise<void> {
+    const { runner } = this;
+    const { context, calls: callsBefore } = runner;
+    const { settings, shard } = this.context;
+    const { hasSpec } = context.policy;
+    const model = hasSpec
+      ? graphStates(context)
+      : new SequentialStates(runner.sequential, settings.seed);
+    const races = new ShortRaces(context, model as RaceModel<unknown>);
+    const share = hasSpec ? callsBefore / this.budget + shortRacesShare : 1;
+    const counts = { pairs: 0, faults: 0, isComplete: true };
+    let index = -1;
+    for await (const race of races.list()) {
+      if ((index += 1) % shard.count !== shard.index) continue;
+      for (let position = 0; position < racePositionsMax; position += 1) {
+        const scheduler = new RaceScheduler(race, position);
+        counts.isComplete = (await this.tryRun(() => scheduler, share)) !== undefined;
+        if (!scheduler.hasStruck) break;
+        if (position === 0) counts[typeof race.second === 'number' ? 'pairs' : 'faults'] += 1;
+      }
+      if (!counts.isComplete) break;
+    }
+    for (const { labels } of races.visited) context.checkpoints.add(labels.join());
+    const depth = Math.max(0, ...races.visited.map(({ labels }) => labels.length));
+    this.shortRaces = { ...counts, states: races.visited.length, depth };
+    if (hasSpec) this.freeCalls = runner.calls - callsBefore;
+  }
+
   /** Uses a seed of its own, so that the systematic search does not depend on `--seed` through it. */
   private async calibrate(): Promise<void> {
+    const { runner } = this;
+    if (!runner.context.policy.hasSpec) {
+      runner.isCalibrating = true;
+      await this.runSequentialModel(() => runner.sequential.calibrate(this.context.settings.seed));
+      [runner.isCalibrating, this.freeCalls] = [false, runner.calls];
+      return;
+    }
     const random = new Random(0);
     const uses = new Map<string, number>();
     // In real time, these runs alone could take all the time that the search has.
@@ -234,7 +304,7 @@ class Search<S> {
     // A failure that needs no schedule is reported and saved as a path, like one from a walk.
     // For a hang, the schedule says more: it names the call that waits.
     const mayBePath = failure.kind !== 'no-answer' && context.settings.schedules === undefined;
-    if (failing !== undefined && mayBePath) {
+    if (failing !== undefined && mayBePath && runner.context.policy.hasSpec) {
       const onPath = await createCaseRunner(context)(failing);
       if (onPath?.kind === failure.kind) return { failure: onPath };
     }
@@ -262,6 +332,7 @@ class Search<S> {
       states: search.checkpoints.size,
       systematic: runner.runs - sampledRuns - this.calibrationRuns,
       sampled: sampledRuns + this.calibrationRuns,
+      ...(this.shortRaces && { shortRaces: this.shortRaces }),
       hasPauses: runner.hasPauses,
       neverOverlapped: pairs.filter((pair) => !overlapped.has(pair)),
       keptApart: [...policy.keptApart].sort(),
@@ -271,9 +342,15 @@ class Search<S> {
 
   private gaps(coverage: ScheduleCoverage | undefined): Gap[] {
     const { runner, budget } = this;
-    const gaps = [...runGaps(runner), ...excludedActionGaps(runner.context.policy)];
-    if (this.isOutOfTime && runner.calls < budget) {
-      const text = `the search of schedules ended after ${runner.calls} of ${budget} calls, because the code is slow`;
+    const { policy } = runner.context;
+    const gaps = [...runGaps(runner), ...runner.sequential.gaps, ...excludedActionGaps(policy)];
+    if (!policy.hasSpec && this.shortRaces?.isComplete === false)
+      gaps.push(
+        gap('short-races-unfinished', 'the budget ended before every kind of pair had run'),
+      );
+    const calls = runner.calls - this.freeCalls;
+    if (this.isOutOfTime && calls < budget) {
+      const text = `the search of schedules ended after ${calls} of ${budget} calls, because the code is slow`;
       gaps.push(gap('replay-time-budget', text));
     }
     return coverage === undefined ? gaps : [...gaps, ...searchGaps(runner, coverage)];

@@ -50,6 +50,8 @@ export interface RunState<S> {
 
 const openCallsMax = 3;
 const episodeCallsMax = 8;
+/** Without a spec, each order of an episode may take a run of its own. */
+const specFreeEpisodeCallsMax = 4;
 /** A call that repeats a store call more often than this is polling, and lets the others go first. */
 const yieldAfterRepeats = 3;
 /** A polling call that the model disables counts as blocked after this many attempts. */
@@ -96,6 +98,11 @@ export class StepLister<S> {
 
   textOf(label: number): string {
     return this.labelTexts[label]!;
+  }
+
+  /** For each argument of `b`, its position among those of `a`, or -1. */
+  sharedArguments(a: number, b: number): number[] {
+    return this.argumentIds[b]!.map((id) => this.argumentIds[a]!.indexOf(id));
   }
 
   point(state: RunState<S>): Point<ScheduleStep> {
@@ -252,7 +259,8 @@ export class StepLister<S> {
   private begins(state: RunState<S>): ScheduleStep[] {
     const { driver, policy } = this;
     const { episode, open, nextLabel } = state;
-    const isFull = open.length >= openCallsMax || episode.calls.length >= episodeCallsMax;
+    const callsMax = policy.hasSpec ? episodeCallsMax : specFreeEpisodeCallsMax;
+    const isFull = open.length >= openCallsMax || episode.calls.length >= callsMax;
     if (!state.mayBegin || isFull) return [];
     const nodes = episode.linearize().ends.map(({ node }) => node);
     if (nodes.length === 0 || nodes.some((node) => driver.isLeaf(node))) return [];
@@ -276,7 +284,7 @@ export class StepLister<S> {
       const kind = `${policy.actionOf(label)}${edge === undefined ? ' disabled' : ''} ${sharing}`;
       const rank = 1 + (edge === undefined ? 2 : 0) + (isUnrelated ? 1 : 0);
       const variant = edge === undefined ? undefined : this.variantOf(edge, nodes[0]!);
-      const isPredictable = edge !== undefined && state.checkpoint !== undefined;
+      const isPredictable = edge !== undefined && state.checkpoint !== undefined && policy.hasSpec;
       const leadsTo = isPredictable ? checkpointOf([driver.graph.edgeTarget[edge]!]) : undefined;
       const begin = step(this.textOf(label), clientActor, kind, { type: 'begin', label });
       return [{ ...begin, variant, cost, rank, leadsTo }];

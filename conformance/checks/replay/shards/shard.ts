@@ -281,6 +281,7 @@ const countedGaps: readonly GapId[] = [
   'excused-error',
   'excused-refusal',
   'excused-result',
+  'completed-by-retry',
   'unchecked-final-state',
 ];
 

@@ -35,7 +35,11 @@ interface TestPaths {
 export const testFileName = /\.(test|spec)\.m?[jt]s$/;
 
 /** Locates a model's files for the test at `path`, which must not contain symbolic links. */
-export async function testPaths(path: string, files: SpecFiles, cwd: string): Promise<TestPaths> {
+export async function testPaths(
+  path: string,
+  files: SpecFiles | undefined,
+  cwd: string,
+): Promise<TestPaths> {
   const relativeToTest = (file: string): string => {
     const relativePath = relative(dirname(path), realpathSync(resolve(cwd, file))).replaceAll(
       sep,
@@ -43,6 +47,7 @@ export async function testPaths(path: string, files: SpecFiles, cwd: string): Pr
     );
     return relativePath.startsWith('../') ? relativePath : `./${relativePath}`;
   };
+  if (files === undefined) return { relativeToTest, spec: '', options: {} };
   const spec = relativeToTest(files.module);
   // Libraries from the project's config are omitted from the test, which finds them by itself. Some
   // of their paths point into this machine's cache and would not be portable.

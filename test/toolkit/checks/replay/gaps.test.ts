@@ -370,11 +370,12 @@ describe('overlapping calls', () => {
       model: ReturnType<typeof modelOf>,
       create: () => { store: Store; observe: () => object },
       actions: Record<string, (db: Store) => unknown>,
+      overlap: object = {},
     ) => {
       type Subject = ReturnType<typeof create> & { db: Store };
       const binding = {
         deterministic: true,
-        overlap: { caller: [] },
+        overlap: { caller: [], ...overlap },
         start(_constants: unknown, _initial: unknown, runtime: Runtime): Subject {
           const created = create();
           return { ...created, db: runtime.interleave(created.store) };
@@ -406,6 +407,48 @@ describe('overlapping calls', () => {
       });
       const text = expect.stringContaining('duplicate key') as string;
       expect(findings.gaps).toMatchObject([{ id: 'excused-error', name: 'Deliver', text }]);
+    });
+
+    it.each([
+      [{}, 'threw'],
+      [{ errors: ['23505'] }, undefined],
+    ])(
+      'must declare a conflict of PostgreSQL that reaches a caller (%#)',
+      async (overlap, kind) => {
+        const cause = { code: '23505', severity: 'ERROR' };
+        const wrap = () => Promise.reject(new Error('query failed', { cause }));
+        const Deliver = async (db: ReturnType<typeof createInbox>['store']) =>
+          (await db.has()) || (await db.insert().catch(wrap), true);
+        expect((await searchWith(inbox, createInbox, { Deliver }, overlap)).kind).toBe(kind);
+      },
+    );
+
+    it('pass a half-done call that its retry completes, and say so', async () => {
+      const mail = modelOf<{ sent: boolean; marked: boolean }>(
+        { sent: false, marked: false },
+        { Send: () => ({ sent: true, marked: true }) },
+      );
+      const create = () => {
+        const row = { sent: false, marked: false };
+        const store = { set: async (key: keyof typeof row) => (row[key] = true) };
+        return { store, observe: () => ({ ...row }) };
+      };
+      const { verdict, gaps } = await searchWith(mail, create, {
+        Send: async (db) => (await db.set('sent'), db.set('marked')),
+      });
+      expect([verdict, gaps.includes('completed-by-retry:Send')]).toEqual(['ok', true]);
+    });
+
+    it.each([
+      [false, undefined],
+      [true, 'forbidden'],
+    ])('compare the values that calls return if `results` is %s', async (results, kind) => {
+      const actions = {
+        async Deliver(db: ReturnType<typeof createInbox>['store']) {
+          return (await db.has()) ? 'repeat' : (await db.put(), 'first');
+        },
+      };
+      expect((await searchWith(inbox, createInbox, actions, { results })).kind).toBe(kind);
     });
 
     it('report a store call that nobody awaits', async () => {

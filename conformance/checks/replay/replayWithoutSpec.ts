@@ -1,0 +1,87 @@
+/** Runs `replay` for a binding without a spec. It needs no model checker, and is never cached. */
+import { dirname, resolve } from 'node:path';
+import { conclude } from '../../base/verdict/conclude.ts';
+import {
+  listCalls,
+  needsSpec,
+  type SpecFreeBinding,
+} from '../../project/binding/specFreeBinding.ts';
+import type { BoundCode } from '../../project/config/bindingFiles.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import type { SavedSchedule } from '../../report/schemas/schedule.ts';
+import type { CodeBinding } from './driver.ts';
+import { replay, type ReplayTarget } from './replay.ts';
+import type { ReplayBindingOptions, ReplayOutcome } from './replayBinding.ts';
+import { buildReplayReport, relativeToCwd } from './replayReport.ts';
+import { readSchedule, scheduleExtension } from './schedules/savedSchedule.ts';
+import { replaySettings, singleShard, type ReplaySettings } from './shards/shard.ts';
+
+const timeoutMsDefault = 600_000;
+const budgetMsDefault = 20_000;
+
+/** Throws if the binding is malformed, before any code runs. */
+export function specFreeReplay(
+  binding: CodeBinding,
+  options: Pick<ReplayBindingOptions, 'seed' | 'steps'>,
+  schedules: readonly SavedSchedule[] = [],
+): { target: ReplayTarget; settings: ReplaySettings } {
+  listCalls(binding as unknown as SpecFreeBinding<unknown>);
+  const { seed = schedules[0]?.seed, steps } = options;
+  const parameterNames = Object.fromEntries(Object.keys(binding.actions).map((name) => [name, []]));
+  const settings = replaySettings({
+    mode: 'overlap',
+    seed,
+    steps,
+    ...(steps === undefined && { budgetMs: budgetMsDefault }),
+    ...(schedules.length > 0 && { schedules }),
+  });
+  return { target: { facts: { constants: {}, parameterNames, boundedLeaves: false } }, settings };
+}
+
+export async function replayWithoutSpec(
+  bound: BoundCode,
+  options: ReplayBindingOptions,
+): Promise<ReplayOutcome> {
+  const startedMs = performance.now();
+  const { binding } = bound;
+  const {
+    shard = singleShard,
+    from = process.cwd(),
+    traces: files = [],
+    mode,
+    reach = [],
+  } = options;
+  const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
+  if (mode !== undefined && mode !== 'overlap' && (mode !== 'trace' || files.length === 0))
+    throw needsSpec(binding.name, `--mode ${mode}`);
+  if (reach.length > 0) throw needsSpec(binding.name, '--reach');
+  if (options.config !== undefined) throw needsSpec(binding.name, '--config');
+  if (files.some((file) => !file.endsWith(scheduleExtension)))
+    throw needsSpec(binding.name, 'a trace other than a saved schedule');
+  const schedules = files.map((file) => readSchedule(file, from));
+  const { target, settings } = specFreeReplay(binding, options, schedules);
+  const policy = options.gaps ?? (await readGapPolicy(dirname(bound.path), from));
+  const run = await replay(target, {
+    binding,
+    settings,
+    shard,
+    signal,
+    timeoutMs,
+    onDetail: options.onDetail,
+    onSlowStart: options.onWarning,
+    path: options.here === true ? undefined : bound.path,
+  });
+  const { exitCode } = conclude({ ...run.findings, isInterrupted: signal.aborted }, policy);
+  const report = buildReplayReport(run, {
+    conclusion: conclude(run.findings, policy),
+    bound,
+    settings,
+    shard,
+    source: null,
+    cached: false,
+    traceFlags: files.flatMap((file) => ['--trace', relativeToCwd(resolve(from, file))]),
+    save: options.save === undefined ? undefined : resolve(from, options.save),
+    seconds: (performance.now() - startedMs) / 1000,
+  });
+  return { report, exitCode, traces: run.failures.map(({ trace }) => trace) };
+}

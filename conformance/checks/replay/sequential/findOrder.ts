@@ -1,0 +1,136 @@
+/**
+ * Looks for a sequential run with the results and states of a transcript: linearizability, with the
+ * code as its own model (Burckhardt et al., "Line-Up", PLDI 2010).
+ *
+ * For `A || B` followed by a read `R`, the candidates are the runs `A, B, R` and `B, A, R`. If `A`
+ * crashed and was retried, they also include those with `A` only once.
+ */
+import type { ScheduledCall } from '../schedules/callControl.ts';
+import type { SchedulePolicy } from '../schedules/policy.ts';
+import { all, type Likeness } from './likeness.ts';
+import type { SequenceNode, SequentialRuns } from './sequentialRuns.ts';
+import type { Segment, Transcript } from './transcript.ts';
+
+/** One order of the calls of a segment. It omits those that had no effect. */
+export interface Order {
+  readonly segment: Segment;
+  readonly from: SequenceNode;
+  readonly to: SequenceNode;
+  readonly calls: readonly ScheduledCall[];
+}
+
+/** An order, and those of the earlier segments that lead to it. */
+export interface Attempt extends Order {
+  readonly earlier: readonly Order[];
+  /** The calls whose replies differ from those in this order. */
+  readonly differing: readonly ScheduledCall[];
+  /** The whole sequential run, with the calls of the later segments. */
+  readonly last: SequenceNode;
+}
+
+export interface Match {
+  readonly orders: readonly Order[];
+  readonly tolerated: readonly string[];
+}
+
+export interface OrderContext {
+  readonly runs: SequentialRuns;
+  readonly likeness: Likeness;
+  readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected'>;
+  /** Compares only the states, and whether each call threw or returned `false`. */
+  readonly ignoresValues?: boolean;
+}
+
+const attemptsMax = 300;
+
+export class OrderSearch {
+  /** The orders that did not match. */
+  readonly attempts: Attempt[] = [];
+
+  constructor(
+    private readonly context: OrderContext,
+    private readonly transcript: Transcript,
+    private readonly segments: readonly Segment[] = transcript.segments,
+  ) {}
+
+  get isExhausted(): boolean {
+    return this.attempts.length >= attemptsMax;
+  }
+
+  async find(from: SequenceNode, earlier: readonly Order[] = []): Promise<Match | undefined> {
+    const segment = this.segments[earlier.length];
+    if (segment === undefined) return { orders: earlier, tolerated: [] };
+    const orders = this.ordersOf(segment).map((calls): Order => {
+      return { segment, from, calls, to: from.after(...calls.map(({ label }) => label)) };
+    });
+    const isKnown = ({ to }: Order): number => Number(to.reply !== undefined);
+    for (const order of orders.sort((a, b) => isKnown(b) - isKnown(a))) {
+      if (this.isExhausted) return undefined;
+      const last = await this.learn(order, this.segments.slice(earlier.length + 1));
+      const replies = order.calls.map((call, i) => this.compareReply(order, call, i));
+      const { likeness } = this.context;
+      const state = segment.state ? likeness.compare('', segment.state, order.to.state!) : [];
+      const tolerated = all([...replies, state], (places) => places);
+      const rest = tolerated && (await this.find(order.to, [...earlier, order]));
+      if (rest) return { ...rest, tolerated: [...tolerated, ...rest.tolerated] };
+      const differing = order.calls.filter((_, i) => replies[i] === undefined);
+      if (tolerated === undefined) this.attempts.push({ ...order, earlier, differing, last });
+    }
+    return undefined;
+  }
+
+  /** The calls of `later` segments are appended, so that one run usually serves them all. */
+  private async learn({ segment, to }: Order, later: readonly Segment[]): Promise<SequenceNode> {
+    const observed = segment.state ? [to] : [];
+    if (to.reply !== undefined && observed.every(({ state }) => state)) return to;
+    let last = to;
+    for (const { calls, retries, state } of later) {
+      last = last.after(...[...calls, ...retries].map(({ label }) => label));
+      if (state) observed.push(last);
+    }
+    await this.context.runs.learn(last, observed);
+    return last;
+  }
+
+  /** The orders of every subset of the calls that may have taken effect, the largest first. */
+  private ordersOf(segment: Segment): Order['calls'][] {
+    const { retries } = segment;
+    let subsets = [[...segment.calls, ...retries]];
+    for (const call of subsets[0]!.filter((each) => this.mayBeOmitted(segment, each)))
+      subsets = [...subsets, ...subsets.map((calls) => calls.filter((each) => each !== call))];
+    return subsets.flatMap((calls) => [...permutations(calls)]);
+  }
+
+  /** A call that a fault interrupted, or that gave up as expected, may have had no effect. */
+  private mayBeOmitted({ calls, incomplete }: Segment, call: ScheduledCall): boolean {
+    const isContended = calls.length > 1 || this.followsFault(call);
+    return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
+  }
+
+  private followsFault({ beganAt }: ScheduledCall): boolean {
+    return this.transcript.calls.some((each) => each.fault !== undefined && each.beganAt < beganAt);
+  }
+
+  private compareReply(order: Order, call: ScheduledCall, index: number): string[] | undefined {
+    const { likeness, policy, ignoresValues } = this.context;
+    const { segment, from, to } = order;
+    if (segment.incomplete.includes(call)) return [];
+    const reply = this.transcript.replyOf(call)!;
+    const expected = to.lineage[from.labels.length + index + 1]!.reply!;
+    // A retry that finds part of its work done may answer as the first call or as the second.
+    if (segment.retries.includes(call) && !reply.threw) return [];
+    if (reply.threw !== expected.threw) return undefined;
+    if (ignoresValues === true)
+      return (reply.data === false) === (expected.data === false) ? [] : undefined;
+    return likeness.compare(policy.actionOf(call.label), reply, expected);
+  }
+}
+
+/** The orders in which no call precedes one that had ended before it began. */
+function* permutations(calls: readonly ScheduledCall[]): Generator<ScheduledCall[]> {
+  if (calls.length === 0) yield [];
+  for (const first of calls.toSorted((a, b) => a.lastRanAt - b.lastRanAt)) {
+    if (calls.some(({ closedAt }) => closedAt < first.beganAt)) continue;
+    for (const rest of permutations(calls.filter((call) => call !== first))) yield [first, ...rest];
+  }
+}

@@ -1,0 +1,98 @@
+/** Describes a run that matches no sequential run, and the states on the way to it. */
+import { shorten } from '../../../base/text/shorten.ts';
+import type { StateText } from '../../../tla/value/stepText.ts';
+import { rowDifferences, type VariableDifference } from '../../../tla/value/rowDifference.ts';
+import type { ValueTable } from '../../../tla/value/table.ts';
+import { errorOf, type FailureReport } from '../failure.ts';
+import type { ScheduledCall } from '../schedules/callControl.ts';
+import { thrownBy } from '../schedules/expectedOutcomes.ts';
+import type { SearchContext } from '../schedules/scheduledRun.ts';
+import type { Attempt } from './findOrder.ts';
+import type { SequenceNode } from './sequentialRuns.ts';
+import { toTlaValue, type Data } from './snapshot.ts';
+import { replyText, type Transcript } from './transcript.ts';
+
+type Context<S> = Pick<SearchContext<S>, 'driver' | 'lister'>;
+type Fields = Readonly<Record<string, Data>>;
+
+const ordersMax = 6;
+const replyLengthMax = 120;
+
+/** The summary continues a sentence that names the overlapping calls or the fault. */
+export function mismatchReport<S>(
+  { driver, lister }: Context<S>,
+  transcript: Transcript,
+  attempts: readonly Attempt[],
+): FailureReport {
+  const { values } = driver.graph;
+  const depth = Math.max(...attempts.map(({ earlier }) => earlier.length));
+  const deepest = attempts.filter(({ earlier }) => earlier.length === depth);
+  const stateDifferences = ({ segment, to }: Attempt): VariableDifference[] =>
+    segment.state ? differences(values, segment.state.data, to.state!.data) : [];
+  const distance = (attempt: Attempt): number =>
+    1000 * attempt.differing.length + stateDifferences(attempt).flatMap((d) => d.parts).length;
+  const nearest = deepest.reduce((a, b) => (distance(b) < distance(a) ? b : a));
+  const { segment, differing } = nearest;
+  const nameOf = ({ label }: ScheduledCall): string => lister.textOf(label);
+  const thrower = differing.find((call) => transcript.replyOf(call)!.threw);
+  const culprit = thrower ?? differing[0];
+  const reply = culprit && shorten(replyText(transcript.replyOf(culprit)!), replyLengthMax);
+  const hasOneCall = segment.calls.length === 1;
+  const summary =
+    culprit !== undefined
+      ? `${segment.retries.includes(culprit) ? 'the retry of ' : ''}${nameOf(culprit)} ${reply!}, unlike in a sequential run`
+      : segment.retries.length > 0
+        ? `a retry left a state that ${hasOneCall ? 'neither one nor two whole calls reach' : 'no sequential run reaches'}`
+        : 'no sequential run with these results reaches this state';
+  const orderText = ({ to, earlier }: Attempt): string => {
+    const first = earlier.find((order) => order.segment.state !== undefined) ?? nearest;
+    const nodes = to.lineage.slice(first.from.labels.length + 1);
+    const texts = nodes.map(({ labels, reply: each }) =>
+      shorten(`${lister.textOf(labels.at(-1)!)} ${replyText(each!)}`, replyLengthMax),
+    );
+    return texts.join(', then ') || 'no call takes effect';
+  };
+  return {
+    kind: thrower === undefined ? 'forbidden' : 'threw',
+    summary,
+    differences: stateDifferences(nearest),
+    comparedWith: 'the closest sequential run',
+    ...(segment.state && { after: stateText(values, segment.state.data) }),
+    ...(thrower && { error: errorOf(thrownBy(thrower)) }),
+    overlap: {
+      step: 0,
+      calls: [],
+      orders: [...new Set(deepest.map(orderText))].slice(0, ordersMax),
+    },
+  };
+}
+
+/** All nodes up to `last` must have a state. */
+export function pathReport<S>(
+  { driver, lister }: Context<S>,
+  last: SequenceNode,
+): Partial<FailureReport> {
+  const { values } = driver.graph;
+  const [root, ...nodes] = last.lineage;
+  const path = nodes.map(({ labels, state, parent }) => ({
+    label: lister.textOf(labels.at(-1)!),
+    ...driver.locator.label(labels.at(-1)!),
+    changes: differences(values, state!.data, parent!.state!.data).flatMap(({ parts }) => parts),
+    state: stateText(values, state!.data),
+  }));
+  const [initial, state] = [root!, last].map((node) => stateText(values, node.state!.data));
+  return { initial: initial!, path, state: state! };
+}
+
+function stateText(values: ValueTable, fields: Fields): StateText {
+  const text = (data: Data): string => values.format(values.intern(toTlaValue(data)));
+  return Object.fromEntries(Object.entries(fields).map(([name, data]) => [name, text(data)]));
+}
+
+function differences(values: ValueTable, code: Fields, model: Fields): VariableDifference[] {
+  const variables = Object.keys({ ...code, ...model });
+  const rowOf = (fields: Fields): number[] =>
+    variables.map((name) => values.intern(toTlaValue(fields[name] ?? null)));
+  const columns = Int32Array.from(variables.keys());
+  return rowDifferences({ values, variables, columns }, rowOf(code), rowOf(model));
+}

@@ -1,0 +1,177 @@
+/** Judges the runs of a search of schedules by the code's own sequential runs. */
+import { Random } from '../../../base/runtime/random.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { FailureReport } from '../failure.ts';
+import type { KnownBadCase } from '../knownBad.ts';
+import type { ScheduledCall } from '../schedules/callControl.ts';
+import type { SearchContext } from '../schedules/scheduledRun.ts';
+import { OrderSearch, type Match, type OrderContext } from './findOrder.ts';
+import { Likeness } from './likeness.ts';
+import { mismatchReport, pathReport } from './mismatchReport.ts';
+import { SequentialRuns, type RunSequence, type SequenceNode } from './sequentialRuns.ts';
+import { replyText, type Reply, type Transcript } from './transcript.ts';
+
+const calibration = { runs: 6, callsPerRun: 16, confirmedRuns: 2 };
+const placesShownMax = 8;
+
+export class SequentialModel<S> {
+  readonly runs: SequentialRuns;
+  readonly likeness: Likeness;
+  /** The calls that never changed the state. If no state is visible, that is all of them. */
+  readers: readonly number[] = [];
+  /** Whether a call changed the state, or replied differently after other calls. */
+  hasSeenEffect = false;
+  hasState = false;
+  /** For each action, its sequential calls, and how many of them returned. */
+  readonly tallies: Map<string, { calls: number; returned: number; last: Reply }> = new Map();
+  private readonly toleratedPlaces = new Set<string>();
+  private lastMatched: { transcript: Transcript; seed: number } | undefined;
+
+  constructor(
+    private readonly context: Omit<SearchContext<S>, 'sequential'>,
+    runSequence: RunSequence,
+  ) {
+    const { policy, lister } = context;
+    this.likeness = new Likeness(policy.labels.map((label) => lister.textOf(label)).join());
+    this.runs = new SequentialRuns(
+      async (...request) => this.tally(await runSequence(...request)),
+      this.likeness,
+      (label) => lister.textOf(label),
+      (label) => policy.actionOf(label),
+    );
+  }
+
+  private get orderContext(): OrderContext {
+    return { runs: this.runs, likeness: this.likeness, policy: this.context.policy };
+  }
+
+  /** Finds the readers, by runs that together make every call several times. */
+  async calibrate(seed: number): Promise<void> {
+    const { policy } = this.context;
+    const random = new Random(0);
+    const [writers, keyByLabel] = [new Set<string>(), new Map<number, string>()];
+    const length = Math.max(calibration.callsPerRun, policy.labels.length);
+    for (let i = 0; i < calibration.runs; i += 1) {
+      const labels: number[] = [];
+      while (labels.length < length) labels.push(...random.shuffled(policy.labels));
+      const last = this.runs.root(seed).after(...labels.slice(0, length));
+      await this.runs.learn(last, last.lineage);
+      if (i < calibration.confirmedRuns) await this.runs.confirm(last);
+      for (const node of last.lineage.slice(1)) {
+        const [label, key] = [node.labels.at(-1)!, this.replyKey(node)];
+        if (this.stateKey(node) !== this.stateKey(node.parent!))
+          writers.add(policy.actionOf(label));
+        this.hasSeenEffect ||= writers.size > 0 || (keyByLabel.get(label) ?? key) !== key;
+        keyByLabel.set(label, key);
+      }
+    }
+    this.hasState = writers.size > 0;
+    this.readers = policy.labels.filter(
+      (label) => !writers.has(policy.actionOf(label)) && policy.traitsOf(label).usesStore,
+    );
+    if (!this.hasState) return;
+    // An action that passes time changes no state either, but is no read.
+    this.readers = this.readers.filter((label) => !policy.passesTime(label));
+  }
+
+  stateKey({ state }: SequenceNode): string {
+    return this.likeness.keyOf('', state!.data) + this.likeness.keyOf('', state!.rowOrder);
+  }
+
+  replyKey({ reply, labels }: SequenceNode): string {
+    return this.likeness.keyOf(this.context.policy.actionOf(labels.at(-1)!), reply!.data);
+  }
+
+  /** Returns what is wrong with a run, or `bound` if it has too many orders to tell. */
+  async judge(transcript: Transcript, seed: number): Promise<FailureReport | 'bound' | undefined> {
+    const root = this.runs.root(seed);
+    let search = new OrderSearch(this.orderContext, transcript);
+    let match = await search.find(root);
+    if (match === undefined && !search.isExhausted) {
+      for (const { last } of search.attempts) await this.runs.confirm(last);
+      search = new OrderSearch(this.orderContext, transcript);
+      match = await search.find(root);
+    }
+    if (match !== undefined) return this.accept(transcript, seed, match);
+    if (search.isExhausted) return 'bound';
+    const { policy } = this.context;
+    if (policy.hasSpec) {
+      // A spec may allow steps that the code takes only under contention.
+      const context = { ...this.orderContext, ignoresValues: true };
+      if ((await new OrderSearch(context, transcript).find(root)) === undefined) return undefined;
+    }
+    return mismatchReport(this.context, transcript, search.attempts);
+  }
+
+  private async accept(transcript: Transcript, seed: number, match: Match): Promise<undefined> {
+    const { excuses, policy } = this.context;
+    for (const place of match.tolerated) this.toleratedPlaces.add(place.replace(/(^| )\./, '$1'));
+    this.lastMatched = { transcript, seed };
+    if (policy.hasSpec) return undefined;
+    for (const { segment, calls, from } of match.orders) {
+      const { incomplete, stateBeforeRetries: state } = segment;
+      const isRefused = (call: ScheduledCall): boolean =>
+        !calls.includes(call) && !incomplete.includes(call);
+      for (const call of [...segment.calls, ...segment.retries].filter(isRefused))
+        excuses.addExpected(policy.actionOf(call.label), call);
+      if (incomplete.length === 0) continue;
+      const before = [{ ...segment, retries: [], state }];
+      if (await new OrderSearch(this.orderContext, transcript, before).find(from)) continue;
+      excuses.addRetry(policy.actionOf(incomplete[0]!.label));
+    }
+    return undefined;
+  }
+
+  /** The states on the way to a failure, which the graph of a binding without a spec lacks. */
+  async describePath(labels: readonly number[], seed: number): Promise<Partial<FailureReport>> {
+    const last = this.runs.root(seed).after(...labels);
+    await this.runs.learn(last, last.lineage);
+    return pathReport(this.context, last);
+  }
+
+  /** Judges a run that has passed again, with a result that no call gives. */
+  async runKnownBad(): Promise<KnownBadCase[]> {
+    if (this.lastMatched === undefined) return [];
+    const { transcript, seed } = this.lastMatched;
+    const corrupted = Object.create(transcript) as Transcript;
+    corrupted.replyOf = (call) => {
+      const reply = transcript.replyOf(call);
+      return reply && { ...reply, threw: true, data: { bisimCorrupted: true }, isId: false };
+    };
+    const policy = {
+      actionOf: this.context.policy.actionOf.bind(this.context.policy),
+      isExpected: () => false,
+    };
+    const search = new OrderSearch({ ...this.orderContext, policy }, corrupted);
+    const rejected = (await search.find(this.runs.root(seed))) === undefined;
+    const what = `a schedule of ${this.context.driver.binding.name} with corrupted results`;
+    return [{ check: 'replay', what, rejected }];
+  }
+
+  get gaps(): Gap[] {
+    const places = [...this.toleratedPlaces].sort();
+    if (places.length === 0) return [];
+    const more = places.length > placesShownMax ? ', …' : '';
+    const text = `taken for generated, and allowed to differ from a sequential run: ${places.slice(0, placesShownMax).join(', ')}${more}`;
+    return [gap('generated-values', text)];
+  }
+
+  /** For an action that has never returned, its last error. */
+  errorOf(action: string): string | undefined {
+    const tally = this.tallies.get(action);
+    return tally?.returned === 0 ? replyText(tally.last) : undefined;
+  }
+
+  private tally(transcript: Transcript): Transcript {
+    for (const call of transcript.calls) {
+      const [action, last] = [this.context.policy.actionOf(call.label), transcript.replyOf(call)!];
+      const { calls = 0, returned = 0 } = this.tallies.get(action) ?? {};
+      this.tallies.set(action, {
+        calls: calls + 1,
+        returned: returned + Number(!last.threw),
+        last,
+      });
+    }
+    return transcript;
+  }
+}

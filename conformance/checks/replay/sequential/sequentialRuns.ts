@@ -1,0 +1,117 @@
+/**
+ * The code's own sequential runs, as a tree that grows on demand. A node is a sequence of calls, and
+ * nodes are never merged, so state that nothing observes, such as a cache, cannot mislead the model.
+ */
+import { UsageError } from '../../../base/errors/usageError.ts';
+import type { Likeness } from './likeness.ts';
+import { dataText } from './snapshot.ts';
+import { replyText, type Reply, type StoredState, type Transcript } from './transcript.ts';
+
+export class SequenceNode {
+  /** What the last call returned, and the state after it. Absent until a run has shown it. */
+  reply: Reply | undefined;
+  state: StoredState | undefined;
+  /** It has been run again, with its own seed and with another. */
+  isConfirmed = false;
+  private readonly children = new Map<number, SequenceNode>();
+
+  constructor(
+    readonly seed: number,
+    readonly parent?: SequenceNode,
+    readonly labels: readonly number[] = [],
+  ) {}
+
+  after(...labels: readonly number[]): SequenceNode {
+    return labels.reduce<SequenceNode>((node, label) => {
+      if (!node.children.has(label))
+        node.children.set(label, new SequenceNode(node.seed, node, [...node.labels, label]));
+      return node.children.get(label)!;
+    }, this);
+  }
+
+  /** The nodes from the root to this one. */
+  get lineage(): SequenceNode[] {
+    return [...(this.parent?.lineage ?? []), this];
+  }
+}
+
+/** Runs calls one after another, and reads the state after the given numbers of them. */
+export type RunSequence = (
+  labels: readonly number[],
+  seed: number,
+  observedAfter: ReadonlySet<number>,
+) => Promise<Transcript>;
+
+export class SequentialRuns {
+  count = 0;
+  private readonly roots = new Map<number, SequenceNode>();
+
+  constructor(
+    private readonly runSequence: RunSequence,
+    private readonly likeness: Likeness,
+    private readonly textOf: (label: number) => string,
+    private readonly placeOf: (label: number) => string,
+  ) {}
+
+  root(seed: number): SequenceNode {
+    if (!this.roots.has(seed)) this.roots.set(seed, new SequenceNode(seed));
+    return this.roots.get(seed)!;
+  }
+
+  /** Makes the replies up to `last` known, and the states of the `observed` nodes on the way. */
+  async learn(last: SequenceNode, observed: readonly SequenceNode[] = []): Promise<void> {
+    const missing = observed.filter(({ state }) => state === undefined);
+    const hasReplies = last.parent === undefined || last.reply !== undefined;
+    if (!hasReplies || missing.length > 0) await this.run(last, missing, last.seed);
+  }
+
+  /** Repeats a known run, to tell generated values from results, and to check that it repeats. */
+  async confirm(last: SequenceNode): Promise<void> {
+    if (last.isConfirmed) return;
+    const observed = last.lineage.filter(({ state }) => state !== undefined);
+    await this.run(last, observed, last.seed);
+    await this.run(last, observed, last.seed ^ 1);
+    last.isConfirmed = true;
+  }
+
+  private async run(
+    last: SequenceNode,
+    observed: readonly SequenceNode[],
+    seed: number,
+  ): Promise<void> {
+    const lengths = new Set(observed.map(({ labels }) => labels.length));
+    const transcript = await this.runSequence(last.labels, seed, lengths);
+    const hasOtherSeed = seed !== last.seed;
+    this.count += 1;
+    for (const [i, node] of last.lineage.entries()) {
+      const segment = transcript.segments[i - 1];
+      const reply = segment && transcript.replyOf(segment.calls[0]!);
+      const state = i === 0 ? transcript.initial : segment!.state;
+      const differs = <T extends Reply | StoredState>(place: string, a?: T, b?: T): boolean => {
+        if (a === undefined || b === undefined || this.likeness.compare(place, a, b)) return false;
+        this.likeness.learn(place, a, b, hasOtherSeed);
+        return !hasOtherSeed && this.likeness.compare(place, a, b) === undefined;
+      };
+      if (reply && differs(this.placeOf(node.labels.at(-1)!), node.reply, reply))
+        throw this.notRepeated(node, `the last call ${replyText(node.reply!)}`, replyText(reply));
+      if (differs('', node.state, state))
+        throw this.notRepeated(
+          node,
+          `the state was ${dataText(node.state!.data)}`,
+          dataText(state!.data),
+        );
+      if (hasOtherSeed) continue;
+      node.reply ??= reply;
+      node.state ??= state;
+    }
+  }
+
+  notRepeated({ labels }: SequenceNode, first: string, second: string): UsageError {
+    const calls = ['start', ...labels.map((label) => this.textOf(label))].join(', ');
+    return new UsageError(
+      'not-repeatable',
+      `the code's sequential runs do not repeat: after ${calls}, ${first} in one run, and ${second} in another`,
+      'Make `start` reset all state, including caches and counters in modules. Leave values that must vary, such as durations, out of the results and `observe`.',
+    );
+  }
+}

@@ -1,0 +1,58 @@
+/** Copies arbitrary results and states of the code as plain data, which later calls cannot change. */
+import { inspect } from 'node:util';
+import type { TlaValue } from '../../../tla/value/value.ts';
+
+export type Data =
+  null | boolean | number | string | readonly Data[] | { readonly [key: string]: Data };
+
+const depthMax = 20;
+
+export const isList = (data: Data | undefined): data is readonly Data[] => Array.isArray(data);
+
+/** A date becomes its ISO text, and a Map a list of `{ id, value }`. Functions are left out. */
+export function snapshot(value: unknown, parents: readonly object[] = []): Data {
+  if (value === undefined || value === null || typeof value === 'function') return null;
+  if (typeof value === 'boolean' || typeof value === 'string') return value;
+  if (typeof value !== 'object')
+    return Number.isFinite(value) ? (value as number) : (value as bigint).toString();
+  if (parents.includes(value) || parents.length > depthMax) return '(nested)';
+  const copy = (part: unknown): Data => snapshot(part, [...parents, value]);
+  if (Array.isArray(value)) return value.map(copy);
+  if (value instanceof Set) return sorted([...value].map(copy));
+  if (value instanceof Map)
+    return sorted([...value].map(([id, part]) => ({ id: copy(id), value: copy(part) })));
+  if (ArrayBuffer.isView(value))
+    return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('hex');
+  if (value instanceof Error) return errorSnapshot(value);
+  const { toJSON } = value as { toJSON?: unknown };
+  if (typeof toJSON === 'function') return copy(toJSON.call(value));
+  const fields = Object.entries(value).filter(
+    ([, part]) => part !== undefined && typeof part !== 'function',
+  );
+  fields.sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(fields.map(([key, part]) => [key, copy(part)]));
+}
+
+/** What a caller can tell errors apart by. */
+export function errorSnapshot(error: unknown): Data {
+  if (!(error instanceof Error)) return snapshot(error);
+  const { message, code } = error as Error & { code?: unknown };
+  return { type: error.constructor.name, message, code: snapshot(code) };
+}
+
+export function sorted(list: readonly Data[]): Data[] {
+  const entries = list.map((data) => ({ data, text: JSON.stringify(data) }));
+  return entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
+}
+
+export const dataText = (data: Data): string =>
+  inspect(data, { depth: 4, breakLength: Infinity, compact: true });
+
+/** For reports, which show states and arguments as TLA+ values. */
+export function toTlaValue(data: Data): TlaValue {
+  if (data === null) return 'null';
+  if (typeof data === 'number') return Number.isSafeInteger(data) ? data : String(data);
+  if (typeof data !== 'object') return data;
+  if (isList(data)) return data.map(toTlaValue);
+  return Object.fromEntries(Object.entries(data).map(([key, part]) => [key, toTlaValue(part)]));
+}

@@ -1,0 +1,78 @@
+/** Completes the result of a binding without a spec. A pass needs calls that did something. */
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { SearchContext } from '../schedules/scheduledRun.ts';
+import type { ShardResult } from '../shards/shard.ts';
+import type { SequentialModel } from './sequentialModel.ts';
+
+/** The fatal gap of a binding whose schedules could show nothing, if it is one. */
+export function vacuityGap<S>(
+  { policy, driver }: SearchContext<S>,
+  model: SequentialModel<S>,
+): Gap | undefined {
+  const actions = Object.keys(driver.binding.actions);
+  const vacuous = (text: string, next: string): Gap => gap('nothing-checked', text, { next });
+  if (actions.every((action) => model.errorOf(action) !== undefined))
+    return vacuous(
+      `every call threw, even alone: ${actions[0]!} ${model.errorOf(actions[0]!)!}`,
+      'Correct the actions or their `args`, or create in `start` what they need.',
+    );
+  if (![...policy.traitsByAction.values()].some(({ pauses }) => pauses))
+    return vacuous(
+      'no call reached a wrapped store, so none could be interrupted',
+      'Give the code the pool of a database adapter, or a store wrapped in `runtime.interleave`.',
+    );
+  if (model.hasSeenEffect) return undefined;
+  return vacuous(
+    'no call changed the state, or the result of a later call',
+    'Add `observe` or actions that read, and create in `start` what the calls need to succeed.',
+  );
+}
+
+export async function specFreeResult<S>(
+  context: SearchContext<S>,
+  model: SequentialModel<S>,
+  result: ShardResult,
+): Promise<ShardResult> {
+  const { driver, policy } = context;
+  const { taken: _, ...rest } = result;
+  const traceActions = [...model.tallies].map(([action, { calls, returned }]) => ({
+    action,
+    edges: calls,
+    replayed: returned,
+  }));
+  const phases = [
+    { name: 'overlap', paths: result.paths, steps: result.steps },
+    { name: 'sequential run', paths: model.runs.count, steps: 0 },
+  ];
+  if (result.verdict !== 'ok') return { ...rest, phases };
+  const actionGaps = Object.keys(driver.binding.actions).flatMap((name) => {
+    const error = model.errorOf(name);
+    const next = 'Correct the action or its `args`, or create in `start` what it needs.';
+    if (error !== undefined)
+      return gap('untaken-action', `${name} never returned, even alone: it ${error}`, {
+        name,
+        next,
+      });
+    const traits = policy.traitsByAction.get(name);
+    const isIdle = traits?.pauses !== true && traits?.awaits !== true;
+    return isIdle ? gap('untaken-action', `${name} never called a store`, { name, next }) : [];
+  });
+  const unobserved =
+    driver.binding.observe === undefined && context.hasPlainStore
+      ? gap(
+          'unobserved-store',
+          'what the wrapped stores hold was compared only through the results of calls',
+        )
+      : [];
+  const gaps = [
+    vacuityGap(context, model) ?? [],
+    gap(
+      'no-spec',
+      'the code was compared only with itself: a bug that also occurs when calls run one after another needs a spec',
+    ),
+    actionGaps,
+    unobserved,
+    result.gaps ?? [],
+  ].flat();
+  return { ...rest, phases, traceActions, gaps, knownBad: await model.runKnownBad() };
+}

@@ -1,0 +1,94 @@
+/** What one run returned and left behind, in the form in which it is compared with other runs. */
+import { performance } from 'node:perf_hooks';
+import type { StoreCall } from '../../../base/runtime/controller.ts';
+import type { ScheduledCall } from '../schedules/callControl.ts';
+import type { RunEvent } from '../schedules/callRunner.ts';
+import { thrownBy } from '../schedules/expectedOutcomes.ts';
+import type { Provenance, Sample } from './likeness.ts';
+import { dataText, errorSnapshot, snapshot, type Data } from './snapshot.ts';
+
+export interface StoredState extends Sample {
+  /** The tables of each adapter and the fields of `observe`, by name. */
+  readonly data: Readonly<Record<string, Data>>;
+  /** Tells apart tables whose rows were inserted in another order. */
+  readonly rowOrder: string;
+}
+
+export interface Reply extends Sample {
+  readonly threw: boolean;
+  /** The kind of each store call, which shows the branch that the code took. */
+  readonly steps: readonly string[];
+  /** Each store call with its arguments. */
+  readonly requests: readonly string[];
+}
+
+/** The calls between two idle moments, and the retries of those that a fault left incomplete. */
+export interface Segment {
+  readonly calls: readonly ScheduledCall[];
+  readonly incomplete: readonly ScheduledCall[];
+  readonly retries: readonly ScheduledCall[];
+  readonly stateBeforeRetries?: StoredState | undefined;
+  readonly state?: StoredState | undefined;
+}
+
+export class Transcript implements Provenance {
+  readonly startedAtMs: number = Date.now();
+  slackMs = 0;
+  readonly ids: Set<string> = new Set();
+  readonly segments: Segment[] = [];
+  initial: StoredState | undefined;
+  private readonly replies = new Map<ScheduledCall, Reply>();
+  private readonly createdAt = performance.now();
+
+  get calls(): ScheduledCall[] {
+    return this.segments.flatMap(({ calls, retries }) => [...calls, ...retries]);
+  }
+
+  /** Undefined if the call crashed. */
+  replyOf(call: ScheduledCall): Reply | undefined {
+    return this.replies.get(call);
+  }
+
+  add(segment: Segment, events: readonly RunEvent[]): void {
+    this.segments.push(segment);
+    for (const call of [...segment.calls, ...segment.retries]) {
+      const pauses = events.flatMap(({ call: caller, held }) =>
+        caller === call && held?.pause.kind === 'before' ? { ...held, ...held.pause } : [],
+      );
+      const ownIds = pauses.flatMap(({ storeCall }) => idsFrom(storeCall));
+      for (const id of ownIds) this.ids.add(id);
+      if (call.result === undefined || call.fault === 'crash') continue;
+      const threw = 'error' in call.result;
+      const data = threw ? errorSnapshot(thrownBy(call)) : (call.open!.snapshot ?? null);
+      this.replies.set(call, {
+        run: this,
+        data,
+        threw,
+        isId: typeof data !== 'object' && ownIds.includes(String(data)),
+        steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
+        requests: pauses.map(({ storeCall: { args } }) => JSON.stringify(snapshot(args))),
+      });
+    }
+    const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);
+    this.slackMs = performance.now() - this.createdAt + sleptMs;
+  }
+}
+
+/** The ids in the result of a store call: the field `id` of rows, or the result of an insertion. */
+function idsFrom({ method, result }: StoreCall): string[] {
+  if (result === undefined || 'error' in result) return [];
+  const { value } = result;
+  if (typeof value === 'number') return /insert|create|id$/i.test(method) ? [String(value)] : [];
+  const { rows = value, fields } = Object(value) as { rows?: unknown; fields?: { name: string }[] };
+  const column = Array.isArray(fields) ? fields.findIndex(({ name }) => name === 'id') : -1;
+  return (Array.isArray(rows) ? (rows as unknown[]) : [rows]).flatMap((row) => {
+    const id: unknown = Array.isArray(row) ? row[column] : Reflect.get(Object(row), 'id');
+    return typeof id === 'number' || typeof id === 'string' ? String(id) : [];
+  });
+}
+
+export function replyText(reply: Reply): string {
+  const { message = dataText(reply.data) } = Object(reply.data) as { message?: string };
+  if (reply.threw) return `threw: ${String(message).split('\n')[0]!}`;
+  return reply.data === null ? 'returned' : `returned ${dataText(reply.data)}`;
+}

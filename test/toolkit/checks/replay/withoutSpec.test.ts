@@ -1,0 +1,188 @@
+/** Tests bindings whose model is the code's own sequential runs, on a store in memory. */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
+import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
+
+class Store {
+  readonly data: Record<string, number> = { a: 2, b: 0 };
+  readonly rows: object[] = [];
+  get = async (key: string) => this.data[key];
+  set = async (key: string, value: number) => void (this.data[key] = value);
+  delete = async (key: string) => void delete this.data[key];
+  add = async (key: string, amount: number) => (this.data[key] = (this.data[key] ?? 0) + amount);
+  swap = async (key: string, from: number | undefined, to: number) =>
+    this.data[key] === from && (this.data[key] = to) === to;
+  insert = async (row: object) => this.rows.push({ ...row, id: this.rows.length + 1 });
+}
+
+interface Subject {
+  readonly db: Store;
+  readonly other: Store;
+  readonly direct: Store;
+  readonly directOther: Store;
+}
+type Binding = SpecFreeBinding<Subject>;
+
+async function check(actions: Binding['actions'], fields: object = {}, options: object = {}) {
+  const binding: Binding = {
+    name: 'service',
+    start(_constants, _initial, runtime) {
+      const [direct, directOther] = [new Store(), new Store()];
+      const [db, other] = [runtime.interleave(direct), runtime.interleave(directOther)];
+      return { db, other, direct, directOther };
+    },
+    actions,
+    observe: ({ direct: { data, rows } }) => ({ data, rows }),
+    ...fields,
+  };
+  const { report } = await replayBinding(binding, { steps: 200, gaps: {}, ...options });
+  const { verdict, failures, gaps } = replayReportSchema.parse(report);
+  return { verdict, report, failure: failures[0], gaps: gaps!.map(({ id }) => id) };
+}
+
+const noFaults = { overlap: { faults: 0 } };
+const Add = ({ db }: Subject) => db.add('a', 1);
+const racyAdd = async ({ db }: Subject) => db.set('a', (await db.get('a'))! + 1);
+
+describe('a race', () => {
+  it('is absent from atomic calls, which pass with a control and the gap of a missing spec', async () => {
+    const { verdict, gaps, report } = await check({ Add });
+    expect([verdict, gaps]).toEqual(['ok', ['no-spec']]);
+    expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
+    expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
+  });
+
+  it('shows in the state, is saved, and passes once it is fixed', async () => {
+    const save = mkdtempSync(join(tmpdir(), 'bisim-saved-'));
+    onTestFinished(() => rmSync(save, { recursive: true }));
+    const { failure } = await check({ Add: racyAdd }, {}, { save });
+    expect(failure!.differences[0]!.parts).toEqual([{ at: 'data.a', code: '3', model: '4' }]);
+    const traces = [failure!.saved];
+    expect((await check({ Add: racyAdd }, {}, { traces })).verdict).toBe('violation');
+    expect((await check({ Add }, {}, { traces })).verdict).toBe('ok');
+  });
+
+  it('shows in later results if no state is observed', async () => {
+    const actions = { Add: racyAdd, Get: ({ db }: Subject) => db.get('a') };
+    expect((await check(actions, { observe: undefined })).verdict).toBe('violation');
+  });
+
+  it('shows in a result although the state is right', async () => {
+    const Next = async (s: Subject) => (await Add(s), s.db.get('a'));
+    expect((await check({ Next }, noFaults)).failure).toMatchObject({ differences: [] });
+  });
+
+  it('is found in the one state that allows it', async () => {
+    const Fill = async ({ db }: Subject, { key }: { key: string }) =>
+      (await db.get(key))! < 5 && (await db.add(key, 1), true);
+    const { failure } = await check({ Fill }, { args: { Fill: { key: ['a'] } } });
+    expect(failure!.path).toHaveLength(2);
+  });
+
+  it('leaves a stale value in a cache that nothing observes', async () => {
+    const Get = async ({ db, other }: Subject) => {
+      const value = (await other.get('cached')) ?? (await db.get('a'))!;
+      await other.swap('cached', undefined, value);
+      return value;
+    };
+    const Set = async ({ db, other }: Subject) => (await db.set('a', 7), other.delete('cached'));
+    const { failure } = await check({ Get, Set }, noFaults);
+    expect(failure!.schedule!.lanes[2]).toEqual({ label: 'Get', result: 'returned 2' });
+  });
+});
+
+describe('a call that gives up under contention', () => {
+  const tryAdd = async ({ db }: Subject) => {
+    const value = await db.get('a');
+    return db.swap('a', value, value! + 1);
+  };
+  class Conflict extends Error {}
+  const throwing = async (s: Subject) => (await tryAdd(s)) || Promise.reject(new Conflict('lost'));
+
+  it.each([
+    [tryAdd, {}, 'forbidden'],
+    [tryAdd, { refusals: [false] }, undefined],
+    [throwing, { errors: ['other'] }, 'threw'],
+    [throwing, { errors: [Conflict] }, undefined],
+    [throwing, { errors: [/lost/] }, undefined],
+    [
+      async (s: Subject) => (await tryAdd(s)) || (await Add(s), false),
+      { refusals: [false] },
+      'forbidden',
+    ],
+  ])('must be declared, and have no effect (%#)', async (action, overlap, kind) => {
+    const { verdict, failure } = await check({ action }, { overlap }, { steps: 60 });
+    expect([verdict, failure?.kind]).toEqual([kind ? 'violation' : 'ok', kind]);
+  });
+});
+
+describe('a crash', () => {
+  const observe = ({ direct, directOther }: Subject) => ({
+    isMarked: direct.data['sent'],
+    sent: Object.keys(directOther.data).length,
+  });
+  const sendWith = (key: () => string) => ({
+    async Send({ db, other }: Subject) {
+      if ((await db.get('sent')) !== undefined) return;
+      await other.set(key(), 1);
+      await db.set('sent', 1);
+    },
+  });
+  const alone = { observe, args: { Send: { by: ['ann'] } }, overlap: { caller: 'by' } };
+
+  it('is harmless if the retry completes the call', async () => {
+    const { verdict, gaps } = await check(
+      sendWith(() => 'key'),
+      alone,
+    );
+    expect([verdict, gaps.includes('completed-by-retry')]).toEqual(['ok', true]);
+  });
+
+  it('fails if the retry uses a new key', async () => {
+    const { failure } = await check(sendWith(randomUUID), alone);
+    expect(failure!.differences).toMatchObject([{ variable: 'sent', code: '4', model: '3' }]);
+  });
+
+  it('fails between two writes', async () => {
+    const Send = async ({ db }: Subject) => void (await db.add('a', -1), await db.add('b', 1));
+    const { failure } = await check({ Send }, { ...alone, observe: (s: Subject) => s.direct.data });
+    expect(failure!.schedule!.events.map(({ kind }) => kind)).toContain('crash');
+  });
+});
+
+it('tolerates generated ids, tokens and times, and says so', async () => {
+  const Order = async ({ db }: Subject, { by }: { by: string }) => {
+    const token = randomBytes(8).toString('hex');
+    const id = await db.insert({ by, token, key: randomUUID(), at: new Date() });
+    return { id, token, text: `order ${id}`, place: await db.add('b', 1) };
+  };
+  const { verdict, gaps } = await check(
+    { Order },
+    { ...noFaults, args: { Order: { by: ['x', 'y'] } } },
+  );
+  expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'generated-values', 'faults-not-injected']]);
+});
+
+it.each([
+  ['do nothing', async ({ db }: Subject) => db.get('a')],
+  ['all throw', async (s: Subject) => (await Add(s), Promise.reject(new Error('broken')))],
+  ['reach no wrapped store', ({ direct }: Subject) => direct.add('a', 1)],
+])('does not pass calls that %s', async (_, action) => {
+  const { verdict, gaps } = await check({ action });
+  expect([verdict, gaps[0]]).toEqual(['unknown', 'nothing-checked']);
+});
+
+it('rejects runs that do not repeat, missing arguments, and modes that need a spec', async () => {
+  let calls = 0;
+  const Count = async (s: Subject) => (await Add(s), (calls += 1));
+  await expect(check({ Count })).rejects.toMatchObject({ code: 'not-repeatable' });
+  await expect(check({ Get: ({ db }, key: string) => db.get(key) })).rejects.toMatchObject({
+    code: 'binding',
+  });
+  await expect(check({ Add }, {}, { mode: 'tours' })).rejects.toMatchObject({ code: 'no-spec' });
+});
