@@ -1,23 +1,20 @@
 /**
- * Compares the engine's search with single-worker TLC without coverage. They take turns, and the
- * benchmark reports the CPU seconds of whole processes, including startup, with their ratios and
- * the geometric mean. Each spec is loaded once beforehand to fill the toolkit's cache.
+ * Compares `bisim check` by the engine and by single-worker TLC without coverage. They take turns,
+ * and the benchmark reports the CPU seconds of whole processes, with their ratios and the geometric
+ * mean. Each spec is parsed once beforehand to fill the toolkit's cache. Linux only.
  *
  * Usage: npm run bench -- engine [text in the cfg's name] [runs]
  *        npm run bench -- engine SPEC.tla MODEL.cfg [SPEC.tla MODEL.cfg ...] [--library FOLDER]
  *
- * The first form takes the project's own fast models without liveness properties.
+ * The first form takes the project's own fast models.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { findConfig, loadConfig } from '../conformance/config.ts';
-import { loadProgram } from '../conformance/tla/engine/loadProgram.ts';
 import { loadProject } from '../conformance/project/config/project.ts';
 import { formatColumns } from '../conformance/report/text/columns.ts';
-import { runTlc } from '../conformance/tla/tlc/run.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 interface BenchModel {
@@ -40,27 +37,21 @@ const hasPaths = positionals[0]?.endsWith('.tla') === true;
 const runs = hasPaths ? 1 : Number(positionals[1] ?? 1);
 const built = new URL('../dist/conformance/', import.meta.url);
 
-const engineScript = `
-  // The command check tunes V8 in the same way.
-  (await import(process.argv[1] + 'ui/commands/v8Tuning.js')).tuneForSearch();
-  const { loadProgram } = await import(process.argv[1] + 'tla/engine/loadProgram.js');
-  const { explore } = await import(process.argv[1] + 'tla/engine/explore.js');
-  const { checkDeadlock, ...source } = JSON.parse(process.argv[2]);
-  const program = await loadProgram(source);
-  const { distinct, generated } = process.argv[3] === 'load' ? {} : explore(program, { checkDeadlock });
-  process.stdout.write(JSON.stringify({ distinct, generated }));
+const parseScript = `
+  const { loadSyntax } = await import(process.argv[1] + 'tla/spec/loadSpec.js');
+  await loadSyntax(JSON.parse(process.argv[2]));
 `;
 
-function runEngine(source: object, mode: 'load' | 'search'): Counts {
+function check({ module, cfg, libraryPaths }: BenchModel, checker: 'engine' | 'tlc') {
   const args = [
-    '--input-type=module',
-    '-e',
-    engineScript,
-    built.href,
-    JSON.stringify(source),
-    mode,
+    ...[fileURLToPath(new URL('cli.js', built)), 'check', module, '--config', cfg],
+    ...libraryPaths.flatMap((folder) => ['--library', folder]),
+    ...['--checker', checker, '--workers', '1', '--no-coverage', '--no-cache', '--json'],
+    ...['--timeout', '3600', '--memory', '4096'],
   ];
-  return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as Counts;
+  const before = childrenSeconds();
+  const output = execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' });
+  return { seconds: childrenSeconds() - before, counts: JSON.parse(output) as Counts };
 }
 
 function modelsFromPaths(): BenchModel[] {
@@ -82,36 +73,22 @@ async function projectModels(only: string): Promise<BenchModel[]> {
     .map(({ name, module, cfg }) => ({ name, module, cfg, libraryPaths: libraries }));
 }
 
-/** Returns undefined for a model with liveness properties, which this search does not check. */
-async function measure({ name, module, cfg, libraryPaths }: BenchModel) {
-  const cfgText = readFileSync(cfg, 'utf8');
-  const { behaviour } = await loadProgram({ module, libraryPaths, cfgText });
-  if (behaviour.temporal.length > 0) return undefined;
-  const checkDeadlock = !/CHECK_DEADLOCK\s+FALSE/.test(cfgText);
-  const source = { module, libraryPaths, cfgText, checkDeadlock };
-  runEngine(source, 'load');
+function measure(model: BenchModel) {
+  const { name, module, libraryPaths } = model;
+  const source = JSON.stringify({ module, libraryPaths });
+  execFileSync(process.execPath, ['--input-type=module', '-e', parseScript, built.href, source]);
   const result = { name, distinct: 0, engine: 0, tlc: 0 };
   for (let run = 0; run < runs; run++) {
-    const cpuBefore = childrenSeconds();
-    const ours = runEngine(source, 'search');
-    const cpuAfterEngine = childrenSeconds();
-    const tiny = ours.generated < 150_000;
-    const tlc = await runTlc({
-      module,
-      cfg,
-      libraryPaths,
-      tiny,
-      timeoutMs: 3_600_000,
-      memoryMb: 4_096,
-    });
+    const { counts: ours, seconds: engineSeconds } = check(model, 'engine');
+    const { counts: tlc, seconds: tlcSeconds } = check(model, 'tlc');
     for (const count of ['distinct', 'generated'] as const) {
       if (ours[count] === tlc[count]) continue;
       console.error(`${name}: ${ours[count]} ${count} states, but ${tlc[count]} by TLC`);
       process.exitCode = 1;
     }
     result.distinct = ours.distinct;
-    result.engine += (cpuAfterEngine - cpuBefore) / runs;
-    result.tlc += (childrenSeconds() - cpuAfterEngine) / runs;
+    result.engine += engineSeconds / runs;
+    result.tlc += tlcSeconds / runs;
   }
   return result;
 }
@@ -119,12 +96,7 @@ async function measure({ name, module, cfg, libraryPaths }: BenchModel) {
 const rows: string[][] = [];
 let logRatioSum = 0;
 for (const model of hasPaths ? modelsFromPaths() : await projectModels(positionals[0] ?? '')) {
-  const result = await measure(model);
-  if (result === undefined) {
-    console.error(`${model.name}: skipped, because it has liveness properties`);
-    continue;
-  }
-  const { name, distinct, engine, tlc } = result;
+  const { name, distinct, engine, tlc } = measure(model);
   logRatioSum += Math.log(tlc / engine);
   rows.push([name, `${distinct}`, engine.toFixed(2), tlc.toFixed(2), (tlc / engine).toFixed(1)]);
   console.error(rows.at(-1)!.join('  '));
