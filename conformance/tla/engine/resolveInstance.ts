@@ -79,10 +79,19 @@ class Substituter {
     }
     if (substitute.kind === 'operator')
       return { kind: 'call', operator: substitute.operator, args, span };
+    if (substitute.kind === 'binding' && term.kind === 'variable')
+      return { kind: 'call', operator: this.#definitionOf(term, substitute), args, span };
     // Reports about a name should point to its use, not to the INSTANCE statement.
     return 'id' in substitute && substitute.args.length === 0
       ? { ...substitute, span }
       : substitute;
+  }
+
+  /** As an operator, a refinement mapping is evaluated once for a state, instead of at each use. */
+  #definitionOf({ id, name }: Extract<Term, { id: string }>, body: Term): Operator {
+    const { span } = body;
+    const created = { id: id + this.#suffix, name, module: span.module, params: [], span, body };
+    return this.#copies.get(id) ?? this.#copies.set(id, created).get(id)!;
   }
 
   #applyToBuiltin(term: Extract<Term, { kind: 'builtin' }>): Term {

@@ -92,12 +92,12 @@ export class MemoActions {
     if (term.kind === 'builtin' && term.name === '\\land')
       return term.args.map((each) => ({ term: each, context }));
     if (term.kind !== 'call') return undefined;
-    const { operator, args } = term;
+    const { operator } = term;
     if (scope.names.has(operator.id) || c.calls.isStandard(operator)) return undefined;
     if (c.analysis.isRecursive(operator) || c.analysis.operatorDependencies(operator).free.size > 0)
       return undefined;
     return within(operator.body, (outer) =>
-      c.calls.bindParameters(operator, args, outer, { ...withoutLocals(outer), isSearching: true }),
+      this.#sites.bindParameters(term, outer, { ...withoutLocals(outer), isSearching: true }),
     );
   }
 

@@ -395,6 +395,11 @@ export class MemoSites {
     return this.read(`memo.derive(${site}, ${scope.isNext}, ${name}, [${args.join(', ')}])`);
   }
 
+  /** Returns the scope of an action's body. See memoUpdates.ts. */
+  bindParameters(call: Extract<Term, { kind: 'call' }>, scope: Scope, bodyScope: Scope): Scope {
+    return this.#updates.bindParameters(call, scope, bodyScope);
+  }
+
   /** Compiles a term to a value or a projection. See memoUpdates.ts. */
   nextValue(term: Term, scope: Scope): string {
     return this.#updates.nextValue(term, scope);

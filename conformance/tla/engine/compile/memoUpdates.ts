@@ -1,7 +1,7 @@
 // Compiles the right side of `x' = e` for a memoized program. `[pc EXCEPT ![p] = "b"]` and
 // `msgs \cup {m}` become projections, so that the step does not depend on the rest of the variable.
-// An operator that is given a variable, such as `WithMessage(m, msgs)`, is inlined for the same
-// reason: evaluating its argument would read all of the variable.
+// An operator or action that is given a variable, such as `WithMessage(m, msgs)`, is inlined for the
+// same reason: evaluating its argument would read all of the variable.
 
 import { isUpdate, operationIndex, type Selection, type Update } from '../memo/operations.ts';
 import type { Operator, Term } from '../term.ts';
@@ -112,7 +112,7 @@ export class MemoUpdates {
     return this.#reads.unread(c.value(term, scope));
   }
 
-  /** Compiles a call that only selects from a variable, or a use of its parameter. */
+  /** Compiles a call that is given a part of the state, or a use of such a parameter. */
   inlinedValue(term: Term, scope: Scope): string | undefined {
     const c = this.#c;
     const entry = term.kind === 'parameter' ? scope.names.get(term.id) : undefined;
@@ -124,7 +124,6 @@ export class MemoUpdates {
     if (term.kind !== 'call' || !this.#canInline(term, scope)) return undefined;
     const { operator, args } = term;
     if (!args.some((each) => this.#isPartOfState(each, scope))) return undefined;
-    if (c.analysis.iterates(operator.body)) return undefined;
     return this.#inline(term, scope, (inside) => c.value(operator.body, inside));
   }
 
@@ -183,6 +182,23 @@ export class MemoUpdates {
   }
 
   #inline({ operator, args }: Call, scope: Scope, compileBody: (inside: Scope) => string): string {
+    this.#inlineDepth++;
+    try {
+      return compileBody(this.#bindByName(operator, args, scope, withoutLocals(scope)));
+    } finally {
+      this.#inlineDepth--;
+    }
+  }
+
+  /** Like `Calls.bindParameters`, but an argument that is a part of the state is not read yet. */
+  bindParameters(call: Call, scope: Scope, bodyScope: Scope): Scope {
+    const { operator, args } = call;
+    return this.#canInline(call, scope) && !args.some((each) => this.#c.level(each, scope).mayPrime)
+      ? this.#bindByName(operator, args, scope, bodyScope)
+      : this.#c.calls.bindParameters(operator, args, scope, bodyScope);
+  }
+
+  #bindByName(operator: Operator, args: readonly Term[], scope: Scope, bodyScope: Scope): Scope {
     const c = this.#c;
     const names: [string, ScopeEntry][] = [];
     const evaluated = args.map((body, i): Term => {
@@ -193,13 +209,7 @@ export class MemoUpdates {
       names.push([operator.params[i]!.id, entry]);
       return { kind: 'number', value: 0, span: body.span };
     });
-    this.#inlineDepth++;
-    try {
-      const inside = c.calls.bindParameters(operator, evaluated, scope, withoutLocals(scope));
-      return compileBody(withNames(inside, names));
-    } finally {
-      this.#inlineDepth--;
-    }
+    return withNames(c.calls.bindParameters(operator, evaluated, scope, bodyScope), names);
   }
 
   #compileExcept({ args: [base, ...pairs] }: Builtin, scope: Scope): string {

@@ -8,6 +8,11 @@ export const protocolConstants = 'CONSTANTS Procs = {p1, p2} None = None';
 const prelude = String.raw`
 EXTENDS Integers, Sequences, FiniteSets, TLC, Bags
 CONSTANTS Procs, None
+---- MODULE Tally ----
+VARIABLE count
+Level == \E p \in Procs : \A q \in Procs : count[p] > count[q] \/ p = q
+Grows == \E p \in Procs : count' = [count EXCEPT ![p] = @ + 1]
+====
 VARIABLES pc, msgs, bag, chan, node, x, fuel, which
 vars == <<pc, msgs, bag, chan, node, x, fuel, which>>
 Leader == CHOOSE p \in Procs : TRUE
@@ -25,6 +30,9 @@ Senders == {m.from : m \in {m \in msgs : m.type = "a"}}
 Votes(p) == {m.val : m \in {m \in msgs : m.from = p}}
 Quorums == {S \in {Procs, {Leader}} : \A p \in S : pc[p] > 0}
 Subsets == SUBSET {p \in Procs : pc[p] > 0}
+Pending(b, p) == \E m \in DOMAIN b : m.from = p /\ b[m] > 0
+Total(f, S) == LET Twice(p) == 2 * f[p] IN Cardinality({p \in S : Twice(p) > 0 \/ Pending(bag, p)})
+Mapped == INSTANCE Tally WITH count <- [p \in Procs |-> pc[p] + x]
 Doubled[p \in Procs] == 2 * pc[p]
 RECURSIVE Sum(_)
 Sum(S) == IF S = {} THEN x ELSE LET p == CHOOSE p \in S : TRUE IN pc[p] + Sum(S \ {p})
@@ -88,6 +96,7 @@ const leaves: Grammar['leaves'] = {
   change: [
     'UNCHANGED pc',
     'UNCHANGED <<x, msgs>>',
+    'Mapped!Grows',
     "pc'[«proc»] >= «int»",
     "Votes(Leader)' = Votes(«proc»)",
     "pc' # [pc EXCEPT ![«proc»] = @ + 1]",
@@ -106,6 +115,7 @@ const forms: Grammar['forms'] = {
     'CopiesIn(«msg», bag) + BagCardinality(bag)',
     'LastOr(chan[«proc»], «int»)',
     'Doubled[«proc»]',
+    'Total(pc, «set proc»)',
     'Cardinality(Quorums)',
     'LET F$($) == «int/int» IN F$(«int») + Apply(F$, 1)',
     '[$ \\in Procs |-> «int/proc»][«proc»]',
@@ -122,6 +132,7 @@ const forms: Grammar['forms'] = {
     '«U» \\in «set U»',
     '«set proc» \\in Subsets',
     'msgs \\subseteq Messages',
+    'Pending(With(«msg», bag), «proc») \\/ Mapped!Level',
     'DOMAIN bag \\subseteq Messages',
     'BagIn(«msg», bag) \\/ msgs = {} \\/ bag = <<>>',
     'node \\in [Procs -> [n : 0..1, seen : SUBSET {0}]]',
@@ -163,7 +174,17 @@ function protocolOf(generator: ExpressionGenerator): string {
   return [
     // TLC generates a step once for each way in which this guard holds.
     fill('Ways§ == \\A p \\in Procs : (\\E m \\in msgs : m.from = p) \\/ x < 2 \\/ «bool»', 0),
-    fill('Act§(self) == «action» \\/ (Ways§ /\\ «action»)', 2, ['proc', 'self']),
+    fill(
+      'Handle§(own, all) == \\E m \\in all : m.val >= own.n /\\ «action»',
+      1,
+      ['msg', 'm'],
+      ['int', 'own.n'],
+      ['set msg', 'all'],
+    ),
+    fill('Act§(self) == «action» \\/ (Ways§ /\\ «action») \\/ Handle§(node[self], msgs)', 2, [
+      'proc',
+      'self',
+    ]),
     fill(
       'Next§ == which = § /\\ fuel > 0 /\\ ((\\E p \\in Procs : Act§(p)) \\/ «action») /\\ Tick',
       1,
