@@ -4,5 +4,11 @@ export default defineConfig({
   rooms: [{ specs: 'specs', binding: 'test/seatsBinding.ts', code: ['src'] }],
   // A run that skips or excuses anything is inconclusive, unless you accept that gap here:
   // accept: { 'its-id': 'why that is safe' }. See docs/bisim/gaps.md in the bisim package.
-  gaps: { strict: true, accept: { 'single-connection': 'Remove this once CI sets POSTGRES_URL.' } },
+  gaps: {
+    strict: true,
+    accept: {
+      'single-connection': 'Remove this once CI sets POSTGRES_URL.',
+      'no-spec': 'seatsBinding.ts checks the same code against a spec.',
+    },
+  },
 });

@@ -85,6 +85,7 @@ export const projectExamples = {
       'specs/models.json',
       'specs/mutants.json',
       'src/seats.ts',
+      'test/seatsRaces.ts',
       'test/seatsBinding.ts',
       'test/seats.test.ts',
       'bisim.config.ts',
@@ -96,7 +97,7 @@ export const projectExamples = {
       'The tests then fail with a schedule in which two clients find the seat free, and both book it.',
       'Without POSTGRES_URL they run on PGlite, which cannot produce that race.',
     ],
-    bisimCommands: ['replay test/seatsBinding.ts', 'verify'],
+    bisimCommands: ['replay test/seatsRaces.ts', 'replay test/seatsBinding.ts', 'verify'],
   },
 } satisfies Record<string, ProjectExample>;
 

@@ -133,7 +133,7 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
     const config = files.get('bisim.config.ts')!;
     expect(/exec: '(.+?)'/.exec(config)?.[1]).toBe(/--exec "(.+)"/.exec(next.join('\n'))?.[1]);
     const [gapSettings] = /^ +\/\/[^]*gaps: .*accept: \{/m.exec(configText([], []))!;
-    expect(config).toContain(gapSettings);
+    expect(config.replaceAll(/\s+/g, ' ')).toContain(gapSettings.replaceAll(/\s+/g, ' '));
   });
 });
 

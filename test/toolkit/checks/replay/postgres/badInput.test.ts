@@ -147,16 +147,15 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
   });
 
   describe.skipIf(!hasJava)('under bisim replay', () => {
+    const replayFile = (file: string, url: string, ...flags: string[]) =>
+      execa(process.execPath, [join(root, 'dist/conformance/cli.js'), 'replay', file, ...flags], {
+        cwd: join(root, 'test/toolkit/examples/stores'),
+        env: { POSTGRES_URL: url },
+        ...{ reject: false, all: true },
+      });
+
     const replay = (url: string, ...flags: string[]) =>
-      execa(
-        process.execPath,
-        [join(root, 'dist/conformance/cli.js'), 'replay', 'postgres/binding.ts', ...flags],
-        {
-          cwd: join(root, 'test/toolkit/examples/stores'),
-          env: { POSTGRES_URL: url },
-          ...{ reject: false, all: true },
-        },
-      );
+      replayFile('postgres/binding.ts', url, ...flags);
 
     it('keeps nothing after a pass, nor in the long tier after two shards at once', async () => {
       const shards = isLong
@@ -167,6 +166,17 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
         : [[]];
       const runs = shards.map((flags) => replay(server().url, '--steps', '60', ...flags));
       for (const { exitCode, all } of await Promise.all(runs)) expect(exitCode, all).toBe(0);
+      await expectNoLeftovers();
+    });
+
+    it('gives the first verdict of the guide without a spec', async () => {
+      const { exitCode, all } = await replayFile(
+        'postgres/races.ts',
+        server().url,
+        '--steps',
+        '400',
+      );
+      expect(exitCode, all).toBe(0);
       await expectNoLeftovers();
     });
 
