@@ -171,10 +171,11 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
   });
 
   it('show a write outside the transaction by a fault', async () => {
+    const claim = "UPDATE cells SET n = 1 WHERE name = 'x' AND n = 0";
     const torn: Actions = {
       Both: [
-        () => ({ x: 1, y: 1 }),
-        async (pool) => (await write(pool, 'x', 1)) && write(pool, 'y', 1),
+        ({ x }) => x === 0 && { x: 1, y: 1 },
+        async (pool) => (await pool.query(claim)).rowCount === 1 && write(pool, 'y', 1),
       ],
     };
     const result = await search(database, torn, 100, { faults: 1 });
