@@ -42,7 +42,7 @@ import {
   stepCountOf,
   type RunResult,
 } from './scheduleRunner.ts';
-import { RaceScheduler, ShortRaces, type RaceModel } from './shortRaces.ts';
+import { RaceScheduler, ShortRaces } from './shortRaces.ts';
 
 /** The fractions of the budget at which the two orders of the systematic search end. */
 const noveltyShare = 0.55;
@@ -161,7 +161,7 @@ class Search<S> {
     const model = hasSpec
       ? graphStates(context)
       : new SequentialStates(runner.sequential, settings.seed);
-    const races = new ShortRaces(context, model as RaceModel<unknown>);
+    const races = new ShortRaces<S, unknown>(context, model);
     const share = hasSpec ? callsBefore / this.budget + shortRacesShare : 1;
     const counts = { pairs: 0, faults: 0, isComplete: true };
     let index = -1;

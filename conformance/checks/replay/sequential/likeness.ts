@@ -77,10 +77,9 @@ export class Likeness {
   private match(place: string, x: Data, y: Data, a: Sample, b: Sample): string[] | undefined {
     if (x === y) return [];
     if (x === null || y === null || typeof x !== typeof y) return undefined;
-    if (typeof x !== 'object' || typeof y !== 'object')
-      return this.areLeavesAlike(place, String(x as string), String(y as string), a, b)
-        ? [place]
-        : undefined;
+    if (typeof x !== 'object' && typeof y !== 'object')
+      return this.areLeavesAlike(place, String(x), String(y), a, b) ? [place] : undefined;
+    if (typeof x !== 'object' || typeof y !== 'object') return undefined;
     if (isList(x) || isList(y))
       return isList(x) && isList(y) ? this.matchLists(`${place}[]`, x, y, a, b) : undefined;
     const [keys, otherKeys] = [Object.keys(x), Object.keys(y)];
