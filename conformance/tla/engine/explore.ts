@@ -26,8 +26,6 @@ import type {
   SearchCounts,
 } from './search/searchTypes.ts';
 
-export type * from './search/searchTypes.ts';
-
 /** The search ran out of time or memory. `counts` shows how far it came. */
 export class SearchLimitReached extends LimitReached {
   constructor(

@@ -10,7 +10,7 @@
 import { Int32List } from '../../base/collections/int32List.ts';
 import { symmetryGroup } from './equivalenceClasses.ts';
 import { isEvaluationFailure } from './errors.ts';
-import type { ReachedStates } from './explore.ts';
+import type { ReachedStates } from './search/searchTypes.ts';
 import type { Program, State } from './program.ts';
 import { RecordTable } from './search/recordTable.ts';
 import { Canonicalizer, type Permutation } from './search/symmetry.ts';

@@ -1,12 +1,11 @@
 /** Searches and checks that run a compiled model. */
-export {
-  exploreYielding,
-  SearchLimitReached,
-  type ActionCounts,
-  type EngineSearchResult,
-  type ReachedStates,
-  type SearchCounts,
-} from '../explore.ts';
+export { exploreYielding, SearchLimitReached } from '../explore.ts';
+export type {
+  ActionCounts,
+  EngineSearchResult,
+  ReachedStates,
+  SearchCounts,
+} from '../search/searchTypes.ts';
 export type { Permutation } from '../search/symmetry.ts';
 export { TableMemory } from '../search/tableMemory.ts';
 export { SymmetryTest, type Asymmetry } from '../symmetryTest.ts';

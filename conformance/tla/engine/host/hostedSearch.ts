@@ -16,7 +16,7 @@ import {
   evaluationErrorMessage,
   UnsupportedError,
 } from '../errors.ts';
-import type { ReachedStates } from '../explore.ts';
+import type { ReachedStates } from '../search/searchTypes.ts';
 import { TableMemory } from '../search/tableMemory.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo } from '../temporal/lassoSearch.ts';

@@ -1,6 +1,7 @@
 /** States that are equivalent under a VIEW or a SYMMETRY must be counted as TLC counts them. */
 import { describe, expect, it } from 'vitest';
-import { explore, type EngineSearchResult } from '../../../../conformance/tla/engine/explore.ts';
+import { explore } from '../../../../conformance/tla/engine/explore.ts';
+import type { EngineSearchResult } from '../../../../conformance/tla/engine/search/searchTypes.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';

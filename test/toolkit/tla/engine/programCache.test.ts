@@ -4,7 +4,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
-import { explore, type EngineSearchResult } from '../../../../conformance/tla/engine/explore.ts';
+import { explore } from '../../../../conformance/tla/engine/explore.ts';
+import type { EngineSearchResult } from '../../../../conformance/tla/engine/search/searchTypes.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import {
   fromBytes,

@@ -9,8 +9,8 @@ import {
   explore,
   exploreYielding,
   SearchLimitReached,
-  type ExploreOptions,
 } from '../../../../conformance/tla/engine/explore.ts';
+import type { ExploreOptions } from '../../../../conformance/tla/engine/search/searchTypes.ts';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import { defaultMemoPolicy } from '../../../../conformance/tla/engine/memo/searchMemo.ts';
 import type { Program } from '../../../../conformance/tla/engine/program.ts';
