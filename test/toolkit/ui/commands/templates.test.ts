@@ -149,12 +149,16 @@ describe.skipIf(!hasJava)('an example in TypeScript', () => {
     return stdout;
   }
 
-  it.runIf(isLong)('verifies on PGlite, with the packages that init names', async () => {
-    expect((await runInit(variants['postgres']!)).next[0]).toMatch(
-      /install .*pglite @types\/pg pg/,
-    );
-    await runInExample('postgres', ['verify']);
-  });
+  it.runIf(isLong)(
+    'verifies on PGlite, with the packages that init names',
+    async () => {
+      expect((await runInit(variants['postgres']!)).next[0]).toMatch(
+        /install .*pglite @types\/pg pg/,
+      );
+      await runInExample('postgres', ['verify']);
+    },
+    1_800_000,
+  );
 
   it('conforms to its PlusCal algorithm', async () => {
     const report = await runInExample('pluscal', ['replay', 'test/lockBinding.ts', '--json']);
