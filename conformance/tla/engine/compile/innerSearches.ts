@@ -59,10 +59,11 @@ export function compileEnabled(c: Compiler, action: Term, scope: Scope): string 
 function searchInOwnVariables(c: Compiler, action: Term, scope: Scope): string {
   const outer = scope.substitution!;
   if (isWithinOwnEnabled(outer)) throw new UnsupportedError('a nested ENABLED');
-  // Such an argument was compiled outside, where a prime refers to the root module's variables.
-  const ofArguments = { ...c.analysis.dependencies(action), readsState: false };
-  if (levelOf(c.analysis, ofArguments, scope).readsState)
-    throw new UnsupportedError('ENABLED of an argument that depends on the state');
+  // Arguments and LET definitions were bound outside, where a prime refers to the root module's variables.
+  const dependencies = c.analysis.dependencies(action);
+  const free = new Set([...dependencies.free, ...c.analysis.reachableOperators(action)]);
+  if (levelOf(c.analysis, { ...dependencies, free, readsState: false }, scope).readsState)
+    throw new UnsupportedError('ENABLED of a local name that depends on the state');
   const variables = [...outer.terms.keys()].filter((id) => c.isVariable(id));
   const nextIndexes = new Map(variables.map((id) => [id, c.addNextVariable()]));
   const substitution = { ...outer, key: `${outer.key} ${c.code.fresh('enabled')}`, nextIndexes };

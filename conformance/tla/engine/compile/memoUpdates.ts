@@ -124,6 +124,8 @@ export class MemoUpdates {
     if (term.kind !== 'call' || !this.#canInline(term, scope)) return undefined;
     const { operator, args } = term;
     if (!args.some((each) => this.#isPartOfState(each, scope))) return undefined;
+    // Such an operator has a cache of its results, which is worth more.
+    if (args.length === 1 && c.analysis.iterates(operator.body)) return undefined;
     return this.#inline(term, scope, (inside) => c.value(operator.body, inside));
   }
 

@@ -26,6 +26,7 @@ CanTurnNext == CanTurn(1)'
 Given(A) == ENABLED (A /\ mark' = 0)
 CanResetGiven == Given(n' = 0)
 Twice == ENABLED (Turn(1) /\ CanTurn(1)')
+Local == LET One == n' = 1 IN ENABLED (One /\ n' = 2 /\ mark' = mark)
 Partial == ENABLED <<n' = n>>_vars`;
 
 const gauge = String.raw`EXTENDS Naturals
@@ -58,6 +59,8 @@ Nested == G!D!Weak
 Marks == Half!Marks
 Given == Half!CanResetGiven
 Twice == Half!Twice
+Local == For(0)!Local
+NotLocal == ~Half!Local
 Partial == Half!Partial`;
 
 const check = (cfg: string, checker?: 'engine') =>
@@ -79,6 +82,11 @@ describe.skipIf(!hasJava)('under a refinement mapping', { timeout: 180_000 }, ()
     expect(result.secondOpinion).toMatchObject({ status: 'agreed', tlcOnly: [] });
   });
 
+  // TLC finds this ENABLED true: it evaluates a LET definition in the root module's variables.
+  it('a LET definition refers to the next state of the ENABLED that uses it', async () => {
+    expect(await check('Eager INVARIANT NotLocal', 'engine')).toMatchObject({ verdict: 'ok' });
+  });
+
   it('a primed ENABLED starts from the next state', async () => {
     expect(await check('Eager PROPERTY Primed', 'engine')).toMatchObject({ verdict: 'ok' });
   });
@@ -95,8 +103,11 @@ describe.skipIf(!hasJava)('under a refinement mapping', { timeout: 180_000 }, ()
     expect(result).toMatchObject({ verdict: 'violation', kind: 'liveness', property });
   });
 
-  it.each(['Given', 'Twice', 'Partial'])('the engine leaves %s to TLC', async (invariant) => {
-    const result = await check(`Eager INVARIANT ${invariant}`, 'engine');
-    expect(result).toMatchObject({ verdict: 'unknown', kind: 'unsupported' });
-  });
+  it.each(['Given', 'Local', 'Twice', 'Partial'])(
+    'the engine leaves %s to TLC',
+    async (invariant) => {
+      const result = await check(`Eager INVARIANT ${invariant}`, 'engine');
+      expect(result).toMatchObject({ verdict: 'unknown', kind: 'unsupported' });
+    },
+  );
 });
