@@ -124,6 +124,10 @@ class ScheduledClient extends BaseClient {
     this.#checkOpen();
     // Sessions share connections, so no statement stays prepared on one.
     const { name, callback: _, text = this.#textByName.get(name!) ?? '', ...options } = request;
+    if (name !== undefined && (this.#textByName.get(name) ?? text) !== text)
+      throw new Error(
+        `Prepared statements must be unique - '${name}' was used for a different statement`,
+      );
     if (name !== undefined) this.#textByName.set(name, text);
     const { values = [], types = this.#types } = options;
     const storeCall: StoreCall = {
@@ -165,7 +169,6 @@ class ScheduledClient extends BaseClient {
   }
 }
 
-/** Drizzle recognizes a pool from another copy of `pg` by the word in the name of its class. */
 export class ScheduledPool extends BasePool {
   readonly #target: PoolTarget;
   readonly #clients = new Set<ScheduledClient>();
@@ -237,3 +240,7 @@ export class ScheduledPool extends BasePool {
     return client;
   }
 }
+
+// Libraries recognize a pool or a client from another copy of `pg` by the name of its class.
+Object.defineProperty(ScheduledPool, 'name', { value: 'BoundPool' });
+Object.defineProperty(ScheduledClient, 'name', { value: 'Client' });

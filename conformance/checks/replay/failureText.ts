@@ -125,7 +125,7 @@ function overlapLines(failure: FailureReport): string[] {
     ...pathLines({ ...failure, path: sequential }),
     'schedule, with a lane per call:',
     ...scheduleLines(afterInitialState(schedule!)),
-    '       <- code and model diverge',
+    `       <- ${failure.isSelfCompared === true ? 'this schedule differs from every sequential run' : 'code and model diverge'}`,
     ...differenceTable(differences, comparedWith).map((line) => `       ${line}`),
     ...(orders.length === 0 ? [] : [heading, ...orders.map((order) => `  ${order}`)]),
     ...(calls.length > 1 && mayBeDeclared ? [contentionHint] : []),
@@ -168,10 +168,14 @@ function failureText(failure: FailureReport): string {
   return [...lines, ...adviceFor(failure)].join('\n');
 }
 
+const databaseDriver = /[\\/](base[\\/]postgres|node_modules[\\/]pg(-protocol)?)[\\/]/;
+
 /**
  * Prints only the top stack frame in the code or its binding. The JSON report has the whole stack.
  */
 function thrownAt(stack = ''): string[] {
-  const frame = stack.split('\n').find((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
+  const frames = stack.split('\n').filter((line) => /^\s+at .*:\d+:\d+\)?$/.test(line));
+  // The schedule has the line of a statement that the database has rejected.
+  const frame = databaseDriver.test(frames[0] ?? '') ? undefined : frames[0];
   return frame === undefined ? [] : [`thrown by ${frame.trim().replace(/^at /, '')}`];
 }

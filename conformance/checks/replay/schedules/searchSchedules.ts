@@ -319,7 +319,10 @@ class Search<S> {
     const notExhaustive =
       nondeterminismText(search) ??
       (driver.binding.deterministic ? undefined : 'the binding is not `deterministic`') ??
-      uncontrolledGaps(runner)[0]?.text;
+      uncontrolledGaps(runner)[0]?.text ??
+      (driver.isStopped && search.completedCount === 0
+        ? 'the run was stopped early; raise --timeout, or lower --steps'
+        : undefined);
     // Without a store there is nothing that could fail.
     const completed = this.bounds
       .slice(0, notExhaustive === undefined ? search.completedCount : 0)

@@ -146,6 +146,15 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
       await pool.end();
     }));
 
+  it('has the class names of pg, and refuses a second text for a prepared statement', () =>
+    inInstance(database, async (pool) => {
+      const client = await pool.connect();
+      expect([pool, client].map((each) => each.constructor.name)).toEqual(['BoundPool', 'Client']);
+      await client.query({ name: 'one', text: 'SELECT 1' });
+      await expect(client.query({ name: 'one', text: 'SELECT 2' })).rejects.toThrow('unique');
+      client.release();
+    }));
+
   it('makes a caller wait beyond `max`, and runs the statements of a client in order', () =>
     inInstance(database, async (_, runtime) => {
       const pool = await database.pool(runtime, { max: 1 });
