@@ -102,8 +102,9 @@ export class Loan implements AttachedStore, PoolTarget {
   async dump(): Promise<StoreDump> {
     this.#fixBaseline();
     const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
-    const { generatedIds } = this.host;
-    return canonicalDump(contents, { baseline, generatedIds, ignore: this.ignore });
+    const { host, ignore } = this;
+    if (ignore.length > 0) host.noteGap('ignored-data', `not compared: ${ignore.join(', ')}`);
+    return canonicalDump(contents, { baseline, generatedIds: host.generatedIds, ignore });
   }
 
   crash(fault: Error): void {

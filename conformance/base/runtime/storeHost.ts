@@ -36,7 +36,7 @@ export interface SharedStore {
   close(): Promise<void>;
 }
 
-export type StoreGapId = 'single-connection' | 'unscheduled-waiters';
+export type StoreGapId = 'ignored-data' | 'single-connection' | 'unscheduled-waiters';
 
 export interface StoreHost {
   /** The virtual time. */

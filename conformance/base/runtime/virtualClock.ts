@@ -62,6 +62,11 @@ export class VirtualClock {
     return Array.from(this.clock.timers?.values() ?? [], ({ func }) => func as Expiry);
   }
 
+  /** Whether `owner` has set a timer that is still pending. */
+  hasTimerOf(owner: unknown): boolean {
+    return this.pending.some((timer) => (timer as Expiry).owner === owner);
+  }
+
   /** Node fires all the timers that are due together before it runs any immediate. */
   get isFiringBatch(): boolean {
     return (this.next?.dueMs ?? Infinity) <= this.batchMs;

@@ -55,19 +55,22 @@ export function scheduleBoundsText({ completed }: ScheduleCoverage): string {
 /** States which bound was completed. What the search left out is among the gaps of the report. */
 function scheduleSummary(coverage: ScheduleCoverage): string {
   const { completed, notExhaustive, states, systematic, sampled } = coverage;
+  const runs = `(${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)`;
+  const { shortRaces } = coverage;
+  if (completed.length === 0 && notExhaustive === undefined && shortRaces?.isComplete === true)
+    return `all ${shortRacesText(shortRaces)}; longer ones not exhaustive ${runs}`;
   const claim =
     completed.length > 0
       ? `exhaustive from ${counted(states, 'state')} ${scheduleBoundsText(coverage)}`
       : `not exhaustive: ${notExhaustive ?? 'the budget ended before the first bound was completed; raise --steps'}`;
-  return `${claim} (${formatInteger(systematic)} systematic, ${formatInteger(sampled)} sampled)${shortRacesText(coverage)}`;
+  return `${claim} ${runs}${shortRaces ? `; ${shortRacesText(shortRaces)}` : ''}`;
 }
 
-function shortRacesText({ shortRaces }: ScheduleCoverage): string {
-  if (shortRaces === undefined) return '';
+function shortRacesText(shortRaces: NonNullable<ScheduleCoverage['shortRaces']>): string {
   const { pairs, faults, states, depth, isComplete } = shortRaces;
   const kinds = `${counted(pairs, 'kind')} of pair and ${formatInteger(faults)} of fault`;
   const starts = `${counted(states, 'state')} within ${counted(depth, 'call')} of the start`;
-  return `; short races: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
+  return `short races: ${kinds}, from ${starts}${isComplete ? '' : ', and the budget ended before the rest'}`;
 }
 
 export const scheduleCoverageLine = (coverage: ScheduleCoverage): string =>

@@ -154,6 +154,14 @@ export const replayGaps = {
     meaning: 'A binding without a spec wraps a store, but has no `observe` that reads it.',
     next: 'Return effects such as sent messages or charges from `observe`. A cache needs only an action that reads through it.',
   },
+  'pending-timer': {
+    meaning: 'A call of a binding without a spec set a timer, and no action let it fire.',
+    next: 'If the timer does work, add an action that calls `runtime.advance`. Otherwise clear it.',
+  },
+  'ignored-data': {
+    meaning: 'Tables or columns of a scratch database were left out of the compared state.',
+    next: 'Remove them from `ignore` of `scratchDatabase`.',
+  },
   'short-races-unfinished': {
     meaning: 'The budget of a binding without a spec ended before every kind of pair had run.',
     next: 'Raise --steps, or list fewer actions and arguments.',

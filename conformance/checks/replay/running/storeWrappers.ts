@@ -90,7 +90,9 @@ function endsBefore(run: ShardResult, failed: ShardResult): boolean {
 export function storeUseGaps(storeUse: StoreUse): Gap[] {
   const { unknownOptions, unwrappedSources, droppedTimers, gaps } = storeUse;
   return [
-    ...[...gaps].map(([id, text]) => gap(id, text)),
+    ...[...gaps].map(([id, text]) =>
+      gap(id, text, id === 'ignored-data' ? { accepted: 'listed in `ignore`' } : {}),
+    ),
     ...[...droppedTimers.carriedSources].map((source) => {
       const callback = shorten(source.replaceAll(/\s+/g, ' '), callbackLengthMax);
       return gap(

@@ -42,6 +42,12 @@ export interface Traits {
   unpausedMethod?: string | undefined;
   /** A store method that it has called without waiting for the result. */
   unawaitedMethod?: string | undefined;
+  /** Virtual time has passed during a call of it. */
+  movesClock?: boolean;
+  /** It has asked the runtime to advance time. */
+  advancesTime?: boolean;
+  /** Without a spec: a timer that it set was still pending at the end of a run. */
+  leavesTimer?: boolean;
   /** The longest virtual time for which it has slept. */
   sleepsMs: number;
 }
@@ -202,7 +208,9 @@ export class SchedulePolicy<S> {
   }
 
   passesTime(label: number): boolean {
-    return hasWord(this.actionOf(label), timeWord);
+    // Without a spec, the names are those of the code, such as `getTicket` or `joinWaitlist`.
+    const mayPassTime = this.hasSpec || this.traitsOf(label).movesClock === true;
+    return mayPassTime && hasWord(this.actionOf(label), timeWord);
   }
 
   private shareDeclaredCaller(a: number, b: number): boolean {

@@ -8,6 +8,8 @@ import type { ScheduleRunner } from './scheduleRunner.ts';
 const uncheckedReasons: Readonly<Record<string, string>> = {
   blocked:
     'a call or `observe` never returned, as when it waits for a lock, or for the result of a store call that failed',
+  locked:
+    'a fault left a call half done, and its retry gave up with a declared error or refusal, as when a lock was left behind',
   time: 'a call slept for longer than the model allows for',
   bound: 'the calls passed through a state on the bound of the model',
 };

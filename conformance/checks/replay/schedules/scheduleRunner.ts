@@ -165,12 +165,9 @@ export class ScheduleRunner<S> {
     let mismatch: Mismatch | SequentialMismatch | undefined = run.mismatch;
     try {
       const report = isJudged ? await sequential.judge(transcript, schedule.seed) : undefined;
-      // A crashed call may hold a lock for which its retry is told to wait.
-      const isLockedOut = transcript.segments.some(({ retries }) =>
-        retries.some((call) => policy.isExpected(call)),
-      );
-      if (report === 'bound' || (report && isLockedOut))
-        this.countUnchecked(isLockedOut ? 'blocked' : 'bound');
+      const isLockedOut = report !== undefined && sequential.isLockedOut(transcript);
+      if (report === 'bound' || isLockedOut)
+        this.countUnchecked(isLockedOut ? 'locked' : 'bound');
       else if (report !== undefined) mismatch = { report };
       if (mismatch === undefined) return result;
       const before = run.episodes.slice(0, run.episodes.indexOf(firstDisturbed(run)));

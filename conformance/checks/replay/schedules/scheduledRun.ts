@@ -99,7 +99,8 @@ export class ScheduledRun<S> {
     this.rowBefore = session.row;
     this.watchedRow = session.row.slice();
     this.runner = new CallRunner(session, context.policy, patienceMs, isDetailed === true);
-    if (context.policy.comparesResults(this.runner.runtime)) this.transcript = new Transcript();
+    const { runtime } = this.runner;
+    if (context.policy.comparesResults(runtime)) this.transcript = new Transcript(runtime!.nowMs);
     this.startEpisode(session.nodes.map((node) => ({ node })));
   }
 
@@ -122,7 +123,11 @@ export class ScheduledRun<S> {
     } finally {
       await runner.release(this.episodes.flatMap(({ calls }) => calls));
     }
-    if (this.options.learnsTraits === true) this.context.policy.usesRealIo ||= runner.hasSeenRealIo;
+    if (this.options.learnsTraits !== true) return;
+    const { policy } = this.context;
+    policy.usesRealIo ||= runner.hasSeenRealIo;
+    for (const call of policy.hasSpec ? [] : this.transcript!.calls)
+      policy.traitsOf(call.label).leavesTimer ||= runner.runtime!.clock.hasTimerOf(call);
   }
 
   /**
@@ -473,6 +478,8 @@ export class ScheduledRun<S> {
     if (!call.advancesTime) traits.unawaitedMethod ??= call.unawaitedMethod;
     if (this.options.learnsTraits !== true) return;
     const advancedMs = (this.runner.runtime?.clock.now ?? 0) - call.beganAtMs;
+    traits.movesClock ||= advancedMs > 0;
+    traits.advancesTime ||= call.advancesTime;
     if (advancedMs > 0 && (call.advancesTime || policy.passesTime(call.label)))
       policy.tickMs = Math.min(policy.tickMs, advancedMs);
     traits.awaits ||= !call.open!.immediate;

@@ -42,14 +42,14 @@ import {
   stepCountOf,
   type RunResult,
 } from './scheduleRunner.ts';
-import { RaceScheduler, ShortRaces } from './shortRaces.ts';
+import { RaceScheduler, ShortRaces, type Race } from './shortRaces.ts';
 
 /** The fractions of the budget at which the two orders of the systematic search end. */
 const noveltyShare = 0.55;
 const boundShare = 0.8;
 /** With a spec, the short races get this fraction of the budget in addition to it. */
 const shortRacesShare = 0.4;
-/** A call that polls has a step for each attempt. */
+/** A call that polls has a step for each attempt, so later steps wait for the other races. */
 const racePositionsMax = 64;
 const calibration = { runs: 8, callsPerRun: 20, budgetShare: 0.2 };
 const sampledCalls = [6, 12, 24];
@@ -164,17 +164,25 @@ class Search<S> {
     const races = new ShortRaces<S, unknown>(context, model);
     const share = hasSpec ? callsBefore / this.budget + shortRacesShare : 1;
     const counts = { pairs: 0, faults: 0, isComplete: true };
+    const hasMoreAfter = async (race: Race, from: number, to: number): Promise<boolean> => {
+      for (let position = from; position < to; position += 1) {
+        const scheduler = new RaceScheduler(race, position);
+        counts.isComplete &&= (await this.tryRun(() => scheduler, share)) !== undefined;
+        if (!scheduler.hasStruck) return false;
+        if (position === 0) counts[typeof race.second === 'number' ? 'pairs' : 'faults'] += 1;
+      }
+      return true;
+    };
+    const longRaces: Race[] = [];
     let index = -1;
     for await (const race of races.list()) {
       if ((index += 1) % shard.count !== shard.index) continue;
-      for (let position = 0; position < racePositionsMax; position += 1) {
-        const scheduler = new RaceScheduler(race, position);
-        counts.isComplete = (await this.tryRun(() => scheduler, share)) !== undefined;
-        if (!scheduler.hasStruck) break;
-        if (position === 0) counts[typeof race.second === 'number' ? 'pairs' : 'faults'] += 1;
-      }
+      if (await hasMoreAfter(race, 0, racePositionsMax)) longRaces.push(race);
       if (!counts.isComplete) break;
     }
+    // With a spec, the systematic search reaches the later steps.
+    if (hasSpec) counts.isComplete &&= longRaces.length === 0;
+    for (const race of longRaces) await hasMoreAfter(race, racePositionsMax, Infinity);
     for (const { labels } of races.visited) context.checkpoints.add(labels.join());
     const depth = Math.max(0, ...races.visited.map(({ labels }) => labels.length));
     this.shortRaces = { ...counts, states: races.visited.length, depth };
@@ -347,7 +355,7 @@ class Search<S> {
     const { runner, budget } = this;
     const { policy } = runner.context;
     const gaps = [...runGaps(runner), ...runner.sequential.gaps, ...excludedActionGaps(policy)];
-    if (!policy.hasSpec && this.shortRaces?.isComplete === false)
+    if (!policy.hasSpec && coverage !== undefined && this.shortRaces?.isComplete !== true)
       gaps.push(
         gap('short-races-unfinished', 'the budget ended before every kind of pair had run'),
       );

@@ -7,7 +7,7 @@
  */
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { SchedulePolicy } from '../schedules/policy.ts';
-import { all, type Likeness } from './likeness.ts';
+import { all, type Likeness, type Pair } from './likeness.ts';
 import type { SequenceNode, SequentialRuns } from './sequentialRuns.ts';
 import type { Segment, Transcript } from './transcript.ts';
 
@@ -69,11 +69,17 @@ export class OrderSearch {
       const last = await this.learn(order, this.segments.slice(earlier.length + 1));
       const replies = order.calls.map((call, i) => this.compareReply(order, call, i));
       const { likeness } = this.context;
-      const state = segment.state ? likeness.compare('', segment.state, order.to.state!) : [];
-      const tolerated = all([...replies, state], (places) => places);
+      const state = this.compareState(order);
+      const areRepliesAlike = !replies.includes(undefined);
+      const hasOtherRepeats =
+        areRepliesAlike &&
+        !likeness.haveSameRepeats([...earlier, order].flatMap((each) => this.valuePairsOf(each)));
+      const tolerated = hasOtherRepeats ? undefined : all([...replies, state], (places) => places);
       const rest = tolerated && (await this.find(order.to, [...earlier, order]));
       if (rest) return { ...rest, tolerated: [...tolerated, ...rest.tolerated] };
-      const differing = order.calls.filter((_, i) => replies[i] === undefined);
+      const differing = order.calls.filter((_, i) =>
+        hasOtherRepeats ? replies[i]!.length > 0 : replies[i] === undefined,
+      );
       if (tolerated === undefined) this.attempts.push({ ...order, earlier, differing, last });
     }
     return undefined;
@@ -109,6 +115,26 @@ export class OrderSearch {
 
   private followsFault({ beganAt }: ScheduledCall): boolean {
     return this.transcript.calls.some((each) => each.fault !== undefined && each.beganAt < beganAt);
+  }
+
+  private compareState({ segment, to }: Order): string[] | undefined {
+    const { likeness } = this.context;
+    if (segment.state === undefined) return [];
+    const pair: Pair = ['', segment.state, to.state!];
+    const tolerated = likeness.compare(...pair);
+    return tolerated && likeness.haveSameRepeats([pair]) ? tolerated : undefined;
+  }
+
+  /** The replies that `compareReply` has compared by their values, with those of the order. */
+  private valuePairsOf({ segment, from, to, calls }: Order): Pair[] {
+    const { policy, ignoresValues } = this.context;
+    if (ignoresValues === true) return [];
+    const nodes = to.lineage.slice(from.labels.length + 1);
+    return calls.flatMap((call, i): Pair[] =>
+      segment.incomplete.includes(call) || segment.retries.includes(call)
+        ? []
+        : [[policy.actionOf(call.label), this.transcript.replyOf(call)!, nodes[i]!.reply!]],
+    );
   }
 
   private compareReply(order: Order, call: ScheduledCall, index: number): string[] | undefined {

@@ -11,6 +11,8 @@ import { isList, type Data } from './snapshot.ts';
 export interface Provenance {
   /** The real time at which it began. */
   readonly startedAtMs: number;
+  /** The virtual time at which it began. */
+  readonly virtualStartMs: number;
   /** How far its timestamps may stray: the time that it took, and for which its calls slept. */
   readonly slackMs: number;
   /** The values that its stores returned as ids. */
@@ -24,23 +26,36 @@ export interface Sample {
   readonly isId?: boolean;
 }
 
+type Leaf = null | boolean | number | string;
+
+/** The data of two runs at one place. */
+export type Pair = readonly [place: string, a: Sample, b: Sample];
+
 const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/;
 const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?/;
 /** A number after `#` is the name that an adapter gave to an id, and must match. */
 const token = new RegExp(`(${uuid.source}|${timestamp.source}|#?\\d+)`, 'i');
-const generated = new RegExp(`${uuid.source}|${timestamp.source}|\\b1\\d{12}\\b`, 'gi');
+const generated = new RegExp(`${uuid.source}|${timestamp.source}|\\b1[6-9]\\d{11}\\b`, 'gi');
+const uuids = new RegExp(uuid.source, 'gi');
+const timeLike = new RegExp(`${timestamp.source}|(?<!\\d)\\d{10}(?:\\d{3})?(?!\\d)`);
 const idPlace = /(?:[._](?:id|ID)|[a-z]I[dD])s?(?:\[\])?$/;
 const timePlace = /(?:_at|At|[tT]ime|[tT]imestamp|exp|iat|[uU]ntil)$/;
 const clockToleranceMs = 1_000;
+/** Further from the clock, a number of 13 digits is an amount, unless its name says otherwise. */
+const timeRangeMs = 3 * 365 * 86_400_000;
+const tokenLengthMin = 8;
 
 const isUuid = (text: string): boolean => text.length === 36 && uuid.test(text);
 /** Whether a text could be a random token, rather than a status or an amount. */
 const looksRandom = (data: Data): boolean =>
-  typeof data === 'string' && data.length >= 8 && /[a-z]/i.test(data) && /\d|.[A-Z]/.test(data);
+  typeof data === 'string' && data.length >= tokenLengthMin && /[a-z]/i.test(data) && /\d|.[A-Z]/.test(data);
 
 export class Likeness {
-  /** The places that hold random values, as repeated runs have shown. */
-  private readonly randomPlaces = new Set<string>();
+  /** The places that hold random values, as repeated runs have shown: long texts, or anything. */
+  private readonly randomPlaces = new Map<string, 'tokens' | 'any'>();
+  /** By place, the values that did not depend on the seed: in any data, and in the initial state. */
+  private readonly constants = new Set<string>();
+  private readonly initialValues = new Set<string>();
 
   /** `argumentText` holds the arguments of all calls. A UUID among them is not generated. */
   constructor(private readonly argumentText: string) {}
@@ -51,9 +66,43 @@ export class Likeness {
     return a.isId === true && b.isId === true ? [place] : this.match(place, a.data, b.data, a, b);
   }
 
+  /**
+   * Generated values may differ between runs, but not in which of them are equal. Two callers that
+   * get one id, or two keys for one account, are the result of a race. Each pair must be alike.
+   */
+  haveSameRepeats(pairs: readonly Pair[]): boolean {
+    const places = new Set(pairs.flatMap((pair) => this.compare(...pair) ?? []));
+    if (places.size === 0) return true;
+    const [leaves, others] = ([1, 2] as const).map((side) => {
+      const found = new Map<string, Leaf[]>();
+      for (const pair of pairs) leavesOf(pair[0], pair[side].data, found);
+      return found;
+    });
+    const agree = (xs: readonly Data[] = [], ys: readonly Data[] = []): boolean =>
+      xs.length !== ys.length || new Set(xs).size === new Set(ys).size;
+    const isIdentity = (place: string): boolean => {
+      const texts = [leaves!, others!].flatMap((each) => each.get(place) ?? []).map(String);
+      // The numbers in a log or an outbox may be ids of several tables, and be equal by chance.
+      const mayBeMixed = place.includes('[]') && texts.every((text) => /^(\d+|null)$/.test(text));
+      const isRandom = this.randomPlaces.get(place) === 'any';
+      return !mayBeMixed && !isRandom && !texts.some((text) => timeLike.test(text));
+    };
+    const uuidsOf = (found: Map<string, Leaf[]>): string[] =>
+      [...found].flatMap(([place, values]) =>
+        this.randomPlaces.get(place) === 'any' ? [] : (JSON.stringify(values).match(uuids) ?? []),
+      );
+    return (
+      agree(uuidsOf(leaves!), uuidsOf(others!)) &&
+      [...places].filter(isIdentity).every((at) => agree(leaves!.get(at), others!.get(at)))
+    );
+  }
+
   /** Equal for data that differ only in timestamps and random values. */
   keyOf(place: string, data: Data): string {
-    const leaves = [...leavesOf(place, data)].filter(([at]) => !this.randomPlaces.has(at));
+    const leaves = [...leavesOf(place, data)].map(([at, values]) => [
+      at,
+      values.map((value) => (value !== null && this.isRandom(at, String(value)) ? '*' : value)),
+    ]);
     return JSON.stringify(leaves).replaceAll(generated, (text) =>
       this.argumentText.includes(text) ? text : '*',
     );
@@ -69,9 +118,35 @@ export class Likeness {
       const other = others.get(at) ?? [];
       if (other.length !== leaves.length) continue;
       const differing = leaves.filter((x) => !other.some((y) => this.match(at, x, y, a, b)));
-      if (differing.length > 0 && (hasOtherSeed || differing.some(looksRandom)))
-        this.randomPlaces.add(at);
+      if (differing.length === 0 || !(hasOtherSeed || differing.some(looksRandom))) continue;
+      // A value that two seeds have both given is one of a few, such as the name of a shard.
+      const isOneOfFew = [...differing, ...other.filter((y) => !leaves.includes(y))].some((x) =>
+        this.constants.has(valueAt(at, String(x))),
+      );
+      const areTokens = !isOneOfFew && differing.some(looksRandom);
+      if (this.randomPlaces.get(at) !== 'any')
+        this.randomPlaces.set(at, areTokens ? 'tokens' : 'any');
     }
+  }
+
+  /** Learns from two runs of the same calls with different seeds which values are not generated. */
+  learnConstants(place: string, a: Sample, b: Sample, isInitial: boolean): void {
+    const others = leavesOf(place, b.data);
+    for (const [at, leaves] of leavesOf(place, a.data)) {
+      const other = new Set(others.get(at));
+      for (const value of leaves.filter((x) => other.has(x))) {
+        this.constants.add(valueAt(at, String(value)));
+        if (isInitial) this.initialValues.add(valueAt(at, String(value)));
+      }
+    }
+  }
+
+  /** A call that returns a token or "sold out" has only one random result. */
+  private isRandom(place: string, text: string): boolean {
+    const kind = this.randomPlaces.get(place);
+    if (kind !== 'tokens') return kind === 'any';
+    // A token whose length varies may be shorter than those that were seen.
+    return text.length >= tokenLengthMin / 2 && !this.constants.has(valueAt(place, text));
   }
 
   private match(place: string, x: Data, y: Data, a: Sample, b: Sample): string[] | undefined {
@@ -113,15 +188,17 @@ export class Likeness {
   }
 
   private areLeavesAlike(place: string, x: string, y: string, a: Sample, b: Sample): boolean {
-    if (this.randomPlaces.has(place)) return true;
+    if (this.isRandom(place, x) && this.isRandom(place, y)) return true;
+    const isSeeded = [x, y].some((text) => this.initialValues.has(valueAt(place, text)));
     const [xs, ys] = [x.split(token), y.split(token)];
     const isText = xs.length > 3 || xs[0] !== '' || xs[2] !== '';
     const areTokensAlike = (p: string, q: string): boolean => {
-      if (isUuid(p) && isUuid(q)) return ![p, q].some((id) => this.argumentText.includes(id));
+      if (isUuid(p) && isUuid(q))
+        return !isSeeded && ![p, q].some((id) => this.argumentText.includes(id));
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
       if (areIds || ((isText || idPlace.test(place)) && a.run.ids.has(p) && b.run.ids.has(q)))
-        return true;
-      const differenceMs = timeOf(place, p) - timeOf(place, q);
+        return !(isSeeded && areIds);
+      const differenceMs = timeOf(place, p, a.run) - timeOf(place, q, b.run);
       const slackMs = clockToleranceMs + a.run.slackMs + b.run.slackMs;
       return [0, a.run.startedAtMs - b.run.startedAtMs].some(
         (shiftMs) => Math.abs(differenceMs - shiftMs) <= slackMs,
@@ -135,11 +212,17 @@ export class Likeness {
 }
 
 /** NaN unless the token is a timestamp, as text or as milliseconds or seconds since 1970. */
-function timeOf(place: string, text: string): number {
+function timeOf(place: string, text: string, run: Provenance): number {
   if (timestamp.test(text)) return Date.parse(text);
-  if (/^\d{13}$/.test(text)) return Number(text);
+  if (/^\d{13}$/.test(text)) {
+    const isNear = (clockMs: number): boolean => Math.abs(Number(text) - clockMs) <= timeRangeMs;
+    const isTime = timePlace.test(place) || [run.startedAtMs, run.virtualStartMs].some(isNear);
+    return isTime ? Number(text) : Number.NaN;
+  }
   return /^\d{10}$/.test(text) && timePlace.test(place) ? Number(text) * 1000 : Number.NaN;
 }
+
+const valueAt = (place: string, text: string): string => `${place}\0${text}`;
 
 const entriesOf = (record: Readonly<Record<string, Data>>): Data[] =>
   Object.entries(record).map(([id, value]) => ({ id, value }));
@@ -161,8 +244,8 @@ export function all<T>(
 function leavesOf(
   place: string,
   data: Data,
-  leaves: Map<string, Data[]> = new Map(),
-): Map<string, Data[]> {
+  leaves: Map<string, Leaf[]> = new Map(),
+): Map<string, Leaf[]> {
   if (isList(data)) for (const part of data) leavesOf(`${place}[]`, part, leaves);
   else if (typeof data === 'object' && data !== null)
     for (const [key, part] of Object.entries(data)) leavesOf(`${place}.${key}`, part, leaves);

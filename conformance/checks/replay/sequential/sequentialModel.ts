@@ -25,6 +25,8 @@ export class SequentialModel<S> {
   /** For each action, its sequential calls, and how many of them returned. */
   readonly tallies: Map<string, { calls: number; returned: number; last: Reply }> = new Map();
   private readonly toleratedPlaces = new Set<string>();
+  /** The declared errors and refusals that sequential runs have given. */
+  private readonly replyKeys = new Set<string>();
   private lastMatched: { transcript: Transcript; seed: number } | undefined;
 
   constructor(
@@ -122,6 +124,24 @@ export class SequentialModel<S> {
     return undefined;
   }
 
+  /**
+   * Whether a retry was told to wait, as for a lock of the crashed call. A refusal that sequential
+   * runs give too, such as "already booked", tells the caller not to try again.
+   */
+  isLockedOut(transcript: Transcript): boolean {
+    return transcript.segments
+      .flatMap(({ retries }) => retries)
+      .some(
+        (call) =>
+          this.context.policy.isExpected(call) && !this.replyKeys.has(this.keyOf(transcript, call)),
+      );
+  }
+
+  private keyOf(transcript: Transcript, call: ScheduledCall): string {
+    const action = this.context.policy.actionOf(call.label);
+    return `${action} ${this.likeness.keyOf(action, transcript.replyOf(call)!.data)}`;
+  }
+
   /** The states on the way to a failure, which the graph of a binding without a spec lacks. */
   async describePath(labels: readonly number[], seed: number): Promise<Partial<FailureReport>> {
     const last = this.runs.root(seed).after(...labels);
@@ -165,6 +185,7 @@ export class SequentialModel<S> {
   private tally(transcript: Transcript): Transcript {
     for (const call of transcript.calls) {
       const [action, last] = [this.context.policy.actionOf(call.label), transcript.replyOf(call)!];
+      if (this.context.policy.isExpected(call)) this.replyKeys.add(this.keyOf(transcript, call));
       const { calls = 0, returned = 0 } = this.tallies.get(action) ?? {};
       this.tallies.set(action, {
         calls: calls + 1,

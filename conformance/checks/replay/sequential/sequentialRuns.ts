@@ -88,7 +88,9 @@ export class SequentialRuns {
       const reply = segment && transcript.replyOf(segment.calls[0]!);
       const state = i === 0 ? transcript.initial : segment!.state;
       const differs = <T extends Reply | StoredState>(place: string, a?: T, b?: T): boolean => {
-        if (a === undefined || b === undefined || this.likeness.compare(place, a, b)) return false;
+        if (a === undefined || b === undefined) return false;
+        if (hasOtherSeed) this.likeness.learnConstants(place, a, b, i === 0);
+        if (this.likeness.compare(place, a, b)) return false;
         this.likeness.learn(place, a, b, hasOtherSeed);
         return !hasOtherSeed && this.likeness.compare(place, a, b) === undefined;
       };

@@ -26,11 +26,26 @@ export function snapshot(value: unknown, parents: readonly object[] = []): Data 
   if (value instanceof Error) return errorSnapshot(value);
   const { toJSON } = value as { toJSON?: unknown };
   if (typeof toJSON === 'function') return copy(toJSON.call(value));
-  const fields = Object.entries(value).filter(
+  const own = Object.entries(value);
+  const fields = (own.length > 0 ? own : getterFields(value)).filter(
     ([, part]) => part !== undefined && typeof part !== 'function',
   );
   fields.sort(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(fields.map(([key, part]) => [key, copy(part)]));
+}
+
+/** An object with only private fields, such as a `Response`, shows them through its getters. */
+function getterFields(value: object): [string, unknown][] {
+  const prototype = (Object.getPrototypeOf(value) ?? {}) as object;
+  return Object.entries(Object.getOwnPropertyDescriptors(prototype)).flatMap(([key, property]) => {
+    try {
+      const part: unknown = property.get?.call(value);
+      if (part instanceof Promise) part.catch(() => undefined);
+      return typeof part === 'object' ? [] : [[key, part]];
+    } catch {
+      return [];
+    }
+  });
 }
 
 /** What a caller can tell errors apart by. */

@@ -64,6 +64,12 @@ export async function specFreeResult<S>(
           'what the wrapped stores hold was compared only through the results of calls',
         )
       : [];
+  const traitsList = [...policy.traitsByAction];
+  const timerGaps = traitsList.some(([, { advancesTime }]) => advancesTime)
+    ? []
+    : traitsList.flatMap(([name, { leavesTimer }]) =>
+        leavesTimer ? gap('pending-timer', `${name} sets a timer that never fired`, { name }) : [],
+      );
   const gaps = [
     vacuityGap(context, model) ?? [],
     gap(
@@ -72,6 +78,7 @@ export async function specFreeResult<S>(
     ),
     actionGaps,
     unobserved,
+    timerGaps,
     result.gaps ?? [],
   ].flat();
   return { ...rest, phases, traceActions, gaps, knownBad: await model.runKnownBad() };

@@ -40,6 +40,8 @@ export class Transcript implements Provenance {
   private readonly replies = new Map<ScheduledCall, Reply>();
   private readonly createdAt = performance.now();
 
+  constructor(readonly virtualStartMs: number) {}
+
   get calls(): ScheduledCall[] {
     return this.segments.flatMap(({ calls, retries }) => [...calls, ...retries]);
   }

@@ -7,6 +7,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { replayBinding } from '../../../../conformance/checks/replay/replayBinding.ts';
 import type { SpecFreeBinding } from '../../../../conformance/project/binding/specFreeBinding.ts';
 import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
+import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
+import { isLong } from '../../../tier.ts';
 
 class Store {
   readonly data: Record<string, number> = { a: 2, b: 0 };
@@ -55,6 +57,7 @@ describe('a race', () => {
     expect([verdict, gaps]).toEqual(['ok', ['no-spec']]);
     expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
     expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
+    expect(scheduleCoverageLine(report.schedules!)).toMatch(/^schedules: all short races/);
   });
 
   it('shows in the state, is saved, and passes once it is fixed', async () => {
@@ -148,6 +151,23 @@ describe('a crash', () => {
     expect(failure!.differences).toMatchObject([{ variable: 'sent', code: '4', model: '3' }]);
   });
 
+  it('fails if the retry is refused as if the work were done, although that is declared', async () => {
+    const Book = async ({ db }: Subject) =>
+      (await db.swap('seat', undefined, 1)) && db.add('tickets', 1);
+    const { verdict } = await check({ Book }, { overlap: { refusals: [false] } });
+    expect(verdict).toBe('violation');
+  });
+
+  it('is left unchecked if the retry is told to wait for its lock', async () => {
+    const Locked = async (s: Subject) => {
+      if (!(await s.db.swap('lock', undefined, 1))) return 'busy';
+      await Add(s);
+      return s.db.delete('lock');
+    };
+    const { verdict, gaps } = await check({ Locked }, { overlap: { refusals: ['busy'] } }, { steps: 60 });
+    expect([verdict, gaps.includes('unchecked-final-state')]).toEqual(['ok', true]);
+  });
+
   it('fails between two writes', async () => {
     const Send = async ({ db }: Subject) => void (await db.add('a', -1), await db.add('b', 1));
     const { failure } = await check({ Send }, { ...alone, observe: (s: Subject) => s.direct.data });
@@ -166,6 +186,90 @@ it('tolerates generated ids, tokens and times, and says so', async () => {
     { ...noFaults, args: { Order: { by: ['x', 'y'] } } },
   );
   expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'generated-values', 'faults-not-injected']]);
+});
+
+describe('a value that only looks generated', () => {
+  const token = () => `t0${Math.random().toFixed(12)}`;
+  const getOrCreate = (create: () => string) => async (s: Subject) => {
+    const known = await s.db.get('key');
+    const key = known ?? (create() as unknown as number);
+    if (known === undefined) await s.db.set('key', key);
+    return key;
+  };
+
+  it.each<[string, Binding['actions'][string]]>([
+    ['two UUIDs where all callers must get one', getOrCreate(randomUUID)],
+    ['two tokens where all callers must get one', getOrCreate(token)],
+    [
+      'one id for two callers',
+      async (s) => {
+        const id = (await s.other.get('a'))! + 1;
+        return (await s.other.set('a', id), await Add(s), { id });
+      },
+    ],
+    [
+      'one invoice number, which equals a serial id, in two rows',
+      async ({ db, direct }) => {
+        await db.get('a');
+        const number = `INV-${direct.rows.length + 1}`;
+        await db.insert({ number });
+      },
+    ],
+    [
+      'a token where a caller must be refused',
+      async ({ db }) => ((await db.get('b')) === 1 ? 'sold out' : (await db.set('b', 1), token())),
+    ],
+    [
+      'an amount with as many digits as a time',
+      async (s) => {
+        await s.db.set('wei', ((await s.db.get('wei')) ?? 5e12) + 10);
+      },
+    ],
+  ])('is compared: %s', async (_, action) => {
+    expect((await check({ action }, noFaults)).verdict).toBe('violation');
+  });
+
+  it('is compared: the id of a row that is there from the start', async () => {
+    // The first call picks row 1, and only a call that overlaps another picks row 2.
+    const Pick = async ({ db }: Subject) => {
+      const id = await db.add('b', 1);
+      await db.set('picked', Math.min(id, 2));
+      await db.add('b', -1);
+    };
+    const observe = ({ direct }: Subject) => ({
+      rows: [1, 2].map((id) => ({ id, isPicked: direct.data['picked'] === id })),
+    });
+    expect((await check({ Pick }, { ...noFaults, observe })).verdict).toBe('violation');
+  });
+});
+
+it('compares a result that has only getters', async () => {
+  const Book = async ({ db }: Subject) => {
+    const isFree = (await db.get('b')) === 0;
+    await db.set('b', 1);
+    return new Response(null, { status: isFree ? 201 : 409 });
+  };
+  expect((await check({ Book }, noFaults)).verdict).toBe('violation');
+});
+
+it('reads again through an action whose name only suggests a wait', async () => {
+  const Put = async (s: Subject) => (await racyAdd({ ...s, db: s.other }), void (await Add(s)));
+  const GetTicket = ({ other }: Subject) => other.get('a');
+  // The budget allows only the first race.
+  expect((await check({ Put, GetTicket }, noFaults, { steps: 1 })).verdict).toBe('violation');
+});
+
+it.runIf(isLong)('preempts a long call at its last steps too', { timeout: 600_000 }, async () => {
+  const Long = async (s: Subject) => {
+    for (let i = 0; i < 65; i += 1) await s.db.get(`key ${i}`);
+    await racyAdd(s);
+  };
+  expect((await check({ Long }, noFaults, { steps: 400 })).verdict).toBe('violation');
+});
+
+it('says that work behind a timer never ran', async () => {
+  const Later = async (s: Subject) => void (await s.db.add('b', 1), setTimeout(racyAdd, 100, s));
+  expect((await check({ Later }, noFaults, { steps: 20 })).gaps).toContain('pending-timer');
 });
 
 it.each([

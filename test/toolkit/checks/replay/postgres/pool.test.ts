@@ -231,6 +231,12 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
     expect((await dumpAfter(['ann', 'jam'], ['bob', 'tea'])).state).not.toEqual(first.state);
   });
 
+  it('reports what its dump ignores', () =>
+    inInstance(database, async (pool, _, { storeUse }) => {
+      await pool.dump();
+      expect(storeUse!.gaps.get('ignored-data')).toContain('items.secret');
+    }));
+
   return () => database;
 }
 
