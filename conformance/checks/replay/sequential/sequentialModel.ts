@@ -61,7 +61,9 @@ export class SequentialModel<S> {
       if (i < calibration.confirmedRuns) await this.runs.confirm(last);
       for (const node of last.lineage.slice(1)) {
         const [label, key] = [node.labels.at(-1)!, this.replyKey(node)];
-        if (this.stateKey(node) !== this.stateKey(node.parent!))
+        // The key omits times, and a call may do nothing but extend one.
+        const isAlike = this.likeness.compare('', node.state!, node.parent!.state!) !== undefined;
+        if (!isAlike || this.stateKey(node) !== this.stateKey(node.parent!))
           writers.add(policy.actionOf(label));
         this.hasSeenEffect ||= writers.size > 0 || (keyByLabel.get(label) ?? key) !== key;
         keyByLabel.set(label, key);

@@ -225,6 +225,10 @@ describe('a value that only looks generated', () => {
         await s.db.set('wei', ((await s.db.get('wei')) ?? 5e12) + 10);
       },
     ],
+    [
+      'a deadline that each call extends by a day',
+      async ({ db }) => db.set('due', ((await db.get('due')) ?? Date.now()) + 86_400_000),
+    ],
   ])('is compared: %s', async (_, action) => {
     expect((await check({ action }, noFaults)).verdict).toBe('violation');
   });
