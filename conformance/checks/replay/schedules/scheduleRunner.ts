@@ -166,8 +166,7 @@ export class ScheduleRunner<S> {
     try {
       const report = isJudged ? await sequential.judge(transcript, schedule.seed) : undefined;
       const isLockedOut = report !== undefined && sequential.isLockedOut(transcript);
-      if (report === 'bound' || isLockedOut)
-        this.countUnchecked(isLockedOut ? 'locked' : 'bound');
+      if (report === 'bound' || isLockedOut) this.countUnchecked(isLockedOut ? 'locked' : 'bound');
       else if (report !== undefined) mismatch = { report };
       if (mismatch === undefined) return result;
       const before = run.episodes.slice(0, run.episodes.indexOf(firstDisturbed(run)));

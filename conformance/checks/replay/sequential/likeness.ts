@@ -48,7 +48,10 @@ const tokenLengthMin = 8;
 const isUuid = (text: string): boolean => text.length === 36 && uuid.test(text);
 /** Whether a text could be a random token, rather than a status or an amount. */
 const looksRandom = (data: Data): boolean =>
-  typeof data === 'string' && data.length >= tokenLengthMin && /[a-z]/i.test(data) && /\d|.[A-Z]/.test(data);
+  typeof data === 'string' &&
+  data.length >= tokenLengthMin &&
+  /[a-z]/i.test(data) &&
+  /\d|.[A-Z]/.test(data);
 
 export class Likeness {
   /** The places that hold random values, as repeated runs have shown: long texts, or anything. */

@@ -164,7 +164,11 @@ describe('a crash', () => {
       await Add(s);
       return s.db.delete('lock');
     };
-    const { verdict, gaps } = await check({ Locked }, { overlap: { refusals: ['busy'] } }, { steps: 60 });
+    const { verdict, gaps } = await check(
+      { Locked },
+      { overlap: { refusals: ['busy'] } },
+      { steps: 60 },
+    );
     expect([verdict, gaps.includes('unchecked-final-state')]).toEqual(['ok', true]);
   });
 
@@ -272,7 +276,10 @@ it.runIf(isLong)('preempts a long call at its last steps too', { timeout: 600_00
 });
 
 it('says that work behind a timer never ran', async () => {
-  const Later = async (s: Subject) => void (await s.db.add('b', 1), setTimeout(racyAdd, 100, s));
+  const Later = async (s: Subject) => {
+    await s.db.add('b', 1);
+    setTimeout(() => void racyAdd(s), 100);
+  };
   expect((await check({ Later }, noFaults, { steps: 20 })).gaps).toContain('pending-timer');
 });
 
