@@ -142,6 +142,10 @@ export const replayGaps = {
     meaning: 'A fault left a call half done, and only its retry completed it.',
     next: 'Make sure that every caller retries after an error or a crash.',
   },
+  'uncompared-results': {
+    meaning: 'The values that calls returned were not compared with those of sequential runs.',
+    next: 'Use a model with one initial state and no `choices`, or set `overlap.results` to false.',
+  },
   'no-spec': {
     meaning: 'A binding has no spec, so the code was compared only with its own sequential runs.',
     next: 'Add a spec, to check that each call is also right when it runs alone.',

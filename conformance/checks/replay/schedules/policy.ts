@@ -60,6 +60,8 @@ export class SchedulePolicy<S> {
   readonly strict: boolean;
   /** Otherwise the graph allows every call, and only the code's sequential runs judge them. */
   readonly hasSpec: boolean;
+  /** Returned values were to be compared, but the calls alone do not determine a run. */
+  skipsResults = false;
   private readonly options: OverlapOptions;
   readonly faultsMax: number;
   /** The binding has asked for faults, so its own bookkeeping is assumed to survive them. */
@@ -119,7 +121,9 @@ export class SchedulePolicy<S> {
     if (!this.hasSpec || runtime === undefined) return !this.hasSpec;
     // A sequential run is known by its calls alone.
     const isDetermined = graph.initial.length === 1 && binding.choices === undefined;
-    return isDetermined && (this.options.results ?? runtime.hasAdapter);
+    const isWanted = this.options.results ?? runtime.hasAdapter;
+    this.skipsResults ||= isWanted && !isDetermined;
+    return isWanted && isDetermined;
   }
 
   /** Whether the binding lists the error or the result of a call as one that callers must expect. */

@@ -133,7 +133,10 @@ function pairGaps<S>(policy: SchedulePolicy<S>, coverage: ScheduleCoverage): Gap
         return gap('pair-not-overlapped', text, { name, next });
       }
       return neverOverlapped.includes(name)
-        ? gap('pair-not-overlapped', `${name}: never overlapped`, { name })
+        ? gap('pair-not-overlapped', `${name}: never overlapped`, {
+            name,
+            ...(!policy.hasSpec && { next: 'Raise --steps, or list fewer calls.' }),
+          })
         : [];
     }),
   );

@@ -359,6 +359,11 @@ class Search<S> {
       gaps.push(
         gap('short-races-unfinished', 'the budget ended before every kind of pair had run'),
       );
+    if (policy.skipsResults) {
+      const text =
+        'returned values were not compared, because of `choices` or several initial states';
+      gaps.push(gap('uncompared-results', text));
+    }
     const calls = runner.calls - this.freeCalls;
     if (this.isOutOfTime && calls < budget) {
       const text = `the search of schedules ended after ${calls} of ${budget} calls, because the code is slow`;

@@ -371,11 +371,13 @@ describe('overlapping calls', () => {
       create: () => { store: Store; observe: () => object },
       actions: Record<string, (db: Store) => unknown>,
       overlap: object = {},
+      choices?: object,
     ) => {
       type Subject = ReturnType<typeof create> & { db: Store };
       const binding = {
         deterministic: true,
         overlap: { caller: [], ...overlap },
+        ...(choices && { choices }),
         start(_constants: unknown, _initial: unknown, runtime: Runtime): Subject {
           const created = create();
           return { ...created, db: runtime.interleave(created.store) };
@@ -449,6 +451,20 @@ describe('overlapping calls', () => {
         },
       };
       expect((await searchWith(inbox, createInbox, actions, { results })).kind).toBe(kind);
+    });
+
+    it('say so if `choices` keep those values from being compared', async () => {
+      const Deliver = async (db: ReturnType<typeof createInbox>['store']) =>
+        (await db.has()) || (await db.put(), true);
+      const choices = { Deliver: () => ['mail'] };
+      const { gaps } = await searchWith(
+        inbox,
+        createInbox,
+        { Deliver },
+        { results: true },
+        choices,
+      );
+      expect(gaps).toContain('uncompared-results');
     });
 
     it('report a store call that nobody awaits', async () => {
