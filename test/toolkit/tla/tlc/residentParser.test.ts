@@ -62,10 +62,12 @@ describe.skipIf(!canRun)('the resident parser', () => {
     expect(xml === stdout.slice(stdout.indexOf('<?xml')), source.module).toBe(true);
   }
 
+  /** Only an error with a location is taken from the resident parser. */
   function problemIn(output: string): unknown {
     const messages = new SanyMessages();
     for (const line of output.split('\n')) messages.line(line);
-    return messages.problem();
+    const problem = messages.problem();
+    return problem && (problem.location === undefined ? 'elsewhere' : problem);
   }
 
   const body = `EXTENDS Sequences, Library
