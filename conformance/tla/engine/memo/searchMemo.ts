@@ -219,8 +219,8 @@ export class SearchMemo {
   }
 
   #countFailure(error: unknown): void {
-    if (error instanceof LimitReached || error instanceof Misfit || error === missingRecord)
-      throw error;
+    if (error instanceof LimitReached || error instanceof Misfit) throw error;
+    if (error === missingRecord) throw missingRecord;
     this.#memo = undefined;
     this.#statistics.failures++;
   }

@@ -40,7 +40,7 @@ const createExpander = (layout: Layout): Expander =>
     group: symmetryGroup(program),
     memo: memoizedCode && {
       code: memoizedCode,
-      policy: setup.memoPolicy!,
+      policy: setup.memoPolicy,
       statistics: createMemoStatistics(),
     },
     stepLog: steps,
