@@ -58,7 +58,7 @@ interface CompiledPremise extends Premise {
 
 /** Steps are not stored. If there are more than this, premises about steps are not reported. */
 const stepsMax = 200_000;
-/** Of so many steps, only a sample is scanned for the states that a constraint excludes. */
+/** In a larger model, this many steps are scanned for states that a constraint excludes. */
 const sampledStepsMax = 10_000;
 /** This many states, from all levels, come before the scan of all states. */
 const sampledStatesMax = 500;

@@ -56,7 +56,7 @@ export class CallTimeLimit {
 
   /**
    * Applies the time limit to a call's result. A result that is not a promise is returned as is.
-   * The limit begins anew whenever `isExempt` holds.
+   * The limit restarts whenever `isExempt` holds.
    */
   enforce<T>(during: BindingPhase, result: Awaitable<T>, isExempt?: () => boolean): Awaitable<T> {
     if (!isPromise(result)) return result;

@@ -86,7 +86,7 @@ export class SymmetryKeys implements ClassKeys {
   /** The hash and the image of the current state under each permutation. */
   #currentHashes: Follower;
   readonly #currentImages: (Follower | undefined)[];
-  /** Of the next state: its hashes, and the first permutation that has the least. */
+  /** The next state's hashes, and the first permutation with the least hash. */
   readonly #hashes: Int32Array;
   #first = 0;
   #key: Int32Array;

@@ -40,12 +40,12 @@ export interface Location {
   readonly variable: number;
   /** The keys that lead from the variable to this location. */
   readonly path: readonly Value[];
-  /** Of a leaf. */
+  /** The slot of a leaf, and otherwise -1. */
   readonly slot: number;
-  /** Of a fixed function. */
+  /** The domain of a fixed function. */
   readonly domain: Domain | undefined;
   parts: readonly Location[];
-  /** Of a set or map: its slots, in the order of a set's elements. */
+  /** The slots of a set or map, in the order of a set's elements. */
   readonly keys: Ranking | undefined;
 }
 

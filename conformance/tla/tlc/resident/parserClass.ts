@@ -112,7 +112,7 @@ class ParserClass extends ClassFile {
     const loop = code.length;
     code.push(...this.#readRequest(), ...this.#reset());
     const start = code.length;
-    // The null stands in for the exception, so that both paths continue by popping a value.
+    // The null is a placeholder for the exception, so that both paths continue by popping a value.
     code.push(
       ...load('command'),
       ...this.#callStatic('tla2sany/xml/XMLExporter', 'main', mainType),
