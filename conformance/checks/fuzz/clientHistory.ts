@@ -82,7 +82,7 @@ export function checkClientHistory(
  * because only the writes that ended before that are certain to have been applied.
  */
 function finalReadsOf(run: ClusterRun, servedWrite: ClientOperation | undefined): Operation[] {
-  const { applied } = run.views.values().next().value!;
+  const { applied } = run.finalView ?? {};
   if (servedWrite === undefined || !Array.isArray(applied) || !applied.includes(servedWrite.value))
     return [];
   const times = { invoke: servedWrite.invoke, return: 2 * run.decisions.length + 2 };

@@ -60,6 +60,17 @@ export interface Cluster<Node, Message = unknown> {
   readonly read?: Handler<Node, [reply: ClientReply]>;
   /** Other rare events, such as a compaction of the log. */
   readonly faults?: Readonly<Record<string, Handler<Node>>>;
+  /**
+   * Proposes a change of membership, such as `addVoter`. `target` and `other` are different nodes, and
+   * either may be this one. It must not refuse only because another change is pending.
+   */
+  readonly changes?: Readonly<Record<string, Handler<Node, [target: string, other: string]>>>;
+  /** The number of nodes that may be down while the others serve. Default: any minority. */
+  readonly tolerates?: number;
+  /** Whether a node may stay behind, or a call unanswered, until the next election. Default: false. */
+  readonly needsElections?: boolean;
+  /** Whether the same seed and schedule give the same run. Default: true. */
+  readonly repeatable?: boolean;
   /** Whether nodes crash. `start` is then called again with the same `disk`. Default: false. */
   readonly restarts?: boolean;
   /** Tells a node that its connection to `peer` broke and is open again. Only for `fifo`. */

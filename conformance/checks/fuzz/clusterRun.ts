@@ -28,6 +28,11 @@ export interface RunSetup {
   readonly renameValue?: (value: number) => number;
 }
 
+/** Takes events of its own between those of a scheduler, in reaction to them. */
+export interface Interjection {
+  after(choice: EventChoice): Promise<void>;
+}
+
 export type CallCounts = Record<'write' | 'read', number>;
 
 export type ClientOperation = { -readonly [K in keyof Operation]: Operation[K] };
@@ -56,6 +61,8 @@ export class ClusterRun {
   faultyEvents = Infinity;
   /** Whether the healing ran to its end, which another failure can prevent. */
   isProgressJudged = false;
+  /** The view of a member, once the members have converged. */
+  finalView: View | undefined;
   /** The field that must converge by default, if `converge` omits it and the run left it unequal. */
   unequalField: string | undefined;
   /** The calls that the check of the history depended on. Undefined if nothing was read. */
@@ -108,6 +115,7 @@ export class ClusterRun {
   /** If `allowed` leaves no choice, the scheduler gets all of them. */
   async follow(
     scheduler: Scheduler,
+    interjections: readonly Interjection[],
     allowed = (choices: readonly EventChoice[]): readonly EventChoice[] => choices,
   ): Promise<void> {
     const alternatives = (): readonly EventChoice[] => {
@@ -116,7 +124,10 @@ export class ClusterRun {
       return choices.length > 0 ? choices : possible;
     };
     const point = { fallback: undefined, alternatives };
-    for (let choice; !this.isOver && (choice = scheduler.pick(point));) await this.take(choice);
+    for (let choice; !this.isOver && (choice = scheduler.pick(point));) {
+      if (choice.event.type !== 'proposal' && !(await this.take(choice))) continue;
+      for (const each of interjections) await each.after(choice);
+    }
   }
 
   /** Takes those of the decisions that still apply. */
@@ -186,6 +197,12 @@ export class ClusterRun {
         const op = event.type === 'fault' ? 'fault' : 'timer';
         return this.call({ op, node: event.node, name: event.name }, op);
       }
+      case 'change': {
+        const { node, name, target, other } = event;
+        return this.call({ op: 'change', node, name, target, other }, 'change');
+      }
+      case 'proposal':
+        return false;
       case 'write':
       case 'read':
         return this.submit(event.type, event.node);
@@ -284,6 +301,13 @@ export class ClusterRun {
   }
 
   private check(request: NodeRequest, reply: Reply): void {
+    const { adapterError } = Object(reply) as Reply;
+    if (typeof adapterError === 'string')
+      throw new UsageError(
+        'cluster',
+        `the adapter could not reply to ${JSON.stringify(request)}: ${adapterError.trim()}`,
+        'Correct the adapter. A view and the result of a read may hold only what JSON can represent.',
+      );
     const isRequired = request.op === 'start' || request.op === 'deliver';
     const problem =
       replyProblem(reply, this.setup.nodes.description.nodes) ??

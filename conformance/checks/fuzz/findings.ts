@@ -57,7 +57,8 @@ export function fuzzFindings(result: SearchResult): FuzzFindings {
 function boundsOf({ nodes }: Description, { eventCounts }: Totals): string {
   const faults = Object.keys(eventCounts).filter(
     (kind) =>
-      eventCounts[kind]! > 0 && (networkFaults.includes(kind) || /^(restart|fault )/.test(kind)),
+      eventCounts[kind]! > 0 &&
+      (networkFaults.includes(kind) || /^(restart|fault |change )/.test(kind)),
   );
   const names = faults.map((kind) => kind.replace(/^fault /, ''));
   const size = `${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`;

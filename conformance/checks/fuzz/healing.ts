@@ -9,6 +9,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientOperation, ClusterRun } from './clusterRun.ts';
+import { currentConfiguration } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
 import type { Description } from './protocol.ts';
 import type { View } from './rules.ts';
@@ -74,6 +75,7 @@ class Healing {
       await this.deliverAll();
       if (this.isServed && this.hasConverged) {
         run.isProgressJudged = true;
+        run.finalView = this.views[0];
         run.unequalField = convergingFields({}, this.views[0]!).find((each) => !this.isEqual(each));
         return this.servedWrite;
       }
@@ -104,7 +106,9 @@ class Healing {
   }
 
   private get views(): View[] {
-    return [...this.run.views.values()];
+    const { members, witnesses } = currentConfiguration(this.run.views);
+    const replicas = members.filter((node) => !witnesses.includes(node));
+    return (replicas.length > 0 ? replicas : members).map((node) => this.run.views.get(node)!);
   }
 
   /** For each node, the fields that must converge. */

@@ -199,6 +199,8 @@ export class LocalNodes implements Nodes {
         return this.timers.get(request.name)!(node);
       case 'fault':
         return cluster.faults![request.name]!(node);
+      case 'change':
+        return cluster.changes![request.name]!(node, request.target, request.other);
       case 'write':
         return cluster.write!(node, request.value, this.replyTo(host, request));
       case 'read':
@@ -260,6 +262,7 @@ const clusterSchema = z.looseObject({
   timers: handlerNames,
   timeouts: handlerNames,
   faults: handlerNames,
+  changes: handlerNames,
   nodes: z.union([z.number().int().min(1).max(nodesMax), z.array(z.string())]).default(3),
 });
 

@@ -27,6 +27,15 @@ export type ClusterEvent =
   /** The connection breaks, loses what is in transit in both directions, and is opened again. */
   | { readonly type: 'reconnect'; readonly link: Link }
   | { readonly type: 'timer' | 'timeout' | 'fault'; readonly node: string; readonly name: string }
+  | {
+      readonly type: 'change';
+      readonly node: string;
+      readonly name: string;
+      readonly target: string;
+      readonly other: string;
+    }
+  /** Stands for all changes of this name, one of which `Proposals` then takes. It is in no schedule. */
+  | { readonly type: 'proposal'; readonly name: string }
   | { readonly type: 'write' | 'read' | 'restart'; readonly node: string }
   /** Holds all messages between `side` and the other nodes. An empty side heals the network. */
   | { readonly type: 'partition'; readonly side: readonly string[] }
@@ -50,6 +59,7 @@ const ranks = {
   fault: 4.3,
   drop: 4.5,
   reconnect: 5,
+  change: 5,
   duplicate: 5.5,
   restart: 5.5,
   partition: 7,
@@ -72,6 +82,7 @@ export class Network {
   /** The nodes that are partitioned from the others. */
   side: readonly string[] = [];
   private readonly linkByEnds = new Map<string, Map<string, Link>>();
+  private readonly changesByProposal = new Map<string, EventChoice[]>();
 
   constructor(private readonly description: Description) {
     const { nodes } = description;
@@ -90,6 +101,11 @@ export class Network {
   /** Returns the delivery of the message at a position in the queue, if the link allows it. */
   delivery(link: Link, position: number): EventChoice | undefined {
     return this.choiceById.get(deliveryId(link, position));
+  }
+
+  /** The changes of one name at a node, one for each pair of nodes. */
+  changes(node: string, name: string): readonly EventChoice[] {
+    return this.changesByProposal.get(`${name} at ${node}`)!;
   }
 
   /** Loses the messages in transit between two nodes. */
@@ -113,11 +129,13 @@ export class Network {
     return queue.length > event.position && !isHeld;
   }
 
-  private add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): void {
+  private add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): EventChoice {
     const name = 'name' in event ? ` ${event.name}` : '';
     const choice = { id, actor, kind: kind + name, cost: noCost, rank: ranks[kind], event };
-    this.choiceById.set(id, choice);
-    if (event.type !== 'deliver' || event.position <= overtakeMax) this.choices.push(choice);
+    if (event.type !== 'proposal') this.choiceById.set(id, choice);
+    if (event.type === 'deliver' ? event.position <= overtakeMax : event.type !== 'change')
+      this.choices.push(choice);
+    return choice;
   }
 
   private addLinkChoices(link: Link): void {
@@ -154,8 +172,24 @@ export class Network {
       if (isOffered) this.add(`${type} at ${node}`, type, { type, node });
   }
 
+  private addChanges(name: string): void {
+    const { nodes } = this.description;
+    this.add(`change ${name}`, 'change', { type: 'proposal', name });
+    const pairs = nodes.flatMap((target) =>
+      nodes.filter((other) => other !== target).map((other) => ({ target, other })),
+    );
+    for (const node of nodes) {
+      const choices = pairs.map(({ target, other }) => {
+        const id = `change ${name} ${target}, ${other} at ${node}`;
+        return this.add(id, 'change', { type: 'change', node, name, target, other });
+      });
+      this.changesByProposal.set(`${name} at ${node}`, choices);
+    }
+  }
+
   private addClusterChoices(): void {
-    const { nodes, network, tickMs } = this.description;
+    const { nodes, network, tickMs, changes } = this.description;
+    for (const name of changes) this.addChanges(name);
     if (typeof tickMs === 'number') this.add('time passes', 'time', { type: 'time' });
     if (!network.partitions || nodes.length < 2) return;
     this.add('heal', 'heal', { type: 'partition', side: [] });

@@ -41,6 +41,10 @@ export const descriptionSchema = z
     timers: names.default([]),
     timeouts: names.default([]),
     faults: names.default([]),
+    changes: names.default([]),
+    tolerates: z.number().int().min(0).nullish(),
+    needsElections: z.boolean().default(false),
+    repeatable: z.boolean().default(true),
     write: z.boolean().default(false),
     read: z.boolean().default(false),
     restarts: z.boolean().default(false),
@@ -52,6 +56,9 @@ export const descriptionSchema = z
   })
   .refine(({ timers, timeouts }) => !timers.some((each) => timeouts.includes(each)), {
     error: 'a timer and a timeout have the same name',
+  })
+  .refine(({ changes, nodes }) => changes.length === 0 || nodes.length > 1, {
+    error: 'changes of membership need at least two nodes',
   });
 
 export type Description = z.output<typeof descriptionSchema>;
@@ -67,6 +74,12 @@ export type NodeRequest = { readonly node: string } & (
   | /** Starts the node or, if it is running, restarts it with its disk. */ { readonly op: 'start' }
   | { readonly op: 'deliver'; readonly from: string; readonly id: number }
   | { readonly op: 'timer' | 'fault'; readonly name: string }
+  | {
+      readonly op: 'change';
+      readonly name: string;
+      readonly target: string;
+      readonly other: string;
+    }
   | { readonly op: 'write'; readonly id: number; readonly value: number }
   | { readonly op: 'read'; readonly id: number }
   | { readonly op: 'reconnect'; readonly peer: string }
@@ -82,6 +95,8 @@ export interface Reply {
   readonly answers?: readonly ClientAnswer[] | null | undefined;
   /** The node has thrown an exception. Its `answers` still count. */
   readonly error?: string | undefined;
+  /** The adapter itself has failed, for example to encode a view. That says nothing about the node. */
+  readonly adapterError?: string | undefined;
 }
 
 export interface SentMessage {

@@ -4,7 +4,8 @@ import type { Gap } from '../../base/verdict/findings.ts';
 /** What a node shows of its state, as JSON. A field may be null, for "none". */
 export type View = Readonly<Record<string, unknown>>;
 
-export type EventKind = 'deliver' | 'timer' | 'client' | 'fault' | 'restart' | 'reconnect' | 'time';
+export type EventKind =
+  'deliver' | 'timer' | 'client' | 'fault' | 'change' | 'restart' | 'reconnect' | 'time';
 
 /** A node's view after an event. It is reported only if the view, the time or `acknowledged` is new. */
 export interface Observation {

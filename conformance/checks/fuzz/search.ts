@@ -5,10 +5,11 @@ import { Random } from '../../base/runtime/random.ts';
 import { SwarmScheduler } from './swarm.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
-import { ClusterRun, type CallCounts, type RunSetup } from './clusterRun.ts';
+import { ClusterRun, type CallCounts, type Interjection, type RunSetup } from './clusterRun.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
 import { Probes } from './probes.ts';
+import { Proposals } from './proposals.ts';
 import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
 
 export interface SearchOptions {
@@ -57,6 +58,10 @@ const delayedShare = 0.25;
 const delayedSpeeds = [1, 4];
 /** The share of a time budget that the probes may add to it. */
 const probeTimeShare = 0.1;
+
+function interjectionsOf(run: ClusterRun, random: Random): Interjection[] {
+  return run.setup.nodes.description.changes.length > 0 ? [new Proposals(random, run)] : [];
+}
 
 export class Search {
   readonly guidance: Guidance;
@@ -175,7 +180,7 @@ export class Search {
     await run.start();
     await run.replay(prefix?.decisions ?? []);
     const steps = Math.ceil(depth * (prefix ? guidedDepthFraction : random.pick(depthFractions)));
-    await run.follow(new SwarmScheduler(random, mixSeed, steps));
+    await run.follow(new SwarmScheduler(random, mixSeed, steps), interjectionsOf(run, random));
     run.onChange = undefined;
     guidance.record({ seed, mixSeed, decisions: run.decisions }, lengths);
     await finishRun(run);
@@ -190,7 +195,7 @@ export class Search {
     const swarm = new SwarmScheduler(random, random.below(2 ** 31), depth, delayedSpeeds);
     const delays = new (random.pick([Pauses, Stalls]))(random, run);
     await run.start();
-    await run.follow(swarm, (choices) => delays.allowed(choices));
+    await run.follow(swarm, interjectionsOf(run, random), (choices) => delays.allowed(choices));
     await finishRun(run);
     this.count(run);
     this.delayedEvents += Math.max(1, run.decisions.length);

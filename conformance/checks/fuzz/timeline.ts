@@ -126,6 +126,8 @@ function describeRequest(
       return ['message', `from ${request.from}: ${message?.text ?? ''}`];
     case 'write':
       return ['client', `a client writes ${request.value}`];
+    case 'change':
+      return ['client', `${request.name}(${request.target}, ${request.other})`];
     case 'timer':
     case 'fault':
       return [request.op === 'timer' ? 'time' : 'fault', request.name];

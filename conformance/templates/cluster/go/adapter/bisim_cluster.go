@@ -102,7 +102,10 @@ type bisimServer[N, M any] struct {
 
 func (s *bisimServer[N, M]) answer(request bisimRequest) (line json.RawMessage) {
 	defer func() {
-		if cause := recover(); cause != nil {
+		cause := recover()
+		if failure, isOwn := cause.(bisimEncodingError); isOwn {
+			line = bisimJSON(bisimObject{"adapterError": failure.Error()})
+		} else if cause != nil {
 			line = bisimJSON(bisimObject{"error": fmt.Sprintf("%v\n%s", cause, debug.Stack())})
 		}
 	}()
@@ -221,10 +224,13 @@ func (s *bisimServer[N, M]) replyTo(id int) Reply {
 	return Reply{OK: func(result any) { answer(true, result) }, Fail: func() { answer(false, nil) }}
 }
 
+// bisimEncodingError is a mistake of the adapter, and not a crash of the node.
+type bisimEncodingError struct{ error }
+
 func bisimJSON(value any) json.RawMessage {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err)
+		panic(bisimEncodingError{err})
 	}
 	return text
 }

@@ -89,9 +89,13 @@ def serve(name, start, receive, view, *, nodes=3, network="unordered", rules=Non
         sent.clear()
         answers.clear()
         try:
-            text = json.dumps(handle(json.loads(line)))
+            reply = handle(json.loads(line))
         except Exception:
-            text = json.dumps({"error": traceback.format_exc()})
+            reply = {"error": traceback.format_exc()}
+        try:
+            text = json.dumps(reply, allow_nan=False)
+        except (TypeError, ValueError, RecursionError) as error:
+            text = json.dumps({"adapterError": str(error)})
         sys.stdout.write(f"@bisim {text}\n")
         sys.stdout.flush()
     for each in names:
