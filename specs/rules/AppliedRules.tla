@@ -22,7 +22,7 @@ AppliedOnce == [][\A i \in Len(longestApplied) + 1..Len(longestApplied') :
                     \A j \in 1..i - 1 : longestApplied'[i] # longestApplied'[j]]_node
 
 \* A node does not undo an applied write, except by restarting.
-AppliedGrows == [][Restarts \/ Len(After.applied) >= Len(Before.applied)]_node
+AppliedGrows == [][~Restarts => Len(After.applied) >= Len(Before.applied)]_node
 
 \* Every node has applied a write.
 GoalAppliedEverywhere == \A n \in Nodes : Len(node[n].applied) > 0

@@ -48,21 +48,23 @@ BallotAtMost(a, b) ==
 
 -----------------------------------------------------------------------------
 \* No two nodes decide different values in one slot, even at different times.
-Agreement == \A n \in Nodes : LET s == node[n] IN
-               \A i \in 1..Len(s.decided) : s.decided[i] = None \/ s.decided[i] = chosen[s.base + i]
+Agreement ==
+  \A n \in Nodes : LET s == node[n] IN
+    \A slot \in s.base + 1..LastSlot(s) : LET value == s.decided[slot - s.base] IN
+      value # None => value = chosen[slot]
 
 \* A write is acknowledged only after it is decided.
 AcknowledgedDecided ==
-  \/ acknowledged \subseteq ChosenValues
-  \/ Cardinality(acknowledged \ ChosenValues) <= Cardinality({k \in 1..Len(chosen) : chosen[k] = Unseen})
+  LET missing == acknowledged \ ChosenValues
+  IN missing # {} => Cardinality(missing) <= Cardinality({k \in 1..Len(chosen) : chosen[k] = Unseen})
 
 \* Nodes apply only decided writes, in the order of their slots, and never beyond a hole.
 AppliedDecided == FollowsSlots(longestApplied, 1, 1)
 
 \* A node forgets a decision only when it restarts or moves it into a snapshot.
 DecidedStays ==
-  [][Restarts \/ \A k \in After.base + 1..LastSlot(Before) :
-                   DecidedAt(Before, k) # None => DecidedAt(After, k) # None]_node
+  [][~Restarts => \A slot \in After.base + 1..LastSlot(Before) :
+                    DecidedAt(Before, slot) # None => DecidedAt(After, slot) # None]_node
 
 \* A node's promised ballot never decreases, even when it restarts.
 PromiseGrows == [][BallotAtMost(Before.promised, After.promised)]_node

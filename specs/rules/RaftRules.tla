@@ -2,11 +2,14 @@
 (* What every Raft implementation must keep true, without its messages or   *)
 (* its steps. Source: figures 2 and 3 of Ongaro and Ousterhout, "In Search  *)
 (* of an Understandable Consensus Algorithm". All nodes are voters, and the *)
-(* membership is fixed.                                                     *)
+(* membership is fixed: RaftMembershipRules lifts both assumptions.         *)
 (*                                                                          *)
 (* View fields: term, role, vote, commit, base, log, applied, next, match.  *)
 (* log[i] is the entry at index base + i. Its value is 0 if no client wrote *)
 (* it. Entries up to base are in a snapshot, and therefore committed.       *)
+(*                                                                          *)
+(* A report shows the values for which a \A is false, and enters no         *)
+(* disjunction. Rules therefore use implications, and \A over one value.    *)
 EXTENDS ElectionRules, AppliedRules
 
 VARIABLES committed,   \* the entries that any node has shown as committed
@@ -62,43 +65,44 @@ Written == IF After.log = Before.log /\ After.base = Before.base THEN {}
 CommitInLog == \A n \in Nodes : node[n].commit <= LastIndex(node[n])
 
 \* No two nodes commit different entries at one index, even at different times.
-Agreement == \A n \in Nodes : LET s == node[n] IN \A k \in s.base + 1..CommitIndex(s) : HoldsCommitted(s, k)
+Agreement == \A n \in Nodes : LET s == node[n] IN \A index \in s.base + 1..CommitIndex(s) : HoldsCommitted(s, index)
 
 \* A majority of the nodes stores each committed entry.
 OnQuorum ==
-  \/ 2 * Cardinality({n \in Nodes : \A k \in 1..Len(committed) : HoldsCommitted(node[n], k)}) > Cardinality(Nodes)
-  \/ \A k \in 1..Len(committed) :
-       2 * Cardinality({n \in Nodes : HoldsCommitted(node[n], k)}) > Cardinality(Nodes)
+  2 * Cardinality({n \in Nodes : \A k \in 1..Len(committed) : HoldsCommitted(node[n], k)}) <= Cardinality(Nodes) =>
+    \A index \in 1..Len(committed) : \A holders \in {{n \in Nodes : HoldsCommitted(node[n], index)}} :
+      2 * Cardinality(holders) > Cardinality(Nodes)
 
 \* A leader stores every entry that was committed in its term or an earlier one.
 LeaderCompleteness ==
   \A n \in Leaders : LET s == node[n] IN
-    \A k \in s.base + 1..Len(committed) : committedIn[k] <= s.term => HoldsCommitted(s, k)
+    \A index \in s.base + 1..Len(committed) : committedIn[index] <= s.term => HoldsCommitted(s, index)
 
 \* A write is acknowledged only after it is committed.
 AcknowledgedCommitted ==
-  \/ acknowledged \subseteq CommittedValues
-  \/ Cardinality(acknowledged \ CommittedValues) <= UnseenCount
+  LET missing == acknowledged \ CommittedValues
+  IN missing # {} => Cardinality(missing) <= UnseenCount
 
 \* Nodes apply only committed writes, in the order of the log and without gaps.
 AppliedCommitted ==
-  \/ StartsWith(CommittedWrites, longestApplied)
-  \/ LET values == CommittedValues
-         seen == SelectSeq(longestApplied, LAMBDA v : v \in values)
-     IN StartsWith(CommittedWrites, seen) /\ Len(longestApplied) - Len(seen) <= UnseenCount
+  ~StartsWith(CommittedWrites, longestApplied) =>
+    LET values == CommittedValues
+        seen == SelectSeq(longestApplied, LAMBDA v : v \in values)
+    IN StartsWith(CommittedWrites, seen) /\ Len(longestApplied) - Len(seen) <= UnseenCount
 
 \* Two entries with the same index and term are equal, and follow equal entries.
 LogMatching ==
-  [][\A k \in Written : \A n \in Nodes : LET s == node[n] IN
-       Retains(s, k) /\ EntryAt(s, k).term = EntryAt(After, k).term =>
-         /\ EntryAt(s, k) = EntryAt(After, k)
-         /\ Retains(s, k - 1) /\ Retains(After, k - 1) => EntryAt(s, k - 1) = EntryAt(After, k - 1)]_node
+  [][\A index \in Written : \A n \in Nodes : LET s == node[n] IN
+       Retains(s, index) /\ EntryAt(s, index).term = EntryAt(After, index).term =>
+         /\ EntryAt(s, index) = EntryAt(After, index)
+         /\ Retains(s, index - 1) /\ Retains(After, index - 1) =>
+              EntryAt(s, index - 1) = EntryAt(After, index - 1)]_node
 
 \* A write is not appended to a log that already has it, or after it was committed at an earlier index.
 NoRepeats ==
-  [][\A k \in Written : LET value == EntryAt(After, k).value IN
-       value # 0 => /\ \A j \in After.base + 1..k - 1 : EntryAt(After, j).value # value
-                    /\ \A j \in 1..Len(committed') : j < k => committed'[j].value # value]_node
+  [][\A index \in Written : LET value == EntryAt(After, index).value IN
+       value # 0 => /\ \A j \in After.base + 1..index - 1 : EntryAt(After, j).value # value
+                    /\ \A j \in 1..Len(committed') : j < index => committed'[j].value # value]_node
 
 \* A node's term never decreases, even when it restarts.
 TermGrows == [][After.term >= Before.term]_node
@@ -107,14 +111,13 @@ TermGrows == [][After.term >= Before.term]_node
 VoteStays == [][After.term = Before.term /\ Before.vote # None => After.vote = Before.vote]_node
 
 \* A node's commit index decreases only when it restarts.
-CommitGrows == [][Restarts \/ After.commit >= Before.commit]_node
+CommitGrows == [][~Restarts => After.commit >= Before.commit]_node
 
 \* A leader commits an entry of an earlier term only together with one of its own, or if all nodes store it.
 CommitsOwnTerm ==
-  [][LET k == After.commit IN
-       After.role = "leader" /\ k > Len(committed) /\ Retains(After, k) =>
-         \/ EntryAt(After, k).term = After.term
-         \/ \A n \in Nodes : Retains(node'[n], k) /\ EntryAt(node'[n], k) = EntryAt(After, k)]_node
+  [][After.role = "leader" /\ After.commit > Len(committed) => \A index \in {After.commit} :
+       Retains(After, index) /\ EntryAt(After, index).term # After.term =>
+         \A n \in Nodes : Retains(node'[n], index) /\ EntryAt(node'[n], index) = EntryAt(After, index)]_node
 
 -----------------------------------------------------------------------------
 (* Internal rules, on a leader's record of its followers. Correct           *)

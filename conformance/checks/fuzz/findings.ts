@@ -33,7 +33,11 @@ export type FuzzFindings = Findings & Pick<FuzzReport, 'checked' | 'notChecked'>
 
 /** Rules that read only these fields can judge an election, but cannot notice a lost write. */
 const electionFields = new Set(
-  'role leader term token vote promised ballot leaseUntil next match base'.split(' '),
+  'role leader term token vote promised ballot leaseUntil next match base durable'.split(' '),
+);
+/** A log need not be compacted, and goals demand a change of members where one is due. */
+const mayBeConstant = new Set(
+  'base voters outgoingVoters learners witnesses configIndex'.split(' '),
 );
 /** Correct libraries differ on these rules of `raft`, so a view opts in to them by their fields. */
 const internalRules = ['NextAboveMatch', 'MatchGrows'];
@@ -317,8 +321,7 @@ class Accounting {
   private addConstantFields(): void {
     const { constantFields, firstView } = this.result;
     for (const name of new Set([...(this.rules?.fields ?? []), ...this.converging])) {
-      // A log that is never compacted has a constant base.
-      if (!constantFields.has(name) || name === 'base') continue;
+      if (!constantFields.has(name) || mayBeConstant.has(name)) continue;
       const text = `the field ${name} was ${JSON.stringify(firstView[name] ?? null)} in every view`;
       this.gaps.push(gap('constant-field', text, { name }));
     }

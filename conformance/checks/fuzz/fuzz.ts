@@ -142,7 +142,12 @@ export function concludeReport(
 
 function checkWaivers({ rules, waivers }: RunSetup): void {
   const skipped = (rules?.skipped ?? []).map(({ name }) => name);
-  const known = [...(rules?.names ?? []), ...skipped, ...builtInJudges];
+  const known = [
+    ...(rules?.names ?? []),
+    ...skipped,
+    ...(rules?.inapplicable ?? []),
+    ...builtInJudges,
+  ];
   const unknown = [...waivers].find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new UsageError(

@@ -37,6 +37,8 @@ function rulesLoader({ description }: Nodes, search: Search): FuzzOptions['loadR
   const config = search.config && resolve(from, search.config);
   return async (fields): Promise<Rules> => {
     const { loadRules } = await import('./judge/loadRules.ts');
-    return loadRules({ spec, config, nodes: description.nodes, fields, reach, signal, jar });
+    const { nodes, changes } = description;
+    const hasChanges = changes.length > 0;
+    return loadRules({ spec, config, nodes, fields, hasChanges, reach, signal, jar });
   };
 }

@@ -1,5 +1,6 @@
 /** The judge of a cluster's states: a TLA+ spec of properties, and of goals that runs must reach. */
 import type { Gap } from '../../base/verdict/findings.ts';
+import type { QuotedConjunct } from '../../tla/value/conjunct.ts';
 
 /** What a node shows of its state, as JSON. A field may be null, for "none". */
 export type View = Readonly<Record<string, unknown>>;
@@ -23,6 +24,8 @@ export interface RuleViolation {
   readonly rule: string;
   /** What the rule demands, from its comment in the spec. */
   readonly description?: string;
+  /** Finds the part of the rule that is false. This compiles code, so only a report should ask. */
+  readonly explain: () => QuotedConjunct | undefined;
 }
 
 export interface Rules {
@@ -32,6 +35,8 @@ export interface Rules {
   readonly names: readonly string[];
   /** The rules and goals that are not evaluated, because the view lacks these fields. */
   readonly skipped: readonly { readonly name: string; readonly fields: readonly string[] }[];
+  /** The rules that do not apply to the cluster so far, such as those on witnesses. They are no gap. */
+  readonly inapplicable?: readonly string[];
   /** The state predicates that the cfg lists under PROPERTIES, which apply only to the first state. */
   readonly initialOnly: readonly string[];
   /** The names in `skipped` that are goals. */
@@ -59,6 +64,8 @@ export interface RulesRequest {
   readonly nodes: readonly string[];
   /** The fields that the nodes' views have. */
   readonly fields: readonly string[];
+  /** Whether the search proposes changes of membership. */
+  readonly hasChanges?: boolean;
   /** Operators to treat as goals, besides the spec's own. */
   readonly reach: readonly string[];
   readonly signal: AbortSignal;

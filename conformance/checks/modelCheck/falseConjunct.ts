@@ -6,6 +6,7 @@
 import { isStackOverflow, parseState, shouldFallBackToTlc } from '../../tla/engine/entry/values.ts';
 import type { HostedModel } from '../../tla/engine/entry/hosted.ts';
 import { writeCauses } from '../../tla/engine/entry/terms.ts';
+import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import { DeepestFailure, quotedConjunct } from '../../tla/transitions/explainStep.ts';
 import type { TlcResult } from '../../tla/tlc/result.ts';
@@ -24,6 +25,20 @@ export const isBeyondEngine = (error: unknown): error is Error =>
   error instanceof SpecError ||
   error instanceof ValueError;
 
+/** Runs the code of `writeCauses` on the last step of `states`, or on their only state. */
+export function findFalseConjunct(
+  { probes }: ReturnType<typeof writeCauses>,
+  functions: ReturnType<HostedModel['instantiate']>,
+  text: TextAt,
+  states: readonly (readonly unknown[])[],
+): QuotedConjunct | undefined {
+  const listener = new DeepestFailure(probes, text, quotedConjunct);
+  functions['setListener']!(listener);
+  functions['setStep']!(states.at(-2) ?? states[0], states.at(-1));
+  functions['findCause']!();
+  return listener.conjuncts[0];
+}
+
 export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Promise<TlcResult> {
   if (![tlc, ...tlc.further].some(lacksFalseConjunct)) return tlc;
   const text = await model.sources();
@@ -32,13 +47,11 @@ export async function withFalseConjuncts(tlc: TlcResult, model: HostedModel): Pr
     const compiled = writeCauses(model.syntax, model.cfg, target);
     const functions = model.instantiate(compiled);
     const states = trace.map(({ state }) => parseState(compiled.variables, state));
-    const listener = new DeepestFailure(compiled.probes, text, quotedConjunct);
-    functions['setListener']!(listener);
+    let conjunct: QuotedConjunct | undefined;
     model.evaluateAt(compiled.variables, states, () => {
-      functions['setStep']!(states.at(-2) ?? states[0], states.at(-1));
-      functions['findCause']!();
+      conjunct = findFalseConjunct(compiled, functions, text, states);
     });
-    return listener.conjuncts[0];
+    return conjunct;
   };
   const explained = <T extends Violation>(violation: T): T => {
     try {

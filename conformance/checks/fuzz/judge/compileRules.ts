@@ -130,18 +130,21 @@ interface CompileOptions {
   readonly views: ViewReader;
   readonly order: TlcOrder;
   readonly assumptions: readonly Definition[];
+  /** Whether to leave out a rule or goal, because another spec judges it. */
+  readonly isOmitted: (name: string) => boolean;
 }
 
 /** Also restricts `views` to the fields that the compiled formulas read. */
 export function compileRules(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { reach, views, order, assumptions }: CompileOptions,
+  { reach, views, order, assumptions, isOmitted }: CompileOptions,
 ): CompiledRules {
   const context = writerFor(syntax, cfg);
   const { reader, variables, c, writer } = context;
   const history = readHistory(context);
-  const formulas = [...readRules(context, cfg), ...readGoals(context, reach)];
+  const allFormulas = [...readRules(context, cfg), ...readGoals(context, reach)];
+  const formulas = allFormulas.filter(({ name }) => !isOmitted(name));
 
   /** Includes what the history variables among the reads are computed from. */
   const allReadsOf = (selected: readonly Formula[]): Reads => {

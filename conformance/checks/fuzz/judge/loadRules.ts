@@ -9,15 +9,18 @@ import { UsageError } from '../../../base/errors/usageError.ts';
 import { formatCfg, namesIn, readCfg, type Cfg, type CfgConstant } from '../../../tla/spec/cfg.ts';
 import { checkCfg } from '../../../tla/spec/checkCfg.ts';
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
+import { readSources } from '../../../tla/spec/sourceText.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { sectionList } from '../../../tla/tlc/cfgSections.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
 import { moduleTexts, type ModuleTexts } from '../../../tla/tlc/stringOrder/specOrder.ts';
 import type { Rules, RulesRequest } from '../rules.ts';
 import { badRules, compileRules } from './compileRules.ts';
+import { conditionNames, MembershipJudge } from './membershipJudge.ts';
+import { RuleExplainer } from './ruleExplainer.ts';
 import { RuleLints } from './ruleLints.ts';
 import { SpecJudge } from './specJudge.ts';
-import { shippedModules, ViewReader } from './views.ts';
+import { isShippedModule, shippedModules, ViewReader } from './views.ts';
 
 const modulesByName = new Map([
   ['raft', 'RaftRules'],
@@ -30,9 +33,58 @@ const shippedFolder = ['../../../../specs/rules', '../../../../../specs/rules']
   .map((path) => fileURLToPath(new URL(path, import.meta.url)))
   .find((path) => existsSync(path))!;
 
+/** The modules for clusters whose views have one of `membershipFields`, by the module that they extend. */
+const membershipModules = new Map([
+  ['RaftRules', 'RaftMembershipRules'],
+  ['LogRules', 'LogMembershipRules'],
+]);
+const membershipFields = ['voters', 'learners', 'witnesses', 'durable'];
+
+interface SpecFiles {
+  readonly module: string;
+  readonly cfg: string;
+  readonly libraryPaths: readonly string[];
+}
+
+interface LoadedSpec {
+  readonly source: SpecSource;
+  readonly syntax: SpecSyntax;
+  /** The shipped modules that it is or extends. */
+  readonly modules: readonly string[];
+  readonly ownCfg: Cfg;
+}
+
 export async function loadRules(request: RulesRequest): Promise<Rules> {
-  const { nodes, fields, reach, signal, jar } = request;
-  const files = await findFiles(request);
+  const { fields, reach } = request;
+  const hasMembership = membershipFields.some((field) => fields.includes(field));
+  const spec = await loadSpec(await findFiles(request, hasMembership), request);
+  const withConditions = [...reach, ...conditionNames];
+  if (spec.modules.includes('MembershipRules'))
+    return new MembershipJudge([await judgeOf(spec, request, withConditions)], request);
+  const extension = spec.modules.map((name) => membershipModules.get(name)).find(Boolean);
+  const isShipped = (name: string): boolean =>
+    isShippedModule(spec.syntax.named(name)?.span.module ?? '');
+  const replacesShipped = ({ name }: CfgConstant): boolean =>
+    isShipped(name) && spec.syntax.named(name)?.kind === 'operator';
+  // A cfg that replaces a shipped definition has its own idea of the rules.
+  if (extension === undefined || spec.ownCfg.constants.some(replacesShipped))
+    return judgeOf(spec, request, reach);
+  if (!hasMembership) return judgeOf(spec, request, reach, { forbidden: membershipFields });
+  // The user's names might clash with those of the extension, so the two are compiled apart.
+  const isOwn = (name: string): boolean =>
+    spec.syntax.named(name) !== undefined && !isShipped(name);
+  const shipped = await loadSpec(shippedFiles(extension), request);
+  const shippedGoals = withConditions.filter((name) => !(reach.includes(name) && isOwn(name)));
+  return new MembershipJudge(
+    [
+      await judgeOf(shipped, request, shippedGoals),
+      await judgeOf(spec, request, reach.filter(isOwn), { isOmitted: isShipped }),
+    ],
+    request,
+  );
+}
+
+async function loadSpec(files: SpecFiles, { signal, jar }: RulesRequest): Promise<LoadedSpec> {
   const source: SpecSource = {
     module: files.module,
     libraryPaths: [...files.libraryPaths, shippedFolder],
@@ -46,20 +98,40 @@ export async function loadRules(request: RulesRequest): Promise<Rules> {
       'Extend ClusterRules, RaftRules, LogRules or LeaseRules.',
     );
   const modules = shippedModules.filter((name) => syntax.modules.includes(name));
-  const cfg = completeCfg(readCfg(files.cfg), modules, nodes);
+  return { source, syntax, modules, ownCfg: readCfg(files.cfg) };
+}
+
+interface JudgeOptions {
+  readonly isOmitted?: (name: string) => boolean;
+  /** Fields that would have selected other rules, had the views shown them from the start. */
+  readonly forbidden?: readonly string[];
+}
+
+async function judgeOf(
+  { source, syntax, modules, ownCfg }: LoadedSpec,
+  { spec, nodes, fields }: RulesRequest,
+  reach: readonly string[],
+  { isOmitted = () => false, forbidden = [] }: JudgeOptions = {},
+): Promise<Rules> {
+  const cfg = completeCfg(ownCfg, modules, nodes);
   checkCfg(cfg, syntax);
   const texts = moduleTexts(source, await getJar(source.jar));
   const order = new FirstSeenOrder(await orderRules({ ...source, cfgText: formatCfg(cfg) }));
   const views = new ViewReader(modules, fields, nodes, modelValuesOf(cfg));
+  views.forbid(forbidden);
+  // Without these, the views' voters would be ignored.
+  if (modules.includes('MembershipRules') && !fields.includes('voters')) views.forbid(['voters']);
   try {
     const assumptions = checkedAssumptions(syntax, texts, false);
-    const compiled = compileRules(syntax, cfg, { reach, views, order, assumptions });
+    const compiled = compileRules(syntax, cfg, { reach, views, order, assumptions, isOmitted });
     const descriptions = descriptionsOf(cfg, syntax, texts);
     const names = [...new Set(compiled.step.rules.map(({ name }) => name))];
     const lints = shippedModules.includes(syntax.root)
       ? undefined
-      : new RuleLints(syntax, cfg, names, nodes);
-    return new SpecJudge(basename(request.spec), compiled, views, nodes, descriptions, lints);
+      : new RuleLints(syntax, withoutShippedOverrides(cfg, ownCfg), names, nodes);
+    const text = await readSources({ ...source, names: syntax.modules });
+    const explainer = new RuleExplainer({ syntax, cfg, order, text, descriptions });
+    return new SpecJudge(basename(spec), compiled, views, nodes, explainer, lints);
   } catch (cause) {
     if (!(cause instanceof UnsupportedError)) throw cause;
     const next = 'Rewrite that part: fuzz cannot fall back to TLC.';
@@ -67,15 +139,18 @@ export async function loadRules(request: RulesRequest): Promise<Rules> {
   }
 }
 
-async function findFiles({
-  spec,
-  config,
-}: RulesRequest): Promise<{ module: string; cfg: string; libraryPaths: readonly string[] }> {
-  const shipped = modulesByName.get(spec);
-  if (shipped !== undefined && config === undefined) {
-    const stem = join(shippedFolder, shipped);
-    return { module: `${stem}.tla`, cfg: `${stem}.cfg`, libraryPaths: [] };
-  }
+function shippedFiles(module: string): SpecFiles {
+  const stem = join(shippedFolder, module);
+  return { module: `${stem}.tla`, cfg: `${stem}.cfg`, libraryPaths: [] };
+}
+
+async function findFiles(
+  { spec, config }: RulesRequest,
+  hasMembership: boolean,
+): Promise<SpecFiles> {
+  const fixed = modulesByName.get(spec);
+  const shipped = (hasMembership && fixed !== undefined && membershipModules.get(fixed)) || fixed;
+  if (shipped !== undefined && config === undefined) return shippedFiles(shipped);
   if (shipped === undefined && !isAbsolute(spec))
     throw badRules(
       `there is no shipped property spec "${spec}"`,
@@ -108,16 +183,20 @@ function completeCfg(own: Cfg, modules: readonly string[], nodes: readonly strin
     { name: 'None', kind: '=', value: 'None' },
   ];
   const all = [...modules.map((name) => readCfg(join(shippedFolder, `${name}.cfg`))), own];
+  const constants = [...all.flatMap((each) => each.constants), ...given];
   return {
     ...own,
-    constants: [
-      ...own.constants.filter(({ name }) => !given.some((each) => each.name === name)),
-      ...given,
-    ],
+    constants: [...new Map(constants.map((each) => [each.name, each])).values()],
     invariants: [...new Set(all.flatMap(({ invariants }) => invariants))],
     properties: [...new Set(all.flatMap(({ properties }) => properties))],
   };
 }
+
+/** The lints warn of overrides that replace a rule, which the shipped cfgs do on purpose. */
+const withoutShippedOverrides = (cfg: Cfg, own: Cfg): Cfg => ({
+  ...cfg,
+  constants: cfg.constants.filter((each) => each.kind === '=' || own.constants.includes(each)),
+});
 
 /** JSON writes these as strings. None is not among them, because null stands for it. */
 function modelValuesOf({ constants }: Cfg): Set<string> {
@@ -128,9 +207,11 @@ function modelValuesOf({ constants }: Cfg): Set<string> {
 }
 
 function descriptionsOf(cfg: Cfg, syntax: SpecSyntax, texts: ModuleTexts): Map<string, string> {
+  const replacementOf = (name: string): string =>
+    cfg.constants.find((each) => each.name === name && each.kind === '<-')?.value ?? name;
   return new Map(
     [...cfg.invariants, ...cfg.properties]
-      .map((name) => [name, commentAbove(syntax.named(name)?.span, texts)] as const)
+      .map((name) => [name, commentAbove(syntax.named(replacementOf(name))?.span, texts)] as const)
       .filter(([, comment]) => comment !== ''),
   );
 }

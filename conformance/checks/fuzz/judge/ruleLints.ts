@@ -12,13 +12,12 @@ import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
-import { shippedModules } from './views.ts';
+import { isShippedModule } from './views.ts';
 
 /** Views may hold arbitrarily many strings, which serve only to suggest a spelling. */
 const seenMax = 200;
 
-const isOwn = ({ span: { module } }: { readonly span: Span }): boolean =>
-  module !== 'ClusterRules' && !shippedModules.includes(module);
+const isOwn = ({ span: { module } }: { readonly span: Span }): boolean => !isShippedModule(module);
 
 interface ExpectedString {
   readonly span: Span;

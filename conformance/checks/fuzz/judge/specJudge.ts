@@ -21,11 +21,9 @@ import type { TlaValue } from '../../../tla/value/value.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import type { Observation, Rules, RuleViolation, View } from '../rules.ts';
 import type { Compiled, CompiledRules, Phase } from './compileRules.ts';
+import { allowance, type RuleExplainer } from './ruleExplainer.ts';
 import type { RuleLints } from './ruleLints.ts';
 import { none, type ViewReader } from './views.ts';
-
-/** The limits on judging one observation, which stop a rule that never terminates. */
-const allowance = { timeoutMs: 10_000, memoryMb: 1024 };
 
 type State = (Value | undefined)[];
 
@@ -48,7 +46,7 @@ export class SpecJudge implements Rules {
     private readonly spec: CompiledRules,
     private readonly views: ViewReader,
     private readonly nodes: readonly string[],
-    private readonly descriptions: ReadonlyMap<string, string>,
+    private readonly explainer: RuleExplainer,
     private readonly lints: RuleLints | undefined,
   ) {
     const { start, step, variables } = spec;
@@ -151,8 +149,7 @@ export class SpecJudge implements Rules {
     for (const each of rules) {
       this.#evaluating = each;
       if (each.evaluate() || violations.some(({ rule }) => rule === each.name)) continue;
-      const description = this.descriptions.get(each.name);
-      violations.push({ rule: each.name, ...(description !== undefined && { description }) });
+      violations.push(this.explainer.violation(each.name, this.#state, next));
     }
     for (const goal of goals) {
       this.#evaluating = goal;

@@ -15,6 +15,9 @@ export const none = modelValue('None');
 interface Owner {
   readonly node: string;
   readonly nodes: readonly string[];
+  readonly view: View;
+  /** The fields that the views had at the start. */
+  readonly given: readonly string[];
 }
 
 interface FieldType {
@@ -99,6 +102,76 @@ const ballot: FieldType = {
   read: (json) => readList(typeof json === 'number' ? [json] : json, readInteger),
 };
 
+const nodeSet: FieldType = {
+  expected: "a list of nodes' names",
+  isOptional: true,
+  read: (json, owner) => {
+    const names = readList(json, (item) => readNode(item, owner));
+    return names === undefined || names.includes(none) ? undefined : new Set(names);
+  },
+};
+
+const voters: FieldType = {
+  ...nodeSet,
+  read: (json, owner) => {
+    if (owner.given.includes('voters')) return nodeSet.read(json, owner);
+    const learners = nodeSet.read(owner.view['learners'] ?? null, owner);
+    return new Set(owner.nodes.filter((name) => !(learners instanceof Set && learners.has(name))));
+  },
+};
+
+function readMarkedEntry(json: unknown): TlaValue | undefined {
+  const entry = readEntry(json);
+  const change = entry && ((json as View)['change'] ?? false);
+  return typeof change === 'boolean'
+    ? { ...(entry as Record<string, TlaValue>), change }
+    : undefined;
+}
+
+const vote: FieldType = { expected: "a node's name or null", read: readNode };
+
+const markedLog: FieldType = {
+  expected: 'a list of entries {"term": integer, "value": integer or null, "change": boolean}',
+  read: (json) => readList(json, readMarkedEntry),
+};
+
+const decided: FieldType = {
+  expected: 'a list of non-negative integers, with null for a hole',
+  read: (json) => readList(json, (item) => (item === null ? none : readNatural(item))),
+};
+
+const promised: FieldType = { ...ballot, alternative: { field: 'ballot', type: ballot } };
+
+/**
+ * A part that `durable` omits is as the view shows it, unless it is `volatile`: then it is empty. An
+ * unknown part is an error, because a misspelt one would make volatile state pass for durable.
+ */
+function durable(parts: Readonly<Record<string, FieldType>>, volatile?: string): FieldType {
+  const types = Object.entries(parts).map(([name, type]) => ({
+    name,
+    type,
+    sources: type.alternative ? [name, type.alternative.field] : [name],
+  }));
+  const known = types.flatMap(({ sources }) => sources);
+  return {
+    expected: `an object with any of ${known.join(', ')}, each of the same type as in the view`,
+    isOptional: true,
+    read: (json, owner) => {
+      const own = json ?? {};
+      if (!isObject(own) || Object.keys(own).some((key) => !known.includes(key))) return undefined;
+      const record: Record<string, TlaValue> = {};
+      for (const { name, type, sources } of types) {
+        const isOwn = name === volatile || sources.some((each) => own[each] !== undefined);
+        const holder = isOwn ? own : owner.view;
+        const value = type.read(holder[name] ?? holder[sources.at(-1)!] ?? null, owner);
+        if (value === undefined) return undefined;
+        record[name] = value;
+      }
+      return record;
+    },
+  };
+}
+
 /** The types of the fields, by shipped module. A later module overrides an earlier one. */
 const typesByModule: Readonly<Record<string, Readonly<Record<string, FieldType>>>> = {
   ElectionRules: { role, term: natural },
@@ -109,7 +182,7 @@ const typesByModule: Readonly<Record<string, Readonly<Record<string, FieldType>>
     },
   },
   RaftRules: {
-    vote: { expected: "a node's name or null", read: readNode },
+    vote,
     commit: natural,
     base,
     log: {
@@ -119,14 +192,19 @@ const typesByModule: Readonly<Record<string, Readonly<Record<string, FieldType>>
     next: indexByPeer,
     match: indexByPeer,
   },
-  LogRules: {
-    base,
-    decided: {
-      expected: 'a list of non-negative integers, with null for a hole',
-      read: (json) => readList(json, (item) => (item === null ? none : readNatural(item))),
-    },
-    promised: { ...ballot, alternative: { field: 'ballot', type: ballot } },
+  LogRules: { base, decided, promised },
+  MembershipRules: {
+    voters,
+    outgoingVoters: nodeSet,
+    learners: nodeSet,
+    witnesses: nodeSet,
+    configIndex: natural,
   },
+  RaftMembershipRules: {
+    log: markedLog,
+    durable: durable({ term: natural, vote, base, log: markedLog }),
+  },
+  LogMembershipRules: { durable: durable({ promised, base, decided }, 'decided') },
   LeaseRules: {
     role: { ...role, alternative: { field: 'leader', type: roleFromLeader } },
     term: { ...natural, alternative: { field: 'token', type: natural } },
@@ -140,6 +218,9 @@ const typesByModule: Readonly<Record<string, Readonly<Record<string, FieldType>>
 
 /** The shipped modules that have rules, with each after those that it extends. */
 export const shippedModules = Object.keys(typesByModule);
+
+export const isShippedModule = (module: string): boolean =>
+  module === 'ClusterRules' || shippedModules.includes(module);
 
 interface Field {
   readonly name: string;
@@ -157,7 +238,7 @@ export class ViewReader {
 
   constructor(
     modules: readonly string[],
-    given: readonly string[],
+    private readonly given: readonly string[],
     private readonly nodes: readonly string[],
     private readonly modelValues: ReadonlySet<string>,
   ) {
@@ -165,6 +246,8 @@ export class ViewReader {
     for (const [name, type] of modules.flatMap((each) => Object.entries(typesByModule[each]!))) {
       const { alternative, isOptional } = type;
       if (alternative) this.#alternativeByField.set(name, alternative.field);
+      // `durable` reads other fields, which must come first so that an error names the right one.
+      if (name === 'durable') this.#fields.delete(name);
       if (given.includes(name) || isOptional) this.#fields.set(name, { name, source: name, type });
       else if (alternative && given.includes(alternative.field))
         this.#fields.set(name, { name, source: alternative.field, type: alternative.type });
@@ -188,7 +271,7 @@ export class ViewReader {
   /** Rules were skipped for lack of these fields, so a view that shows one later is an error. */
   forbid(fields: readonly string[]): void {
     const alternatives = fields.flatMap((name) => this.#alternativeByField.get(name) ?? []);
-    this.#forbidden = [...new Set([...fields, ...alternatives])];
+    this.#forbidden = [...new Set([...this.#forbidden, ...fields, ...alternatives])];
   }
 
   read(node: string, view: View): TlaValue {
@@ -198,7 +281,7 @@ export class ViewReader {
         node,
         `${late} appears only after the start, when the rules were chosen; give it from the start, with null or an empty list`,
       );
-    const owner = { node, nodes: this.nodes };
+    const owner = { node, nodes: this.nodes, view, given: this.given };
     const record: Record<string, TlaValue> = {};
     for (const { name, source, type } of this.#fields.values()) {
       const json = view[source] ?? null;

@@ -246,7 +246,7 @@ GoalTwoRestarts == restarts = 2`;
       ['b', {}, restart],
     ]);
     expect(rules.goals.get('GoalTwoRestarts')).toBe(true);
-    expect(rules.start(new Map([['c', { queue: [{ size: 4 }] }]]))).toEqual([
+    expect(rules.start(new Map([['c', { queue: [{ size: 4 }] }]]))).toMatchObject([
       { rule: 'SmallItems', description: 'No queued item is too large.' },
     ]);
   });
