@@ -21,6 +21,7 @@ const isLeader = ({ context }: Node): boolean => context.name === 'a';
 export const fixedLeader: Cluster<Node, Message> = {
   name: 'fixed leader',
   rules: 'raft',
+  tolerates: 0,
   start: (context) => ({ context, waiting: [], log: [], commit: 0 }),
   receive(node, from, message) {
     if ('match' in message) {

@@ -9,6 +9,7 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { descriptionSchema, NodeError, protocolVersion } from './protocol.ts';
 import type { Description, NodeRequest, Nodes, Reply, ResetRequest } from './protocol.ts';
 import { ReplyParser } from './replyParser.ts';
+import { idleSeconds, staysIdle } from './silentProgram.ts';
 
 export interface AdapterOptions {
   readonly command: string;
@@ -19,6 +20,17 @@ export interface AdapterOptions {
 
 /** Long enough for `go run` or `cargo run` to compile first. */
 const startupTimeoutMs = 120_000;
+/** A program prints this if it has to wait for something before it can greet. */
+const waitNotice = '@bisim-wait';
+/** No build prints so much. */
+const earlyOutputMax = 16 << 20;
+const hello = { op: 'hello', version: protocolVersion };
+const greetingAdvice = `The command must be an adapter, not the system itself: it reads one line, prints ${replyPrefix}{"version":1,"nodes":[…]} and flushes. bisim init --fuzz writes an example.`;
+
+/** The search was stopped before the command had greeted. */
+export class NoGreetingYet extends ModelUndecided {
+  readonly advice = `It may still have been compiling. ${greetingAdvice}`;
+}
 
 export class AdapterNodes implements Nodes {
   description!: Description;
@@ -61,17 +73,9 @@ export class AdapterNodes implements Nodes {
   }
 
   private async spawn(): Promise<Description> {
-    const { command, cwd, onOutput, signal } = this.options;
+    const { command, signal } = this.options;
     if (signal.aborted) throw new ModelUndecided('interrupted');
-    this.process = new AdapterProcess({ words: commandWords(command), cwd, onOutput });
-    const next = `The command must read one line, print ${replyPrefix}{"version":1,"nodes":[…]} and flush. bisim init --fuzz writes an example.`;
-    const greeting = await this.exchange(
-      { op: 'hello', version: protocolVersion },
-      startupTimeoutMs,
-    ).catch((error: unknown) => {
-      if (!(error instanceof AdapterError)) throw error;
-      throw noGreeting(command, error, next);
-    });
+    const greeting = await this.greet();
     if (typeof greeting === 'object' && greeting !== null && 'actions' in greeting)
       throw new UsageError(
         'exec-start',
@@ -83,8 +87,35 @@ export class AdapterNodes implements Nodes {
     throw new UsageError(
       'exec-start',
       `the greeting of ${command} is invalid:\n${z.prettifyError(error)}`,
-      next,
+      greetingAdvice,
     );
+  }
+
+  /** Starts the process, and stops it as soon as it is evident that it will not greet. */
+  private async greet(): Promise<unknown> {
+    const { command, cwd } = this.options;
+    const watch = new AbortController();
+    const reject = (problem: string): void => void process.fail(() => problem);
+    let outputLength = 0;
+    const onOutput = (text: string): void => {
+      this.options.onOutput?.(text);
+      if (text.includes(waitNotice)) watch.abort();
+      if (watch.signal.aborted) return;
+      if ((outputLength += text.length) > earlyOutputMax) reject('it prints without end');
+    };
+    const process = new AdapterProcess({ words: commandWords(command), cwd, onOutput });
+    this.process = process;
+    const silence = `it has been idle for ${idleSeconds} s, so it does not seem to speak the adapter protocol (a program that is only waiting can print ${waitNotice} first)`;
+    if (process.pid !== undefined)
+      void staysIdle(process.pid, watch.signal).then((isIdle) => isIdle && reject(silence));
+    try {
+      return await this.exchange(hello, startupTimeoutMs);
+    } catch (error) {
+      if (error instanceof ModelUndecided) throw new NoGreetingYet(error.message);
+      throw error instanceof AdapterError ? noGreeting(command, error, greetingAdvice) : error;
+    } finally {
+      watch.abort();
+    }
   }
 
   private async exchange(request: object, limitMs: number, node?: string): Promise<unknown> {

@@ -4,9 +4,12 @@ import { crc32 } from 'node:zlib';
 import type { Operation } from '../../project/binding/operation.ts';
 import type { Decision, Scheduler } from '../../base/runtime/scheduler.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { printable } from '../../base/text/printable.ts';
 import type { ConstantFields } from './constantFields.ts';
+import { claimsToLead, compareTerms } from './membership.ts';
 import type { ClusterEvent, Envelope, EventChoice, Link, Network } from './network.ts';
-import { NodeError, replyProblem, type NodeRequest, type Nodes, type Reply } from './protocol.ts';
+import { adapterErrorOf, NodeError, replyProblem } from './protocol.ts';
+import type { NodeRequest, Nodes, Reply, ResetRequest } from './protocol.ts';
 import type { EventKind, Rules, RuleViolation, View } from './rules.ts';
 import { Timeline } from './timeline.ts';
 
@@ -24,6 +27,8 @@ export interface RunSetup {
   readonly rules: Rules | undefined;
   readonly waivers: ReadonlySet<string>;
   readonly constantFields?: ConstantFields;
+  /** Whether every run asks for the texts of messages, because a repeat could not supply them. */
+  readonly describesMessages?: boolean;
   /** Replaces the values of the writes, which are otherwise 1, 2, 3 and so on. */
   readonly renameValue?: (value: number) => number;
 }
@@ -50,6 +55,13 @@ export class ClusterRun {
   readonly messages = new Map<Decision, Envelope>();
   /** The decisions that changed a view or answered a client. */
   readonly visibleDecisions = new Set<Decision | undefined>();
+  /** For each node, the decision that it has handled last. */
+  readonly latestEvents = new Map<string, Decision | undefined>();
+  /** What the nodes replied to the requests of the start and of the decisions. */
+  readonly replies: (Reply | NodeError)[] = [];
+  /** The names of the timeouts that have changed a node's term or role. */
+  readonly electionTimeouts = new Set<string>();
+  hasShownLeader = false;
   /** The names of the waived findings that have occurred. */
   readonly waived = new Set<string>();
   /** The node that acknowledged a write most recently. */
@@ -61,6 +73,10 @@ export class ClusterRun {
   faultyEvents = Infinity;
   /** Whether the healing ran to its end, which another failure can prevent. */
   isProgressJudged = false;
+  /** Whether the other nodes served while some were down. */
+  isOutageJudged = false;
+  /** Why the nodes did not have to make progress, if they made none. */
+  progressExcuse: string | undefined;
   /** The view of a member, once the members have converged. */
   finalView: View | undefined;
   /** The field that must converge by default, if `converge` omits it and the run left it unequal. */
@@ -94,7 +110,8 @@ export class ClusterRun {
     const { nodes, network, rules } = this.setup;
     network.reset();
     await this.guarded(async () => {
-      await nodes.request({ op: 'reset', seed: this.seed, detail: this.timeline !== undefined });
+      const detail = this.timeline !== undefined || this.setup.describesMessages === true;
+      await this.request({ op: 'reset', seed: this.seed, detail });
       for (const node of nodes.description.nodes) {
         this.skipped.set(node, new Set());
         await this.call({ op: 'start', node }, 'restart');
@@ -107,9 +124,8 @@ export class ClusterRun {
 
   private isPossible(choice: EventChoice): boolean {
     const { event } = choice;
-    return 'node' in event
-      ? !this.skipped.get(event.node)!.has(choice)
-      : this.setup.network.isPossible(event);
+    const isSkipped = 'node' in event && this.skipped.get(event.node)!.has(choice);
+    return !isSkipped && this.setup.network.isPossible(event);
   }
 
   /** If `allowed` leaves no choice, the scheduler gets all of them. */
@@ -151,6 +167,7 @@ export class ClusterRun {
       return true;
     }
     this.decisions.pop();
+    this.replies.pop();
     if ('node' in event) this.skipped.get(event.node)!.add(choice);
     return false;
   }
@@ -166,6 +183,7 @@ export class ClusterRun {
       return await work();
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
+      this.replies.push(error);
       const { kind, message: summary, details } = error;
       this.report({ kind, name: kind, summary, details });
       return undefined;
@@ -191,8 +209,9 @@ export class ClusterRun {
       case 'reconnect':
         await this.reconnect(event.link);
         return true;
-      case 'timer':
       case 'timeout':
+        return this.timeOut(event.node, event.name);
+      case 'timer':
       case 'fault': {
         const op = event.type === 'fault' ? 'fault' : 'timer';
         return this.call({ op, node: event.node, name: event.name }, op);
@@ -208,6 +227,21 @@ export class ClusterRun {
         return this.submit(event.type, event.node);
       case 'restart':
         return this.restart(event.node);
+      case 'crash':
+        for (const { from, queue } of network.links)
+          while (
+            from === event.node &&
+            queue.length > 0 &&
+            queue.at(-1)!.cause === this.latestEvents.get(from)
+          )
+            queue.pop();
+        return this.restart(event.node);
+      case 'outage':
+        network.down = event.nodes;
+        return true;
+      case 'recovery':
+        await this.recover(event.losesMessages);
+        return true;
       case 'partition':
         network.side = event.side;
         return true;
@@ -216,6 +250,27 @@ export class ClusterRun {
         for (const node of nodes.description.nodes)
           await this.call({ op: 'time', node, nowMs: this.nowMs }, 'time');
         return true;
+    }
+  }
+
+  private async timeOut(node: string, name: string): Promise<boolean> {
+    const before = this.views.get(node)!;
+    const isTaken = await this.call({ op: 'timer', node, name }, 'timer');
+    const view = this.views.get(node)!;
+    if (compareTerms(view, before) !== 0 || view['role'] !== before['role'])
+      this.electionTimeouts.add(name);
+    return isTaken;
+  }
+
+  private async recover(losesMessages: boolean): Promise<void> {
+    const { network, nodes } = this.setup;
+    const { down } = network;
+    network.down = [];
+    for (const link of losesMessages ? network.links : []) {
+      const { from, to } = link;
+      if (from >= to || !(down.includes(from) || down.includes(to))) continue;
+      if (nodes.description.network.order === 'fifo') await this.reconnect(link);
+      else network.disconnect(from, to);
     }
   }
 
@@ -263,18 +318,25 @@ export class ClusterRun {
     return isTaken;
   }
 
+  private async request(request: ResetRequest | NodeRequest): Promise<Reply> {
+    const reply = await this.setup.nodes.request(request);
+    this.replies.push(reply);
+    return reply;
+  }
+
   /** Makes one request of a node, and applies its reply. Returns false if the node skipped it. */
   private async call(request: NodeRequest, kind: EventKind, message?: Envelope): Promise<boolean> {
-    const { nodes, network, rules } = this.setup;
+    const { network, rules } = this.setup;
     const { node } = request;
     if (this.isOver) return true;
     this.timeline?.noteRequest(request, message);
-    const reply = await nodes.request(request);
+    const reply = await this.request(request);
     this.check(request, reply);
     this.timeline?.noteReply(request, reply);
     if (reply.skipped === true) return false;
     this.skipped.get(node)!.clear();
     const [cause, sentBy] = [this.decisions.at(-1), this.timeline?.lastIndex];
+    this.latestEvents.set(node, cause);
     reply.sent?.forEach(({ to, id, text }, index) => {
       network.link(node, to).queue.push({ to, id, text, cause, index, sentBy });
     });
@@ -289,6 +351,7 @@ export class ClusterRun {
     this.views.set(node, view);
     this.viewTexts.set(node, text);
     if (isChanged) this.setup.constantFields?.observe(view);
+    this.hasShownLeader ||= claimsToLead(node, view);
     if (!this.isStarted) return true;
     if (isChanged || reply.answers?.length) this.visibleDecisions.add(cause);
     if (
@@ -301,11 +364,11 @@ export class ClusterRun {
   }
 
   private check(request: NodeRequest, reply: Reply): void {
-    const { adapterError } = Object(reply) as Reply;
-    if (typeof adapterError === 'string')
+    const adapterError = adapterErrorOf(reply);
+    if (adapterError !== undefined)
       throw new UsageError(
         'cluster',
-        `the adapter could not reply to ${JSON.stringify(request)}: ${adapterError.trim()}`,
+        `the adapter could not reply to ${JSON.stringify(request)}: ${printable(adapterError.trim())}`,
         'Correct the adapter. A view and the result of a read may hold only what JSON can represent.',
       );
     const isRequired = request.op === 'start' || request.op === 'deliver';

@@ -5,6 +5,7 @@ import type { FuzzFailure } from '../../report/schemas/fuzzReport.ts';
 import type { Decision } from '../../base/runtime/scheduler.ts';
 import { ClusterRun, type RunSetup } from './clusterRun.ts';
 import type { Envelope } from './network.ts';
+import { playBack } from './recording.ts';
 import { differenceOnRepeat, finishRun } from './runSchedule.ts';
 
 interface Step {
@@ -18,6 +19,9 @@ interface Step {
 const shrinkEventsMax = 60_000;
 /** A step is moved by at most this many positions at a time. */
 const moveMax = 12;
+/** Nodes that do not repeat exactly may still fail in one of so many tries. */
+const repeatsMax = 3;
+const hastyPatience = 0.2;
 
 /** Its budget is in events instead of seconds, so that the result is the same on every machine. */
 class ScheduleShrinker extends Shrinker<readonly Step[]> {
@@ -100,33 +104,44 @@ export async function describeFailure(
   signal: AbortSignal,
 ): Promise<FuzzFailure> {
   const { seed } = found;
-  const replay = async (steps: readonly Step[], isDetailed = false): Promise<ClusterRun> => {
-    const run = new ClusterRun(setup, seed, isDetailed);
-    await run.start();
-    await takeSteps(run, steps);
-    if (needsHealing(found)) await finishRun(run);
-    return run;
-  };
   const notes = [...found.waived].map(
     (name) => `it follows a waived failure of ${name}, and may be its effect`,
   );
-  let steps: readonly Step[] = stepsOf(found);
+  /** The run with the shortest schedule that has failed in this way. */
+  let shortest = found;
   let detailed: ClusterRun | undefined;
   try {
-    if (!isSameFailure(await replay(steps), found))
-      notes.push((await differenceOnRepeat(found)) ?? 'it did not recur under the same schedule');
+    const recur = async (run: ClusterRun, isDetailed = false): Promise<ClusterRun | undefined> => {
+      for (let tries = found.finding!.kind === 'hang' ? 1 : repeatsMax; tries > 0; tries -= 1) {
+        const repeated = await replay(setup, found, stepsOf(run), { isDetailed });
+        if (isSameFailure(repeated, found)) return repeated;
+      }
+      return undefined;
+    };
     // Each repeat of a hang would wait for the time limit again.
-    else if (found.finding!.kind !== 'hang') steps = await shrink(found, replay, signal);
-    detailed = await replay(steps, true);
+    if (found.finding!.kind !== 'hang' && (await recur(found))) {
+      // Most events of a failure of progress are the wait for it, so candidates wait less at first.
+      const hasty =
+        found.finding!.kind === 'progress' && (await shrink(found, hastyPatience, signal));
+      shortest = (hasty && (await recur(hasty))) || (await shrink(found, 1, signal));
+    }
+    detailed = await recur(shortest, true);
+    if (detailed === undefined) {
+      const difference = (await differenceOnRepeat(shortest)) ?? 'it did not recur';
+      notes.push(`${difference}; the events shown are those recorded when it failed`);
+    } else if (found.setup.describesMessages === true)
+      notes.push('runs do not repeat exactly, so it may not recur every time');
   } catch (error) {
     // The nodes have been stopped, but the failure stands.
     if (!(error instanceof ModelUndecided && signal.aborted)) throw error;
-    notes.push('the run was stopped before it could show the events; repeat it to see them');
+    notes.push('the run was stopped before it could show the messages; repeat it to see them');
   }
+  const steps = stepsOf(detailed ?? shortest);
+  detailed ??= await playBack(shortest);
   if (needsHealing(found))
     notes.push(`the events after the first ${steps.length} are those of the healed network`);
 
-  const { finding, views } = detailed && isSameFailure(detailed, found) ? detailed : found;
+  const { finding, views } = detailed;
   const { kind, name, summary, details } = finding!;
   return {
     kind,
@@ -138,29 +153,46 @@ export async function describeFailure(
       seed,
       decisions: steps.map(({ decision }) => decision),
       lanes: setup.nodes.description.nodes.map((label) => ({ label })),
-      events: detailed?.timeline!.events ?? [],
+      events: detailed.timeline!.events,
     },
     views: Object.fromEntries([...views].map(([node, view]) => [node, JSON.stringify(view)])),
-    ...(detailed && { inFlight: detailed.timeline!.inFlight() }),
+    inFlight: detailed.timeline!.inFlight(),
     events: steps.length,
     foundEvents: stepsOf(found).length,
   };
 }
 
+async function replay(
+  setup: RunSetup,
+  found: ClusterRun,
+  steps: readonly Step[],
+  { isDetailed = false, patience = 1 },
+): Promise<ClusterRun> {
+  const run = new ClusterRun(setup, found.seed, isDetailed);
+  await run.start();
+  await takeSteps(run, steps);
+  if (needsHealing(found)) await finishRun(run, patience);
+  return run;
+}
+
+/** Returns a run that has failed, so the result is sound even if the nodes do not repeat it. */
 async function shrink(
   found: ClusterRun,
-  replay: (steps: readonly Step[]) => Promise<ClusterRun>,
+  patience: number,
   signal: AbortSignal,
-): Promise<readonly Step[]> {
+): Promise<ClusterRun> {
   const isFifo = found.setup.nodes.description.network.order === 'fifo';
   const tried = new Set<string>();
+  let shortest = found;
   const check = async (steps: readonly Step[]): Promise<Step[] | undefined> => {
     const key = steps.map(({ decision, message }) => [decision.take, isFifo || message?.id]).join();
     if (signal.aborted || tried.has(key)) return undefined;
     tried.add(key);
-    const run = await replay(steps);
+    const run = await replay(found.setup, found, steps, { patience });
     shrinker.events += run.views.size + run.decisions.length;
-    return isSameFailure(run, found) ? stepsOf(run) : undefined;
+    if (!isSameFailure(run, found)) return undefined;
+    shortest = run;
+    return stepsOf(run);
   };
   const shrinker = new ScheduleShrinker(stepsOf(found), { runsMax: Infinity }, check);
   const countSteps = (steps: readonly Step[]): number => steps.length;
@@ -183,5 +215,5 @@ async function shrink(
       await shrinker.adoptFirstFailing(movedEarlier(shrinker.best, from));
     await dropSteps();
   }
-  return shrinker.best;
+  return shortest;
 }

@@ -7,7 +7,8 @@ import type { FuzzFailure, FuzzReport } from '../../report/schemas/fuzzReport.ts
 import { gap, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, ClaimKind, Findings, Gap } from '../../base/verdict/findings.ts';
 import type { RunSetup } from './clusterRun.ts';
-import { convergingFields } from './healing.ts';
+import { hasFailover, promisesToSurvive } from './outages.ts';
+import { convergingFields } from './service.ts';
 import type { Description } from './protocol.ts';
 import type { Rules, View } from './rules.ts';
 import type { Totals } from './search.ts';
@@ -97,6 +98,7 @@ class Accounting {
     this.addHistories();
     this.addOperations();
     this.addProgress();
+    this.addPromises();
     this.addWaivers();
     if (this.isComplete) {
       this.addSilentNodes();
@@ -262,7 +264,7 @@ class Accounting {
     const { gaps, notChecked, converging, description } = this;
     const { healedRuns, unequalField } = this.totals;
     const name = 'progress';
-    if (converging.length > 0 || description.write) {
+    if (converging.length > 0 || description.write || this.totals.outages > 0) {
       this.claim('property', name, healedRuns);
       if (healedRuns === 0)
         notChecked.push({ name, reason: 'every run failed before the nodes could recover' });
@@ -281,6 +283,27 @@ class Accounting {
     }
     if (!description.write)
       notChecked.push({ name: 'service after healing', reason: 'the cluster has no client' });
+  }
+
+  /** What the judge of progress did not demand. */
+  private addPromises(): void {
+    const { gaps, description, totals } = this;
+    const { tolerates, needsElections, nodes, write } = description;
+    const { firstView } = this.result;
+    const declare = (name: string, text: string): void =>
+      void gaps.push(gap('weaker-progress', text, { name, accepted: `declared: ${text}` }));
+    if (typeof tolerates === 'number' && 2 * (tolerates + 1) < nodes.length)
+      declare('tolerates', `at most ${tolerates} of ${nodes.length} nodes stayed down`);
+    if (needsElections) declare('needsElections', 'nodes timed out although they heard a leader');
+    for (const [reason, count] of totals.excusedRuns)
+      gaps.push(gap('excused-stall', `a run made no progress, but ${reason}`, { count }));
+    if (totals.outages > 0 || !this.isComplete || nodes.length < 3 || tolerates === 0) return;
+    const name = 'service with a minority down';
+    if (this.isWaived('progress')) this.notChecked.push({ name, reason: 'progress is waived' });
+    else if (promisesToSurvive(description, firstView))
+      gaps.push(gap('no-outage', 'no run showed that the others serve while a node is down'));
+    else if (write && !hasFailover(description, firstView))
+      this.notChecked.push({ name, reason: 'the cluster has no timeouts, terms or `tolerates`' });
   }
 
   private addWaivers(): void {
@@ -303,6 +326,9 @@ class Accounting {
         });
       const text = `${omitted} was not checked`;
       this.gaps.push(gap('run-cut-short', text, { name, accepted: `it is waived, so ${text}` }));
+      if (!this.isComplete || 2 * runs <= allRuns) continue;
+      const share = `${formatInteger(runs)} of ${formatInteger(allRuns)} runs`;
+      this.gaps.push(gap('mostly-waived', `the waiver of ${name} ended ${share}`, { name }));
     }
   }
 

@@ -115,7 +115,7 @@ function searchGapsOf(search: Search, shard: string | null, isUnfinished: boolea
   const accepted = 'requested with --shard';
   return [
     isUnfinished && gap('unfinished', 'interrupted', { next: 'Run the search again.' }),
-    nondeterminism !== undefined && gap('nondeterministic-nodes', nondeterminism),
+    nondeterminism !== undefined && gap('unrepeatable-runs', nondeterminism),
     count > 0 && gap('inapplicable-event', 'an event of a saved schedule did not apply', { count }),
     shard !== null && gap('other-shards', `only shard ${shard} was run`, { accepted }),
   ].filter((each) => each !== false);

@@ -31,7 +31,7 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { timerMsMax, withWatchdog } from '../../base/userCode/watchdog.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import { AdapterNodes } from './adapterNodes.ts';
+import { AdapterNodes, NoGreetingYet } from './adapterNodes.ts';
 import type { Cluster } from './cluster.ts';
 import { concludeReport } from './fuzz.ts';
 import { fuzzInThread } from './fuzzInThread.ts';
@@ -153,6 +153,8 @@ export async function fuzzSource<Node, Message>(
     return withRepeat(concluded, source as ClusterSource, { ...options, from });
   } catch (error) {
     if (!limit.signal.aborted) throw error;
+    if (error instanceof NoGreetingYet)
+      throw new ModelUndecided(`${limitText} before the command sent a greeting`, error.advice);
     throw new ModelUndecided(limitText, limitAdvice);
   } finally {
     realTimers.clearTimeout(timer);

@@ -1,167 +1,294 @@
 /**
  * The judge of progress. A run ends by healing the network and scheduling fairly: all messages
- * arrive, ordinary timers fire in turn, and a timeout fires only while nothing moves. The nodes must
- * then acknowledge a new write, and converge.
+ * arrive, ordinary timers fire in turn, and a timeout fires only while nothing moves, at a node that
+ * hears no leader. The nodes must serve and converge in each of up to three phases:
+ *
+ * 1. While the nodes stay down that the schedule has left down.
+ * 2. With all nodes up. Those that have returned must catch up without a new write.
+ * 3. After one more change of membership.
  *
  * Consensus is live only if timeouts eventually exceed the time that the work takes. A leader may
  * need a round per entry to repair a follower's log, with no change in any view, and starts again
  * after each election. The wait before a timeout therefore grows in proportion to the time spent.
+ *
+ * Invariant: the healing depends only on the run's seed and schedule, so neither needs to store it.
  */
-import { isDeepStrictEqual } from 'node:util';
+import { crc32 } from 'node:zlib';
+import { Random } from '../../base/runtime/random.ts';
 import type { ClientOperation, ClusterRun } from './clusterRun.ts';
-import { currentConfiguration } from './membership.ts';
+import { configurationOf } from './membership.ts';
 import type { ClusterEvent, EventChoice } from './network.ts';
+import { isTolerable } from './outages.ts';
 import type { Description } from './protocol.ts';
-import type { View } from './rules.ts';
+import { choicesOf, convergingFields, Service, takeInTurn } from './service.ts';
+import { Suspicion } from './suspicion.ts';
 
 /** Some protocols never fall silent, so a round delivers only this many new messages per link. */
 const deliveriesPerRound = 12;
 /** It also delivers those that were already waiting, up to this many. */
 const backlogMax = 50;
-/** A client gives up on an unanswered write after this many rounds. */
-const retryRounds = 6;
 /** The first timeout fires after this many rounds without a change, or in any case after the second. */
 const stalledRounds = 3;
 const busyRounds = 25;
+/** A node misses its leader after this many rounds without a message from it. */
+const silentRounds = 12;
 /** The nodes are finally left alone for this many rounds, plus one for each earlier client call. */
 const calmRoundsMin = 60;
+/** Without a leader there is no repair to wait for, so the wait grows this much more slowly. */
+const electionSpeedup = 4;
 /** If progress is waived, healing only serves the other judges, and is not worth a long wait. */
 const waivedRoundsMax = 12;
+/** The most further writes that the nodes which are down will have missed. */
+const missedWritesMax = 4;
 
-export function convergingFields(
-  { converge }: Pick<Description, 'converge'>,
-  view: View,
-): readonly string[] {
-  return converge ?? ['applied', 'commit'].filter((field) => field in view).slice(0, 1);
+/**
+ * Returns the write that was acknowledged after healing, if the cluster has clients and progresses.
+ * A `patience` below 1 shortens the wait, so that a failure of progress is only a suspicion.
+ */
+export function healAndServe(run: ClusterRun, patience = 1): Promise<ClientOperation | undefined> {
+  return new Healing(run, patience).complete();
 }
 
-/** Returns the write that was acknowledged after healing, if the cluster has clients and progresses. */
-export function healAndServe(run: ClusterRun): Promise<ClientOperation | undefined> {
-  return new Healing(run).complete();
+/** The state of one phase. All times are rounds since the healing began. */
+interface Phase {
+  /** Begins a sentence that "still" continues. */
+  readonly subject: string;
+  readonly startedAt: number;
+  readonly roundsMax: number;
+  /** Whether the write was served before the phase. */
+  hasOldWrite: boolean;
+  states: string;
+  changedAt: number;
+  timedOutAt: number;
+  /** The rounds that went to elections. */
+  leaderlessRounds: number;
 }
 
 class Healing {
   private readonly description: Description;
-  private readonly fields: readonly string[];
-  /** The number of client calls before the network healed. */
-  private readonly earlierCalls: number;
+  private readonly suspicion: Suspicion;
+  private readonly service: Service;
+  private readonly random: Random;
   private readonly deliveries: EventChoice[];
+  private readonly timers: EventChoice[];
+  private readonly timeouts: EventChoice[];
+  /** The more timeouts there are, the more slowly the wait grows, so that each has several turns. */
+  private readonly roundsPerWait: number;
+  private round = 0;
 
-  constructor(private readonly run: ClusterRun) {
+  constructor(
+    private readonly run: ClusterRun,
+    private readonly patience: number,
+  ) {
     this.description = run.setup.nodes.description;
-    this.fields = convergingFields(this.description, this.views[0]!);
-    this.earlierCalls = run.history.length;
-    this.deliveries = this.choicesOf('deliver').filter(({ kind }) => kind === 'deliver');
+    this.suspicion = new Suspicion(run);
+    this.service = new Service(run, this.suspicion);
+    this.random = new Random(run.seed, crc32(run.setup.network.down.join()));
+    this.deliveries = choicesOf(run, 'deliver').filter(({ kind }) => kind === 'deliver');
+    this.timers = choicesOf(run, 'timer', 'time');
+    this.timeouts = choicesOf(run, 'timeout');
+    this.roundsPerWait = Math.max(4, this.timeouts.length);
   }
 
   async complete(): Promise<ClientOperation | undefined> {
-    const { run } = this;
-    const [writes, timeouts] = [this.choicesOf('write'), this.choicesOf('timeout')];
-    const timers = this.choicesOf('timer', 'time');
-    // The more timeouts there are, the more slowly the wait grows, so that each has several turns.
-    const roundsPerWait = Math.max(4, timeouts.length);
-    const roundsMax = run.setup.waivers.has('progress')
-      ? waivedRoundsMax
-      : roundsPerWait * (calmRoundsMin + this.earlierCalls);
-    for (const choice of this.choicesOf('partition'))
-      if (choice.kind === 'heal') await this.run.takeIfPossible(choice);
-    let [lastStates, changedAt, timedOutAt, writeAt] = ['', 0, 0, 0];
-    for (let round = 1; round <= roundsMax && !run.isOver; round += 1) {
-      await this.deliverAll();
-      if (!this.isServed && round >= writeAt && (await this.takeInTurn(writes))) {
-        if (writeAt === 0) changedAt = round;
-        writeAt = round + retryRounds;
-      }
-      await this.deliverAll();
-      if (this.isServed && this.hasConverged) {
-        run.isProgressJudged = true;
-        run.finalView = this.views[0];
-        run.unequalField = convergingFields({}, this.views[0]!).find((each) => !this.isEqual(each));
-        return this.servedWrite;
-      }
-      for (const choice of timers) await this.run.takeIfPossible(choice);
-      const states = JSON.stringify(this.states);
-      if (states !== lastStates) [lastStates, changedAt] = [states, round];
-      const wait = Math.floor(round / roundsPerWait);
-      if (round - changedAt < stalledRounds + wait && round - timedOutAt < busyRounds + wait)
-        continue;
-      await this.takeInTurn(timeouts);
-      [changedAt, timedOutAt, writeAt] = [round, round, Math.min(writeAt, round + 1)];
+    const { run, service, random } = this;
+    const { down } = run.setup.network;
+    for (const choice of choicesOf(run, 'partition'))
+      if (choice.kind === 'heal') await run.takeIfPossible(choice);
+    if (down.length > 0) await this.endureOutage(down);
+    const cause = down.length > 0 ? `${down.join(', ')} came back` : 'the network healed';
+    if (!(await this.settle(`after ${cause}, the nodes`))) return undefined;
+    if (this.canChangeMembers && random.below(2) === 0) {
+      service.demandChange(random);
+      if (!(await this.settle('after a further proposal, the healed nodes'))) return undefined;
     }
-    if (run.isOver) return undefined;
     run.isProgressJudged = true;
-    run.report({
-      kind: 'progress',
-      name: 'progress',
-      summary: `after the network healed, the nodes still ${this.problem} after ${roundsMax} rounds of timers and messages`,
-    });
-    return undefined;
+    run.finalView = run.views.get(service.replicas[0]!)!;
+    run.unequalField = convergingFields({}, run.finalView).find(
+      (field) => service.differingIn(field).length > 0,
+    );
+    return service.servedWrite;
   }
 
-  private get problem(): string {
-    if (!this.isServed) return 'acknowledge no write';
-    return this.areStatesEqual
-      ? `lack the acknowledged write ${String(this.servedWrite?.value)} in applied`
-      : `do not agree on ${this.fields.join(', ')}`;
+  private get canChangeMembers(): boolean {
+    const { nodes, changes } = this.description;
+    const { voters } = configurationOf(this.run.views.get(this.service.replicas[0]!)!, nodes) ?? {};
+    // A library may refuse every change that is offered to its last voter.
+    return changes.length > 0 && (voters?.length ?? 0) > 1;
   }
 
-  private get views(): View[] {
-    const { members, witnesses } = currentConfiguration(this.run.views);
-    const replicas = members.filter((node) => !witnesses.includes(node));
-    return (replicas.length > 0 ? replicas : members).map((node) => this.run.views.get(node)!);
-  }
-
-  /** For each node, the fields that must converge. */
-  private get states(): unknown[][] {
-    return this.views.map((view) => this.fields.map((field) => view[field] ?? null));
-  }
-
-  private get areStatesEqual(): boolean {
-    return this.fields.every((field) => this.isEqual(field));
-  }
-
-  /** The order of an object's keys does not matter. */
-  private isEqual(field: string): boolean {
-    const [first, ...others] = this.views.map((view) => view[field] ?? null);
-    return others.every((value) => isDeepStrictEqual(value, first));
-  }
-
-  private get servedWrite(): ClientOperation | undefined {
-    return this.run.history.slice(this.earlierCalls).find(({ status }) => status === 'ok');
-  }
-
-  private get isServed(): boolean {
-    return !this.description.write || this.servedWrite !== undefined;
-  }
-
-  private get hasConverged(): boolean {
-    const { applied } = this.views[0]!;
-    const showsWrites = this.description.write && this.fields.includes('applied');
-    if (showsWrites && Array.isArray(applied) && !applied.includes(this.servedWrite?.value))
-      return false;
-    return this.areStatesEqual;
-  }
-
-  private choicesOf(...types: ClusterEvent['type'][]): EventChoice[] {
-    return this.run.setup.network.choices.filter(({ event }) => types.includes(event.type));
-  }
-
-  /** Takes the first choice that applies, and rotates the list so that the next call starts after it. */
-  private async takeInTurn(choices: EventChoice[]): Promise<boolean> {
-    for (let tries = choices.length; tries > 0; tries -= 1) {
-      choices.push(choices.shift()!);
-      if (await this.run.takeIfPossible(choices.at(-1)!)) return true;
+  private async endureOutage(down: readonly string[]): Promise<void> {
+    const { run, service, random } = this;
+    const { network } = run.setup;
+    const subject = `with ${down.join(', ')} down, the other nodes`;
+    // A saved schedule may predate the cluster's declaration.
+    const isPromised = down.length <= (this.description.tolerates ?? Infinity);
+    let isServing = isPromised && (await this.settle(subject));
+    // More writes fill a leader's window, and a compaction after them calls for a snapshot.
+    const missedWrites = random.below(2) * (1 + random.below(missedWritesMax));
+    for (let left = missedWrites; isServing && left > 0; left -= 1) {
+      if (left === 1)
+        for (const choice of choicesOf(run, 'fault'))
+          if (random.below(4) > 0) await run.takeIfPossible(choice);
+      service.demandWrite();
+      isServing = await this.settle(subject);
     }
+    run.isOutageJudged = isServing;
+    const { loss } = this.description.network;
+    await run.takeIfPossible(network.recovery(loss && random.below(4) > 0));
+    for (const node of this.description.restarts && random.below(3) === 0 ? down : [])
+      await run.takeIfPossible(network.choiceById.get(`restart at ${node}`)!);
+    service.demandReads();
+    if (!loss || random.below(2) === 0) return;
+    // The first attempt to repair them is lost too, so that it must be repeated.
+    for (const choice of this.timers) await run.takeIfPossible(choice);
+    await this.deliver(1 + random.below(4));
+    await run.takeIfPossible(network.outage(down)!);
+    await run.takeIfPossible(network.recovery(true));
+  }
+
+  /** Returns whether the nodes did all that was asked. If they had to and did not, the run fails. */
+  private async settle(subject: string): Promise<boolean> {
+    const { run, service, suspicion, round: startedAt } = this;
+    const { down } = run.setup.network;
+    // A leader that backs off exponentially waits about as long again as its follower was away.
+    const roundsMax = this.roundsPerWait * (calmRoundsMin + run.history.length) + 2 * startedAt;
+    const phase: Phase = {
+      subject,
+      startedAt,
+      roundsMax: Math.ceil(this.patience * roundsMax),
+      hasOldWrite: service.servedWrite !== undefined,
+      states: '',
+      changedAt: startedAt,
+      timedOutAt: startedAt,
+      leaderlessRounds: 0,
+    };
+    while (!run.isOver && this.hasTime(phase)) {
+      this.round += 1;
+      await this.deliverAll();
+      await service.call(this.round);
+      await this.deliverAll();
+      if (run.isOver || (down.length > 0 && !isTolerable(down, run.views))) return false;
+      if (service.problem === undefined) return true;
+      const { servedWrite } = service;
+      if (servedWrite !== undefined && !phase.hasOldWrite)
+        suspicion.noteServer(run.servers[servedWrite.process as number]!);
+      for (const choice of this.timers) await run.takeIfPossible(choice);
+      if (run.hasShownLeader && suspicion.leader === undefined) phase.leaderlessRounds += 1;
+      if (this.isStalled(phase)) await this.timeOut(phase);
+      // A state that may be excused is not worth the whole wait.
+      if (this.round - startedAt === 2 * calmRoundsMin && suspicion.excuse !== undefined) break;
+    }
+    return !run.isOver && (service.problem === undefined || this.giveUp(phase));
+  }
+
+  private hasTime({ startedAt, roundsMax, leaderlessRounds }: Phase): boolean {
+    const rounds = this.round - startedAt;
+    if (this.run.setup.waivers.has('progress'))
+      return rounds < waivedRoundsMax + Math.min(leaderlessRounds, calmRoundsMin);
+    if (rounds < roundsMax) return true;
+    const { leader } = this.suspicion;
+    return (
+      rounds < 1.5 * roundsMax &&
+      leader !== undefined &&
+      this.timeouts.some(({ event }) => this.mayBeRetry(event))
+    );
+  }
+
+  /** A timeout that has not changed a term or role in this run may only be a retransmission. */
+  private mayBeRetry(event: ClusterEvent): boolean {
+    return event.type === 'timeout' && !this.run.electionTimeouts.has(event.name);
+  }
+
+  private waitOf({ startedAt, leaderlessRounds }: Phase): number {
+    const rounds = this.round - startedAt - leaderlessRounds * (1 - 1 / electionSpeedup);
+    return Math.floor(rounds / this.roundsPerWait);
+  }
+
+  private isStalled(phase: Phase): boolean {
+    const { round } = this;
+    const { states } = this.service;
+    if (states !== phase.states) [phase.states, phase.changedAt] = [states, round];
+    const wait = this.waitOf(phase);
+    return (
+      round - phase.changedAt >= stalledRounds + wait ||
+      round - phase.timedOutAt >= busyRounds + wait
+    );
+  }
+
+  private async timeOut(phase: Phase): Promise<void> {
+    const { run, round, service, suspicion, timeouts } = this;
+    const leader = this.description.needsElections ? undefined : suspicion.leader;
+    const since = round - silentRounds - this.waitOf(phase);
+    const suspects =
+      leader === undefined
+        ? run.setup.network.up
+        : since > phase.startedAt
+          ? suspicion.suspectsOf(leader, since)
+          : [];
+    [phase.changedAt, phase.timedOutAt] = [round, round];
+    // Without a leader that they hear, nodes may learn only from the next write what they missed.
+    if (service.isWriteOutdated || (phase.hasOldWrite && suspects.length > 0)) {
+      phase.hasOldWrite = false;
+      service.demandWrite();
+    }
+    service.retrySoon();
+    const isDue = (event: ClusterEvent): boolean =>
+      'node' in event && suspects.includes(event.node);
+    const isOverdue = round - phase.startedAt >= phase.roundsMax;
+    if ((await takeInTurn(run, timeouts, isDue)) || !isOverdue) return;
+    const summary = this.summaryOf(phase);
+    const fired = await takeInTurn(run, timeouts, (event) => this.mayBeRetry(event));
+    // It was an election after all, and must not get the credit for what follows.
+    if (fired !== undefined && !this.mayBeRetry(fired.event) && summary !== undefined)
+      this.fail(summary);
+  }
+
+  private giveUp(phase: Phase): false {
+    const { excuse } = this.suspicion;
+    if (excuse === undefined) this.fail(this.summaryOf(phase)!);
+    else this.run.progressExcuse = excuse;
     return false;
   }
 
-  private async deliverAll(): Promise<void> {
-    const backlog = Math.max(...this.run.setup.network.links.map(({ queue }) => queue.length));
-    const turnsMax = deliveriesPerRound + Math.min(backlog, backlogMax);
+  private summaryOf({ subject, startedAt }: Phase): string | undefined {
+    const { problem } = this.service;
+    if (problem === undefined) return undefined;
+    const { leader } = this.suspicion;
+    const reign = leader === undefined ? 'no node leads' : `${leader} leads`;
+    const rounds = `${this.round - startedAt} rounds of timers and messages`;
+    return `${subject} still ${problem} after ${rounds}${this.run.hasShownLeader ? `; ${reign}` : ''}`;
+  }
+
+  private fail(summary: string): void {
+    const { run } = this;
+    const details =
+      run.setup.network.down.length > 0
+        ? 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down.'
+        : this.suspicion.leader !== undefined && !this.description.needsElections
+          ? 'No election starts at a node that hears its leader. If the cluster relies on one, set `needsElections`.'
+          : undefined;
+    run.isProgressJudged = true;
+    run.report({ kind: 'progress', name: 'progress', summary, details });
+  }
+
+  private deliverAll(): Promise<void> {
+    const { network } = this.run.setup;
+    const links = network.links.filter((link) => !network.isHeld(link));
+    const backlog = Math.max(...links.map(({ queue }) => queue.length));
+    return this.deliver(deliveriesPerRound + Math.min(backlog, backlogMax));
+  }
+
+  /** Each turn delivers one message per link. */
+  private async deliver(turnsMax: number): Promise<void> {
     for (let turn = 0, isBusy = true; isBusy && turn < turnsMax; turn += 1) {
       isBusy = false;
-      for (const choice of this.deliveries)
-        isBusy = (await this.run.takeIfPossible(choice)) || isBusy;
+      for (const choice of this.deliveries) {
+        const { link } = choice.event as ClusterEvent & { type: 'deliver' };
+        if (link.queue.length === 0 || !(await this.run.takeIfPossible(choice))) continue;
+        this.suspicion.noteDelivery(link, this.round);
+        isBusy = true;
+      }
     }
   }
 }

@@ -120,7 +120,14 @@ export class LocalNodes implements Nodes {
   /** Returns `host.view` itself if nothing has changed. */
   private viewOf({ runtime, node, view }: Host): unknown {
     const current = runtime.enter(() => this.cluster.view(node), false);
-    return copyView(current, view);
+    try {
+      return copyView(current, view);
+    } catch (error) {
+      if (error instanceof UsageError) throw error;
+      const cause = error instanceof RangeError ? 'it contains itself' : errorOf(error).message;
+      const next = 'Return only numbers, strings, booleans, null, arrays and plain objects.';
+      throw new UsageError('cluster', `a view cannot be encoded as JSON: ${cause}`, next);
+    }
   }
 
   private readonly isViewStale = (turn: number): boolean => {

@@ -27,6 +27,9 @@ export function configurationOf(view: View, nodes: readonly string[]): Configura
   return { voters, outgoingVoters, witnesses, members };
 }
 
+export const isVoter = (node: string, { voters, outgoingVoters }: Configuration): boolean =>
+  voters.includes(node) || outgoingVoters.includes(node);
+
 export function claimsToLead(node: string, { role, leader }: View): boolean {
   if (typeof role === 'string') return role.toLowerCase() === 'leader';
   return leader === true || leader === node;
@@ -42,11 +45,22 @@ function compareLists(a: readonly unknown[], b: readonly unknown[]): number {
   return 0;
 }
 
+export const showsTerm = (view: View): boolean =>
+  ['term', 'token', 'promised', 'ballot'].some((field) => field in view);
+
 /** The node's term or ballot, with the most significant part first. */
 export const termOf = ({ term, token, promised, ballot }: View): unknown[] =>
   [term ?? token ?? promised ?? ballot ?? 0].flat();
 
 export const compareTerms = (a: View, b: View): number => compareLists(termOf(a), termOf(b));
+
+/** Orders Raft logs as an election does. The term of a snapshot is unknown, so then only lengths count. */
+export function compareLogs(a: View, b: View): number {
+  const terms = [a, b].map(({ log }) => (Object([log].flat().at(-1)) as View)['term']);
+  const byTerm = terms.includes(undefined) ? 0 : sizeOf(terms[0]) - sizeOf(terms[1]);
+  const lastIndexOf = ({ base, log }: View): number => sizeOf(base) + sizeOf(log);
+  return byTerm || lastIndexOf(a) - lastIndexOf(b);
+}
 
 /** Of the given nodes that claim to lead, the one with the highest term. */
 export function leaderAmong(nodes: readonly string[], views: Views): string | undefined {
@@ -59,14 +73,14 @@ export function leaderAmong(nodes: readonly string[], views: Views): string | un
  * The leader's configuration. Without a leader it is that of the node which has got furthest. That
  * need not be the latest, because a configuration that was never committed can be undone.
  */
-export function currentConfiguration(views: Views): Configuration {
+export function currentConfiguration(views: Views, among?: readonly string[]): Configuration {
   const nodes = [...views.keys()];
   const progressOf = (node: string): unknown[] => {
     const { commit, applied, configIndex } = views.get(node)!;
     return [commit, applied, configIndex];
   };
-  const leader = leaderAmong(nodes, views);
-  const furthest = nodes.toSorted((a, b) => compareLists(progressOf(b), progressOf(a)));
+  const leader = leaderAmong(among ?? nodes, views);
+  const furthest = (among ?? nodes).toSorted((a, b) => compareLists(progressOf(b), progressOf(a)));
   for (const node of leader === undefined ? furthest : [leader, ...furthest]) {
     const configuration = configurationOf(views.get(node)!, nodes);
     if (configuration !== undefined) return configuration;

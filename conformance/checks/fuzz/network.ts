@@ -37,6 +37,11 @@ export type ClusterEvent =
   /** Stands for all changes of this name, one of which `Proposals` then takes. It is in no schedule. */
   | { readonly type: 'proposal'; readonly name: string }
   | { readonly type: 'write' | 'read' | 'restart'; readonly node: string }
+  /** A restart that also loses the messages of the node's latest event, which had not left it yet. */
+  | { readonly type: 'crash'; readonly node: string }
+  /** These nodes run nothing, and their messages are held, until a recovery. */
+  | { readonly type: 'outage'; readonly nodes: readonly string[] }
+  | { readonly type: 'recovery'; readonly losesMessages: boolean }
   /** Holds all messages between `side` and the other nodes. An empty side heals the network. */
   | { readonly type: 'partition'; readonly side: readonly string[] }
   | { readonly type: 'time' };
@@ -63,6 +68,10 @@ const ranks = {
   duplicate: 5.5,
   restart: 5.5,
   partition: 7,
+  // No scheduler picks these.
+  crash: Infinity,
+  outage: Infinity,
+  recovery: Infinity,
 } as const;
 
 /** On an unordered link, a message can overtake this many others. */
@@ -73,14 +82,19 @@ const replayedOvertakeMax = 40;
 const deliveryId = ({ from, to }: Link, position: number): string =>
   `deliver ${from} to ${to}${position === 0 ? '' : ` #${position + 1}`}`;
 
+const outageId = (nodes: readonly string[]): string => `take down ${nodes.join(', ')}`;
+const recoveryId = (losesMessages: boolean): string =>
+  losesMessages ? 'bring back without messages' : 'bring back';
+
 export class Network {
   readonly links: readonly Link[];
   /** Every event that a search may choose. `isPossible` tells which are possible now. */
   readonly choices: EventChoice[] = [];
-  /** Also has the events that occur only in shrunk schedules. */
+  /** Also has the events that occur only in shrunk schedules, or that the search takes by itself. */
   readonly choiceById = new Map<string, EventChoice>();
   /** The nodes that are partitioned from the others. */
   side: readonly string[] = [];
+  down: readonly string[] = [];
   private readonly linkByEnds = new Map<string, Map<string, Link>>();
   private readonly changesByProposal = new Map<string, EventChoice[]>();
 
@@ -92,6 +106,20 @@ export class Network {
     for (const link of this.links) this.addLinkChoices(link);
     for (const node of nodes) this.addNodeChoices(node);
     this.addClusterChoices();
+    this.addOutages();
+  }
+
+  get up(): readonly string[] {
+    return this.description.nodes.filter((node) => !this.down.includes(node));
+  }
+
+  /** The nodes must be in the cluster's order. */
+  outage(nodes: readonly string[]): EventChoice | undefined {
+    return this.choiceById.get(outageId(nodes));
+  }
+
+  recovery(losesMessages: boolean): EventChoice {
+    return this.choiceById.get(recoveryId(losesMessages))!;
   }
 
   link(from: string, to: string): Link {
@@ -117,24 +145,33 @@ export class Network {
   reset(): void {
     for (const { queue } of this.links) queue.length = 0;
     this.side = [];
+    this.down = [];
+  }
+
+  isHeld({ from, to }: Link): boolean {
+    const { side, down } = this;
+    return side.includes(from) !== side.includes(to) || down.includes(from) || down.includes(to);
   }
 
   isPossible(event: ClusterEvent): boolean {
-    const { side } = this;
+    const { side, down } = this;
+    if (event.type === 'outage') return down.length === 0;
+    if (event.type === 'recovery') return down.length > 0;
+    if ('node' in event) return !down.includes(event.node);
     if (event.type === 'partition') return (event.side.length === 0) !== (side.length === 0);
     if (!('link' in event)) return true;
-    const { from, to, queue } = event.link;
+    const { queue } = event.link;
     if (event.type === 'reconnect') return queue.length > 0;
-    const isHeld = event.type === 'deliver' && side.includes(from) !== side.includes(to);
-    return queue.length > event.position && !isHeld;
+    return queue.length > event.position && !(event.type === 'deliver' && this.isHeld(event.link));
   }
 
   private add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): EventChoice {
     const name = 'name' in event ? ` ${event.name}` : '';
     const choice = { id, actor, kind: kind + name, cost: noCost, rank: ranks[kind], event };
     if (event.type !== 'proposal') this.choiceById.set(id, choice);
-    if (event.type === 'deliver' ? event.position <= overtakeMax : event.type !== 'change')
-      this.choices.push(choice);
+    const isOffered =
+      event.type === 'deliver' ? event.position <= overtakeMax : event.type !== 'change';
+    if (isOffered && choice.rank < Infinity) this.choices.push(choice);
     return choice;
   }
 
@@ -167,9 +204,20 @@ export class Network {
       ['write', write],
       ['read', read],
       ['restart', restarts],
+      ['crash', restarts],
     ] as const;
     for (const [type, isOffered] of plain)
       if (isOffered) this.add(`${type} at ${node}`, type, { type, node });
+  }
+
+  private addOutages(): void {
+    const { nodes: all, network } = this.description;
+    for (let set = 1; set < 2 ** all.length - 1; set += 1) {
+      const nodes = all.filter((_, index) => (set >> index) % 2 === 1);
+      this.add(outageId(nodes), 'outage', { type: 'outage', nodes });
+    }
+    for (const losesMessages of network.loss ? [false, true] : [false])
+      this.add(recoveryId(losesMessages), 'recovery', { type: 'recovery', losesMessages });
   }
 
   private addChanges(name: string): void {

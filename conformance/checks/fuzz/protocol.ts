@@ -134,6 +134,19 @@ export class NodeError extends Error {
   }
 }
 
+/** Helpers that predate `adapterError` report a failure of their own encoder as the node's exception. */
+const oldEncodingErrors = [
+  /json\.dumps\(handle\(.*\n(?: +[~^]+\n)? +File ".*json[\\/]__init__\.py"[^]*\n(\w+Error: .*)/,
+  /^(json: .*)\n[^]*\.bisimJSON\(/,
+];
+
+export function adapterErrorOf(reply: Reply): string | undefined {
+  const { adapterError, error } = Object(reply) as Reply;
+  if (typeof adapterError === 'string') return adapterError;
+  if (typeof error !== 'string') return undefined;
+  return oldEncodingErrors.map((pattern) => pattern.exec(error)?.[1]).find(Boolean);
+}
+
 /** Returns what is wrong with a reply to a node's request. Written by hand because it runs per event. */
 export function replyProblem(reply: Reply, nodes: readonly string[]): string | undefined {
   const json: unknown = reply;

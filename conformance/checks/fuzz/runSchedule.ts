@@ -19,10 +19,10 @@ export async function replaySchedule(
  * Heals the network, and has the judges of progress and of the history decide. A run that a waived
  * crash has ended cannot heal, but its history is checked as far as it goes.
  */
-export async function finishRun(run: ClusterRun): Promise<void> {
+export async function finishRun(run: ClusterRun, patience = 1): Promise<void> {
   if (run.finding !== undefined || !run.isStarted) return;
   run.faultyEvents = run.decisions.length;
-  const servedWrite = run.isOver ? undefined : await healAndServe(run);
+  const servedWrite = run.isOver ? undefined : await healAndServe(run, patience);
   if (run.finding === undefined) run.historyCheck = checkClientHistory(run, servedWrite);
 }
 

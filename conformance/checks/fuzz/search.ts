@@ -1,4 +1,4 @@
-/** Chooses the runs of a cluster: random schedules, variations of earlier ones, and long delays. */
+/** Chooses the runs of a cluster: random schedules, variations of earlier ones, long delays and crashes. */
 import type { Shard } from '../replay/shards/shard.ts';
 import type { SavedSchedule } from '../../report/schemas/schedule.ts';
 import { Random } from '../../base/runtime/random.ts';
@@ -6,8 +6,10 @@ import { SwarmScheduler } from './swarm.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import { ClusterRun, type CallCounts, type Interjection, type RunSetup } from './clusterRun.ts';
+import { Crashes } from './crashes.ts';
 import { Pauses, Stalls } from './delays.ts';
 import { abstractState, Guidance } from './guidance.ts';
+import { chooseOutage, promisesToSurvive } from './outages.ts';
 import { Probes } from './probes.ts';
 import { Proposals } from './proposals.ts';
 import { differenceOnRepeat, finishRun, replaySchedule } from './runSchedule.ts';
@@ -29,6 +31,10 @@ export interface Totals {
   events: number;
   /** The runs whose progress was judged. */
   healedRuns: number;
+  /** The runs in which the other nodes served while some were down. */
+  outages: number;
+  /** For each excuse, the number of runs that made no progress. */
+  readonly excusedRuns: Map<string, number>;
   /** The client histories that were checked, and those that were too hard to check. */
   histories: number;
   undecidedHistories: number;
@@ -56,11 +62,27 @@ const guidedDepthFraction = 0.15;
 const delayedShare = 0.25;
 /** These runs have no slow links, so that the other nodes get far enough during a delay. */
 const delayedSpeeds = [1, 4];
+/** The share of all events that goes to runs with well-timed crashes, if nodes restart. */
+const crashShare = 0.1;
+/** If views show what is durable, one in so many of the other runs has such crashes too. */
+const durableCrashOdds = 3;
+/** The share of all events that goes to the healing of runs that end with an outage. */
+const outageShare = 0.25;
 /** The share of a time budget that the probes may add to it. */
 const probeTimeShare = 0.1;
 
-function interjectionsOf(run: ClusterRun, random: Random): Interjection[] {
-  return run.setup.nodes.description.changes.length > 0 ? [new Proposals(random, run)] : [];
+function increment(counts: Map<string, number>, key: string): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
+}
+
+function interjectionsOf(run: ClusterRun, random: Random, hasCrashes = false): Interjection[] {
+  const { changes, restarts } = run.setup.nodes.description;
+  const showsDisk = restarts && [...run.views.values()].some((view) => 'durable' in view);
+  const crashes = hasCrashes || (showsDisk && random.below(durableCrashOdds) === 0);
+  return [
+    ...(crashes ? [new Crashes(random, run)] : []),
+    ...(changes.length > 0 ? [new Proposals(random, run)] : []),
+  ];
 }
 
 export class Search {
@@ -77,19 +99,30 @@ export class Search {
   /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
   private readonly delayedRandom: Random;
   private delayedEvents = 0;
+  /** The same holds for the runs with crashes, and for the choice of outages. */
+  private readonly crashRandom: Random;
+  private crashEvents = 0;
+  private readonly outageRandom: Random;
+  private outageEvents = 0;
 
   constructor(
-    private readonly setup: RunSetup,
+    private setup: RunSetup,
     private readonly options: SearchOptions,
   ) {
     this.random = new Random(options.seed ?? 1, options.shard?.index ?? 0);
     this.delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
+    this.crashRandom = new Random(~(options.seed ?? 1), options.shard?.index ?? 0);
+    this.outageRandom = new Random(~(options.seed ?? 1), -1 - (options.shard?.index ?? 0));
+    if (!setup.nodes.description.repeatable)
+      this.noteNondeterminism('the cluster declares that its runs do not repeat');
     this.guidance = new Guidance(this.random);
     this.probes = new Probes(setup);
     this.totals = {
       runs: 0,
       events: 0,
       healedRuns: 0,
+      outages: 0,
+      excusedRuns: new Map(),
       histories: 0,
       undecidedHistories: 0,
       observations: 0,
@@ -116,13 +149,11 @@ export class Search {
     const eventsMax = steps / (shard?.count ?? 1);
     let suspect: ClusterRun | undefined;
     while (totals.events < eventsMax && performance.now() < deadline && !signal.aborted) {
-      const isDelayed = this.delayedEvents < delayedShare * totals.events;
-      const run = await (isDelayed ? this.delayedRun() : this.randomRun());
+      const run = await this.nextRun();
       if (run.finding !== undefined && run.waived.size === 0) return run;
       if (run.finding !== undefined) suspect ??= run;
       // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
-      if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
-        this.nondeterminism ??= await differenceOnRepeat(run);
+      if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined) await this.repeat(run);
       onProgress?.(`${totals.runs} runs, ${totals.events} events, ${guidance.stateCount} states`);
     }
     // A probe compares two runs, which says nothing if they differ anyway.
@@ -157,9 +188,55 @@ export class Search {
       await finishRun(run);
       this.count(run);
       if (run.finding !== undefined) return run;
-      this.nondeterminism ??= await differenceOnRepeat(run);
+      await this.repeat(run);
     }
     return undefined;
+  }
+
+  private async repeat(run: ClusterRun): Promise<void> {
+    const difference = this.nondeterminism ?? (await differenceOnRepeat(run));
+    if (difference !== undefined) this.noteNondeterminism(difference);
+  }
+
+  private noteNondeterminism(text: string): void {
+    this.nondeterminism = text;
+    this.setup = { ...this.setup, describesMessages: true };
+  }
+
+  private nextRun(): Promise<ClusterRun> {
+    const { events } = this.totals;
+    if (this.delayedEvents < delayedShare * events) return this.delayedRun();
+    const { restarts } = this.setup.nodes.description;
+    return restarts && this.crashEvents < crashShare * events ? this.crashRun() : this.randomRun();
+  }
+
+  /** An outage is the last event of the schedule, so it is saved and shrunk like any other. */
+  private async finish(run: ClusterRun): Promise<void> {
+    const { nodes, waivers } = this.setup;
+    const { length } = run.decisions;
+    const isDue =
+      !run.isOver &&
+      !waivers.has('progress') &&
+      this.outageEvents <= outageShare * this.totals.events &&
+      promisesToSurvive(nodes.description, run.views.values().next().value!);
+    const outage = isDue ? chooseOutage(run, this.outageRandom) : undefined;
+    if (outage !== undefined) await run.takeIfPossible(outage);
+    await finishRun(run);
+    if (outage !== undefined) this.outageEvents += run.decisions.length - length;
+    this.count(run);
+  }
+
+  private async crashRun(): Promise<ClusterRun> {
+    const { crashRandom: random } = this;
+    const { depth = depthDefault } = this.options;
+    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+    const steps = Math.ceil(depth * random.pick(depthFractions));
+    const swarm = new SwarmScheduler(random, random.below(2 ** 31), steps, delayedSpeeds);
+    await run.start();
+    await run.follow(swarm, interjectionsOf(run, random, true));
+    await this.finish(run);
+    this.crashEvents += Math.max(1, run.decisions.length);
+    return run;
   }
 
   private async randomRun(): Promise<ClusterRun> {
@@ -183,8 +260,7 @@ export class Search {
     await run.follow(new SwarmScheduler(random, mixSeed, steps), interjectionsOf(run, random));
     run.onChange = undefined;
     guidance.record({ seed, mixSeed, decisions: run.decisions }, lengths);
-    await finishRun(run);
-    this.count(run);
+    await this.finish(run);
     return run;
   }
 
@@ -196,8 +272,7 @@ export class Search {
     const delays = new (random.pick([Pauses, Stalls]))(random, run);
     await run.start();
     await run.follow(swarm, interjectionsOf(run, random), (choices) => delays.allowed(choices));
-    await finishRun(run);
-    this.count(run);
+    await this.finish(run);
     this.delayedEvents += Math.max(1, run.decisions.length);
     return run;
   }
@@ -210,6 +285,8 @@ export class Search {
     // An empty run must also use up the budget.
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;
+    if (run.isOutageJudged) totals.outages += 1;
+    if (run.progressExcuse !== undefined) increment(totals.excusedRuns, run.progressExcuse);
     if (historyCheck?.isDecided === true) totals.histories += 1;
     if (historyCheck?.isDecided === false) totals.undecidedHistories += 1;
     totals.checkedCalls.write += historyCheck?.write ?? 0;
@@ -225,7 +302,10 @@ export class Search {
     this.probes.observe(run);
     totals.observations += run.observations;
     totals.conflictingAnswers += run.conflictingAnswers;
-    for (const { take } of decisions) totals.eventCounts[choiceById.get(take)!.kind]! += 1;
-    for (const name of waived) totals.waivedRuns.set(name, (totals.waivedRuns.get(name) ?? 0) + 1);
+    for (const { take } of decisions) {
+      const { kind } = choiceById.get(take)!;
+      totals.eventCounts[kind] = (totals.eventCounts[kind] ?? 0) + 1;
+    }
+    for (const name of waived) increment(totals.waivedRuns, name);
   }
 }

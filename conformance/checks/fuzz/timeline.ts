@@ -59,6 +59,13 @@ export class Timeline {
       const { side } = event;
       if (side.length === 0) this.addShared('fault', 'the network heals');
       else this.addShared('fault', `${side.join(', ')} and the other nodes are partitioned`);
+    } else if (event.type === 'outage') {
+      this.addShared('fault', `down until further notice: ${event.nodes.join(', ')}`);
+    } else if (event.type === 'recovery') {
+      const loss = event.losesMessages ? ', and their messages in transit are lost' : '';
+      this.addShared('fault', `the nodes that were down come back${loss}`);
+    } else if (event.type === 'crash') {
+      this.add(event.node, 'fault', 'has not yet sent the remaining messages of its last event');
     } else if (event.type === 'time') {
       const nowMs = this.run.nowMs + nodes.description.tickMs!;
       this.addShared('time', `the clock of all nodes reaches ${nowMs} ms`);

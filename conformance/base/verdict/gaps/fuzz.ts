@@ -17,9 +17,32 @@ export const fuzzGaps = {
     isFatal: true,
   },
   'nondeterministic-nodes': {
-    meaning: 'The nodes behaved differently under the same schedule and seed.',
+    meaning: 'A node hung or ended its thread, but not when the search was repeated.',
     next: 'Look for real time, threads, unseeded randomness, unordered maps, or state that survives a run.',
     isFatal: true,
+  },
+  'mostly-waived': {
+    meaning: 'A waived crash, hang or failure of progress ended more than half of the runs.',
+    next: 'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.',
+    isFatal: true,
+  },
+  'unrepeatable-runs': {
+    meaning:
+      'The same schedule and seed need not give the same run, so the adapter itself was not tested.',
+    next: 'Look for real time, threads, unseeded randomness, unordered maps, or state that survives a run.',
+  },
+  'weaker-progress': {
+    meaning: 'A cluster declares that it promises less progress than a majority usually does.',
+    next: 'Remove `tolerates` or `needsElections` once the cluster keeps the full promise.',
+  },
+  'excused-stall': {
+    meaning:
+      'A run stalled during a change of membership, in a way that correct libraries also do.',
+    next: 'Accept this gap if an operator is meant to resolve such a state.',
+  },
+  'no-outage': {
+    meaning: 'A cluster should survive the loss of a minority, but no run showed that it does.',
+    next: 'Raise --steps, or use at least three voters. If no node may fail, set `tolerates` to 0.',
   },
   'no-rules': {
     meaning: 'A cluster names no rules, so some fields of its views are never judged.',

@@ -98,6 +98,11 @@ export class AdapterProcess {
     });
   }
 
+  /** Also the ID of its process group. Undefined if it could not be started. */
+  get pid(): number | undefined {
+    return this.child.pid;
+  }
+
   /** Whether the process can take another request. */
   get isIdle(): boolean {
     return this.request === undefined && this.child.stdin.writable && !this.failure;

@@ -26,6 +26,11 @@ async function expectNoProcessLeft(file: string): Promise<void> {
   await expect.poll(states, { timeout: 10_000 }).not.toMatch(/^\s*[^Z\s]/m);
 }
 
+function expectUnrepeatable({ verdict, gaps }: FuzzReport): void {
+  expect(verdict).toBe('ok');
+  expect(gaps!.find(({ id }) => id === 'unrepeatable-runs')?.text).toMatch(/after event 3/);
+}
+
 describe('an adapter', () => {
   const run = (fault: string, more?: FuzzClusterOptions): Promise<FuzzReport> =>
     fuzzCluster({ exec: `node adapter.mjs ${fault} ${fault}.pids` }, { ...options, ...more });
@@ -47,19 +52,15 @@ describe('an adapter', () => {
     await expectNoProcessLeft('hang.pids');
   });
 
-  it('that does not repeat is inconclusive', async () => {
-    const { verdict, reason } = await run('random');
-    expect(verdict).toBe('unknown');
-    expect(reason).toMatch(/nondeterministic.*after event 3/);
+  it('that does not repeat passes with a gap', async () => {
+    expectUnrepeatable(await run('random'));
   });
 
-  it('that does not repeat a saved schedule is inconclusive', async () => {
+  it('that does not repeat a saved schedule passes with a gap', async () => {
     const decisions = Array.from({ length: 3 }, () => ({ take: 'timer tick at a' }));
     const traces = [{ schema: 'bisim.schedule.1', seed: 1, decisions }];
     expect(await run('none', { traces })).toMatchObject({ verdict: 'ok', runs: 1, events: 3 });
-    const { verdict, reason } = await run('random', { traces });
-    expect(verdict).toBe('unknown');
-    expect(reason).toMatch(/nondeterministic.*after event 3/);
+    expectUnrepeatable(await run('random', { traces }));
   });
 
   eachOfTier([
@@ -78,7 +79,7 @@ describe('an adapter', () => {
   it.each([
     ['./absent', 'could not be started', /^Check that the program is installed/],
     ['node absent.mjs', 'exited with code 1', /^Check that the program is installed/],
-    ['node bare.mjs', 'greeting does not start with', /^The command must read one line/],
+    ['node bare.mjs', 'greeting does not start with', /^The command must be an adapter/],
   ])('that sends no greeting (%s) is a usage error', async (exec, message, next) => {
     toy.write({ 'bare.mjs': `console.log('{"version":1,"nodes":[]}'); process.stdin.resume();` });
     await expect(fuzzCluster({ exec }, options)).rejects.toMatchObject({

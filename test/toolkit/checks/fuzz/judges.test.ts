@@ -16,7 +16,7 @@ describe('the judges of clients and of progress', () => {
     expect(fuzzReportSchema.parse(report)).toMatchObject({
       verdict: 'ok',
       checked: ['linearizability', 'progress'],
-      notChecked: [{ name: 'rules' }],
+      notChecked: [{ name: 'rules' }, { name: 'service with a minority down' }],
       gaps: [],
     });
     expect(report.events).toBeGreaterThanOrEqual(small.steps);
@@ -71,7 +71,8 @@ describe('the list of what was checked', () => {
   it('counts the runs whose final state a waiver of progress leaves unchecked', async () => {
     const cluster = primaryBackup('noHeartbeat');
     const report = await fuzzCluster({ cluster }, { ...small, waivers: { progress: 'known' } });
-    expect(report).toMatchObject({ verdict: 'ok', checked: ['linearizability'] });
+    expect(report).toMatchObject({ verdict: 'unknown', checked: ['linearizability'] });
+    expect(report.reason).toMatch(/^the waiver of progress ended \d+ of \d+ runs$/);
     expect(report.notChecked).toContainEqual({
       name: 'linearizability',
       reason: `the final state of ${report.waivers[0]!.runs} of ${report.runs} runs, because progress is waived`,

@@ -61,7 +61,7 @@ it('keeps a failure if the nodes are stopped while it is being shrunk', async ()
   };
   const report = await fuzz(nodes, { signal: stop.signal }).finally(() => nodes.close());
   expect(report).toMatchObject({ verdict: 'violation', failure: { name: 'crash' } });
-  expect(fuzzText(report)).toContain('stopped before it could show the events');
+  expect(fuzzText(report)).toContain('stopped before it could show the messages');
 });
 
 describe('healing', () => {
@@ -97,7 +97,7 @@ describe('healing', () => {
     const cluster = { ...counter, start, converge: ['count'] };
     const report = await run(cluster, { steps: 50, depth: 5, waivers: { progress: 'known' } });
     expect(report.waivers).toMatchObject([{ name: 'progress', runs: report.runs }]);
-    expect(report.reason).toContain('nondeterministic');
+    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'unrepeatable-runs' }));
   });
 });
 
@@ -164,7 +164,7 @@ describe('long delays', () => {
     try {
       await clusterRun.start();
       const swarm = new SwarmScheduler(random, seed, 2_000, [1]);
-      await clusterRun.follow(swarm, (choices) => delays.allowed(choices));
+      await clusterRun.follow(swarm, [], (choices) => delays.allowed(choices));
     } finally {
       await nodes.close();
     }
