@@ -51,6 +51,7 @@ import {
   modelNotes,
   symmetryNotes,
 } from './warnings.ts';
+import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
 
 const noGraph = (): undefined => undefined;
 
@@ -68,10 +69,12 @@ export async function checkModel(files: ModelFiles, options: CheckOptions): Prom
   const { goals, shortfall }: GoalOutcome =
     goalSpec && tlc.verdict === 'ok' ? await checkGoals(goalSpec, options, resultCache) : {};
   const merged = { ...tlc, ...shortfall };
-  const finalResult =
+  const finalResult = withWrittenLocations(
     options.explain === false
       ? merged
-      : await withDiagnostic(nameViolatedProperty(merged, context.model), context);
+      : await withDiagnostic(nameViolatedProperty(merged, context.model), context),
+    algorithmMapsOf(original.closure),
+  );
   const {
     verdict,
     kind = null,

@@ -20,6 +20,8 @@ import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
 import { engineAloneNote } from './warnings.ts';
+import { isTranslated } from '../../tla/modules/pluscal.ts';
+import { type SpecError } from '../../tla/spec/specError.ts';
 
 /**
  * Simulation is used for models that are too large to search, so the engine gets only a short
@@ -34,6 +36,13 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
     if (options.output !== undefined) throw model.cfgError;
     const { summary: message, next } = model.cfgError;
     return { tlc: resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message }), next };
+  }
+  const idError = await processIdError(context);
+  if (idError !== undefined) {
+    if (options.output !== undefined) throw idError;
+    const { summary: message, next, diagnostic, location } = idError;
+    const failure = { verdict: 'error', kind: 'evaluation', message, diagnostic } as const;
+    return { tlc: resultWithoutTlc(jar, { ...failure, ...(location && { location }) }), next };
   }
   if (options.statesMax !== undefined)
     return (await import('./limitedSearch.ts')).limitedSearch(context, decideModel);
@@ -54,6 +63,19 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
   if (!outcome.tlc.trace?.length) return outcome;
   const { withAlias } = await import('./hostedCheck.ts');
   return { ...outcome, tlc: await withAlias(outcome.tlc, options, original.cfgText) };
+}
+
+async function processIdError({
+  options,
+  model,
+  jar,
+}: CheckContext): Promise<SpecError | undefined> {
+  if (!model.closure.some((path) => isTranslated(readModule(path)))) return undefined;
+  const { findProcessIdError } = await import('./pluscal/processIds.ts');
+  return findProcessIdError(
+    { ...options.files, jar: { ...options.jar, jar: jar.path } },
+    model.cfg,
+  );
 }
 
 /** The engine keeps all states in memory, so TLC can finish a model that the engine cannot. */

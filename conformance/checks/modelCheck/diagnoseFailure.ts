@@ -33,6 +33,7 @@ import type { TlcResult } from '../../tla/tlc/result.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { CheckContext } from './checkTypes.ts';
+import { explainBlockedProcesses } from './pluscal/deadlock.ts';
 
 /** The number of initial states that are expanded if TLC gives no trace. */
 const initialStatesMax = 100;
@@ -67,7 +68,9 @@ export async function diagnoseFailure(
     const load = async (): Promise<Program> =>
       (await readProgram({ ...source, cfgText }, model.syntax)).program;
     const cfg = basename(cfgName(originalFiles.cfg));
-    const found = await diagnoseModel(tlc, { ...model, module: files.module, cfgName: cfg }, load);
+    const named = { ...model, module: files.module, cfgName: cfg };
+    const blocked = kind === 'deadlock' && (await explainBlockedProcesses(tlc, source, named));
+    const found = blocked || (await diagnoseModel(tlc, named, load));
     if (found !== undefined) return renamed(found);
   } catch {
     // A diagnostic only adds to the result. Whatever prevents it must not hide the verdict.
@@ -139,10 +142,11 @@ function findCfgError({ cfg, syntax, module, texts }: Model): Diagnostic | undef
  * step later than the engine, and at an expression that is not at fault.
  */
 function repeatEvaluation(
-  { trace = [], location, message = '' }: Pick<TlcResult, 'message' | 'location' | 'trace'>,
+  { trace = [], location: at, message = '' }: Pick<TlcResult, 'message' | 'location' | 'trace'>,
   program: Program,
   model: Model,
 ): Diagnostic | undefined {
+  const location = at && { ...at, ...model.texts.module(at.file)?.originOf(at) };
   const attempts: Evaluation[] = [];
   for (const step of trace.slice(-2)) {
     try {

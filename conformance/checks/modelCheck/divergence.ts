@@ -29,6 +29,7 @@ import { cfgText } from '../../tla/tlc/cfgText.ts';
 import type { TlcLocation } from '../../tla/tlc/result.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { searchWithOutput } from './tlcSearch.ts';
+import { positionText } from '../../tla/modules/origin.ts';
 
 export interface EngineSearch {
   /** Must be compiled with `explainsSteps`, so that it can explain why it rejects a step. */
@@ -133,7 +134,7 @@ async function formatDivergence(
     );
     return `  ${prefixes[i]} ${truncate(values.join(', '), stateLengthMax)}`;
   });
-  const position = `${span.module}.tla:${span.line}:${span.column}`;
+  const position = positionText(span);
   return [
     `They diverge at ${position}, \`${expression}\`: ${divergence.description}.`,
     ...states,

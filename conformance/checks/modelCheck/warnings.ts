@@ -11,7 +11,6 @@ import { isSearchedWithout, symmetryText } from '../../report/text/symmetryText.
 import {
   detailLines,
   escapeControlCharacters,
-  excerptAt,
   locationPrefix,
   type Diagnostic,
 } from '../../base/errors/diagnostic.ts';
@@ -23,6 +22,7 @@ import { sectionList } from '../../tla/tlc/cfgSections.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, Lint } from './checkTypes.ts';
 import type { ModelInput } from './modelInput.ts';
+import { diagnosticAt } from '../../tla/modules/moduleDiagnostic.ts';
 
 /** A gap if a pass covers less than the user asked for, and otherwise a remark. */
 export type Caveat = Gap | string;
@@ -126,7 +126,7 @@ export function editedAlgorithms({ closure }: CfgAndModules): string[] {
     .filter((path) => newTranslationOf(path) !== undefined)
     .map(
       (path) =>
-        `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: line numbers refer to the new translation, which bisim check --write-translation saves`,
+        `the PlusCal algorithm in ${basename(path)} has changed since its last translation, and was checked as it is now: bisim check --write-translation saves the new translation`,
     );
 }
 
@@ -189,8 +189,7 @@ export function lintDiagnostic(
   const path = closure.find((each) => basename(each) === name);
   const shownPath = name === basename(files.module) ? originalFiles.module : path;
   const file = shownPath === undefined ? name : relative(cwd, shownPath);
-  const excerpt = excerptAt(file, path && readModule(path), span);
-  return { severity: 'warning', ...excerpt, ...rest };
+  return diagnosticAt(file, path && readModule(path), span, { severity: 'warning', ...rest });
 }
 
 /** The form of a lint in a list of warnings, whose reporters add the word "warning". */

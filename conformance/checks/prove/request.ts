@@ -12,6 +12,7 @@ import { checkConstants } from '../../tla/spec/checkCfg.ts';
 import type { SpecSource } from '../../tla/spec/loadSpec.ts';
 import type { Span, SpecSyntax } from '../../tla/spec/syntax.ts';
 import type { Hints } from './portfolio.ts';
+import { writtenSpan } from '../../tla/modules/origin.ts';
 
 export interface ProofRequest {
   readonly source: SpecSource;
@@ -149,7 +150,8 @@ export function unusedCfgEntries(
  * Converts a span to a source location. Its file is relative to the current directory, as editors
  * and CI annotations expect.
  */
-export function locate({ source }: ProofRequest, { module, line, column }: Span): SourceLocation {
+export function locate({ source }: ProofRequest, span: Span): SourceLocation {
+  const { module, line, column } = writtenSpan(span);
   const name = `${module}.tla`;
   const folders = [dirname(source.module), ...(source.libraryPaths ?? [])];
   const path = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));

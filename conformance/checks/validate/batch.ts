@@ -14,6 +14,8 @@ import type { LoadedModel } from './loadModel.ts';
 import { traceModule, type ModuleTrace } from './traceModule.ts';
 import type { PlannedTrace, TracePlan } from './tracePlan.ts';
 import { withLimitFlag } from './verdict.ts';
+import { algorithmMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
 
 export type TlcLimits = Pick<
   TlcOptions,
@@ -26,7 +28,7 @@ export async function runGeneratedModule(
   generated: { readonly module: GeneratedModule; readonly cfg: string },
   { tiny = true }: Pick<TlcOptions, 'tiny'> = {},
 ): Promise<TlcResult> {
-  return runTlc({
+  const tlc = await runTlc({
     ...limits,
     cfg: generated.cfg,
     modules: [toolsModule, generated.module],
@@ -34,6 +36,8 @@ export async function runGeneratedModule(
     deadlock: false,
     tiny,
   });
+  const { files } = specClosure(limits.module, limits.libraryPaths ?? []);
+  return withWrittenLocations(tlc, algorithmMapsOf(files));
 }
 
 export interface RequirementViolation {

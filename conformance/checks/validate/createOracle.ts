@@ -28,6 +28,8 @@ import { formatActionCall, nearestAction } from '../../tla/transitions/nearestAc
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { guardLines } from './rejection.ts';
+import { lineText } from '../../tla/modules/origin.ts';
+import { spanLocation } from '../../tla/spec/syntax.ts';
 
 /** The parts of a binding that are needed to check individual steps. */
 export interface Judged<S> {
@@ -72,7 +74,7 @@ export class StepRefused extends Error {
 
   constructor(refusal: Refusal, changes: readonly string[]) {
     const { action, at: span, reason = [] } = refusal;
-    const location = { file: `${span.module}.tla`, line: span.line, column: span.column };
+    const location = spanLocation(span);
     const { file, line, column } = location;
     super(
       [
@@ -110,7 +112,7 @@ const explainTimeoutMs = 5_000;
 async function checkAssumptions(program: Program, { name }: { readonly name: string }) {
   const span = await runYielding(falseAssumption(program), defaultLimits);
   if (span === undefined) return;
-  const message = `an ASSUME of the spec is false: ${span.module}.tla:${span.line}`;
+  const message = `an ASSUME of the spec is false: ${lineText(span)}`;
   throw new UsageError(
     'assumption',
     message,

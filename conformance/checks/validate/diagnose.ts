@@ -46,6 +46,7 @@ import {
   type PlannedTrace,
   type TracePlan,
 } from './tracePlan.ts';
+import { quotedSpan } from '../../tla/modules/origin.ts';
 
 // A false guard is found from the prefixes of an action's definition: `A1`, `A1 /\ A2`, …, also
 // inside its quantifiers and LETs. The first prefix that is not ENABLED ends in that guard. Each
@@ -92,7 +93,7 @@ class GuardReader {
   }
 
   #displayText(expression: XmlElement): string {
-    return oneLine(this.#text(spanOf(expression)));
+    return oneLine(this.#text(quotedSpan(spanOf(expression))));
   }
 
   #prefixes(expression: XmlElement): Guard[] {

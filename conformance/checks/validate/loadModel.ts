@@ -31,6 +31,7 @@ import { specOrder } from '../../tla/tlc/stringOrder/specOrder.ts';
 import { canonicalText, ValueTable } from '../../tla/value/table.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
+import { assertProcessIds } from '../modelCheck/pluscal/processIds.ts';
 
 interface ModelSource {
   readonly module: string;
@@ -107,6 +108,7 @@ export async function loadModel(source: ModelSource): Promise<LoadedModel> {
   )
     await source.cache.putJson(key, spec);
   const syntax = await loadSyntax(source);
+  await assertProcessIds(source, cfg);
   const text = await readSources({ ...source, names: syntax.modules });
   const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, source));
   return {

@@ -30,6 +30,7 @@ import {
   type ResolvedEvent,
   type TracePlan,
 } from './tracePlan.ts';
+import { lineText } from '../../tla/modules/origin.ts';
 
 const unmatchableChange = { kind: 'is', value: modelValue(noneName) } as const;
 const cachedResultsMax = 256;
@@ -145,7 +146,7 @@ export class RunModel {
     if (violatedAssumption === undefined) return new RunModel(system, plan, requirements);
     throw new UsageError(
       'spec',
-      `Assumption ${violatedAssumption.module}.tla:${violatedAssumption.line} is false`,
+      `Assumption ${lineText(violatedAssumption)} is false`,
       'Correct the constants in the cfg or in the header of the recording.',
     );
   }

@@ -45,6 +45,7 @@ import {
   type ValidationFindings,
 } from './verdict.ts';
 import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
+import { lineText } from '../../tla/modules/origin.ts';
 
 /** Options for {@link validateTraces}. */
 export interface ValidateOptions {
@@ -415,7 +416,7 @@ export const modelInconclusiveReasons = ({ unsupported }: LoadedModel): string[]
 function unsupportedText({ source, name, span }: UnsupportedConjunct): string {
   const skipHint =
     source === 'specification' ? '' : `, or leave it out with --skip-property ${name}`;
-  return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skipHint}.`;
+  return `${lineText(span)}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skipHint}.`;
 }
 
 function toValidatedTrace(

@@ -9,10 +9,15 @@ import { defaultInitValueLine, hasAlgorithm } from '../../tla/modules/pluscal.ts
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
 import { readCfgText } from '../../tla/tlc/cfgText.ts';
-import { modulesWhere, translatedText } from '../../tla/tlc/currentTranslation.ts';
+import { modulesWhere, translationOf } from '../../tla/tlc/currentTranslation.ts';
 import type { JarOptions } from '../../tla/tlc/jar.ts';
 import { makeStage } from '../../tla/tlc/stage.ts';
 import type { SpecFiles } from './specFiles.ts';
+import {
+  AlgorithmMap,
+  placeTranslation,
+  registerAlgorithmMap,
+} from '../../tla/modules/algorithmMap.ts';
 
 export interface TranslatedSpec {
   /** The spec with each of its cfgs, in the temporary folder. */
@@ -54,12 +59,17 @@ export async function translatePlusCal(
     const texts: string[] = [];
     for (const path of translated) {
       const stored = await readFile(path, 'utf8');
-      const text = await translatedText(path, stored, { ...spec, ...options });
+      const translation = await translationOf(path, stored, { ...spec, ...options });
+      const { text } = translation;
       texts.push(text);
+      const written = options.write ? text : stored;
+      const checked = placeTranslation(written, translation);
+      // Writing may move the algorithm, so the text is then translated again like any other.
+      if (!options.write) registerAlgorithmMap(new AlgorithmMap(written, checked, translation));
       const copy = join(stage.specs, basename(path));
       // The copy of a read-only file is read-only too.
       await rm(copy, { force: true });
-      await writeFile(copy, text);
+      await writeFile(copy, checked);
       if (options.write && text !== stored) await writeAtomically(path, text);
     }
     const files: SpecFiles[] = [];

@@ -6,6 +6,7 @@
 import { dirname, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { algorithmMapOf } from '../../tla/modules/algorithmMap.ts';
 
 export interface Edit {
   /** The mutation operator, as named by `--only`. */
@@ -120,8 +121,13 @@ export function mutantsOf(
     const key = JSON.stringify([edit.file, edit.start, edit.end, edit.replacement]);
     if (seen.has(key) || text.slice(edit.start, edit.end) === edit.replacement) return [];
     seen.add(key);
-    const line = text.slice(0, edit.start).split('\n').length;
-    const name = `${edit.operator}@${relative(options.root, edit.file)}:${line}`;
+    const before = text.slice(0, edit.start).split('\n');
+    const place = { line: before.length, column: before.at(-1)!.length + 1 };
+    const map = algorithmMapOf(text);
+    const { line } = map?.originOf(place) ?? place;
+    // An id stays in the translation that is in the file, because users may have listed it.
+    const idLine = map?.writtenText === text ? place.line : line;
+    const name = `${edit.operator}@${relative(options.root, edit.file)}:${idLine}`;
     const count = (idCounts.get(name) ?? 0) + 1;
     idCounts.set(name, count);
     return [{ ...edit, kind, line, id: count === 1 ? name : `${name}#${count}` }];

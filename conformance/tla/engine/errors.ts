@@ -3,6 +3,7 @@
 
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import type { Span } from '../spec/syntax.ts';
+import { lineText } from '../modules/origin.ts';
 
 /** A construct that the engine does not implement. `what` describes the construct. */
 export class UnsupportedError extends Error {
@@ -12,8 +13,7 @@ export class UnsupportedError extends Error {
     readonly what: string,
     readonly span?: Span,
   ) {
-    const location =
-      span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
+    const location = span === undefined || span.line === 0 ? '' : ` (${lineText(span)})`;
     super(`the engine does not support ${what}${location}`);
   }
 }

@@ -25,6 +25,7 @@ import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import { withinBudget } from './value/budget.ts';
 import type { Domain, Value, TlcOrder } from './value/value.ts';
+import { lineText, positionText } from '../modules/origin.ts';
 
 /**
  * The kinds of properties, which also prefix the names of their compiled functions. `initialProperties`
@@ -281,7 +282,7 @@ type ProgramFactory = (...args: readonly unknown[]) => CompiledFunctions;
 /** Adds the action's name and location to an evaluation error or an exceeded limit. */
 function withActionContext(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
-  const location = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
+  const location = `${leaf.action} (${lineText(leaf.span)})`;
   if (error instanceof LimitReached) return new LimitReached(`${location}: ${error.message}`);
   if (!isEvaluationFailure(error)) return error;
   return new EvaluationError(`${location} has no value: ${evaluationErrorMessage(error)}`);
@@ -456,7 +457,7 @@ export function locateError(
     if (span?.line)
       return {
         span,
-        message: `${span.module}.tla:${span.line}:${span.column}: ${evaluationErrorMessage(error)}`,
+        message: `${positionText(span)}: ${evaluationErrorMessage(error)}`,
       };
   }
   return { span: undefined, message: evaluationErrorMessage(error) };

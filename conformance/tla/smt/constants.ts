@@ -30,6 +30,7 @@ import {
   type State,
   type TranslationInput,
 } from './translation.ts';
+import { lineText } from '../modules/origin.ts';
 
 const rules = new Map(
   Object.entries({ ...builtinRules, ...binderRules, ...standardRules, ENABLED: enabled }),
@@ -260,9 +261,9 @@ export class Constants {
    * An untranslatable assumption is dropped. That is sound, because a proof from fewer assumptions
    * remains valid.
    */
-  #unlessUnusable<T>({ module, line }: Span, translate: () => T): T | undefined {
+  #unlessUnusable<T>(span: Span, translate: () => T): T | undefined {
     return unlessUnsupported(translate, (reason) =>
-      this.notes.push(`The assumption at ${module}.tla:${line} is not used: ${reason}.`),
+      this.notes.push(`The assumption at ${lineText(span)} is not used: ${reason}.`),
     );
   }
 

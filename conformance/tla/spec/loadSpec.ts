@@ -7,7 +7,7 @@
 import { basename } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
-import { refreshTranslations } from '../tlc/currentTranslation.ts';
+import { modulesWhere, refreshTranslations } from '../tlc/currentTranslation.ts';
 import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
@@ -18,9 +18,12 @@ import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
 import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
 import { SpecTexts } from './mistakes/specTexts.ts';
 import { SpecError } from './specError.ts';
-import { SpecSyntax } from './syntax.ts';
+import { addOrigins, SpecSyntax } from './syntax.ts';
 import { translationHint } from './untranslated.ts';
 import { parseXml, XmlError } from './xml.ts';
+import { algorithmMapsOf } from '../tlc/writtenLocations.ts';
+import { type AlgorithmMap } from '../modules/algorithmMap.ts';
+import { isTranslated } from '../modules/pluscal.ts';
 
 export interface SpecSource {
   /** Path of the root module's .tla. */
@@ -127,22 +130,35 @@ async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSy
   const cache = new Cache({ warn: () => undefined });
   const exportKey = cacheKey([key, 'xml']);
   const cached = await cache.get(exportKey);
-  if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'));
+  const maps = await algorithmMaps(source);
+  if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'), maps);
   const xml = await exportXml(source);
-  const syntax = readExport(xml);
+  const syntax = readExport(xml, maps);
   if (await isContentUnchanged(source, key))
     await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));
   else syntaxCache.delete(key);
   return syntax;
 }
 
+/** A generated module that replaces one of the user's keeps its map, if its lines have not moved. */
+async function algorithmMaps(source: SpecSource): Promise<ReadonlyMap<string, AlgorithmMap>> {
+  const paths = modulesWhere({ ...source, modules: [] }, isTranslated);
+  if (paths.length > 0) await refreshTranslations(source);
+  const fitting = [...algorithmMapsOf(paths)].filter(([file, map]) =>
+    (source.modules ?? []).every(({ name, text }) => `${name}.tla` !== file || map.fits(text)),
+  );
+  return new Map(fitting);
+}
+
 /**
  * Parses SANY's export. Malformed XML throws a `SpecError`, so that callers that can work without
  * the syntax, such as the display of a counterexample, continue.
  */
-export function readExport(xml: string): SpecSyntax {
+export function readExport(xml: string, maps?: ReadonlyMap<string, AlgorithmMap>): SpecSyntax {
   try {
-    return new SpecSyntax(parseXml(xml));
+    const root = parseXml(xml);
+    if (maps?.size) addOrigins(root, (span) => maps.get(`${span.module}.tla`)?.originOf(span));
+    return new SpecSyntax(root);
   } catch (error) {
     if (!(error instanceof XmlError)) throw error;
     const message = `the XML that SANY exported for the spec cannot be read: ${error.message}`;

@@ -7,6 +7,7 @@ import { expandTabs } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf } from '../modules/readModule.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import type { Span } from './syntax.ts';
+import { shownText } from '../modules/algorithmMap.ts';
 
 export type TextAt = (span: Span) => string;
 
@@ -26,7 +27,7 @@ export async function readSources(options: {
     const text =
       options.modules?.find((each) => each.name === name)?.text ??
       (await readModuleFrom(folders, name));
-    if (text !== undefined) linesByModule.set(name, text.split(/\r?\n/).map(expandTabs));
+    if (text !== undefined) linesByModule.set(name, shownText(text).split(/\r?\n/).map(expandTabs));
   }
   // A rewritten span has `parts`, the strings and spans that replace its source text.
   const textAt: TextAt = (span) =>

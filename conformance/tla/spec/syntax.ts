@@ -3,6 +3,7 @@
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { child, childText, type XmlElement } from './xml.ts';
+import { writtenSpan, type Origin } from '../modules/origin.ts';
 
 export interface Span {
   readonly module: string;
@@ -15,6 +16,8 @@ export interface Span {
    * concatenation of these strings and spans.
    */
   readonly parts?: readonly (string | Span)[];
+  /** Set if the user wrote it elsewhere, because its module has a PlusCal algorithm. */
+  readonly origin?: Origin;
 }
 
 /** An expression that was rewritten after SANY exported it: see instanceBody.ts. */
@@ -48,23 +51,40 @@ interface Binder {
 
 const noSpan: Span = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
+const originsByLocation = new WeakMap<XmlElement, Origin>();
+
+/** Gives their `origin` to all spans in the export. */
+export function addOrigins(xml: XmlElement, originOf: (span: Span) => Origin | undefined): void {
+  const pending = [xml];
+  for (let element = pending.pop(); element !== undefined; element = pending.pop()) {
+    const location = child(element, 'location');
+    const origin = location && originOf(spanOf(element));
+    if (location && origin) originsByLocation.set(location, origin);
+    for (const each of element.children) if (each !== location) pending.push(each);
+  }
+}
+
 export function spanOf(element: XmlElement | Rewritten): Span {
   if ('span' in element) return element.span;
   const location = child(element, 'location');
   const column = location && child(location, 'column');
   const line = location && child(location, 'line');
   if (!location || !column || !line) return noSpan;
+  const origin = originsByLocation.get(location);
   return {
     module: childText(location, 'filename'),
     line: Number(childText(line, 'begin')),
     column: Number(childText(column, 'begin')),
     endLine: Number(childText(line, 'end')),
     endColumn: Number(childText(column, 'end')),
+    ...(origin && { origin }),
   };
 }
 
+/** Where the user wrote it. */
 export function spanLocation(span: Span): TlcLocation {
-  return { file: `${span.module}.tla`, line: span.line, column: span.column };
+  const { module, line, column } = writtenSpan(span);
+  return { file: `${module}.tla`, line, column };
 }
 
 export function levelOf(element: XmlElement): Level {

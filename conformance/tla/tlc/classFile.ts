@@ -1,5 +1,5 @@
 /**
- * Assembles a Java class file (JVM specification, chapter 4). The toolkit needs two small classes
+ * Assembles a Java class file (JVM specification, chapter 4). The toolkit needs a few small classes
  * of its own, and a JRE has no compiler.
  */
 

@@ -16,6 +16,13 @@ import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { jarFor, type JarOptions } from './jar.ts';
 import { makeStage, type GeneratedModule } from './stage.ts';
 import { translate } from './translate.ts';
+import {
+  AlgorithmMap,
+  algorithmMapOf,
+  placeTranslation,
+  registerAlgorithmMap,
+  type Translation,
+} from '../modules/algorithmMap.ts';
 
 export interface Spec {
   readonly module: string;
@@ -43,12 +50,12 @@ export function modulesWhere(
   return specClosure(module, libraryPaths, withoutComments).files.filter(isWanted);
 }
 
-/** Returns the module's text with a new translation of its algorithm. */
-export async function translatedText(path: string, text: string, spec: Spec): Promise<string> {
+/** Translates the algorithm in the module's text. */
+export async function translationOf(path: string, text: string, spec: Spec): Promise<Translation> {
   const name = basename(path, '.tla');
   const cache = new Cache({ warn: () => undefined });
-  const key = cacheKey(['translation', (await jarFor(spec)).sha256, name, text]);
-  const cached = (await cache.getJson(key)) as string | undefined;
+  const key = cacheKey(['mapped translation', (await jarFor(spec)).sha256, name, text]);
+  const cached = (await cache.getJson(key)) as Translation | undefined;
   if (cached !== undefined) return cached;
   const stage = await makeStage({ modules: [{ name, text }] });
   try {
@@ -60,24 +67,40 @@ export async function translatedText(path: string, text: string, spec: Spec): Pr
   }
 }
 
+interface Comparison {
+  readonly text: string;
+  readonly status: TranslationStatus;
+  readonly map?: AlgorithmMap;
+}
+
 /** The last comparison of each file, since a run asks many times and the disk cache may be off. */
-const comparisonsByPath = new Map<string, { text: string; status: TranslationStatus }>();
+const comparisonsByPath = new Map<string, Comparison>();
+
+async function compare(path: string, text: string, spec: Spec): Promise<Comparison> {
+  // This is a temporary copy of a module with its new translation.
+  const ofCopy = algorithmMapOf(text);
+  if (ofCopy !== undefined && ofCopy.writtenText !== text)
+    return { text, status: 'same', map: ofCopy };
+  try {
+    const translation = await translationOf(path, text, spec);
+    const status = compareTranslations(text, translation.text);
+    const checked = status === 'stale' ? placeTranslation(text, translation) : text;
+    if (status === 'stale') setNewTranslation(path, text, checked);
+    return { text, status, map: new AlgorithmMap(text, checked, translation) };
+  } catch (error) {
+    // An algorithm from before checksums may be in a syntax that this translator rejects.
+    if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
+    return { text, status: 'different' };
+  }
+}
 
 async function refreshTranslation(path: string, spec: Spec): Promise<TranslationStatus> {
   const text = readFileSync(path, 'utf8');
   const known = comparisonsByPath.get(path);
-  if (known?.text === text) return known.status;
-  let status: TranslationStatus = 'different';
-  try {
-    const translated = await translatedText(path, text, spec);
-    status = compareTranslations(text, translated);
-    if (status === 'stale') setNewTranslation(path, text, translated);
-  } catch (error) {
-    // An algorithm from before checksums may be in a syntax that this translator rejects.
-    if (!(error instanceof UsageError) || hasChecksum(text)) throw error;
-  }
-  if (!spec.signal?.aborted) comparisonsByPath.set(path, { text, status });
-  return status;
+  const comparison = known?.text === text ? known : await compare(path, text, spec);
+  if (!spec.signal?.aborted) comparisonsByPath.set(path, comparison);
+  if (comparison.map) registerAlgorithmMap(comparison.map);
+  return comparison.status;
 }
 
 function differentTranslation(path: string): Gap {
@@ -86,7 +109,7 @@ function differentTranslation(path: string): Gap {
 }
 
 /**
- * Translates the algorithms that have been edited, for `readModule`. Returns a gap for each
+ * Translates the algorithms, for `readModule` and `algorithmMapOf`. Returns a gap for each
  * translation that differs from its algorithm for another reason.
  */
 export async function refreshTranslations(spec: Spec): Promise<Gap[]> {

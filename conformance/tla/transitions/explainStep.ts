@@ -22,6 +22,7 @@ import type { TextAt } from '../spec/sourceText.ts';
 import { spanLocation, type Span } from '../spec/syntax.ts';
 import type { QuotedConjunct } from '../value/conjunct.ts';
 import type { Call, Conjunct, Explanation, PartialState, State } from './transitionSystem.ts';
+import { quotedSpan, writtenSpan } from '../modules/origin.ts';
 
 /**
  * A failure is ranked by its depth: the number of probes that passed before it. A matched argument
@@ -44,20 +45,22 @@ export function oneLine(source: string): string {
 }
 
 export const conjunctAt = (text: TextAt, span: Span): Conjunct => ({
-  text: oneLine(text(span)),
+  text: oneLine(text(quotedSpan(span))),
   ...spanLocation(span),
 });
 
 export function quotedConjunct(text: TextAt, { span, definitions }: Probe): QuotedConjunct {
-  const { module, line, endLine, endColumn } = span;
+  const { module, line, endLine, endColumn } = writtenSpan(span);
   const source = text({ module, line, column: 1, endLine: line, endColumn: Infinity }).trimEnd();
   return { ...conjunctAt(text, span), endLine, endColumn, source, definitions };
 }
 
 export const labelsOf = (text: TextAt, { shown, witnesses, member }: Probe): ProbeLabels => ({
-  operands: shown.map((span) => oneLine(text(span))),
+  operands: shown.map((span) => oneLine(text(quotedSpan(span)))),
   witnesses,
-  ...(member && { member: { text: oneLine(text(member.span)), isSubset: member.isSubset } }),
+  ...(member && {
+    member: { text: oneLine(text(quotedSpan(member.span))), isSubset: member.isSubset },
+  }),
 });
 
 interface PassedProbe {

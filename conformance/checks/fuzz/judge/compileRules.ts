@@ -14,6 +14,7 @@ import type { Definition, Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { Rules } from '../rules.ts';
 import { readsOf, type Reads } from './fieldsRead.ts';
 import { shippedModules, type ViewReader } from './views.ts';
+import { lineText } from '../../../tla/modules/origin.ts';
 
 /** The variables of ClusterRules, which the judge sets. */
 const observedVariables = ['node', 'now', 'event', 'acknowledged'];
@@ -199,7 +200,7 @@ export function compileRules(
   const violated = assumptions.find((_, i) => functions[`assumption${i}`]!() !== true)?.span;
   if (violated !== undefined)
     throw badRules(
-      `the assumption at ${violated.module}.tla:${violated.line} is false`,
+      `the assumption at ${lineText(violated)} is false`,
       'Correct the constants in the cfg, or the number of nodes.',
     );
 

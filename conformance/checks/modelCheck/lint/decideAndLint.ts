@@ -40,6 +40,7 @@ import {
 } from './staticLints.ts';
 import { unguardedStuttering } from './stuttering.ts';
 import { testSymmetry, type SymmetryOutcome } from './symmetry.ts';
+import { checksAlgorithm, unfairProcesses } from '../pluscal/fairness.ts';
 
 interface Search {
   readonly context: CheckContext;
@@ -175,7 +176,14 @@ async function findLints({ context, outcome: { tlc }, visited }: Search): Promis
   if (tlc.verdict === 'ok' || tlc.kind === 'liveness')
     lints.push(() => impossibleActions(model, new SpecTexts(files), tlc));
   if (tlc.kind === 'liveness')
-    lints.push(async () => runWithinLimits(context, missingFairness(model, await program(), tlc)));
+    lints.push(async () =>
+      runWithinLimits(
+        context,
+        checksAlgorithm(model)
+          ? unfairProcesses(model, new SpecTexts(files), await program(), tlc)
+          : missingFairness(model, await program(), tlc),
+      ),
+    );
   const found: Lint[] = [];
   for (const lint of lints) found.push(...((await unlessUnsupported(lint)) ?? []));
   const fallbacks: typeof lints = [

@@ -14,6 +14,7 @@ import {
   type SpecTerms,
 } from './modelTerms.ts';
 import { tautologies } from './tautologies.ts';
+import { positionText } from '../../../tla/modules/origin.ts';
 
 export const formulaLints = (model: SpecTerms, properties: readonly PropertyTerms[]): Lint[] => [
   ...tautologies(model, properties),
@@ -123,7 +124,7 @@ export function replacedProperties(model: SpecTerms): Lint[] {
 export function gapsOfLints(lints: readonly Lint[]): Gap[] {
   const distinct = new Map(lints.map((each) => [`${spanKey(each.span)} ${each.gap}`, each]));
   return [...distinct.values()].map(({ span, gap: id, message, fix, property }) =>
-    gap(id ?? 'suspect-formula', `${span.module}.tla:${span.line}:${span.column}: ${message}`, {
+    gap(id ?? 'suspect-formula', `${positionText(span)}: ${message}`, {
       ...(property && { name: property }),
       next: fix,
     }),

@@ -63,6 +63,7 @@ import {
 } from './evaluator.ts';
 import { applyOperator, conjunctsOf, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
+import { lineText } from '../../../tla/modules/origin.ts';
 
 // The subformula that makes an action true or a lemma false, with the values of its bound
 // variables. A single value decides a true `\E` or a false `\A`, so a witness can be found even in
@@ -562,7 +563,7 @@ async function checkAssumptions(
         throw error;
       }
       throw new UnconfirmedError(
-        `the assumption at ${span.module}.tla:${span.line} is false in the solver's model`,
+        `the assumption at ${lineText(span)} is false in the solver's model`,
       );
     }
 }

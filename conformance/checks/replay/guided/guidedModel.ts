@@ -27,6 +27,7 @@ import { readCfgText } from '../../../tla/tlc/cfgText.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import { lineText } from '../../../tla/modules/origin.ts';
 
 export interface GuidedModel {
   readonly source: SpecSource;
@@ -87,7 +88,7 @@ export async function loadGuidedModel(
   ];
   const conjunct = findExtraSafetyConjunct(syntax, parsedCfg);
   if (conjunct !== undefined) {
-    const text = `${conjunct.module}.tla:${conjunct.line}: walks ignore this conjunct of the specification`;
+    const text = `${lineText(conjunct)}: walks ignore this conjunct of the specification`;
     specGaps.push(gap('ignored-conjunct', text));
   }
   return { source, cfgText, bound, prepared, facts, allowance, specGaps };

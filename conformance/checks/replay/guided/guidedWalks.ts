@@ -47,6 +47,7 @@ import {
   type Request,
   type WalkSetting,
 } from './walker.ts';
+import { lineText } from '../../../tla/modules/origin.ts';
 
 type Path = readonly Visit[];
 
@@ -318,7 +319,7 @@ export function toUsageError(error: unknown): unknown {
 export function initialStatesOf(model: SteppedModel): Visit[] {
   const assumption = model.falseAssumption();
   if (assumption === undefined) return model.initialStates();
-  const message = `the cfg violates the ASSUME at ${assumption.module}.tla:${assumption.line}`;
+  const message = `the cfg violates the ASSUME at ${lineText(assumption)}`;
   throw new UsageError('model-fails', message, 'Correct the constants in the cfg.');
 }
 

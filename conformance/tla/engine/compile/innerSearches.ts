@@ -7,6 +7,7 @@ import { levelOf } from './analysis.ts';
 import type { Compiler } from './compiler.ts';
 import { withinEnabled, type Scope, type Substitution } from './scope.ts';
 import { nextValues, SearchCompiler } from './steps.ts';
+import { lineText } from '../../modules/origin.ts';
 
 /**
  * Returns the id of the root module's variable that a term resolves to through substitutions, if
@@ -49,8 +50,7 @@ export function compileEnabled(c: Compiler, action: Term, scope: Scope): string 
     if (!(error instanceof UnsupportedError)) throw error;
     // This fails at run time, not now, because a program that only checks given steps never
     // evaluates the cfg's invariants.
-    const { module, line } = action.span;
-    const description = `this ENABLED under an INSTANCE that does more than rename variables (${module}.tla:${line})`;
+    const description = `this ENABLED under an INSTANCE that does more than rename variables (${lineText(action.span)})`;
     return `throwUnsupported(${c.literal(string(description))})`;
   }
 }

@@ -66,6 +66,8 @@ function explainFailure(failed: FailedExpression, error: Error): Diagnostic {
     const fix = `Check that ${failed.owner?.name ?? 'the definition'} has a base case, and that every recursive call moves towards it.`;
     return failed.context.texts.error(failed.span, message, fix);
   }
+  if (error instanceof AssertFailed && failed.span.origin?.kind === 'statement')
+    return failed.error('the condition of this assert is false', undefined);
   if (error instanceof AssertFailed)
     return failed.error(
       `the condition of this ${message.replace(/^Assert:/, 'Assert is false:')}`,

@@ -112,9 +112,14 @@ export class FailedExpression {
   /** The variables, constants and bound names that it mentions. */
   names(): Expression[] {
     const parts = this.expression ? [...descendants(this.expression.element)] : [];
+    const { syntax, texts } = this.context;
+    const isName = (each: XmlElement): boolean =>
+      syntax.operator(each)?.kind !== 'builtin' && syntax.operands(each).length === 0;
+    // The `x` of a PlusCal process is translated to `x[self]` or `x'`.
+    const isNameInAlgorithm = (span: Span): boolean =>
+      span.origin?.kind === 'expression' && /^\w+$/.test(texts.quote(span));
     return parts
-      .filter((each) => this.context.syntax.operator(each)?.kind !== 'builtin')
-      .filter((each) => this.context.syntax.operands(each).length === 0)
+      .filter((each) => isName(each) || isNameInAlgorithm(spanOf(each)))
       .map((each) => this.describe(each));
   }
 
@@ -124,7 +129,9 @@ export class FailedExpression {
     for (const { text, value } of [...shown, ...this.names()]) {
       const valueText = shownValue(value);
       const isLiteral = valueText?.replaceAll(' ', '') === text.replaceAll(' ', '');
-      if (valueText !== undefined && text !== '' && !isLiteral) values.set(text, valueText);
+      // In PlusCal, `x` is the text both of a process's own value and of the function of all of them.
+      if (valueText !== undefined && text !== '' && !isLiteral && !values.has(text))
+        values.set(text, valueText);
     }
     const listed = [...values].slice(0, valuesMax).map(([name, value]) => ({ name, value }));
     const diagnostic = this.context.texts.error(this.span, message, fix);

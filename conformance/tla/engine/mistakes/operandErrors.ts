@@ -9,6 +9,7 @@ import {
   type FailedExpression,
   type Kind,
 } from './failedExpression.ts';
+import { isInAlgorithm } from '../../modules/origin.ts';
 
 type Need = 'a set' | 'a sequence' | 'an integer' | 'a function';
 
@@ -161,7 +162,11 @@ function sourceAdvice({ text, kind }: Pick<Expression, 'text' | 'kind'>, need: K
 const fieldsOf = (value: Value | undefined): string[] =>
   value instanceof Fcn ? value.domain.keys.map((key) => (key instanceof Atom ? key.text : '')) : [];
 
-function guardAdvice({ owner }: FailedExpression, guard: string): string {
+function guardAdvice({ owner, span }: FailedExpression, guard: string): string {
+  if (owner?.span.origin?.kind === 'statement')
+    return `To wait until it has a value, write \`await ${guard};\` before this statement. Otherwise, test that in an \`if\`.`;
+  if (isInAlgorithm(span.origin))
+    return `Wait with \`await ${guard};\` before the statement that uses this, or write IF ${guard} THEN … ELSE ….`;
   const where = owner?.name ? ` in ${owner.name}` : '';
   return owner?.level === 2
     ? `Add a guard${where}, before the conjunct that needs this value: /\\ ${guard}`

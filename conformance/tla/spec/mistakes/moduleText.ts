@@ -2,14 +2,12 @@
  * A module as a list of tokens, for explaining errors. SANY gives no syntax tree for a module that
  * it rejects, so the tokens include what users write by mistake, such as `!=` and `\mapsto`.
  */
-import {
-  excerptAt,
-  expandTabs,
-  type Diagnostic,
-  type SourceRange,
-} from '../../../base/errors/diagnostic.ts';
+import { expandTabs, type Diagnostic, type SourceRange } from '../../../base/errors/diagnostic.ts';
 import { createTokenizer } from '../../modules/tokenizer.ts';
 import { shorten } from '../../../base/text/shorten.ts';
+import { algorithmMapOf, type AlgorithmMap } from '../../modules/algorithmMap.ts';
+import { diagnosticAt } from '../../modules/moduleDiagnostic.ts';
+import { isQuotable, type Origin } from '../../modules/origin.ts';
 
 export interface Token extends SourceRange {
   readonly text: string;
@@ -70,6 +68,7 @@ export class ModuleText {
   readonly heads: readonly Head[];
   /** The column in which the top-level definitions start. */
   readonly margin: number;
+  readonly #algorithm: AlgorithmMap | undefined;
   readonly #closers: ReadonlyMap<Token, Token>;
 
   /** `path` is the file as diagnostics name it. */
@@ -79,6 +78,7 @@ export class ModuleText {
   ) {
     this.lines = text.split(/\r\n|\r|\n/).map(expandTabs);
     this.tokens = locatedTokens(this.lines.join('\n'));
+    this.#algorithm = algorithmMapOf(text);
     this.#closers = matchBrackets(this.tokens);
     this.heads = this.tokens.flatMap((token) => {
       const head = isName(token) ? this.headAt(token) : undefined;
@@ -179,8 +179,16 @@ export class ModuleText {
     return [...heads.flatMap(({ params }) => params), ...bound.map(({ text }) => text)];
   }
 
-  /** The text of a range on one line, without comments. */
-  quote({ line, column, endLine = line, endColumn = column }: SourceRange): string {
+  /** Where the user wrote the range, if the module has a PlusCal algorithm. */
+  originOf(range: SourceRange): Origin | undefined {
+    return this.#algorithm?.originOf(range);
+  }
+
+  /** The text of a range as the user wrote it, on one line and without comments. */
+  quote(range: SourceRange): string {
+    const origin = this.originOf(range);
+    if (isQuotable(origin)) return shorten(this.#algorithm!.quote(origin), quoteLengthMax);
+    const { line, column, endLine = line, endColumn = column } = range;
     const rows = this.lines.slice(line - 1, endLine).map((text, row) => {
       const part = text.slice(row === 0 ? column - 1 : 0, line + row === endLine ? endColumn : 1e9);
       return part.replace(/("(?:[^"\\]|\\.)*")|\\\*.*/g, '$1').trim();
@@ -189,25 +197,25 @@ export class ModuleText {
   }
 
   /** The line of `range`, with the range replaced. */
-  rewrite({ line, column, endColumn = column }: SourceRange, replacement: string): string {
-    const text = this.lines[line - 1] ?? '';
+  rewrite(range: SourceRange, replacement: string): string {
+    const origin = this.originOf(range);
+    const { line, column, endColumn = column } = origin ?? range;
+    const text = origin ? this.#algorithm!.line(line) : (this.lines[line - 1] ?? '');
     const rewritten = `${text.slice(0, column - 1)}${replacement}${text.slice(endColumn)}`;
     return shorten(rewritten.trim(), quoteLengthMax);
   }
 
   error(range: SourceRange, message: string, fix?: string): Diagnostic {
-    const excerpt = excerptAt(this.path, this.text, range);
     const marker = this.lines
       .slice(0, range.line)
       .findLast((text) => /^\s*\\\*+ (BEGIN|END) TRANSLATION/.test(text));
-    const isGenerated = marker?.includes('BEGIN') === true;
-    return {
+    const isGenerated = marker?.includes('BEGIN') === true && this.originOf(range) === undefined;
+    return diagnosticAt(this.path, this.text, range, {
       severity: 'error',
       message,
-      ...excerpt,
       ...(isGenerated && { notes: [translationNote] }),
       ...(fix !== undefined && { fix }),
-    };
+    });
   }
 
   /** An error that replacing the range corrects. */

@@ -10,6 +10,7 @@ import { missingModuleHint } from '../../tlc/missingModule.ts';
 import type { TlcLocation } from '../../tlc/result.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import {
+  endsOperand,
   between,
   declarationKeywords,
   headerPattern,
@@ -21,6 +22,7 @@ import { explainSemanticError } from './semanticErrors.ts';
 import type { SpecTexts } from './specTexts.ts';
 import { explainSyntaxError, type ErrorSite } from './syntaxErrors.ts';
 import { counterparts, standardModules } from './vocabulary.ts';
+import { isInAlgorithm } from '../../modules/origin.ts';
 
 interface ParseProblem {
   readonly message: string;
@@ -64,6 +66,7 @@ export function diagnoseParseError(
     return explainSemanticError(site) ?? module.error(token, message, advice);
   const fix = 'Look for the mistake at this token or just before it.';
   return (
+    explainIncompleteExpression(module, token) ??
     explainShortFooter(module) ??
     explainSyntaxError(site) ?? {
       ...module.error(token, `${token.text} is not expected here`, fix),
@@ -85,6 +88,25 @@ function errorSite(module: ModuleText, token: Token, message: string, texts: Spe
   );
   const names = (tokens: readonly Token[]): Set<string> => new Set(tokens.map(({ text }) => text));
   return { module, token, message, declared: names(declared), defined: names(defined) };
+}
+
+/** The translator copies expressions unparsed, so SANY may stop only at the text that it has added. */
+function explainIncompleteExpression(module: ModuleText, token: Token): Diagnostic | undefined {
+  const isGenerated = (each: Token): boolean => module.originOf(each)?.kind === 'generated';
+  const previous = module.after(token, -1);
+  const [before, at] = [previous && module.originOf(previous), module.originOf(token)];
+  const isNewStatement =
+    isInAlgorithm(before) && isInAlgorithm(at) && !isGenerated(token) && before.endLine < at.line;
+  const isInStatement = module.originOf(module.unitAt(token)[0]!)?.kind === 'generated';
+  if (isNewStatement && isInStatement && endsOperand(previous) && isName(token)) {
+    const fix =
+      'Add a ; here. If the next line continues the expression, add the missing operator.';
+    return module.error(previous!, 'this statement does not end with a semicolon', fix);
+  }
+  if (!isGenerated(token)) return undefined;
+  const last = module.tokens.slice(0, token.index).findLast((each) => !isGenerated(each));
+  const fix = 'Look for a missing operand, bracket or keyword in it.';
+  return last && module.error(last, 'the expression that ends here is incomplete', fix);
 }
 
 /** SANY reads `===` as the `==` of a definition, and reports an error in the line before. */

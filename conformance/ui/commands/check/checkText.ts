@@ -19,6 +19,7 @@ import { missingModuleHint } from '../../../tla/tlc/missingModule.ts';
 import { isUntranslated } from '../../../tla/modules/pluscal.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';
 import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
+import { shownText } from '../../../tla/modules/algorithmMap.ts';
 
 const expressionsMax = 400;
 /**
@@ -206,7 +207,7 @@ function sourceLines({ closure }: ModelInput): (file: string) => readonly string
     const cachedLines = linesByFile.get(file);
     if (cachedLines !== undefined) return cachedLines;
     const path = closure.find((each) => basename(each) === file);
-    const lines = path === undefined ? [] : readModule(path).split('\n');
+    const lines = path === undefined ? [] : shownText(readModule(path)).split('\n');
     linesByFile.set(file, lines);
     return lines;
   };

@@ -30,6 +30,8 @@ import type { ModelSignature } from './codeUnderTest.ts';
 import { withLimits, tryEvaluate } from './limits.ts';
 import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
 import { writeExpressions, writeModel, type NamedDisjunct, type Source } from './writeModel.ts';
+import { algorithmMapOf } from '../../../tla/modules/algorithmMap.ts';
+import { assertProcessIds } from '../../../checks/modelCheck/pluscal/processIds.ts';
 
 export interface ModelFiles extends SpecSource {
   readonly cfg: string;
@@ -45,7 +47,7 @@ export type CompiledSource<Data extends UnitData = UnitData> = Compiled<Data> & 
 export interface LoadedModel {
   readonly model: CompiledSource<ModelData>;
   readonly signature: ModelSignature;
-  /** Module texts by name, without the standard modules. */
+  /** Module texts by name, as the user wrote them and without the standard modules. */
   readonly sources: Readonly<Record<string, string>>;
   readonly watches: readonly string[];
   readonly compile: (expressions: readonly string[]) => Promise<CompiledSource>;
@@ -131,6 +133,7 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
       'Use bisim check to evaluate its assumptions.',
     );
   checkCfg(cfg, syntax);
+  await assertProcessIds(files, cfg);
   const sources = await moduleSources(files, syntax);
   const order = await orderRules({ ...files, cfgText });
   const code = importedCode(syntax.root, (name) => sources[name]);
@@ -156,7 +159,12 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
   checkUsable(steppableModel);
   return {
     model,
-    sources,
+    sources: Object.fromEntries(
+      Object.entries(sources).map(([name, text]) => [
+        name,
+        algorithmMapOf(text)?.writtenText ?? text,
+      ]),
+    ),
     signature: signatureOf(steppableModel),
     watches: files.watches ?? (cfg.alias === undefined ? [] : [cfg.alias]),
     compile: async (texts) => {

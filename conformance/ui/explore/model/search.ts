@@ -14,6 +14,7 @@ import {
 import type { CompiledFormula, State, Model } from './model.ts';
 import type { Expression } from './expressions.ts';
 import { evaluationLimits, evaluationError } from './limits.ts';
+import { lineText } from '../../../tla/modules/origin.ts';
 
 export interface SearchOutcome {
   readonly status: 'found' | 'exhausted' | 'limit';
@@ -181,7 +182,7 @@ export class Search {
     if (this.options.start !== undefined) path.pop();
     const { restriction } = this.model.data;
     const caveat = restriction
-      ? ` The conjunct of the specification at ${restriction.module}.tla:${restriction.line} was not applied.`
+      ? ` The conjunct of the specification at ${lineText(restriction)} was not applied.`
       : '';
     return { status: 'found', note: finding + caveat, path: path.reverse() };
   }

@@ -19,7 +19,7 @@ import { encodeLiterals, factoryText, UnsupportedError } from '../../../tla/engi
 import { type Cfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import type { Leaf } from '../../../tla/spec/nextLeaves.ts';
 import { findExtraSafetyConjunct } from '../../../tla/spec/requirements.ts';
-import type { Span, Definition, SpecSyntax } from '../../../tla/spec/syntax.ts';
+import type { Definition, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { TextAt } from '../../../tla/spec/sourceText.ts';
 import { labelsOf, oneLine } from '../../../tla/transitions/explainStep.ts';
 import type {
@@ -29,8 +29,7 @@ import type {
   ModelData,
   UnitData,
 } from './model.ts';
-
-const plainSpan = ({ parts: _, ...span }: Span): Span => span;
+import { quotedSpan, writtenSpan } from '../../../tla/modules/origin.ts';
 
 export interface Source<Data> {
   readonly data: Data;
@@ -86,7 +85,7 @@ class UnitWriter {
     const scope = { ...rootScope, isNext: !isAction };
     const entry = this.writer.defineExpression(c.code.fresh('formula'), () => c.value(term, scope));
     this.exported.push(entry);
-    return { name, entry, span: plainSpan(term.span) };
+    return { name, entry, span: writtenSpan(term.span) };
   }
 
   property(property: Property, isAction: boolean): CompiledProperty {
@@ -98,7 +97,7 @@ class UnitWriter {
       this.probes.writeCause(c, [term, { ...rootScope, isNext: !isAction }], name),
     );
     this.exported.push(causeEntry);
-    const span = plainSpan(property.term.span);
+    const span = writtenSpan(property.term.span);
     return { ...this.formula(name, term, isAction), span, causeEntry };
   }
 
@@ -159,11 +158,11 @@ function writeDisjuncts(
   return {
     disjuncts: terms.map((term, i) => ({
       name: namedDisjuncts?.[i]?.action ?? 'Next',
-      span: plainSpan(writtenOperator(term)?.span ?? term.span),
+      span: writtenSpan(writtenOperator(term)?.span ?? term.span),
       entry: entries[i]!,
     })),
     conjuncts: probes.definitions.map(({ span, quantifier }) =>
-      plainSpan(quantifier?.span ?? span),
+      writtenSpan(quantifier?.span ?? span),
     ),
     pickedFrom: [
       ...new Set(probes.definitions.flatMap(({ quantifier }) => quantifier?.variable ?? [])),
@@ -199,12 +198,12 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
   const compileConstraints = (all: readonly Property[], isAction = false): CompiledFormula[] =>
     all.map((property) => ({
       ...unit.formula(property.name, withinInstances(property), isAction),
-      span: plainSpan(property.term.span),
+      span: writtenSpan(property.term.span),
     }));
   const { term: init } = initial[0]!;
   const model = {
     ...writeDisjuncts(unit, next, parts.disjuncts),
-    init: plainSpan(writtenOperator(init)?.span ?? init.span),
+    init: writtenSpan(writtenOperator(init)?.span ?? init.span),
     constants: cfg.constants
       .flatMap(({ name }) => syntax.named(name) ?? [])
       .filter(({ arity, level }) => arity === 0 && level === 0)
@@ -217,8 +216,8 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
     actionProperties: behaviour.steps.map((each) => unit.property(each, true)),
     propertyParts: unit.probes.definitions.map((probe) => ({
       ...labelsOf(parts.text, probe),
-      text: oneLine(parts.text(probe.span)),
-      span: plainSpan(probe.span),
+      text: oneLine(parts.text(quotedSpan(probe.span))),
+      span: writtenSpan(probe.span),
     })),
     constraints: compileConstraints(behaviour.constraints),
     actionConstraints: compileConstraints(behaviour.stepConstraints, true),

@@ -14,6 +14,9 @@ import type { Modules, Subject } from './sourcePanel.tsx';
 import { spanKey } from './sourcePanel.tsx';
 import { excerpt } from './sourceText.ts';
 
+/** The place of a PlusCal step's test of `pc` is its label. */
+const guardText = (text: string): string => text.replace(/^(\w+)\s*:$/, 'at the label $1');
+
 const shownChangesMax = 2;
 
 interface ActionsProps extends PanelProps {
@@ -132,7 +135,8 @@ function falseGuardList({
     return (
       <button type="button" class="guard" tabIndex={-1} onFocus={inspect} onClick={inspect}>
         <code>
-          {excerpt(modules.get(span.module) ?? [], span) || `${span.module}:${span.line}`}
+          {guardText(excerpt(modules.get(span.module) ?? [], span)) ||
+            `${span.module}:${span.line}`}
         </code>
         {argumentLists !== '' && <code class="cases muted">for {argumentLists}</code>}
       </button>

@@ -1,0 +1,53 @@
+/** Where text of a translated module is in the file that the user wrote. Pages use this too. */
+
+/** Lines and columns start at 1, and the end is inclusive. */
+export interface Origin {
+  readonly line: number;
+  readonly column: number;
+  readonly endLine: number;
+  readonly endColumn: number;
+  /**
+   * - `expression`: the translation of an expression of the algorithm.
+   * - `statement`: that of a whole statement, declaration, label, procedure or process.
+   * - `part`: a piece of what one name became, such as the `self` of `x[self]`.
+   * - `generated`: text that the translator added, such as `pc' = "Done"`. The origin is then the
+   *   statement or label for which it did so, or else the start of the algorithm.
+   * - `moved`: plain TLA+ below a translation that is not in the file.
+   */
+  readonly kind: 'expression' | 'statement' | 'part' | 'generated' | 'moved';
+  /** For an expression in the body of a macro: the line of the call that supplied its arguments. */
+  readonly callLine?: number;
+}
+
+export const isInAlgorithm = (origin: Origin | undefined): origin is Origin =>
+  origin !== undefined && origin.kind !== 'moved';
+
+/** Whether the text at the origin says the same as its translation, and can be quoted instead. */
+export const isQuotable = (origin: Origin | undefined): origin is Origin =>
+  origin?.kind === 'expression' || origin?.kind === 'statement';
+
+interface Located {
+  readonly module: string;
+  readonly line: number;
+  readonly column: number;
+  readonly endLine: number;
+  readonly endColumn: number;
+  readonly origin?: Origin | undefined;
+}
+
+/** The place of a span in the user's file. Whatever is shown to a user must use this. */
+export function writtenSpan(span: Located): Omit<Located, 'origin'> {
+  const { line, column, endLine, endColumn } = span.origin ?? span;
+  return { module: span.module, line, column, endLine, endColumn };
+}
+
+/** The span whose text a report quotes for this one. */
+export const quotedSpan = <S extends Located>(span: S): S | Omit<Located, 'origin'> =>
+  isQuotable(span.origin) ? writtenSpan(span) : span;
+
+/** For example, `Lock.tla:12`. */
+export const lineText = (span: Located): string => `${span.module}.tla:${writtenSpan(span).line}`;
+
+/** For example, `Lock.tla:12:5`. */
+export const positionText = (span: Located): string =>
+  `${lineText(span)}:${writtenSpan(span).column}`;

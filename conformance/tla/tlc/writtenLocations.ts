@@ -1,0 +1,63 @@
+/** Moves the locations in a checker's result from a PlusCal translation to the user's text. */
+import { basename } from 'node:path';
+import type { SourceRange } from '../../base/errors/diagnostic.ts';
+import { algorithmMapOf, type AlgorithmMap } from '../modules/algorithmMap.ts';
+import { readModule } from '../modules/readModule.ts';
+import type { TlcLocation, TlcResult } from './result.ts';
+
+/** The maps of those modules that have an algorithm, by file name. */
+export function algorithmMapsOf(paths: readonly string[]): ReadonlyMap<string, AlgorithmMap> {
+  return new Map(
+    paths.flatMap((path) => {
+      const map = algorithmMapOf(readModule(path));
+      return map === undefined ? [] : [[basename(path), map] as const];
+    }),
+  );
+}
+
+const rangePattern = /line (\d+), col (\d+) to line (\d+), col (\d+) of module (\w+)/g;
+const positionPattern = /\b(\w+\.tla):(\d+):(\d+)/g;
+
+export function withWrittenLocations(
+  tlc: TlcResult,
+  maps: ReadonlyMap<string, AlgorithmMap>,
+): TlcResult {
+  if (maps.size === 0) return tlc;
+  const move = (file: string, range: SourceRange): SourceRange =>
+    maps.get(file)?.originOf(range) ?? range;
+  const located = <T extends { readonly location?: TlcLocation }>(item: T): T => {
+    if (item.location === undefined) return item;
+    const { line, column } = move(item.location.file, item.location);
+    return { ...item, location: { ...item.location, line, column } };
+  };
+  const renumber = (text: string): string =>
+    text
+      .replace(rangePattern, (_, ...[a, b, c, d, module]: string[]) => {
+        const range = { line: +a!, column: +b!, endLine: +c!, endColumn: +d! };
+        const { line, column, endLine, endColumn } = move(`${module}.tla`, range);
+        return `line ${line}, col ${column} to line ${endLine}, col ${endColumn} of module ${module}`;
+      })
+      .replace(positionPattern, (_, ...[file, a, b]: string[]) => {
+        const { line, column } = move(file!, { line: +a!, column: +b! });
+        return `${file}:${line}:${column}`;
+      });
+  const { property, trace, diagnostic } = tlc;
+  const { line, column } = diagnostic ?? {};
+  // A stored translation keeps the position that the statement had when it was written.
+  const message = tlc.message?.replace(/assertion at line \d+, column \d+/, (text) =>
+    tlc.kind === 'assert' && line ? `assertion at line ${line}, column ${column}` : text,
+  );
+  return {
+    ...located(tlc),
+    ...(message !== undefined && { message: renumber(message) }),
+    ...(property !== undefined && { property: renumber(property) }),
+    ...(trace && { trace: trace.map(located) }),
+    ...(diagnostic?.notes && {
+      diagnostic: { ...diagnostic, notes: diagnostic.notes.map(renumber) },
+    }),
+    further: tlc.further.map((each) => ({ ...each, trace: each.trace.map(located) })),
+    coverage: tlc.coverage.map(located),
+    expressions: tlc.expressions.map(located),
+    warnings: tlc.warnings.map(renumber),
+  };
+}
