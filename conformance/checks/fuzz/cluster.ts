@@ -62,7 +62,8 @@ export interface Cluster<Node, Message = unknown> {
   readonly faults?: Readonly<Record<string, Handler<Node>>>;
   /**
    * Proposes a change of membership, such as `addVoter`. `target` and `other` are different nodes, and
-   * either may be this one. It must not refuse only because another change is pending.
+   * either may be this one. It must not refuse only because another change is pending. If the
+   * library does not end a joint configuration by itself, the change `leaveJoint` must.
    */
   readonly changes?: Readonly<Record<string, Handler<Node, [target: string, other: string]>>>;
   /** The number of nodes that may be down while the others serve. Default: any minority. */

@@ -233,6 +233,7 @@ class Healing {
       service.demandWrite();
     }
     service.retrySoon();
+    if (suspicion.leader !== undefined) await service.leaveJointConfiguration(suspicion.leader);
     const isDue = (event: ClusterEvent): boolean =>
       'node' in event && suspects.includes(event.node);
     const isOverdue = round - phase.startedAt >= phase.roundsMax;

@@ -16,6 +16,8 @@ import type { Suspicion } from './suspicion.ts';
 const retryRounds = 6;
 /** A library may refuse many changes for good reasons, so the operator tries the next one sooner. */
 const changeRetryRounds = 2;
+/** The change by which an application ends a joint configuration, if the library does not. */
+const leaveJoint = 'leaveJoint';
 
 export function convergingFields(
   { converge }: Pick<Description, 'converge'>,
@@ -97,10 +99,13 @@ export class Service {
     return [replicas, up, members].find(({ length }) => length > 0)!;
   }
 
-  /** Changes whenever a replica gets closer to the others. */
+  /** Changes whenever an election advances, or a replica gets closer to the others. */
   get states(): string {
     const views = this.replicas.map((node) => this.run.views.get(node)!);
-    return JSON.stringify(views.map((view) => this.fields.map((field) => view[field])));
+    return JSON.stringify([
+      this.reign,
+      views.map((view) => this.fields.map((field) => view[field])),
+    ]);
   }
 
   demandWrite(): void {
@@ -123,6 +128,12 @@ export class Service {
 
   retrySoon(): void {
     this.writeAt = 0;
+  }
+
+  async leaveJointConfiguration(leader: string): Promise<void> {
+    if (!this.description.changes.includes(leaveJoint)) return;
+    if (this.suspicion.configuration.outgoingVoters.length === 0) return;
+    await takeInTurn(this.run, [...this.run.setup.network.changes(leader, leaveJoint)]);
   }
 
   /** Makes the calls that are due. */
