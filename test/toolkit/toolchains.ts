@@ -9,6 +9,8 @@ const versionCommands = {
   python: ['python3', '--version'],
   rust: ['cargo', '--version'],
   java: ['javac', '-version'],
+  c: ['cc', '--version'],
+  cpp: ['c++', '--version'],
 } as const;
 
 export function hasToolchain(language: keyof typeof versionCommands): boolean {
@@ -18,7 +20,7 @@ export function hasToolchain(language: keyof typeof versionCommands): boolean {
 
 /** Only the long tier builds the examples in Rust and Java. */
 export const runsExamplesIn = (language: keyof typeof versionCommands): boolean =>
-  (isLong || language === 'go' || language === 'python') && hasToolchain(language);
+  (isLong || (language !== 'rust' && language !== 'java')) && hasToolchain(language);
 
 /** The example adapters run too briefly to benefit from compiler optimization. */
 export const noOptimizationEnvironment: Readonly<Record<string, string>> = {

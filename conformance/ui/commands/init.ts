@@ -9,8 +9,8 @@ const flags = {
   postgres: toggle('With --async: write a service on PostgreSQL, instead of the lease', false),
   fuzz: toggle('Write a small replicated protocol for bisim fuzz, instead of the lock', false),
   language: choice(
-    ['go', 'python', 'rust', 'java'],
-    'Write the code in this language, with an adapter for --exec',
+    ['go', 'python', 'rust', 'java', 'c', 'cpp', 'c++'],
+    'Write the code in this language, with an adapter for --exec (C and C++ need --fuzz)',
   ),
   from: text(
     'Write types, a binding skeleton, a test and a models.json row for this spec of yours',
@@ -57,9 +57,15 @@ export const initCommand = defineCommand({
       const [specFlag] = Object.entries({ config, library, community }).find(([, on]) => on) ?? [];
       if (specFlag !== undefined)
         throw new UsageError('init-flags', `--${specFlag} needs --from`, 'Add --from SPEC.');
+      const isC = language === 'c' || language === 'cpp' || language === 'c++';
       if (fuzz) {
         const { initFuzz } = await import('./init/initFuzz.ts');
-        return initFuzz({ folder, cwd }, language);
+        return initFuzz({ folder, cwd }, isC ? 'c' : language);
+      }
+      if (isC) {
+        const next =
+          'Add --fuzz. For bisim replay, docs/bisim/any-language.md describes the protocol.';
+        throw new UsageError('init-flags', `--language ${language} needs --fuzz`, next);
       }
       if (language === undefined) {
         const kind = pluscal ? 'pluscal' : postgres ? 'postgres' : async ? 'async' : 'pure';

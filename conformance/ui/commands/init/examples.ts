@@ -29,6 +29,8 @@ export interface AdapterExample extends StandaloneExample {
 }
 
 export type Language = 'go' | 'python' | 'rust' | 'java';
+/** The example in C is also valid C++. */
+export type ClusterLanguage = Language | 'c';
 
 const lockSpec = filesOf('lock/spec', ['specs/Lock.tla', 'specs/Lock.cfg', 'specs/models.json']);
 
@@ -138,10 +140,15 @@ export const typescriptCluster: TemplateFile = {
 };
 
 /** The examples of `--fuzz --language`. */
-export const clusterExamples: Readonly<Record<Language, AdapterExample>> = {
+export const clusterExamples: Readonly<Record<ClusterLanguage, AdapterExample>> = {
   go: {
     command: 'go run ./adapter',
-    files: filesOf('cluster/go', ['adapter/main.go', 'adapter/bisim_cluster.go']),
+    files: filesOf('cluster/go', [
+      'adapter/main.go',
+      'adapter/bisim_cluster.go',
+      'adapter/bisim_goroutines.go',
+      'adapter/repeatable.go',
+    ]),
     filesIfAbsent: filesOf('cluster/go', ['go.mod']),
   },
   python: {
@@ -163,6 +170,15 @@ export const clusterExamples: Readonly<Record<Language, AdapterExample>> = {
       'adapter/Run.java',
       'adapter/Cluster.java',
       'adapter/Adapter.java',
+    ]),
+  },
+  c: {
+    command: 'make -s -C adapter run',
+    files: filesOf('cluster/c', [
+      'adapter/main.c',
+      'adapter/bisim_cluster.h',
+      'adapter/Makefile',
+      'adapter/.gitignore',
     ]),
   },
 };

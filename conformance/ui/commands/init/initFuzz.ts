@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { nearestConfig } from '../../../base/io/configNames.ts';
-import { clusterExamples, typescriptCluster, type Language } from './examples.ts';
+import { clusterExamples, typescriptCluster, type ClusterLanguage } from './examples.ts';
 import { type ExampleTarget, writeExample } from './initAdapter.ts';
 import { filesOf, type TemplateFile } from './templates.ts';
 
@@ -20,7 +20,7 @@ function configFiles({ folder, cwd }: ExampleTarget, template: string): Template
   return hasConfig ? [] : filesOf(template, ['bisim.config.ts']);
 }
 
-export function initFuzz(target: ExampleTarget, language: Language | undefined): Outcome {
+export function initFuzz(target: ExampleTarget, language: ClusterLanguage | undefined): Outcome {
   if (language === undefined) {
     return writeExample(target, {
       files: [typescriptCluster],

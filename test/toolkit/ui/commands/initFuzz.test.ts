@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   clusterExamples,
-  type Language,
+  type ClusterLanguage,
 } from '../../../../conformance/ui/commands/init/examples.ts';
 import { commandWords } from '../../../../conformance/checks/replay/exec/commandWords.ts';
 import { fuzzReportSchema } from '../../../../conformance/report/schemas/fuzzReport.ts';
@@ -38,7 +38,7 @@ const withDocumentedEdit = (source: string): string =>
       `\n${from === undefined ? '' : line.replace(from, to)}`,
   );
 
-async function checkExample(language: Language | undefined): Promise<void> {
+async function checkExample(language: ClusterLanguage | undefined): Promise<void> {
   const project = emptyProject();
   const environment = { ...noOptimizationEnvironment, TLA2TOOLS_JAR: (await testJar()).path };
   const flags = language === undefined ? [] : ['--language', language];
@@ -69,7 +69,7 @@ async function checkExample(language: Language | undefined): Promise<void> {
 }
 
 describe('init --fuzz', () => {
-  for (const language of [undefined, ...(Object.keys(clusterExamples) as Language[])]) {
+  for (const language of [undefined, ...(Object.keys(clusterExamples) as ClusterLanguage[])]) {
     it.skipIf(!hasJava || (language !== undefined && !runsExamplesIn(language)))(
       `writes an example in ${language ?? 'TypeScript'} that passes, and fails after its edit`,
       { timeout: 600_000 },
@@ -109,6 +109,14 @@ describe('init --fuzz', () => {
     expect((await runInProcess(project, args)).exitCode).toBe(0);
     expect(readFileSync(join(project.root, 'go.mod'), 'utf8')).toBe('module mine\n');
     expect((await runInProcess(project, args)).exitCode).toBe(2);
+  });
+
+  it.each(['c', 'cpp', 'c++'])('writes the header for %s, but only with --fuzz', async (name) => {
+    const project = emptyProject();
+    const { stderr } = await runInProcess(project, ['init', '--language', name]);
+    expect(stderr).toContain(`--language ${name} needs --fuzz`);
+    await runInProcess(project, ['init', '--fuzz', '--language', name]);
+    expect(existsSync(join(project.root, 'adapter/bisim_cluster.h'))).toBe(true);
   });
 
   it('rejects the flag of another example', async () => {

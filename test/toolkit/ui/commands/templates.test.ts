@@ -52,6 +52,7 @@ const variants: Readonly<Record<string, Variant>> = {
     templates: [...npmProject, 'seats/typescript'],
   },
   'a cluster in typescript': { flags: ['--fuzz'], templates: ['cluster/typescript'] },
+  'a cluster in c': { flags: ['--fuzz', '--language', 'c'], templates: ['cluster/c'] },
   ...Object.fromEntries(
     ['go', 'python', 'rust', 'java'].flatMap((language) => {
       const flags = ['--language', language];

@@ -8,12 +8,16 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"log"
 	"math/rand"
 	"os"
 	"runtime/debug"
 	"sort"
+	"strings"
+	"sync"
+	"time"
 )
 
 // Context is what a node gets when it starts.
@@ -24,6 +28,8 @@ type Context[M any] struct {
 	Disk map[string]any
 	// Rand is seeded for each run.
 	Rand *rand.Rand
+	// Seed is the same for all nodes of a run, so they can choose the library's options with it.
+	Seed int64
 	// Send does not copy the message, so neither side may change it afterwards.
 	Send func(to string, message M)
 }
@@ -47,6 +53,12 @@ type Cluster[N, M any] struct {
 	Restarts bool
 	TickMs   int
 	Converge []string
+	// Tolerates is nil unless fewer nodes may be down than a majority allows.
+	Tolerates      *int
+	NeedsElections bool
+	// Goroutines runs each node in a bubble with a virtual clock, which time.Sleep in a handler
+	// advances. An event ends when all its goroutines are blocked. See docs/bisim/threads.md.
+	Goroutines bool
 
 	Start     func(context Context[M]) N
 	Receive   func(node N, from string, message M)
@@ -54,6 +66,7 @@ type Cluster[N, M any] struct {
 	Timers    map[string]func(node N) bool
 	Timeouts  map[string]func(node N) bool
 	Faults    map[string]func(node N) bool
+	Changes   map[string]func(node N, target, other string) bool
 	Write     func(node N, value int, reply Reply) bool
 	Read      func(node N, reply Reply) bool
 	Reconnect func(node N, peer string)
@@ -69,7 +82,14 @@ func (c Cluster[N, M]) Serve() {
 		c.Describe = func(message M) string { return fmt.Sprintf("%+v", message) }
 	}
 	s := &bisimServer[N, M]{Cluster: c, running: map[string]N{}}
-	for in := json.NewDecoder(os.Stdin); ; {
+	if c.Goroutines {
+		if bisimNewBubbles == nil {
+			log.Fatal("Goroutines needs Go 1.25 or newer, and bisim_goroutines.go beside bisim_cluster.go.")
+		}
+		s.bubbles = bisimNewBubbles()
+	}
+	unanswered := strings.NewReader(os.Getenv(bisimUnansweredVariable))
+	for in := json.NewDecoder(io.MultiReader(unanswered, os.Stdin)); ; {
 		var request bisimRequest
 		if err := in.Decode(&request); err == io.EOF {
 			s.shutDown(c.Nodes...)
@@ -77,18 +97,53 @@ func (c Cluster[N, M]) Serve() {
 		} else if err != nil {
 			log.Fatal(err)
 		}
+		if request.Op == "reset" && s.bubbles != nil {
+			s.bubbles.shedLeaks(func() string {
+				rest, _ := io.ReadAll(io.MultiReader(in.Buffered(), unanswered))
+				return string(bisimJSON(request)) + string(rest)
+			})
+		}
 		fmt.Printf("@bisim %s\n", s.answer(request))
 	}
 }
 
 type bisimRequest struct {
 	Op, Node, From, Name, Peer string
+	Target, Other              string
 	ID, Value                  int
 	Seed, NowMs                int64
 	Detail                     bool
 }
 
 type bisimObject = map[string]any
+
+// bisimBubbles is implemented by bisim_goroutines.go, which older versions of Go ignore.
+type bisimBubbles interface {
+	isRepeatable() bool
+	open(node string)
+	// run performs the steps in the node's bubble. After each, it waits until the node is idle.
+	run(node string, seed uint64, steps ...func())
+	elapsed() time.Duration
+	close(node string)
+	shedLeaks(unanswered func() string)
+}
+
+var bisimNewBubbles func() bisimBubbles
+
+// The environment variable in which a process leaves its unanswered requests to its successor.
+const bisimUnansweredVariable = "BISIM_UNANSWERED"
+
+// bisimError is a panic that already has its stack trace, or needs none.
+type bisimError string
+
+// bisimFailure must be called on the goroutine that panicked.
+func bisimFailure(cause any) any {
+	switch cause.(type) {
+	case bisimError, bisimEncodingError:
+		return cause
+	}
+	return bisimError(fmt.Sprintf("%v\n%s", cause, debug.Stack()))
+}
 
 type bisimServer[N, M any] struct {
 	Cluster[N, M]
@@ -98,6 +153,13 @@ type bisimServer[N, M any] struct {
 	detail        bool
 	messages      []M
 	sent, answers []bisimObject
+	// outputs guards messages, sent and answers against the goroutines of a node.
+	outputs sync.Mutex
+	seed    int64
+	bubbles bisimBubbles
+	// The clock of each node, which continues after a restart, and the number of its events.
+	clocks map[string]time.Duration
+	events map[string]uint64
 }
 
 func (s *bisimServer[N, M]) answer(request bisimRequest) (line json.RawMessage) {
@@ -106,7 +168,7 @@ func (s *bisimServer[N, M]) answer(request bisimRequest) (line json.RawMessage) 
 		if failure, isOwn := cause.(bisimEncodingError); isOwn {
 			line = bisimJSON(bisimObject{"adapterError": failure.Error()})
 		} else if cause != nil {
-			line = bisimJSON(bisimObject{"error": fmt.Sprintf("%v\n%s", cause, debug.Stack())})
+			line = bisimJSON(bisimObject{"error": bisimFailure(cause)})
 		}
 	}()
 	s.sent, s.answers = nil, nil
@@ -116,31 +178,71 @@ func (s *bisimServer[N, M]) answer(request bisimRequest) (line json.RawMessage) 
 	case "reset":
 		s.shutDown(s.Nodes...)
 		s.disks, s.messages, s.detail = map[string]map[string]any{}, nil, request.Detail
-		s.random = rand.New(rand.NewSource(request.Seed))
+		s.seed, s.random = request.Seed, rand.New(rand.NewSource(request.Seed))
+		s.clocks, s.events = map[string]time.Duration{}, map[string]uint64{}
 		return bisimJSON(bisimObject{})
 	}
-	if !s.perform(request) && len(s.sent)+len(s.answers) == 0 {
+	if request.Op == "start" {
+		s.shutDown(request.Node)
+		if s.bubbles != nil {
+			s.bubbles.open(request.Node)
+		}
+	}
+	var applies bool
+	s.within(request.Node, func() { applies = s.perform(request) }, func() { line = s.result(request.Node, applies) })
+	return line
+}
+
+// within performs the steps as the node, and lets its goroutines run after each.
+func (s *bisimServer[N, M]) within(name string, steps ...func()) {
+	if s.bubbles == nil {
+		for _, step := range steps {
+			step()
+		}
+		return
+	}
+	// The seed does not depend on other nodes, so that a schedule can shrink.
+	hash := fnv.New64a()
+	fmt.Fprint(hash, s.seed, name, s.events[name])
+	s.bubbles.run(name, hash.Sum64(), steps...)
+}
+
+// advanceClock fires the timers of the node's goroutines that are due until then.
+func (s *bisimServer[N, M]) advanceClock(to time.Duration) {
+	if s.bubbles != nil {
+		time.Sleep(to - s.bubbles.elapsed())
+	}
+}
+
+func (s *bisimServer[N, M]) result(name string, applies bool) json.RawMessage {
+	if !applies && len(s.sent)+len(s.answers) == 0 {
 		return bisimJSON(bisimObject{"skipped": true})
 	}
-	view := s.View(s.running[request.Node])
+	if s.bubbles != nil {
+		s.clocks[name] = s.bubbles.elapsed()
+		s.events[name]++
+	}
+	view := s.View(s.running[name])
 	return bisimJSON(bisimObject{"view": view, "sent": s.sent, "answers": s.answers})
 }
 
-func (s *bisimServer[N, M]) greeting() bisimObject {
-	names := func(handlers map[string]func(N) bool) []string {
-		list := []string{}
-		for name := range handlers {
-			list = append(list, name)
-		}
-		// A seed must select the same events in every process.
-		sort.Strings(list)
-		return list
+func bisimNames[H any](handlers map[string]H) []string {
+	list := []string{}
+	for name := range handlers {
+		list = append(list, name)
 	}
+	// A seed must select the same events in every process.
+	sort.Strings(list)
+	return list
+}
+
+func (s *bisimServer[N, M]) greeting() bisimObject {
 	greeting := bisimObject{
 		"version": 1, "name": s.Name, "nodes": s.Nodes, "converge": s.Converge,
-		"timers": names(s.Timers), "timeouts": names(s.Timeouts), "faults": names(s.Faults),
+		"timers": bisimNames(s.Timers), "timeouts": bisimNames(s.Timeouts), "faults": bisimNames(s.Faults),
 		"write": s.Write != nil, "read": s.Read != nil,
-		"restarts": s.Restarts, "reconnect": s.Reconnect != nil,
+		"restarts": s.Restarts, "reconnect": s.Reconnect != nil, "changes": bisimNames(s.Changes),
+		"tolerates": s.Tolerates, "needsElections": s.NeedsElections,
 	}
 	if s.Network != nil {
 		greeting["network"] = s.Network
@@ -150,6 +252,10 @@ func (s *bisimServer[N, M]) greeting() bisimObject {
 	}
 	if s.TickMs != 0 {
 		greeting["tickMs"] = s.TickMs
+	}
+	if s.bubbles != nil && !s.bubbles.isRepeatable() {
+		greeting["repeatable"] = false
+		log.Print("Runs will not repeat, because repeatable.go has not built this adapter.")
 	}
 	return greeting
 }
@@ -168,6 +274,8 @@ func (s *bisimServer[N, M]) perform(request bisimRequest) bool {
 		return s.Timeouts[request.Name](node)
 	case "fault":
 		return s.Faults[request.Name](node)
+	case "change":
+		return s.Changes[request.Name](node, request.Target, request.Other)
 	case "write":
 		return s.Write(node, request.Value, s.replyTo(request.ID))
 	case "read":
@@ -175,6 +283,7 @@ func (s *bisimServer[N, M]) perform(request bisimRequest) bool {
 	case "reconnect":
 		s.Reconnect(node, request.Peer)
 	case "time":
+		s.advanceClock(time.Duration(request.NowMs) * time.Millisecond)
 		if s.OnTime != nil {
 			s.OnTime(node, request.NowMs)
 		}
@@ -183,11 +292,11 @@ func (s *bisimServer[N, M]) perform(request bisimRequest) bool {
 }
 
 func (s *bisimServer[N, M]) start(name string) {
-	s.shutDown(name)
+	s.advanceClock(s.clocks[name])
 	if s.disks[name] == nil {
 		s.disks[name] = map[string]any{}
 	}
-	context := Context[M]{Name: name, Disk: s.disks[name], Rand: s.random, Send: s.send}
+	context := Context[M]{Name: name, Disk: s.disks[name], Rand: s.random, Seed: s.seed, Send: s.send}
 	for _, peer := range s.Nodes {
 		if peer != name {
 			context.Peers = append(context.Peers, peer)
@@ -202,13 +311,18 @@ func (s *bisimServer[N, M]) shutDown(names ...string) {
 		node, isRunning := s.running[name]
 		delete(s.running, name)
 		if isRunning && s.Stop != nil {
-			s.Stop(node)
+			s.within(name, func() { s.Stop(node) })
+		}
+		if s.bubbles != nil {
+			s.bubbles.close(name)
 		}
 	}
 	s.sent, s.answers = nil, nil
 }
 
 func (s *bisimServer[N, M]) send(to string, message M) {
+	s.outputs.Lock()
+	defer s.outputs.Unlock()
 	envelope := bisimObject{"to": to, "id": len(s.messages)}
 	if s.detail {
 		envelope["text"] = s.Describe(message)
@@ -218,6 +332,8 @@ func (s *bisimServer[N, M]) send(to string, message M) {
 
 func (s *bisimServer[N, M]) replyTo(id int) Reply {
 	answer := func(ok bool, result any) {
+		s.outputs.Lock()
+		defer s.outputs.Unlock()
 		// The result is encoded now, because the node may change it before the event ends.
 		s.answers = append(s.answers, bisimObject{"id": id, "ok": ok, "result": bisimJSON(result)})
 	}

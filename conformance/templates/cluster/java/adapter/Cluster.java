@@ -44,6 +44,11 @@ public final class Cluster<N, M> {
     void receive(N node, String from, M message);
   }
 
+  /** Proposes a change of membership. A change that concerns one node ignores the other. */
+  public interface Change<N> {
+    boolean propose(N node, String target, String other);
+  }
+
   public interface Writer<N> {
     boolean write(N node, int value, Reply reply);
   }
@@ -55,6 +60,7 @@ public final class Cluster<N, M> {
   public final Map<String, Predicate<N>> timers = new TreeMap<>();
   public final Map<String, Predicate<N>> timeouts = new TreeMap<>();
   public final Map<String, Predicate<N>> faults = new TreeMap<>();
+  public final Map<String, Change<N>> changes = new TreeMap<>();
   public Writer<N> write;
   public BiPredicate<N, Reply> read;
   public boolean restarts;
@@ -62,6 +68,8 @@ public final class Cluster<N, M> {
   public Integer tickMs;
   public Consumer<N> onTime = node -> {};
   public List<String> converge;
+  public Integer tolerates;
+  public boolean needsElections;
   public Consumer<N> stop = node -> {};
 
   /** Requests are flat objects of names, numbers and booleans. */
@@ -129,7 +137,8 @@ public final class Cluster<N, M> {
             "version", 1, "name", name, "nodes", nodes, "network", network, "rules", rules,
             "timers", timers.keySet(), "timeouts", timeouts.keySet(), "faults", faults.keySet(),
             "write", write != null, "read", read != null, "restarts", restarts,
-            "reconnect", reconnect != null, "tickMs", tickMs, "converge", converge);
+            "reconnect", reconnect != null, "tickMs", tickMs, "converge", converge,
+            "changes", changes.keySet(), "tolerates", tolerates, "needsElections", needsElections);
       }
       case "reset" -> {
         nodes.forEach(this::shutDown);
@@ -149,6 +158,7 @@ public final class Cluster<N, M> {
       case "deliver" -> receiver.receive(node, request.get("from"), messages.get((int) number.applyAsLong("id")));
       case "timer" -> applies = timers.getOrDefault(request.get("name"), timeouts.get(request.get("name"))).test(node);
       case "fault" -> applies = faults.get(request.get("name")).test(node);
+      case "change" -> applies = changes.get(request.get("name")).propose(node, request.get("target"), request.get("other"));
       case "write" -> applies = write.write(node, (int) number.applyAsLong("value"), reply.get());
       case "read" -> applies = read.test(node, reply.get());
       case "reconnect" -> reconnect.accept(node, request.get("peer"));

@@ -19,7 +19,8 @@ Reply = namedtuple("Reply", "ok fail")
 
 def serve(name, start, receive, view, *, nodes=3, network="unordered", rules=None, timers={},
           timeouts={}, faults={}, write=None, read=None, restarts=False, reconnect=None,
-          stop=None, tick_ms=None, on_time=None, converge=None):
+          stop=None, tick_ms=None, on_time=None, converge=None, changes={},
+          tolerates=None, needs_elections=False):
     """Answers Bisim until it closes the input. See docs/bisim/fuzz.md for the arguments."""
     names = list("abcdefghi"[:nodes]) if isinstance(nodes, int) else list(nodes)
     running, disks, messages, sent, answers = {}, {}, [], [], []
@@ -53,6 +54,7 @@ def serve(name, start, receive, view, *, nodes=3, network="unordered", rules=Non
                 "timers": list(timers), "timeouts": list(timeouts), "faults": list(faults),
                 "write": bool(write), "read": bool(read), "restarts": restarts,
                 "reconnect": bool(reconnect), "tickMs": tick_ms, "converge": converge,
+                "changes": list(changes), "tolerates": tolerates, "needsElections": needs_elections,
             }
         if op == "reset":
             for each in names:
@@ -73,6 +75,8 @@ def serve(name, start, receive, view, *, nodes=3, network="unordered", rules=Non
             result = {**timers, **timeouts}[request["name"]](node)
         elif op == "fault":
             result = faults[request["name"]](node)
+        elif op == "change":
+            result = changes[request["name"]](node, request["target"], request["other"])
         elif op == "write":
             result = write(node, request["value"], reply_to(request["id"]))
         elif op == "read":

@@ -57,6 +57,8 @@ impl<N: Node> Context<N> {
 }
 
 pub type Handler<N> = fn(&mut N, &mut Context<N>) -> bool;
+/// Proposes a change of membership, given the positions of a target and of another node.
+pub type Change<N> = fn(&mut N, &mut Context<N>, usize, usize) -> bool;
 
 /// See docs/bisim/fuzz.md for the fields.
 pub struct Cluster<N: Node> {
@@ -68,6 +70,7 @@ pub struct Cluster<N: Node> {
     pub timers: Vec<(&'static str, Handler<N>)>,
     pub timeouts: Vec<(&'static str, Handler<N>)>,
     pub faults: Vec<(&'static str, Handler<N>)>,
+    pub changes: Vec<(&'static str, Change<N>)>,
     pub write: Option<fn(&mut N, &mut Context<N>, u64, Call) -> bool>,
     pub read: Option<fn(&mut N, &mut Context<N>, Call) -> bool>,
     pub restarts: bool,
@@ -75,6 +78,8 @@ pub struct Cluster<N: Node> {
     pub tick_ms: Option<u64>,
     pub on_time: Option<fn(&mut N, &mut Context<N>)>,
     pub converge: Option<Vec<&'static str>>,
+    pub tolerates: Option<usize>,
+    pub needs_elections: bool,
 }
 
 struct Run<N: Node> {
@@ -95,6 +100,7 @@ impl<N: Node> Cluster<N> {
             timers: Vec::new(),
             timeouts: Vec::new(),
             faults: Vec::new(),
+            changes: Vec::new(),
             write: None,
             read: None,
             restarts: false,
@@ -102,6 +108,8 @@ impl<N: Node> Cluster<N> {
             tick_ms: None,
             on_time: None,
             converge: None,
+            tolerates: None,
+            needs_elections: false,
         }
     }
 
@@ -129,6 +137,8 @@ impl<N: Node> Cluster<N> {
             "faults": names(&self.faults), "write": self.write.is_some(), "read": self.read.is_some(),
             "restarts": self.restarts, "reconnect": self.reconnect.is_some(),
             "tickMs": self.tick_ms, "converge": self.converge,
+            "changes": Vec::from_iter(self.changes.iter().map(|change| change.0)),
+            "tolerates": self.tolerates, "needsElections": self.needs_elections,
         })
     }
 
@@ -170,6 +180,10 @@ impl<N: Node> Cluster<N> {
             }
             "timer" => applies = fire(&[&self.timers, &self.timeouts], node, context),
             "fault" => applies = fire(&[&self.faults], node, context),
+            "change" => {
+                let found = self.changes.iter().find(|change| request["name"] == change.0);
+                applies = found.expect("a declared change").1(node, context, index("target"), index("other"))
+            }
             "write" => {
                 applies = self.write.unwrap()(node, context, number("value"), Call(number("id")))
             }

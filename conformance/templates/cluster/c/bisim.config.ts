@@ -1,0 +1,6 @@
+export default {
+  clusters: [{ name: 'example', exec: 'make -s -C adapter run' }],
+  // A run that skips or excuses anything is inconclusive, unless you accept that gap here:
+  // accept: { 'its-id': 'why that is safe' }. See docs/bisim/gaps.md in the bisim package.
+  gaps: { strict: true, accept: {} },
+};
