@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { replayReportSchema } from '../../conformance/report/schemas/replayReport.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
-import { buildAdapter, fuzzFlags } from './etcd-raft/study.ts';
+import { buildAdapter } from './etcd-raft/study.ts';
 import { checkConforms, checkFinds, raceNames } from './job-queue/study.ts';
-import { rustAndJavaChecks } from './rustAndJava.ts';
+import { clusterLibraryChecks } from './clusterLibraries.ts';
 import {
   checkFindsBug,
   checkReproduces,
@@ -111,25 +111,6 @@ const etcd: Check = {
   },
 };
 
-const etcdFuzz: Check = {
-  ...etcd,
-  name: 'etcd-raft@3.7.0 fuzz',
-  expectation: 'raises no alarm',
-  async run(seed) {
-    const cwd = join(import.meta.dirname, 'etcd-raft');
-    const adapter = '.bisim/fuzz-cluster';
-    await buildAdapter('./cluster', adapter);
-    const args = ['fuzz', '--exec', adapter, ...fuzzFlags, '--seed', `${seed}`];
-    const { exitCode, stdout, stderr } = await execa(process.execPath, [cli, ...args], {
-      cwd,
-      reject: false,
-    });
-    return exitCode === 0
-      ? undefined
-      : `exit code ${exitCode} in ${cwd}: bisim ${args.join(' ')}\n${stdout}${stderr}`;
-  },
-};
-
 const jobQueue: readonly Check[] = [
   ...raceNames.flatMap((race): Check[] => [
     {
@@ -187,8 +168,7 @@ export const checks: readonly Check[] = [
   ...bugs.flatMap(bugChecks),
   ...conforming.map((study) => replayCheck(study)),
   etcd,
-  etcdFuzz,
   ...pysyncobj,
   ...jobQueue,
-  ...rustAndJavaChecks,
+  ...clusterLibraryChecks,
 ];

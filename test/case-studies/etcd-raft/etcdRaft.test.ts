@@ -1,17 +1,16 @@
 /**
- * Checks etcd's Raft library against Election.tla, and fuzzes it under the Raft rules. The first
- * build takes 30 CPU seconds, so both run only with BISIM_LONG=1.
+ * Checks etcd's Raft library against Election.tla. The first build takes 30 CPU seconds, so this
+ * runs only with BISIM_LONG=1.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fuzzReportSchema } from '../../../conformance/report/schemas/fuzzReport.ts';
 import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
 import { isLong } from '../../tier.ts';
 import { runInProcess } from '../../toolkit/runInProcess.ts';
 import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';
 import { ToyProject } from '../../toolkit/toyProject.ts';
-import { buildAdapter, fuzzFlags } from './study.ts';
+import { buildAdapter } from './study.ts';
 
 const studyDirectory = import.meta.dirname;
 
@@ -50,15 +49,5 @@ describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3'
   it('fails the replay if a node was given the wrong voters', async () => {
     const [failure] = (await replay('-fault wrong-voters')).failures;
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Campaign', steps: 1 });
-  });
-
-  it('keeps every Raft rule under fuzzing', { timeout: 900_000 }, async () => {
-    await buildAdapter('./cluster', join(project.root, 'nodes'));
-    const args = ['fuzz', '--exec', './nodes', ...fuzzFlags, '--json'];
-    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
-    const { stdout } = await runInProcess(project, args, environment);
-    const report = fuzzReportSchema.parse(JSON.parse(stdout));
-    expect(report).toMatchObject({ verdict: 'ok', notChecked: [] });
-    expect(Object.values(report.eventCounts)).not.toContain(0);
   });
 });

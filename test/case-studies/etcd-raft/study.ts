@@ -1,11 +1,5 @@
 import { execa } from 'execa';
 
-/** The flags of `bisim fuzz` for this study. A pass must have exercised snapshots and conflicts. */
-export const fuzzFlags: readonly string[] = [
-  ...['--steps', '50000'],
-  ...['--reach', 'SnapshotInstalled', '--reach', 'EntryReplaced', '--reach', 'AcknowledgedWrite'],
-];
-
 /**
  * Builds the adapter for replay (`.`) or for fuzzing (`./cluster`). A Go package is one directory, so
  * an overlay adds the helpers of `bisim init` to it.

@@ -1,16 +1,16 @@
-// Runs etcd's Raft library under random schedules, with writes, ReadIndex reads, snapshots,
-// compaction and restarts:
+// Runs etcd's Raft library under random schedules, with writes, ReadIndex reads, changes of
+// membership, transfers of leadership, snapshots, asynchronous storage and restarts:
 //
 //	bisim fuzz --exec "go run -overlay overlay.json ./cluster" --reach SnapshotInstalled --reach EntryReplaced
 package main
 
 import (
-	"encoding/json"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"log"
-	"math"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 
@@ -20,26 +20,44 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The library numbers its nodes from 1, and uses 0 for none.
-var names = []string{"a", "b", "c"}
-var members = &pb.ConfState{Voters: []uint64{1, 2, 3}}
+const electionTicks = 10
 
-type Disk struct {
-	*raft.MemoryStorage
-	// ReadIndex needs a context that is unique, even across restarts.
-	readCount int
+// The library numbers its nodes from 1, and uses 0 for none.
+var names = []string{"a", "b", "c", "d", "e"}
+
+func idOf(name string) uint64 { return uint64(slices.Index(names, name) + 1) }
+
+// Options are chosen for each run.
+type Options struct {
+	firstVoters, votersMin, messageBytes, inFlightMax int
+	hasPreVote, checksQuorum, isAsync, leavesJoint    bool
+	compactsOften, doubtsSnapshots                    bool
+}
+
+func optionsOf(seed int64) Options {
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	pick := func(choices ...int) int { return choices[random.IntN(len(choices))] }
+	oneIn := func(n int) bool { return random.IntN(n) == 0 }
+	// An entry has about 8 bytes, so a backlog usually takes several messages.
+	return Options{
+		firstVoters: pick(3, 3, 3, 4), votersMin: pick(1, 2, 3, 3), messageBytes: pick(1, 16, 256), inFlightMax: pick(1, 4, 4),
+		hasPreVote: oneIn(2), checksQuorum: oneIn(2), isAsync: oneIn(3), leavesJoint: oneIn(2),
+		compactsOften: oneIn(3), doubtsSnapshots: oneIn(2),
+	}
 }
 
 type Node struct {
 	Context[*pb.Message]
-	raft         *raft.RawNode
-	disk         *Disk
-	applied      []int
-	appliedIndex uint64
-	writes       map[int]Reply
-	reads        map[string]Reply
+	Options
+	State
+	raft   *raft.RawNode
+	disk   *Disk
+	writes map[int]Reply
+	reads  map[string]Reply
 	// The reads that the leader has confirmed, and that wait for their index to be applied.
 	confirmed []raft.ReadState
+	// The work for the two threads of asynchronous storage.
+	toAppend, toApply []*pb.Message
 }
 
 func check(err error) {
@@ -54,23 +72,18 @@ func must[T any](value T, err error) T {
 }
 
 func start(context Context[*pb.Message]) *Node {
-	disk, isRestart := context.Disk["raft"].(*Disk)
-	if !isRestart {
-		disk = &Disk{MemoryStorage: raft.NewMemoryStorage()}
-		metadata := &pb.SnapshotMetadata{ConfState: members}
-		check(disk.ApplySnapshot(&pb.Snapshot{Data: []byte("[]"), Metadata: metadata}))
-		context.Disk["raft"] = disk
+	n := &Node{Context: context, Options: optionsOf(context.Seed), writes: map[int]Reply{}, reads: map[string]Reply{}}
+	if n.Disk["raft"] == nil {
+		n.Disk["raft"] = newDisk(n.firstVoters)
 	}
-	n := &Node{Context: context, disk: disk, writes: map[int]Reply{}, reads: map[string]Reply{}}
-	n.restore(must(disk.Snapshot()))
+	n.disk = n.Disk["raft"].(*Disk)
+	n.State = stateOf(must(n.disk.Snapshot()))
 	n.raft = must(raft.NewRawNode(&raft.Config{
-		ID:            uint64(slices.Index(names, n.Name) + 1),
-		ElectionTick:  10,
-		HeartbeatTick: 1,
-		Storage:       disk,
-		// About two entries, so that a backlog takes several messages.
-		MaxSizePerMsg:   16,
-		MaxInflightMsgs: 4,
+		ID: idOf(n.Name), ElectionTick: electionTicks, HeartbeatTick: 1, Storage: Storage{n.disk, &n.State},
+		MaxSizePerMsg: uint64(n.messageBytes), MaxInflightMsgs: n.inFlightMax, MaxUncommittedEntriesSize: 24,
+		PreVote: n.hasPreVote, CheckQuorum: n.checksQuorum, AsyncStorageWrites: n.isAsync,
+		// Otherwise the application would have to stop a leader that is removed.
+		StepDownOnRemoval: true,
 		// The network duplicates messages, and Raft would append a forwarded proposal twice.
 		DisableProposalForwarding: true,
 		Logger:                    &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
@@ -79,69 +92,65 @@ func start(context Context[*pb.Message]) *Node {
 	return n
 }
 
-func (n *Node) restore(snapshot *pb.Snapshot) {
-	check(json.Unmarshal(snapshot.GetData(), &n.applied))
-	n.appliedIndex = snapshot.GetMetadata().GetIndex()
-}
-
-// valueOf returns 0 for the empty entry of a new leader.
-func valueOf(entry *pb.Entry) int {
-	if len(entry.GetData()) == 0 {
-		return 0
-	}
-	return must(strconv.Atoi(string(entry.GetData())))
-}
-
 // settle is the loop that the library requires of every application: persist, send, then apply.
 // It returns whether there was anything to do.
 func (n *Node) settle() bool {
 	hasWork := n.raft.HasReady()
 	for n.raft.HasReady() {
 		ready := n.raft.Ready()
-		if !raft.IsEmptySnap(ready.Snapshot) {
-			check(n.disk.ApplySnapshot(ready.Snapshot))
-			n.restore(ready.Snapshot)
+		if !n.isAsync {
+			n.persist(ready.Snapshot, ready.HardState, ready.Entries)
 		}
-		if !raft.IsEmptyHardState(ready.HardState) {
-			check(n.disk.SetHardState(ready.HardState))
+		n.route(ready.Messages)
+		if !n.isAsync {
+			n.apply(ready.CommittedEntries)
+			n.raft.Advance(ready)
 		}
-		check(n.disk.Append(ready.Entries))
-		for _, m := range ready.Messages {
-			n.Send(names[m.GetTo()-1], proto.CloneOf(m))
-		}
-		for _, entry := range ready.CommittedEntries {
-			n.apply(entry)
-		}
-		n.confirmed = slices.DeleteFunc(append(n.confirmed, ready.ReadStates...), n.serveRead)
-		n.raft.Advance(ready)
+		n.confirmed = append(n.confirmed, ready.ReadStates...)
 	}
+	n.confirmed = slices.DeleteFunc(n.confirmed, n.serveRead)
 	return hasWork
 }
 
-func (n *Node) apply(entry *pb.Entry) {
-	n.appliedIndex = entry.GetIndex()
-	if value := valueOf(entry); value != 0 {
-		n.applied = append(n.applied, value)
-		if reply, isWaiting := n.writes[value]; isWaiting {
-			reply.OK(nil)
+func (n *Node) route(messages []*pb.Message) {
+	for _, m := range messages {
+		switch m.GetTo() {
+		case raft.LocalAppendThread:
+			n.toAppend = append(n.toAppend, m)
+		case raft.LocalApplyThread:
+			n.toApply = append(n.toApply, m)
+		case idOf(n.Name):
+			n.step(m)
+		default:
+			n.Send(names[m.GetTo()-1], proto.CloneOf(m))
 		}
+	}
+}
+
+func (n *Node) step(m *pb.Message) {
+	// A response may come from a node that has been removed since.
+	if err := n.raft.Step(m); !errors.Is(err, raft.ErrStepPeerNotFound) {
+		check(err)
 	}
 }
 
 func (n *Node) serveRead(read raft.ReadState) (isDone bool) {
-	if read.Index > n.appliedIndex {
+	if read.Index > n.index {
 		return false
 	}
 	if reply, isWaiting := n.reads[string(read.RequestCtx)]; isWaiting {
 		delete(n.reads, string(read.RequestCtx))
-		reply.OK(n.applied)
+		reply.OK(n.Applied)
 	}
 	return true
 }
 
 func (n *Node) receive(_ string, m *pb.Message) {
+	// A snapshot replaces the configuration at once, so no older change may be applied after it.
+	for m.GetType() == pb.MsgSnap && n.applyQueued() {
+	}
 	// The library changes a message that it forwards, and a duplicate may still be in transit.
-	check(n.raft.Step(proto.CloneOf(m)))
+	n.step(proto.CloneOf(m))
 	n.settle()
 }
 
@@ -149,47 +158,77 @@ func (n *Node) isLeader() bool {
 	return n.raft.BasicStatus().RaftState == raft.StateLeader
 }
 
-// Only a leader ticks, because the library's election timeout is random and cannot be seeded.
 func (n *Node) heartbeat() bool {
-	if n.isLeader() {
-		n.raft.Tick()
+	if !n.isLeader() {
+		return false
 	}
-	return n.settle()
+	n.raft.Tick()
+	n.settle()
+	return true
 }
 
-func (n *Node) campaign() bool {
-	check(n.raft.Campaign())
-	return n.settle()
+// expire ticks until the node campaigns. A node that may not campaign only ends its leader's lease.
+func (n *Node) expire() bool {
+	if n.isLeader() {
+		return false
+	}
+	for i := 0; i < electionTicks && !n.raft.HasReady(); i++ {
+		n.raft.Tick()
+	}
+	return n.settle() || n.raft.BasicStatus().Lead != raft.None
 }
 
 // reportSnapshots does the transport's duty. Until then, a leader sends that follower no entries.
 func (n *Node) reportSnapshots() (isReported bool) {
+	status := raft.SnapshotFinish
+	if n.doubtsSnapshots {
+		status = raft.SnapshotFailure
+	}
 	n.raft.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {
 		if progress.State == tracker.StateSnapshot {
-			n.raft.ReportSnapshot(id, raft.SnapshotFinish)
+			n.raft.ReportSnapshot(id, status)
 			isReported = true
 		}
 	})
 	return n.settle() || isReported
 }
 
-func (n *Node) compact() bool {
-	if n.appliedIndex < must(n.disk.FirstIndex()) {
+func (n *Node) reportUnreachable() bool {
+	if !n.isLeader() {
 		return false
 	}
-	must(n.disk.CreateSnapshot(n.appliedIndex, members, must(json.Marshal(n.applied))))
-	check(n.disk.Compact(n.appliedIndex))
+	for _, peer := range n.Peers {
+		n.raft.ReportUnreachable(idOf(peer))
+	}
+	n.settle()
+	return true
+}
+
+// transfer asks the leader to hand over to this node.
+func (n *Node) transfer() bool {
+	if n.isLeader() {
+		return false
+	}
+	n.raft.TransferLeader(idOf(n.Name))
+	return n.settle()
+}
+
+// isAccepted is false if the library has dropped a proposal, for example during a transfer.
+func (n *Node) isAccepted(err error) bool {
+	if errors.Is(err, raft.ErrProposalDropped) {
+		return false
+	}
+	check(err)
+	n.settle()
 	return true
 }
 
 func (n *Node) write(value int, reply Reply) bool {
 	err := n.raft.Propose([]byte(strconv.Itoa(value)))
-	if errors.Is(err, raft.ErrProposalDropped) {
-		return false
+	if err == nil {
+		n.writes[value] = reply
 	}
-	check(err)
-	n.writes[value] = reply
-	return n.settle()
+	return n.isAccepted(err)
 }
 
 func (n *Node) read(reply Reply) bool {
@@ -204,44 +243,70 @@ func (n *Node) read(reply Reply) bool {
 	return true
 }
 
-func (n *Node) view() any {
-	status := n.raft.BasicStatus()
-	first, last := must(n.disk.FirstIndex()), must(n.disk.LastIndex())
-	entries := []map[string]any{}
-	if first <= last {
-		for _, entry := range must(n.disk.Entries(first, last+1, math.MaxUint64)) {
-			entries = append(entries, map[string]any{"term": entry.GetTerm(), "value": valueOf(entry)})
+// change proposes one step for the target and, if there are two, one for the other node. Two steps
+// enter a joint configuration, and none leaves it. The library refuses while a change is pending.
+func change(steps ...pb.ConfChangeType) func(n *Node, target, other string) bool {
+	return func(n *Node, target, other string) bool {
+		if !n.isLeader() {
+			return false
 		}
+		config, proposal := n.raft.Status().Config, &pb.ConfChangeV2{}
+		voterCount := len(config.Voters[0])
+		for i, step := range steps {
+			id := idOf([]string{target, other}[i])
+			_, isVoter := config.Voters[0][id]
+			_, isLearner := config.Learners[id]
+			switch {
+			case step == pb.ConfChangeAddNode && !isVoter:
+				voterCount++
+			case step != pb.ConfChangeAddNode && isVoter:
+				voterCount--
+			case step == pb.ConfChangeAddNode || isLearner == (step == pb.ConfChangeAddLearnerNode):
+				return false
+			}
+			proposal.Changes = append(proposal.Changes, &pb.ConfChangeSingle{Type: step.Enum(), NodeId: new(id)})
+		}
+		if voterCount < n.votersMin || len(steps) == 0 && len(config.Voters[1]) == 0 {
+			return false
+		}
+		if len(steps) > 1 && !n.leavesJoint {
+			proposal.Transition = pb.ConfChangeTransitionJointExplicit.Enum()
+		}
+		return n.isAccepted(n.raft.ProposeConfChange(proposal))
 	}
-	next, match := map[string]uint64{}, map[string]uint64{}
-	view := map[string]any{
-		"term": status.GetTerm(), "role": "follower", "vote": nil, "commit": status.GetCommit(),
-		"base": first - 1, "log": entries, "applied": n.applied, "next": next, "match": match,
-	}
-	if status.GetVote() != raft.None {
-		view["vote"] = names[status.GetVote()-1]
-	}
-	switch status.RaftState {
-	case raft.StateCandidate:
-		view["role"] = "candidate"
-	case raft.StateLeader:
-		view["role"] = "leader"
-		n.raft.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {
-			next[names[id-1]], match[names[id-1]] = progress.Next, progress.Match
-		})
-	}
-	return view
+}
+
+// zeros removes the jitter from the library's election timeout, which it draws from crypto/rand.
+type zeros struct{}
+
+func (zeros) Read(bytes []byte) (int, error) {
+	clear(bytes)
+	return len(bytes), nil
 }
 
 func main() {
+	cryptorand.Reader = zeros{}
+	const voter, learner, remove = pb.ConfChangeAddNode, pb.ConfChangeAddLearnerNode, pb.ConfChangeRemoveNode
 	type handlers = map[string]func(*Node) bool
 	Cluster[*Node, *pb.Message]{
 		Name: "etcd-raft", Nodes: names, Network: "unordered", Rules: "raft", Restarts: true,
 		Start: start, Receive: (*Node).receive, View: (*Node).view,
 		Write: (*Node).write, Read: (*Node).read,
-		Timers:   handlers{"heartbeat": (*Node).heartbeat, "snapshot-sent": (*Node).reportSnapshots},
-		Timeouts: handlers{"election": (*Node).campaign},
-		Faults:   handlers{"compact": (*Node).compact},
+		Timers: handlers{
+			"heartbeat": (*Node).heartbeat, "snapshot-sent": (*Node).reportSnapshots,
+			"flush": (*Node).flush, "apply": (*Node).applyQueued,
+			"compact-often": func(n *Node) bool { return n.compactsOften && n.compact() },
+		},
+		Timeouts: handlers{"election": (*Node).expire},
+		Faults: handlers{
+			"compact": (*Node).compact, "transfer": (*Node).transfer, "flush-oldest": (*Node).flushOldest,
+			"unreachable": (*Node).reportUnreachable,
+		},
+		Changes: map[string]func(*Node, string, string) bool{
+			"addVoter": change(voter), "addLearner": change(learner), "remove": change(remove),
+			"replace": change(voter, remove), "swapRoles": change(voter, learner),
+			"addTwo": change(voter, voter), "removeTwo": change(remove, remove), "leaveJoint": change(),
+		},
 		Describe: func(m *pb.Message) string { return raft.DescribeMessage(m, nil) },
 	}.Serve()
 }

@@ -89,7 +89,10 @@ for (const language of Object.keys(changes) as ClusterLanguage[]) {
       { ...swap, target: 'b', other: 'c' },
       { ...swap, target: 'c', other: 'b' },
     ]);
-    expect(descriptionSchema.parse(greeting)).toMatchObject({ changes: ['swap'], repeatable: true });
+    expect(descriptionSchema.parse(greeting)).toMatchObject({
+      changes: ['swap'],
+      repeatable: true,
+    });
     expect(applied).toMatchObject({ view: { term: 0 } });
     expect(skipped).toEqual({ skipped: true });
   });

@@ -1,4 +1,4 @@
-/** The studies that run Rust and Java libraries under `bisim fuzz`. See docs/bisim/case-studies-clusters.md. */
+/** The studies that run Go, Rust and Java libraries under `bisim fuzz`. See docs/bisim/case-studies-clusters.md. */
 import { readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { execa, execaSync } from 'execa';
@@ -6,6 +6,7 @@ import { fuzzReportSchema } from '../../conformance/report/schemas/fuzzReport.ts
 import { templatePath } from '../../conformance/ui/commands/init/templates.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
 import type { Check } from './checks.ts';
+import { buildAdapter } from './etcd-raft/study.ts';
 
 interface Library {
   readonly folder: string;
@@ -38,6 +39,26 @@ const crate = (folder: string, version: string): Library => ({
 });
 const omnipaxos = crate('omnipaxos', '0.2.4');
 const foca = crate('foca', '2.0.0');
+const raftRs = crate('raft-rs', '0.7.0');
+
+const needsGo = (): string | undefined => (hasToolchain('go') ? undefined : 'Go is not installed');
+const etcd: Library = {
+  folder: 'etcd-raft',
+  version: '3.7.0',
+  skipReason: needsGo,
+  build: () => buildAdapter('./cluster', '.bisim/fuzz-cluster'),
+  command: '.bisim/fuzz-cluster',
+};
+const hashicorp: Library = {
+  folder: 'hashicorp-raft',
+  version: '1.8.0',
+  skipReason: needsGo,
+  build(cwd) {
+    const launcher = templatePath({ template: 'cluster/go', path: 'adapter/repeatable.go' });
+    return execa({ cwd })`go run ${launcher} build -overlay overlay.json -o .bisim/cluster .`;
+  },
+  command: '.bisim/cluster',
+};
 
 const classPath = ['.bisim/classes', '.bisim/lib/*'].join(delimiter);
 const microraft: Library = {
@@ -124,7 +145,31 @@ function programCheck(library: Library, program: string, message: string): Check
   };
 }
 
-export const rustAndJavaChecks: readonly Check[] = [
+function scenarioCheck(scenario: string): Check {
+  return {
+    name: `${hashicorp.folder}@${hashicorp.version} plain ${scenario}`,
+    expectation: 'shows the bug',
+    isSeeded: false,
+    skipReason: needsGo,
+    async run() {
+      const cwd = join(import.meta.dirname, hashicorp.folder);
+      const { stdout, stderr } = await execa({ cwd, reject: false })`go run ./plain ${scenario}`;
+      return stdout.startsWith('bug:') ? undefined : `${scenario} shows no bug\n${stderr}`;
+    },
+  };
+}
+
+/** A pass must have exercised snapshots and conflicts. */
+const raftGoals = ['--reach', 'SnapshotInstalled', '--reach', 'EntryReplaced'];
+
+export const clusterLibraryChecks: readonly Check[] = [
+  fuzzCheck(etcd, { flags: raftGoals }),
+  fuzzCheck(raftRs, { flags: raftGoals }),
+  fuzzCheck(hashicorp, { flags: raftGoals }),
+  fuzzCheck(hashicorp, { adapterFlag: '-trailing-logs 1', finds: 'progress' }),
+  ...['livelock', 'lost-response', 'fast-heartbeat', 'stuck-transfer', 'stale-read'].map(
+    scenarioCheck,
+  ),
   fuzzCheck(omnipaxos, {
     adapterFlag: '--snapshots',
     flags: ['--waive', 'progress'],
@@ -139,5 +184,5 @@ export const rustAndJavaChecks: readonly Check[] = [
   programCheck(foca, 'self_announce', 'the member has rejected its own message'),
   fuzzCheck(foca, { adapterFlag: '--workaround' }),
   fuzzCheck(foca, { adapterFlag: '--workaround', trace: 'orphaned-suspicion.schedule.json' }),
-  fuzzCheck(microraft, { flags: ['--reach', 'SnapshotInstalled', '--reach', 'EntryReplaced'] }),
+  fuzzCheck(microraft, { flags: raftGoals }),
 ];

@@ -1,0 +1,72 @@
+// By default, the adapter avoids the library's known bugs, so that a search needs no waiver and
+// can find others. Each flag exposes one of them, and a program in plain/ confirms it.
+
+package main
+
+import (
+	"flag"
+	"math"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+var (
+	trailingLogs   = flag.Int("trailing-logs", -1, "set TrailingLogs, and leave snapshots to the library")
+	fastHeartbeats = flag.Bool("fast-heartbeats", false, "handle heartbeats outside the main loop, as NetworkTransport does")
+	anyTransfer    = flag.Bool("any-transfer", false, "allow several transfers of leadership in one term")
+	anyVerify      = flag.Bool("any-verify", false, "serve every read by VerifyLeader")
+)
+
+// entriesToKeep is TrailingLogs for the next snapshot. A follower rejects for ever an append whose
+// previous entry it has compacted, so only a leader compacts, and it keeps its last committed entry.
+func (n *Node) entriesToKeep() uint64 {
+	if *trailingLogs >= 0 {
+		return uint64(*trailingLogs)
+	}
+	if !n.isLeader() || len(n.applied) == 0 {
+		return math.MaxInt32
+	}
+	return n.raft.LastIndex() - n.raft.CommitIndex() + 1
+}
+
+// installSnapshot adds the two rules of the Raft paper's InstallSnapshot that the library lacks:
+// a log that contains the snapshot's last entry stays, and any other log is discarded.
+func (n *Node) installSnapshot(m Message, request *raft.InstallSnapshotRequest) raft.RPCResponse {
+	index, logs := request.LastLogIndex, n.disk.logs
+	var entry raft.Log
+	hasEntry := logs.GetLog(index, &entry) == nil && entry.Term == request.LastLogTerm
+	if term := n.raft.CurrentTerm(); request.Term >= term && (hasEntry || index <= n.base()) {
+		// A heartbeat makes the library adopt the sender's term and leadership.
+		n.transport.serve(Message{Request: &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}})
+		return raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: request.Term, Success: true}}
+	}
+	last := must(logs.LastIndex())
+	response := n.transport.serve(m)
+	if response.Error != nil || !response.Response.(*raft.InstallSnapshotResponse).Success {
+		return response
+	}
+	if first := must(logs.FirstIndex()); first > 0 {
+		check(logs.DeleteRange(first, last))
+	}
+	// The library looks for an append's previous entry in the log, even if the snapshot ends with it.
+	check(logs.StoreLog(&raft.Log{Index: index, Term: request.LastLogTerm, Type: raft.LogNoop}))
+	if last >= index {
+		// The library remembers the last of the discarded entries until it is opened again.
+		n.stop()
+		n.open()
+	}
+	return response
+}
+
+// mayTransfer allows one transfer per term. A second can block for ever, and with it all writes.
+func (n *Node) mayTransfer() bool {
+	return *anyTransfer || n.transferTerm != n.raft.CurrentTerm()
+}
+
+// mayVerify reports whether VerifyLeader is sound now. It counts the responses to requests that were
+// sent before the call, and those of servers without a vote.
+func (n *Node) mayVerify() bool {
+	voters, learners := n.members()
+	return *anyVerify || len(n.transport.waiting) == 0 && len(learners) == 0 && slices.Contains(voters, n.Name)
+}
