@@ -15,7 +15,9 @@ import {
 } from './evidence.ts';
 import { withinMemory } from './withinMemory.ts';
 import { findInvalidEventualRead } from './weaker/eventualReads.ts';
-import { explain, briefViolation } from './why/explainViolation.ts';
+import { monitorOf } from './monitors/monitor.ts';
+import { describeElementViolation, prefixSearchRowsMax } from './why/elementViolation.ts';
+import { explain, explainPrefix, briefViolation } from './why/explainViolation.ts';
 import type { Explanation } from './why/explainViolation.ts';
 import { showValue } from './interner.ts';
 import { restartOnNewField } from './models/fieldTracking.ts';
@@ -79,8 +81,10 @@ export interface HistoryResult extends Partial<Explanation> {
   readonly undecided?: readonly Undecided[];
   /** On `unknown`: which limit was reached. */
   readonly spent?: 'steps' | 'time' | 'memory';
-  /** The name of the anomaly, for models other than linearizability. */
+  /** The name of the anomaly, for queues, sets and models other than linearizability. */
   readonly anomaly?: string;
+  /** The element of a queue or a set that the anomaly concerns. */
+  readonly element?: unknown;
   /** On `ok`, if requested: the operations that took effect, in a valid order. */
   readonly order?: readonly Operation[];
   /** Additional findings, such as observed staleness or further anomalies. */
@@ -161,6 +165,7 @@ function* checkColumns(
     switches,
     rowPartitions,
     machineOf: compileMachine,
+    monitor: switches.uniqueValues ? monitorOf(model) : undefined,
   });
   return yield* buildResult(columns, model, decision, options);
 }
@@ -180,6 +185,15 @@ export function* buildResult(
     return { verdict: 'ok', ...counts, ...orderFields };
   }
   if (outcome.verdict === 'unknown') return { ...undecidedResult(columns, outcome), ...counts };
+  if (outcome.refuted !== undefined) {
+    const { partition, violation } = outcome.refuted;
+    const description = describeElementViolation(columns, model, partition, violation);
+    const result = { verdict: 'violation', ...counts, ...description } as const;
+    options.onViolation?.(result);
+    if (options.explainMs === 0 || partition.rows.length > prefixSearchRowsMax) return result;
+    const isOutOfTime = explanationTimer(deadlineMs, options);
+    return { ...result, ...(yield* explainPrefix(columns, partition, model, isOutOfTime)) };
+  }
   const violatingDecision = outcome.unresolved[0] as PartitionDecision;
   const violation = {
     verdict: 'violation',

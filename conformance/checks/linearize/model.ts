@@ -73,6 +73,11 @@ export interface Model<S = unknown> {
   compile?(columns: Columns, partition: Partition): Coroutine<Machine>;
   /** Set by the built-in register models, for which the search uses a specialized machine. */
   readonly registers?: Registers;
+  /**
+   * Set by the built-in queue and set, whose histories need no search if values are unique. `step`
+   * is the function that this holds for.
+   */
+  readonly collection?: { readonly kind: 'queue' | 'set'; readonly step: unknown };
   /** For built-in models: the transition function on interned values. */
   valueSteps?(columns: Columns): ValueSteps;
   /** For built-in models: the interned partition ID of each row. */

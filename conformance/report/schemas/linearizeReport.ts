@@ -55,6 +55,8 @@ const file = z.object({
     .optional(),
   /** The name of the anomaly, if the model classifies anomalies. */
   anomaly: z.string().optional(),
+  /** The element of a queue or a set that the anomaly concerns. */
+  element: z.unknown().optional(),
   notes: z.array(z.string()).optional(),
   /** With --order and the verdict `ok`, the operations that took effect, in a legal order. */
   order: z.array(operation).optional(),

@@ -9,6 +9,8 @@ import type { CheckOptions } from '../linearizability.ts';
 import type { Machine, Model, Partition } from '../model.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import type { Coroutine } from '../coroutine.ts';
+import type { ElementViolation } from '../monitors/decision.ts';
+import type { Monitor } from '../monitors/monitor.ts';
 import { PartitionDecision } from './decidePartition.ts';
 import { splitPartitions } from './partition.ts';
 import { passesShortSearch } from './shortSearch.ts';
@@ -30,6 +32,8 @@ interface DecideOptions extends CheckOptions {
   readonly switches: Switches;
   /** The partition ID of each row, or undefined if the history is not split. */
   readonly rowPartitions: Int32Array | undefined;
+  /** Decides keys without a machine, if the model has such an algorithm. */
+  readonly monitor?: Monitor | undefined;
   readonly machineOf: (columns: Columns, partition: Partition, model: Model) => Coroutine<Machine>;
 }
 
@@ -38,7 +42,7 @@ export function* decideHistory(
   model: Model,
   options: DecideOptions,
 ): Coroutine<HistoryDecision> {
-  const { rowPartitions, machineOf, switches, seed = 1, limitMs = Infinity } = options;
+  const { rowPartitions, machineOf, monitor, switches, seed = 1, limitMs = Infinity } = options;
   const deadlineMs = performance.now() + limitMs;
   checkOperationNames(columns, model);
   const valueSteps =
@@ -56,7 +60,17 @@ export function* decideHistory(
     if (!useShortSearch || !passesShortSearch(partition, valueSteps)) partitions.push(partition);
     yield;
   }
-  const decisionFactories = partitions.map((partition) => {
+  const unmonitored: Partition[] = [];
+  for (const partition of partitions) {
+    const decision = monitor && (yield* monitor(columns, partition));
+    if (decision === undefined) unmonitored.push(partition);
+    else if (decision.verdict === 'violation') {
+      const refuted = { partition, violation: decision };
+      const outcome = { verdict: 'violation', steps: 0, unresolved: [], refuted } as const;
+      return { partitions, deadlineMs, outcome };
+    } else yield;
+  }
+  const decisionFactories = unmonitored.map((partition) => {
     return function* (): Coroutine<PartitionDecision> {
       const machine = yield* machineOf(columns, partition, model);
       return yield* PartitionDecision.create(partition, machine, switches, seed);
@@ -91,6 +105,8 @@ export interface Outcome {
   readonly steps: number;
   /** The decision that found a violation, or those that are still undecided. */
   readonly unresolved: readonly PartitionDecision[];
+  /** The key in which a monitor found a violation. `unresolved` is then empty. */
+  readonly refuted?: { readonly partition: Partition; readonly violation: ElementViolation };
   /** For the verdict `unknown`: the limit that was reached. */
   readonly spent?: 'steps' | 'time' | 'memory';
 }

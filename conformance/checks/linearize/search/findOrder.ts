@@ -1,6 +1,6 @@
 /**
  * Finds a linearization of a history that is already known to be valid, for callers that request
- * the order. Each key is searched again, because the shortcuts decide without producing an order.
+ * the order. Each key is decided again, because most shortcuts do not produce an order.
  * Every operation gets the earliest linearization point that its key's order allows, and the orders
  * of all keys are merged by those points.
  */
@@ -10,6 +10,7 @@ import type { Model, Partition } from '../model.ts';
 import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
 import type { Coroutine } from '../coroutine.ts';
+import { monitorOf } from '../monitors/monitor.ts';
 import { Search } from './search.ts';
 import { allOn } from './switches.ts';
 
@@ -34,25 +35,16 @@ export function* linearizedRows(
 ): Coroutine<number[] | undefined> {
   const rows: number[] = [];
   const points: number[] = [];
+  const monitor = monitorOf(model);
   for (const partition of partitions) {
-    const machine = yield* compileMachine(columns, partition, model);
-    let seed = 17;
-    let search = yield* Search.create(partition, machine, allOn, seed);
-    for (
-      let verdict = search.run(stepsPerYield);
-      verdict !== 'ok';
-      verdict = search.run(stepsPerYield)
-    ) {
-      if (performance.now() > deadlineMs) return undefined;
-      yield;
-      if (verdict === 'paused') continue;
-      // An order exists, so this violation comes from a hash collision. Retry with another seed.
-      seed += 1;
-      search = yield* Search.create(partition, machine, allOn, seed);
-    }
+    const decision = monitor && (yield* monitor(columns, partition));
+    const keyOrder =
+      decision?.verdict === 'ok'
+        ? decision.order
+        : yield* searchOrder(columns, model, partition, deadlineMs);
+    if (keyOrder === undefined) return undefined;
     let point = -Infinity;
-    for (const op of search.best) {
-      const row = partition.rows[op] as number;
+    for (const row of keyOrder) {
       point = Math.max(point, columns.invoke[row] as number);
       rows.push(row);
       points.push(point);
@@ -60,4 +52,28 @@ export function* linearizedRows(
   }
   const order = [...rows.keys()].sort((a, b) => (points[a] as number) - (points[b] as number));
   return order.map((at) => rows[at] as number);
+}
+
+function* searchOrder(
+  columns: Columns,
+  model: Model,
+  partition: Partition,
+  deadlineMs: number,
+): Coroutine<number[] | undefined> {
+  const machine = yield* compileMachine(columns, partition, model);
+  let seed = 17;
+  let search = yield* Search.create(partition, machine, allOn, seed);
+  for (
+    let verdict = search.run(stepsPerYield);
+    verdict !== 'ok';
+    verdict = search.run(stepsPerYield)
+  ) {
+    if (performance.now() > deadlineMs) return undefined;
+    yield;
+    if (verdict === 'paused') continue;
+    // An order exists, so this violation comes from a hash collision. Retry with another seed.
+    seed += 1;
+    search = yield* Search.create(partition, machine, allOn, seed);
+  }
+  return Array.from(search.best, (op) => partition.rows[op] as number);
 }

@@ -10,6 +10,8 @@ import { compileMachine } from '../models/stepMachine.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
 import { type Operation } from '../../../project/binding/operation.ts';
 import { printable } from '../../../base/text/printable.ts';
+import { monitorOf, type Monitor } from '../monitors/monitor.ts';
+import { prefixSearchRowsMax } from '../why/elementViolation.ts';
 import { PartitionDecision } from '../search/decidePartition.ts';
 import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
@@ -198,18 +200,20 @@ function* findKeyOrders(
     if (nowMs() >= deadline) throw new HistoryError(timeoutReason);
   };
   const model = withDeadlineCheck(baseModel, checkTime);
+  const monitor = monitorOf(baseModel);
   const orders = new Map<number, KeyOrder>();
   let reason = 'the check was inconclusive';
   try {
     for (const partition of queue) {
-      const work = restartOnNewField(() => findKeyOrder(columns, partition, model));
+      const work = restartOnNewField(() => findKeyOrder(columns, partition, model, monitor));
       let iteration;
       do {
         checkTime();
         yield;
         iteration = work.next();
       } while (iteration.done !== true);
-      orders.set(partition.key, iteration.value);
+      if (iteration.value !== undefined) orders.set(partition.key, iteration.value);
+      else reason = 'the violation needs no search';
     }
   } catch (error) {
     // This search tries steps that the check did not. If the model throws on one, the verdict must
@@ -239,10 +243,22 @@ function withDeadlineCheck(model: Model, checkTime: () => void): Model {
   };
 }
 
-function* findKeyOrder(columns: Columns, partition: Partition, model: Model): Coroutine<KeyOrder> {
+/** Returns undefined for a long key that a monitor refutes. */
+function* findKeyOrder(
+  columns: Columns,
+  partition: Partition,
+  model: Model,
+  monitor: Monitor | undefined,
+): Coroutine<KeyOrder | undefined> {
+  const monitored = monitor && (yield* monitor(columns, partition));
+  if (monitored?.verdict === 'ok') {
+    const { states } = yield* replay(columns, monitored.order, model);
+    return { isComplete: true, operations: monitored.order, states, refusals: [] };
+  }
+  if (monitored !== undefined && partition.rows.length > prefixSearchRowsMax) return undefined;
   const machine = yield* compileMachine(columns, partition, model);
   let decision = yield* PartitionDecision.create(partition, machine, allOn, 1);
-  let isComplete = yield* isLinearizable(decision);
+  let isComplete = monitored === undefined && (yield* isLinearizable(decision));
   if (isComplete && decision.search === undefined) {
     // The shortcut for unique values decides without producing an order, so search without it.
     decision = yield* PartitionDecision.create(

@@ -5,6 +5,7 @@
 import type { Operation } from '../../../project/binding/operation.ts';
 import { beginCommitGraph } from './isolation.ts';
 import type { Arc } from '../../../base/collections/components.ts';
+import { MinHeap } from '../../../base/collections/minHeap.ts';
 import type { Edge } from './transactionEdges.ts';
 
 /**
@@ -18,7 +19,7 @@ export function topologicalOrder(endTimes: Float64Array, edges: Iterable<Arc>): 
     (successors[from] as number[]).push(to);
     inDegree[to] = (inDegree[to] as number) + 1;
   }
-  const ready = new EndTimeHeap(endTimes);
+  const ready = new MinHeap(endTimes);
   inDegree.forEach((count, node) => {
     if (count === 0) ready.push(node);
   });
@@ -31,51 +32,6 @@ export function topologicalOrder(endTimes: Float64Array, edges: Iterable<Arc>): 
     }
   }
   return order;
-}
-
-/** A min-heap of transactions, ordered by end time. */
-class EndTimeHeap {
-  readonly #endTimes: Float64Array;
-  readonly #heap: number[] = [];
-
-  constructor(endTimes: Float64Array) {
-    this.#endTimes = endTimes;
-  }
-
-  push(item: number): void {
-    const heap = this.#heap;
-    let index = heap.push(item) - 1;
-    while (index > 0) {
-      const parent = (index - 1) >> 1;
-      if (!this.#endsBefore(item, heap[parent] as number)) break;
-      heap[index] = heap[parent] as number;
-      index = parent;
-    }
-    heap[index] = item;
-  }
-
-  pop(): number | undefined {
-    const heap = this.#heap;
-    const [first] = heap;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return first;
-    let index = 0;
-    for (;;) {
-      let child = 2 * index + 1;
-      if (child >= heap.length) break;
-      const right = heap[child + 1];
-      if (right !== undefined && this.#endsBefore(right, heap[child] as number)) child += 1;
-      if (!this.#endsBefore(heap[child] as number, last)) break;
-      heap[index] = heap[child] as number;
-      index = child;
-    }
-    heap[index] = last;
-    return first;
-  }
-
-  #endsBefore(a: number, b: number): boolean {
-    return (this.#endTimes[a] as number) < (this.#endTimes[b] as number);
-  }
 }
 
 /**

@@ -12,6 +12,7 @@ import { showValue } from '../interner.ts';
 import type { Machine, Model, Partition } from '../model.ts';
 import { toModelOperation } from '../models/bigInts.ts';
 import { NewFieldAccessError } from '../models/fieldTracking.ts';
+import { compileMachine } from '../models/stepMachine.ts';
 import { UnsoundModelError, type Operation } from '../../../project/binding/operation.ts';
 import type { PartitionDecision } from '../search/decidePartition.ts';
 import { sortByTimeYielding } from '../search/partition.ts';
@@ -97,6 +98,26 @@ export function* explain(
     return explanation ?? { ...found, notes: ['no further explanation: time limit reached'] };
   } catch (cause) {
     return { ...found, notes: [explanationFailureNote(cause)] };
+  }
+}
+
+/** Finds only the longest legal prefix, for a violation whose reason is already known. */
+export function* explainPrefix(
+  columns: Columns,
+  partition: Partition,
+  model: Model,
+  isOutOfTime: () => boolean,
+): Coroutine<PartialExplanation> {
+  const work = function* (): Coroutine<PartialExplanation> {
+    const machine = yield* compileMachine(columns, partition, model);
+    const frontier = yield* findFrontier(columns, { partition, machine }, model);
+    const { prefix } = yield* describePrefix(columns, frontier, model, describerFor(model));
+    return { longestPrefix: prefix };
+  };
+  try {
+    return (yield* runUntil(isOutOfTime, work())) ?? {};
+  } catch (cause) {
+    return { notes: [explanationFailureNote(cause)] };
   }
 }
 

@@ -35,7 +35,7 @@ const stepsPerYield = 1000;
 
 export function* findFrontier(
   columns: Columns,
-  decision: PartitionDecision,
+  decision: Pick<PartitionDecision, 'partition' | 'machine'> & Partial<PartitionDecision>,
   model: Model,
 ): Coroutine<Frontier> {
   const { partition } = decision;

@@ -137,13 +137,13 @@ describe('the reason given for a violation', () => {
     });
 
     expect(described.reason).toContain(
-      'dequeue! is impossible while the state is ["a"], after enqueue!',
+      'dequeue! found the queue empty, but enqueue! had completed',
     );
     // `told` holds the descriptions of operations, and `refused` lists the operations that cannot
     // extend the prefix.
     expect(described.told).toEqual(['enqueue!', 'dequeue!']);
     expect(described.longestPrefix?.refused[0]?.told).toBe('dequeue!');
-    expect(broken.reason).toContain('dequeue "k" = null by 2 [3,4] is impossible');
+    expect(broken.reason).toContain('dequeue "k" = null by 2 [3,4] found the queue empty');
   });
 
   it('blames the read of an unwritten value, not another read with the same suffix', () => {

@@ -1,0 +1,192 @@
+/**
+ * Constructs a linearization of a set in one sweep over time. A query takes effect as soon as it is
+ * legal. An add or a removal takes effect as late as possible: when it returns, or when a query
+ * that needs it returns. For example, in
+ *
+ *     add a [1,9]    add b [2,4]    read = [a] [3,8]
+ *
+ * b must be added at 4. The pending read lacks b and so goes first, and needs a before it.
+ *
+ * The sweep never backtracks and checks nothing, so its result must be replayed.
+ */
+import type { Columns } from '../columns.ts';
+import { slowYieldMask, type Coroutine } from '../coroutine.ts';
+import type { Partition } from '../model.ts';
+import { nameAt, noRow, resultAt } from './decision.ts';
+import type { Element, Read, SetHistory } from './setElements.ts';
+
+export function* linearizeSet(
+  columns: Columns,
+  { rows, entryOp }: Partition,
+  history: SetHistory,
+): Coroutine<number[]> {
+  const sweep = new Sweep(columns, history);
+  for (let entry = 0; entry < entryOp.length; entry += 1) {
+    const op = entryOp[entry]!;
+    const row = rows[op < 0 ? ~op : op]!;
+    if (op < 0) sweep.onReturn(row);
+    else sweep.onCall(row);
+    if ((entry & slowYieldMask) === slowYieldMask || nameAt(columns, row) === 'read') yield;
+  }
+  return sweep.order;
+}
+
+interface PendingRead {
+  readonly row: number;
+  readonly members: ReadonlySet<Element>;
+  /** The number of elements in which the read differs from the current set. */
+  distance: number;
+  isBeingPlaced: boolean;
+}
+
+/** Bounds the recursion through reads that wait for one another. */
+const depthMax = 200;
+
+class Sweep {
+  readonly order: number[] = [];
+  readonly #columns: Columns;
+  readonly #history: SetHistory;
+  readonly #members = new Set<Element>();
+  readonly #removed = new Set<Element>();
+  /** The pending queries of single elements, which wait for the element's next change. */
+  readonly #waiting = new Map<Element, number[]>();
+  /** Smallest first. */
+  #reads: PendingRead[] = [];
+  /** The pending calls of `size` and `empty`. */
+  readonly #sizes = new Set<number>();
+  #readCount = 0;
+  #depth = 0;
+  #now = -Infinity;
+
+  constructor(columns: Columns, history: SetHistory) {
+    this.#columns = columns;
+    this.#history = history;
+  }
+
+  onCall(row: number): void {
+    const name = nameAt(this.#columns, row);
+    if (name === 'read') this.#startRead(this.#history.reads[this.#readCount++]!);
+    else if (name === 'size' || name === 'empty') this.#sizes.add(row);
+    else {
+      const element = this.#elementAt(row);
+      if (row === element.add || row === element.remove) return;
+      if (this.#expectsMember(row) === this.#members.has(element)) this.order.push(row);
+      else if (this.#waiting.get(element)?.push(row) === undefined)
+        this.#waiting.set(element, [row]);
+      return;
+    }
+    this.#placeLegalQueries();
+  }
+
+  onReturn(row: number): void {
+    this.#now = this.#columns.end[row]!;
+    const name = nameAt(this.#columns, row);
+    if (name === 'size' || name === 'empty') return;
+    if (name === 'read') {
+      const read = this.#reads.find((each) => each.row === row);
+      if (read !== undefined) this.#placeRead(read);
+      return;
+    }
+    const element = this.#elementAt(row);
+    const isWaiting = this.#waiting.get(element)?.includes(row) === true;
+    if (row === element.add || (isWaiting && this.#expectsMember(row))) this.#add(element);
+    else if (row === element.remove || isWaiting) this.#remove(element);
+  }
+
+  #elementAt(row: number): Element {
+    return this.#history.elements.get(this.#columns.value[row]!)!;
+  }
+
+  /** For an operation that changes nothing: whether it found its element. */
+  #expectsMember(row: number): boolean {
+    const name = nameAt(this.#columns, row);
+    return name === 'contains' ? resultAt(this.#columns, row) === true : name !== 'remove';
+  }
+
+  #startRead({ row, members }: Read): void {
+    let distance = this.#members.size;
+    for (const member of members) distance += this.#members.has(member) ? -1 : 1;
+    this.#reads.push({ row, members: new Set(members), distance, isBeingPlaced: false });
+    this.#reads.sort((a, b) => a.members.size - b.members.size);
+  }
+
+  #wasAdded(element: Element): boolean {
+    return this.#members.has(element) || this.#removed.has(element);
+  }
+
+  #isCalledBy(row: number, time: number): boolean {
+    return row !== noRow && this.#columns.invoke[row]! <= time;
+  }
+
+  #add(element: Element): void {
+    if (this.#wasAdded(element) || element.add === noRow) return;
+    for (const read of this.#reads) {
+      if (read.members.has(element)) continue;
+      // A read that lacks the element may also follow its removal.
+      const canWait = this.#isCalledBy(element.remove, this.#columns.end[read.row]!);
+      if (!canWait || this.#isReachable(read)) this.#placeRead(read);
+    }
+    if (this.#wasAdded(element)) return;
+    this.#members.add(element);
+    this.#placeChange(element, element.add);
+  }
+
+  #remove(element: Element): void {
+    if (this.#removed.has(element) || element.remove === noRow) return;
+    this.#add(element);
+    for (const read of this.#reads) if (read.members.has(element)) this.#placeRead(read);
+    if (!this.#members.delete(element)) return;
+    this.#removed.add(element);
+    this.#placeChange(element, element.remove);
+  }
+
+  /** Whether the changes that the read needs have been called, and harm no other query. */
+  #isReachable({ members }: PendingRead): boolean {
+    const isCalled = (row: number): boolean => this.#isCalledBy(row, this.#now);
+    for (const each of members) if (!this.#members.has(each) && !isCalled(each.add)) return false;
+    for (const each of this.#members) {
+      if (members.has(each)) continue;
+      const isNeeded = this.#reads.some((other) => other.isBeingPlaced && other.members.has(each));
+      const isSeenLater = each.lastSeen !== noRow && !isCalled(each.lastSeen);
+      if (!isCalled(each.remove) || isNeeded || isSeenLater) return false;
+    }
+    return true;
+  }
+
+  #placeRead(read: PendingRead): void {
+    if (read.isBeingPlaced || read.distance === 0 || this.#depth === depthMax) return;
+    read.isBeingPlaced = true;
+    this.#depth += 1;
+    for (const each of read.members) this.#add(each);
+    for (const each of this.#members) {
+      if (read.distance === 0) break;
+      if (!read.members.has(each)) this.#remove(each);
+    }
+    this.#depth -= 1;
+    // A read that is still illegal is left out, which fails the replay.
+    this.#reads = this.#reads.filter((each) => each !== read);
+  }
+
+  #placeChange(element: Element, row: number): void {
+    this.order.push(row);
+    for (const query of this.#waiting.get(element) ?? []) this.order.push(query);
+    this.#waiting.delete(element);
+    const isMember = this.#members.has(element);
+    for (const read of this.#reads) read.distance += read.members.has(element) === isMember ? -1 : 1;
+    this.#placeLegalQueries();
+  }
+
+  #placeLegalQueries(): void {
+    if (this.#reads.some(({ distance }) => distance === 0)) {
+      for (const { row, distance } of this.#reads) if (distance === 0) this.order.push(row);
+      this.#reads = this.#reads.filter(({ distance }) => distance !== 0);
+    }
+    const { size } = this.#members;
+    for (const row of this.#sizes) {
+      const isSize = nameAt(this.#columns, row) === 'size';
+      const isLegal = resultAt(this.#columns, row) === (isSize ? size : size === 0);
+      if (isLegal) this.order.push(row);
+      if (isLegal || this.#columns.end[row]! < this.#now) this.#sizes.delete(row);
+    }
+  }
+}
